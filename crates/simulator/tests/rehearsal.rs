@@ -93,3 +93,30 @@ fn a_host_that_is_cut_off_is_fenced() {
     assert!(outages[0].time.is_some(), "{outages:?}");
     assert!(cluster.violations().is_empty());
 }
+
+#[test]
+fn a_remote_node_is_a_host_like_others() {
+    let far = "<primitive id='far' class='ocf' provider='pacemaker' type='remote'><instance_attributes id='fi'>\
+               <nvpair id='fs' name='server' value='192.0.2.7'/></instance_attributes><operations>\
+               <op id='far-m' name='monitor' interval='10s'/></operations></primitive>";
+    let there = "<rsc_location id='l' rsc='web' node='far' score='50'/>";
+    let cluster = cluster(3, &format!("{FENCE}{far}{}", monitored("web")), there);
+    assert!(cluster.failures().contains(&power("far")));
+    let [outage] = &after(&cluster, power("far"))[..] else { panic!("web is missed") };
+    assert!(outage.time.is_some() && outage.nodes != ["far"], "{outage:?}");
+}
+
+#[test]
+fn without_fencing_what_is_cut_off_runs_twice() {
+    let off = "<cluster_property_set id='o'><nvpair id='of' name='stonith-enabled' value='false'/></cluster_property_set>";
+    let cib = format!(
+        "<cib validate-with='pacemaker-3.9' admin_epoch='0' epoch='1' num_updates='0'><configuration><crm_config>{off}</crm_config>\
+         <nodes><node id='1' uname='n1'/><node id='2' uname='n2'/><node id='3' uname='n3'/></nodes>\
+         <resources>{}</resources><constraints>{PREFERS}</constraints></configuration><status/></cib>",
+        monitored("web")
+    );
+    let mut cluster = Rehearsal::begin(&cib, Conditions::default()).unwrap();
+    assert!(!cluster.is_fencing());
+    cluster.suffer(&Failure::Cut("n1".to_owned()));
+    assert!(cluster.violations()[0].contains("web is started on n2 while it may be active on n1"));
+}

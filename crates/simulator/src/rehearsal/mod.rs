@@ -9,6 +9,8 @@ mod service;
 use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Cib;
+use cib::iso8601::DateTime;
+use cib::rule::RuleInput;
 use cluster::{AttributeUpdate, Planner, Request, SchedulerPlanner};
 use xml::Document;
 
@@ -67,6 +69,7 @@ pub struct Rehearsal {
     cut_off: BTreeSet<String>,
     /// What the simulation leaves out or takes for granted.
     assumptions: Vec<String>,
+    is_fencing: bool,
 }
 
 impl Rehearsal {
@@ -75,10 +78,11 @@ impl Rehearsal {
         let mut document = Document::parse(cib).map_err(|error| error.to_string())?;
         let (typed, _) = Cib::from_document(&document);
         let assumptions = service::leave_out(&mut document, &typed);
+        let remotes = service::remote_hosts(&mut document);
         let (typed, _) = Cib::from_document(&document);
         let services = service::services(&typed.configuration);
         let attributes = attributes(&document, &services);
-        let beginning = Beginning::of_cib(document, service::remote_hosts(&typed.configuration))?;
+        let beginning = Beginning::of_cib(document, remotes)?;
         let mut world = beginning.world(planner);
         world.is_silent = true;
         // a host that has failed stays away until somebody looks after it
@@ -86,7 +90,9 @@ impl Rehearsal {
         world.losses_noticed_after = conditions.noticed_after;
         world.agents.durations.clone_from(&conditions.durations);
         let cut_off = BTreeSet::new();
-        let mut rehearsal = Rehearsal { world, conditions, services, attributes, cut_off, assumptions };
+        let is_fencing = typed.cluster_options(&RuleInput::at(DateTime::EPOCH)).options.fencing_enabled;
+        let mut rehearsal =
+            Rehearsal { world, conditions, services, attributes, cut_off, assumptions, is_fencing };
         beginning.nodes.iter().for_each(|name| rehearsal.world.start(name));
         rehearsal.world.run_while(LONGEST, World::is_settled);
         rehearsal.set_attributes(None);
@@ -103,6 +109,12 @@ impl Rehearsal {
     #[must_use]
     pub fn assumptions(&self) -> &[String] {
         &self.assumptions
+    }
+
+    /// Whether hosts that are lost are fenced: without that, services may run twice.
+    #[must_use]
+    pub fn is_fencing(&self) -> bool {
+        self.is_fencing
     }
 
     /// What must never happen, and did.

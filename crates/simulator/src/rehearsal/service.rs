@@ -160,11 +160,26 @@ fn is_connection(primitive: &Primitive) -> bool {
     primitive.provider.as_deref() == Some("pacemaker") && primitive.agent_type.as_deref() == Some("remote")
 }
 
-/// Hosts that run services and are no members.
-pub(super) fn remote_hosts(configuration: &Configuration) -> Vec<String> {
-    let is_host =
-        |resource: &&Resource| matches!(&resource.kind, ResourceKind::Primitive(it) if is_connection(it));
-    configuration.resources.iter().filter(is_host).map(|resource| resource.id.to_string()).collect()
+/// Hosts that run services and are no members. Each is found by its name: addresses go from the configuration.
+pub(super) fn remote_hosts(document: &mut Document) -> Vec<String> {
+    let is_remote = |document: &Document, node| {
+        let it = |name| document.attribute(node, name);
+        document.name(node) == "primitive"
+            && it("provider") == Some("pacemaker")
+            && it("type") == Some("remote")
+    };
+    let (mut hosts, mut addresses) = (Vec::new(), Vec::new());
+    for node in document.descendants(document.root()) {
+        if is_remote(document, node) {
+            hosts.extend(document.attribute(node, "id").map(str::to_owned));
+        } else if document.attribute(node, "name") == Some("server")
+            && document.ancestors(node).any(|above| is_remote(document, above))
+        {
+            addresses.push(node);
+        }
+    }
+    addresses.into_iter().for_each(|address| document.remove(address));
+    hosts
 }
 
 /// Takes out what cannot be simulated yet, and says so.
@@ -174,5 +189,14 @@ pub(super) fn leave_out(document: &mut Document, cib: &Cib) -> Vec<String> {
     let objects = language::objects(document);
     let chosen: Vec<_> = objects.iter().filter(|one| bundles.contains(&one.id.as_str())).collect();
     language::delete(document, &chosen);
-    bundles.iter().map(|id| format!("bundle {id} is left out: containers are not simulated")).collect()
+    let bundles = bundles.iter().map(|id| format!("bundle {id} is left out: containers are not simulated"));
+    let is_guest = |node: &_| document.attribute(*node, "name") == Some("remote-node");
+    let guests: Vec<_> = document.descendants(document.root()).filter(is_guest).collect();
+    let name = |node| document.attribute(node, "value").unwrap_or_default();
+    let left_out = guests
+        .iter()
+        .map(|node| format!("guest node {} is left out: what runs only there does not run", name(*node)));
+    let told = bundles.chain(left_out).collect();
+    guests.into_iter().for_each(|node| document.remove(node));
+    told
 }

@@ -90,7 +90,11 @@ impl World {
             self.started += 1;
         }
         let is_instance = operation.parameters.contains_key("CRM_meta_clone");
-        invariants::before_action(self, id, &operation.action, &operation.resource, is_instance);
+        let most =
+            operation.parameters.get("CRM_meta_promoted_max").and_then(|text| text.parse::<u32>().ok());
+        if operation.action != "promote" || most.is_none_or(|most| most <= 1) {
+            invariants::before_action(self, id, &operation.action, &operation.resource, is_instance);
+        }
         let time = self.time;
         let Some(host) = self.hosts.get_mut(&id) else { return };
         let timeout_at = time + operation.timeout;

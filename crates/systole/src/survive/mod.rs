@@ -51,6 +51,9 @@ struct Course {
     failures: Vec<Failure>,
     survived: bool,
     outages: Vec<Interruption>,
+    /// Something was about to run on two hosts, which only fencing can prevent. Then nothing else was looked at.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    runs_twice: Option<String>,
     /// What is down again when the host comes back.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     on_return: Vec<Interruption>,
@@ -210,6 +213,9 @@ fn try_one(begun: &Rehearsal, first: &Failure, others: &[Failure]) -> Result<Vec
     let mut after_first = begun.clone();
     let outages = after_first.suffer(first);
     let mut courses = vec![course(&after_first, vec![first.clone()], outages)?];
+    if courses[0].runs_twice.is_some() {
+        return Ok(courses);
+    }
     for second in others.iter().filter(|second| second.name() != first.name()) {
         let mut cluster = after_first.clone();
         let outages = cluster.suffer(second);
@@ -223,11 +229,18 @@ fn try_one(begun: &Rehearsal, first: &Failure, others: &[Failure]) -> Result<Vec
 
 fn course(cluster: &Rehearsal, failures: Vec<Failure>, outages: Vec<Outage>) -> Result<Course, String> {
     if let Some(violation) = cluster.violations().first() {
-        let after: Vec<String> = failures.iter().map(ToString::to_string).collect();
-        return Err(format!(
-            "this must never happen, please report it: after '{}' {violation}",
-            after.join(", ")
-        ));
+        if cluster.is_fencing() {
+            let after = text::failures(&failures);
+            return Err(format!("this must never happen, please report it: after '{after}' {violation}"));
+        }
+        let runs_twice = Some(format!("{violation}: fencing is off"));
+        return Ok(Course {
+            failures,
+            survived: false,
+            outages: Vec::new(),
+            runs_twice,
+            on_return: Vec::new(),
+        });
     }
     let survived = outages.iter().all(|outage| outage.time.is_some());
     let mut reasons = if survived { Reasons::default() } else { reasons(cluster) };
@@ -246,6 +259,7 @@ fn course(cluster: &Rehearsal, failures: Vec<Failure>, outages: Vec<Outage>) -> 
         failures,
         survived,
         outages: outages.into_iter().map(interruption).collect(),
+        runs_twice: None,
         on_return: Vec::new(),
     })
 }

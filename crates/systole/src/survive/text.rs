@@ -14,7 +14,8 @@ pub(super) fn assessment(found: &Assessment) -> String {
     }
     let (single, double): (Vec<&Course>, Vec<&Course>) =
         found.failures.iter().partition(|course| course.failures.len() == 1);
-    let is_silent = |course: &&&Course| course.outages.is_empty() && course.on_return.is_empty();
+    let is_silent =
+        |course: &&&Course| course.survived && course.outages.is_empty() && course.on_return.is_empty();
     let silent: Vec<String> = single.iter().filter(is_silent).map(|it| failures(&it.failures)).collect();
     if !silent.is_empty() {
         lines.push(format!("No service is down when\n  {}", silent.join("\n  ")));
@@ -34,6 +35,9 @@ fn tell(course: &Course, lines: &mut Vec<String>) {
     if let ([outage], []) = (&course.outages[..], &course.on_return[..]) {
         return lines.push(format!("{what}: {}", interruption(outage)));
     }
+    if let Some(text) = &course.runs_twice {
+        return lines.push(format!("{what}: RUNS TWICE: {text}"));
+    }
     lines.push(what);
     lines.extend(course.outages.iter().map(|outage| format!("  {}", interruption(outage))));
     lines
@@ -50,7 +54,8 @@ impl Course {
     /// Whether the same services are down for the same time.
     fn ends_like(&self, other: &Course) -> bool {
         let mut services = self.outages.iter().chain(&other.outages).map(|outage| outage.service.as_str());
-        services.all(|service| is_same(self.down(service), other.down(service)))
+        self.runs_twice == other.runs_twice
+            && services.all(|service| is_same(self.down(service), other.down(service)))
     }
 }
 
@@ -65,6 +70,9 @@ fn verdict(all: &[Course]) -> String {
     match lost.as_slice() {
         [] => format!("\nThe services come back after each of {of} failures."),
         [one] => format!("\nOf {of} failures one is not survived: {}.", failures(&one.failures)),
+        lost if lost.iter().any(|course| course.runs_twice.is_some()) => {
+            format!("\nOf {of} failures {} are not survived: services stay down or run twice.", lost.len())
+        }
         lost => format!("\nOf {of} failures {} are not survived: services stay down.", lost.len()),
     }
 }
@@ -115,6 +123,14 @@ impl Changes {
     }
 
     fn compare(&mut self, before: &Course, after: &Course) {
+        if before.runs_twice.is_some() != after.runs_twice.is_some() {
+            let what = failures(&after.failures);
+            match (&before.runs_twice, &after.runs_twice) {
+                (_, Some(text)) => self.worse.push(format!("{what}: {text}")),
+                (_, None) => self.better.push(format!("{what}: nothing runs twice any more")),
+            }
+            return;
+        }
         let names = before.outages.iter().chain(&after.outages).map(|it| it.service.as_str());
         let names: std::collections::BTreeSet<&str> = names.collect();
         for name in names {
