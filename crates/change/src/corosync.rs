@@ -67,6 +67,14 @@ pub fn parse(text: &str) -> Result<Section, String> {
     }
 }
 
+/// Refuses an empty value, and one that would end a line or a section of the file.
+pub fn check_value(value: &str) -> Result<(), String> {
+    match value.is_empty() || setup::has_break(value) {
+        true => Err(format!("{value:?} must not be empty or contain braces or line ends")),
+        false => Ok(()),
+    }
+}
+
 impl Section {
     pub fn named(name: &str) -> Section {
         Section { name: name.to_owned(), items: Vec::new() }
@@ -130,6 +138,15 @@ impl Section {
         self.section("totem")?.get("cluster_uuid")
     }
 
+    pub fn quorum_device(&self) -> Option<&Section> {
+        self.section("quorum")?.section("device")
+    }
+
+    /// Removes all sections of this name.
+    pub fn remove_section(&mut self, name: &str) {
+        self.items.retain(|item| !matches!(item, Item::Section(section) if section.name == name));
+    }
+
     /// The members in the order of the file. One without a name is called by its first address, as
     /// configurations of old have it.
     pub fn members(&self) -> Vec<Member> {
@@ -168,7 +185,9 @@ impl Section {
             }
         }
         let id = (1..).find(|id| members.iter().all(|member| member.id != *id)).unwrap_or(1);
-        let node = setup::node(&Member { name: name.to_owned(), id, addresses: addresses.to_vec() });
+        // the numbers of the links may have gaps
+        let links = self.links().into_iter().chain(0..);
+        let node = setup::node(&Member { name: name.to_owned(), id, addresses: addresses.to_vec() }, links);
         self.section_mut("nodelist").items.push(Item::Section(node));
         self.fit_quorum();
         Ok(id)
@@ -193,6 +212,30 @@ impl Section {
             self.fit_quorum();
         }
         found
+    }
+
+    /// Renames a member; its addresses stay.
+    ///
+    /// # Errors
+    /// There is no such member, or the new name is taken or cannot be written.
+    pub fn rename_member(&mut self, old: &str, new: &str) -> Result<(), String> {
+        check_value(new)?;
+        if self.members().iter().any(|member| member.name == new) {
+            return Err(format!("the cluster has a node '{new}' already"));
+        }
+        self.node_mut(old)?.set("name", new);
+        Ok(())
+    }
+
+    /// Watchdog fencing without disks needs exactly one half of a split cluster to lose quorum (rule 6.9.1).
+    pub fn needs_tie_breaker(&self) -> bool {
+        let has_one = self.section("quorum").and_then(|quorum| quorum.get("auto_tie_breaker")) == Some("1");
+        self.members().len().is_multiple_of(2) && !has_one && self.quorum_device().is_none()
+    }
+
+    pub fn set_tie_breaker(&mut self) {
+        self.section_mut("quorum").set("auto_tie_breaker", "1");
+        self.fit_quorum();
     }
 
     /// The rule of two votes belongs to exactly two nodes without a tie-breaker or a device (rule 6.4.1).

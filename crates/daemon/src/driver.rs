@@ -74,6 +74,7 @@ pub(crate) struct Driver {
     pub next_request: u64,
     /// This host's watchdog, if the daemon feeds one.
     pub watchdog: Option<Watchdog>,
+    pub pacemaker: crate::pacemaker::Guard,
     /// What was said of what other nodes send.
     pub complaints: BTreeMap<(NodeId, Complaint), Said>,
 }
@@ -139,6 +140,9 @@ impl Driver {
             // step; on a quiet host this does nothing
             std::thread::yield_now();
             let inputs = self.gather(first, sources);
+            if let Some(reason) = self.pacemaker.refusal(&inputs) {
+                return Ending::Left { code: 100, reason };
+            }
             if !inputs.is_empty()
                 && let Some(ending) = self.step(inputs)
             {

@@ -20,6 +20,7 @@ mod end;
 mod journal;
 mod load;
 mod mark;
+pub mod pacemaker;
 mod paths;
 mod program;
 mod pulse;

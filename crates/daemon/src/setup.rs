@@ -234,12 +234,14 @@ async fn serve(
     tokio::spawn(executor.serve(orders));
     let storage = start_storage(paths, saves, results_in)?;
 
+    let pacemaker = crate::pacemaker::Guard::start(engine.clone(), journal.clone(), commands_in.clone());
     let context = api::Context {
         commands: commands_in.clone(),
         journal: journal.clone(),
         agents,
         start,
         problems,
+        evicted: pacemaker.evicted(),
         engine: engine.clone(),
     };
     let listener = api::listen(&paths.socket)
@@ -266,6 +268,7 @@ async fn serve(
             waiting: BTreeMap::new(),
             next_request: 0,
             watchdog: protection.watchdog,
+            pacemaker,
             complaints: BTreeMap::new(),
         }
     };

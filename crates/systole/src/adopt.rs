@@ -1,15 +1,12 @@
 //! `systole adopt`: how far a Pacemaker cluster has changed over to Systole, and what comes next (rule 6.19.2). It only
 //! looks: every step is a command that the administrator types.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::process::{Command, ExitCode};
 
 use change::Configuration;
 use commands::outlook::Outlook;
 use commands::{Session, files};
-
-/// Process groups of Pacemaker's daemons (rule 6.19.3).
-const GROUPS: [&str; 5] = ["pacemakerd", "crmd", "cib", "attrd", "stonith-ng"];
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -39,6 +36,7 @@ struct Seen {
     troubles: Vec<String>,
     /// What the cluster would do without maintenance mode.
     planned: Vec<String>,
+    obstacles: Vec<String>,
 }
 
 /// What the administrator hears.
@@ -93,8 +91,15 @@ fn next(seen: &Seen) -> Next {
     let pacemaker = seen.pacemaker.iter().cloned().collect::<Vec<_>>().join(", ");
     match seen.manager {
         Manager::Pacemaker if !seen.troubles.is_empty() => {
-            refuse(1, format!("Mend this first:{}", list(&seen.troubles)))
+            refuse(1, format!("Fix this first:{}", list(&seen.troubles)))
         }
+        Manager::Pacemaker if !seen.obstacles.is_empty() => refuse(
+            2,
+            format!(
+                "This cluster cannot change over with its services up:{}\nRun 'pcs cluster stop --all', then install Systole on all nodes.",
+                list(&seen.obstacles)
+            ),
+        ),
         Manager::Pacemaker if !seen.maintenance => {
             next(2, "Type on one node: pcs property set maintenance-mode=true".to_owned())
         }
@@ -150,8 +155,14 @@ fn look() -> Result<Seen, String> {
         // Pacemaker's own tool
         Manager::Pacemaker => output("cibadmin", &["--query"])?,
         Manager::Stopped { .. } => {
-            let seen =
-                Seen { manager, pacemaker, maintenance: true, troubles: Vec::new(), planned: Vec::new() };
+            let seen = Seen {
+                manager,
+                pacemaker,
+                maintenance: true,
+                troubles: Vec::new(),
+                planned: Vec::new(),
+                obstacles: Vec::new(),
+            };
             return Ok(seen);
         }
     };
@@ -179,7 +190,7 @@ fn judged(manager: Manager, pacemaker: BTreeSet<String>, cib: String) -> Result<
     let mut planned = Outlook::of(&without.document).map_err(|problem| problem.message)?.unsettled();
     // watching is what it is there for
     planned.retain(|action| !action.contains("_monitor_"));
-    Ok(Seen { manager, pacemaker, maintenance, troubles, planned })
+    Ok(Seen { manager, pacemaker, maintenance, troubles, planned, obstacles: obstacles(&without) })
 }
 
 fn end_maintenance(configuration: &mut Configuration) {
@@ -196,23 +207,24 @@ fn pacemaker_nodes() -> Result<BTreeSet<String>, String> {
     let conf = std::fs::read_to_string("/etc/corosync/corosync.conf")
         .map_err(|error| format!("/etc/corosync/corosync.conf: {error}: is this a node of a cluster?"))?;
     let members = change::corosync::parse(&conf)?.members();
-    let names = members.into_iter().map(|member| (member.id, member.name)).collect();
-    Ok(members_of(&output("corosync-cpgtool", &["-d", "|"])?, &names))
+    let ids = daemon::pacemaker::nodes()?;
+    Ok(members.into_iter().filter(|member| ids.contains(&member.id)).map(|member| member.name).collect())
 }
 
-/// Reads lines of a group's name, each followed by lines of its members: process id, node id and address.
-fn members_of(listed: &str, names: &BTreeMap<u32, String>) -> BTreeSet<String> {
-    let (mut found, mut is_pacemaker) = (BTreeSet::new(), false);
-    for line in listed.lines() {
-        let fields: Vec<&str> = line.split('|').map(str::trim).collect();
-        let group = fields[0].trim_end_matches("\\x00");
-        if !group.is_empty() {
-            is_pacemaker = GROUPS.contains(&group);
-        }
-        let node = fields.get(2).and_then(|text| text.split_whitespace().next()?.parse::<u32>().ok());
-        if let Some(node) = node.filter(|_| is_pacemaker) {
-            found.insert(names.get(&node).cloned().unwrap_or_else(|| format!("node {node}")));
-        }
+/// What cannot stay up while the manager changes.
+fn obstacles(configuration: &Configuration) -> Vec<String> {
+    let locks = configuration
+        .resources()
+        .into_iter()
+        .filter(|it| ["controld", "o2cb"].contains(&configuration.attribute(*it, "type")));
+    let mut found: Vec<String> = locks
+        .map(|it| format!("the lock manager {} needs a running cluster", configuration.id(it)))
+        .collect();
+    if change::properties::configured(configuration)
+        .iter()
+        .any(|(name, value)| name == "have-watchdog" && value == "true")
+    {
+        found.push("the running sbd watches Pacemaker, and restarts only together with Corosync".to_owned());
     }
     found
 }
@@ -231,7 +243,14 @@ mod tests {
 
     fn seen(manager: Manager, pacemaker: &[&str]) -> Seen {
         let pacemaker = pacemaker.iter().map(|name| (*name).to_owned()).collect();
-        Seen { manager, pacemaker, maintenance: true, troubles: Vec::new(), planned: Vec::new() }
+        Seen {
+            manager,
+            pacemaker,
+            maintenance: true,
+            troubles: Vec::new(),
+            planned: Vec::new(),
+            obstacles: Vec::new(),
+        }
     }
 
     fn step(seen: &Seen) -> (usize, bool) {
@@ -261,9 +280,10 @@ mod tests {
     }
 
     #[test]
-    fn pacemaker_is_found_by_its_process_groups() {
-        let listed = "Group Name|       PID|   Node ID\ncrmd|\n|      1234|         1 (10.0.0.1)\n|      1235|         2 (10.0.0.2)\nother|\n|         9|         3 (10.0.0.3)\n";
-        let names = BTreeMap::from([(1, "a".to_owned()), (2, "b".to_owned()), (3, "c".to_owned())]);
-        assert_eq!(members_of(listed, &names), BTreeSet::from(["a".to_owned(), "b".to_owned()]));
+    fn a_lock_manager_bars_the_change_with_services_up() {
+        let cib = "<cib><configuration><resources><clone id='c'><primitive id='dlm' type='controld'/></clone></resources></configuration></cib>";
+        let obstacles = obstacles(&Configuration::new(xml::Document::parse(cib).unwrap()));
+        let next = next(&Seen { obstacles, ..seen(Manager::Pacemaker, &["a"]) });
+        assert!(next.refused && next.text.contains("lock manager dlm"), "{next:?}");
     }
 }

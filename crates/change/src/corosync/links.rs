@@ -1,13 +1,22 @@
 //! Links of a cluster that is there (rule 6.7).
 
-use super::setup::link_block;
-use super::{Item, MAX_LINKS, Section};
+use super::setup::{check_link_options, link_block, link_option};
+use super::{Item, MAX_LINKS, Section, check_value};
 use crate::Pair;
 
 impl Section {
     fn nodes_mut(&mut self) -> impl Iterator<Item = &mut Section> {
         let lists = self.items.iter_mut().filter_map(|item| item.as_section("nodelist"));
         lists.flat_map(|list| list.items.iter_mut()).filter_map(|item| item.as_section("node"))
+    }
+
+    /// The node of this name. One that is known only by its first address gets that as its name (rule 6.1.2).
+    pub(super) fn node_mut(&mut self, name: &str) -> Result<&mut Section, String> {
+        let found =
+            self.nodes_mut().find(|node| node.get("name").or_else(|| node.get("ring0_addr")) == Some(name));
+        let node = found.ok_or_else(|| format!("there is no node '{name}' in the cluster"))?;
+        node.set("name", name);
+        Ok(node)
     }
 
     /// Numbers of the links that are in use.
@@ -46,25 +55,64 @@ impl Section {
                 return Err(format!("node '{}' needs an address on the new link", member.name));
             }
         }
-        for (name, address) in addresses {
-            if !members.iter().any(|member| member.name == *name) {
-                return Err(format!("there is no node '{name}' in the cluster"));
-            }
-            if let Some(other) = members.iter().find(|member| member.addresses.contains(address)) {
-                return Err(format!("address '{address}' is that of node '{}' already", other.name));
-            }
-        }
-        for node in self.nodes_mut() {
-            let own = addresses.iter().find(|(name, _)| node.get("name") == Some(name));
-            if let Some((_, address)) = own {
-                let address = address.clone();
-                node.set_first(&address_of(link), &address);
-            }
-        }
+        check_link_options(options)?;
+        self.set_addresses(link, addresses)?;
         if let Some(block) = link_block(link, options) {
             self.section_mut("totem").items.push(Item::Section(block));
         }
         Ok(link)
+    }
+
+    /// Changes addresses and options of a link; an empty value removes an option.
+    pub fn update_link(&mut self, link: usize, addresses: &[Pair], options: &[Pair]) -> Result<(), String> {
+        if !self.links().contains(&link) {
+            return Err(format!("there is no link '{link}'"));
+        }
+        if options.iter().any(|(name, _)| name == "linknumber") {
+            return Err("the number of a link cannot be changed".to_owned());
+        }
+        check_link_options(options)?;
+        self.set_addresses(link, addresses)?;
+        let mut all = self.link_options(link);
+        all.retain(|(old, _)| options.iter().all(|(name, _)| link_option(name) != old));
+        all.extend_from_slice(options);
+        self.remove_link_options(link);
+        self.section_mut("totem").items.extend(link_block(link, &all).map(Item::Section));
+        Ok(())
+    }
+
+    /// The options of a link, by their names in the file.
+    pub fn link_options(&self, link: usize) -> Vec<Pair> {
+        let blocks = self.section("totem").into_iter().flat_map(Section::sections);
+        let settings = blocks.filter(|block| block.is_link(link)).flat_map(Section::settings);
+        settings
+            .filter(|(name, _)| *name != "linknumber")
+            .map(|(name, value)| (name.to_owned(), value.to_owned()))
+            .collect()
+    }
+
+    fn is_link(&self, link: usize) -> bool {
+        self.name == "interface" && self.get("linknumber").unwrap_or("0") == link.to_string()
+    }
+
+    pub fn remove_link_options(&mut self, link: usize) {
+        self.section_mut("totem")
+            .items
+            .retain(|item| !matches!(item, Item::Section(block) if block.is_link(link)));
+    }
+
+    fn set_addresses(&mut self, link: usize, addresses: &[Pair]) -> Result<(), String> {
+        for (name, _) in addresses {
+            self.node_mut(name)?.set(&address_of(link), "");
+        }
+        for (name, address) in addresses {
+            check_value(address)?;
+            if let Some(other) = self.members().iter().find(|member| member.addresses.contains(address)) {
+                return Err(format!("address '{address}' is that of node '{}' already", other.name));
+            }
+            self.node_mut(name)?.set_first(&address_of(link), address);
+        }
+        Ok(())
     }
 
     /// Removes a link; one must stay.
@@ -76,9 +124,7 @@ impl Section {
             _ => {}
         }
         self.nodes_mut().for_each(|node| node.set(&address_of(link), ""));
-        let number = link.to_string();
-        let is_its = |item: &Item| matches!(item, Item::Section(block) if block.name == "interface" && block.get("linknumber") == Some(&number));
-        self.section_mut("totem").items.retain(|item| !is_its(item));
+        self.remove_link_options(link);
         Ok(())
     }
 

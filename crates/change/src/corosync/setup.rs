@@ -153,7 +153,7 @@ impl Setup {
         let mut nodes = Section::named("nodelist");
         for (id, (name, addresses)) in (1..).zip(&self.members) {
             let member = Member { name: name.clone(), id, addresses: addresses.clone() };
-            nodes.items.push(Item::Section(node(&member)));
+            nodes.items.push(Item::Section(node(&member, 0..)));
         }
         whole.items.push(Item::Section(nodes));
         let quorum = whole.section_mut("quorum");
@@ -223,19 +223,48 @@ impl Crypto {
     }
 }
 
+/// The name of a link's option in the file.
+pub(super) fn link_option(name: &str) -> &str {
+    LINK_OPTIONS.iter().find(|(given, _)| *given == name).map_or(name, |(_, written)| written)
+}
+
+fn fits_link_option(name: &str, value: &str) -> bool {
+    value.is_empty()
+        || match name {
+            "knet_transport" => ["udp", "sctp"].contains(&value),
+            "bindnetaddr" | "mcastaddr" | "broadcast" => !has_break(value),
+            _ => value.parse::<u32>().is_ok(),
+        }
+}
+
+/// Link options by the names of pcs or of the file.
+pub(super) fn check_link_options(options: &[Pair]) -> Result<(), String> {
+    let mut known: Vec<&str> =
+        LINK_OPTIONS.iter().map(|(_, written)| *written).chain(UDP_LINK_OPTIONS).collect();
+    known.sort_unstable();
+    known.dedup();
+    match options.iter().find(|(name, value)| {
+        !known.contains(&link_option(name)) || !fits_link_option(link_option(name), value)
+    }) {
+        Some((name, value)) => {
+            Err(format!("invalid link option '{name}={value}', allowed options are: {}", list(&known)))
+        }
+        None => Ok(()),
+    }
+}
+
 /// What a link has beyond its number; `None` if that is nothing.
 pub(super) fn link_block(number: usize, options: &[Pair]) -> Option<Section> {
     let mut block = Section::named("interface");
     let mut written: Vec<Pair> = (options.iter())
         .filter(|(name, value)| name != "linknumber" && !value.is_empty())
         .map(|(name, value)| {
-            let known = LINK_OPTIONS.iter().find(|(given, _)| given == name);
             let value = match (name.as_str(), value.as_str()) {
                 ("broadcast", "1") => "yes",
                 ("broadcast", "0") => "no",
                 (_, value) => value,
             };
-            (known.map_or(name.as_str(), |(_, written)| written).to_owned(), value.to_owned())
+            (link_option(name).to_owned(), value.to_owned())
         })
         .collect();
     if written.is_empty() {
@@ -247,9 +276,9 @@ pub(super) fn link_block(number: usize, options: &[Pair]) -> Option<Section> {
 }
 
 /// A node of the node list.
-pub(super) fn node(member: &Member) -> Section {
+pub(super) fn node(member: &Member, links: impl Iterator<Item = usize>) -> Section {
     let mut node = Section::named("node");
-    for (link, address) in member.addresses.iter().enumerate() {
+    for (link, address) in links.zip(&member.addresses) {
         node.set(&format!("ring{link}_addr"), address);
     }
     node.set("name", &member.name);
@@ -270,7 +299,7 @@ fn set_all(section: &mut Section, prefix: &str, options: &[Pair]) {
 }
 
 /// What would end a line or a section of the file.
-fn has_break(text: &str) -> bool {
+pub(super) fn has_break(text: &str) -> bool {
     text.contains(['{', '}', '\n', '\r'])
 }
 

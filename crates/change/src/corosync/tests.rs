@@ -138,3 +138,37 @@ fn rule_6_7_links_come_and_go() {
     assert_eq!(whole.to_string(), TWO);
     assert!(whole.remove_link(0).is_err());
 }
+
+#[test]
+fn rule_6_7_a_link_is_updated() {
+    let mut whole = parse(TWO).unwrap();
+    whole.update_link(0, &[pair("node2", "10.0.0.2")], &[pair("link_priority", "5")]).unwrap();
+    whole.update_link(0, &[], &[pair("knet_pong_count", "3")]).unwrap();
+    assert_eq!(whole.members()[1].addresses, ["10.0.0.2"]);
+    assert_eq!(whole.link_options(0), [pair("knet_link_priority", "5"), pair("knet_pong_count", "3")]);
+    whole
+        .update_link(
+            0,
+            &[pair("node2", "192.168.0.12")],
+            &[pair("link_priority", ""), pair("pong_count", "")],
+        )
+        .unwrap();
+    assert_eq!(whole.to_string(), TWO);
+    for (node, address) in
+        [("node2", "192.168.0.11"), ("node9", "10.0.0.9"), ("node2", "a\n}"), ("node2", "")]
+    {
+        assert!(whole.clone().update_link(0, &[pair(node, address)], &[]).is_err(), "{node}={address}");
+    }
+    assert!(whole.update_link(1, &[], &[]).is_err() && whole.update_link(0, &[], &[pair("x", "1")]).is_err());
+}
+
+#[test]
+fn a_new_member_uses_the_links_that_are_left() {
+    let mut whole = parse(&TWO.replace("ring0", "ring1")).unwrap();
+    assert!(whole.needs_tie_breaker());
+    whole.add_member("node3", &["192.168.0.13".to_owned()]).unwrap();
+    assert_eq!(whole.links(), [1]);
+    assert!(!whole.needs_tie_breaker() && whole.rename_member("node3", "node1").is_err());
+    whole.rename_member("node3", "third").unwrap();
+    assert_eq!(whole.members()[2].name, "third");
+}

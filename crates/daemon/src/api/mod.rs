@@ -56,6 +56,7 @@ pub(crate) struct Context {
     pub agents: Arc<agents::Agents>,
     pub start: Instant,
     pub problems: Vec<String>,
+    pub evicted: crate::pacemaker::Evicted,
     pub engine: Arc<dyn messaging::Engine>,
 }
 

@@ -123,7 +123,7 @@ pub(super) async fn status(caller: Caller) -> Answer<Json<Status>> {
     let frame = convert::Frame {
         uptime_ms: u64::try_from(context.start.elapsed().as_millis()).unwrap_or(u64::MAX),
         last_event: context.journal.newest(),
-        problems: context.problems.clone(),
+        problems: context.problems.iter().cloned().chain(context.evicted.problems()).collect(),
         quorum: context.engine.quorum(),
         cluster: context.engine.cluster_name().map(str::to_owned),
     };

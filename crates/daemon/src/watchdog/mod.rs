@@ -12,7 +12,6 @@ mod arming_tests;
 mod device;
 #[cfg(test)]
 mod double;
-mod environment;
 mod file;
 mod kernel;
 pub mod sbd;
@@ -27,8 +26,8 @@ use std::time::{Duration, Instant};
 use cluster::WatchdogTiming;
 
 use arming::Armed;
+pub use change::environment::assignments;
 use device::{Device, Port};
-pub use environment::assignments;
 pub(crate) use self_fencing::{Protection, SelfFencing};
 
 /// Names the device that the daemon itself feeds.
@@ -37,7 +36,8 @@ pub const OWN_DEVICE: &str = "SYSTOLE_WATCHDOG_DEVICE";
 /// The device that this daemon was told to feed: by its own environment only, so that nodes that share a machine leave
 /// the machine's watchdog alone.
 fn own_device() -> Option<PathBuf> {
-    std::env::var_os(OWN_DEVICE).filter(|text| !text.is_empty()).map(PathBuf::from)
+    let named = std::env::var_os(OWN_DEVICE).filter(|text| !text.is_empty());
+    named.map(PathBuf::from).or_else(sbd::diskless_device)
 }
 
 /// The node's word that all is well, and the thread that feeds on it.

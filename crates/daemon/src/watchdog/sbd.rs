@@ -2,9 +2,10 @@
 
 use std::fs::File;
 use std::io::{ErrorKind, Read};
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use super::environment::assignments;
+use change::environment::assignments;
 
 /// Files with the settings of sbd: Debian's name, else the other distributions'.
 pub const SETTINGS: [&str; 2] = ["/etc/default/sbd", "/etc/sysconfig/sbd"];
@@ -32,6 +33,16 @@ pub(super) fn setting(name: &str) -> Result<Option<String>, String> {
         }
     };
     Ok(given.filter(|value| !value.trim().is_empty()))
+}
+
+/// The watchdog of a diskless sbd that another tool has enabled. The package keeps such an sbd from starting, and the
+/// daemon takes its place (rule 6.9.2).
+pub(super) fn diskless_device() -> Option<PathBuf> {
+    let device = PathBuf::from(std::env::var_os("SBD_WATCHDOG_DEV")?);
+    let is_replaced = Path::new("/lib/systemd/system/sbd.service.d/systole.conf").exists();
+    let is_diskless = setting("SBD_DEVICE").is_ok_and(|disks| disks.is_none());
+    (is_replaced && is_diskless && device.exists() && processes().is_empty() && !is_turned_off())
+        .then_some(device)
 }
 
 fn settings_text() -> Result<String, String> {
