@@ -37,9 +37,13 @@ pub fn get(text: &str, path: &str) -> Vec<String> {
 ///
 /// # Errors
 /// There is no such section, or there are several values, of which one cannot be meant.
-pub fn set(text: &str, path: &str, value: &str) -> Result<String, String> {
+pub fn set(text: &str, path: &str, value: &str, index: Option<usize>) -> Result<String, String> {
     let entries = entries(text);
     let known: Vec<&Entry<'_>> = entries.iter().filter(|entry| entry.path == path).collect();
+    let known = match index.filter(|index| *index > 0 || !known.is_empty()) {
+        Some(index) => vec![*known.get(index).ok_or_else(|| format!("{path} has no index {index}"))?],
+        None => known,
+    };
     let (section, name) = path.rsplit_once('.').ok_or("SECTION.NAME is expected, such as totem.token")?;
     let mut lines: Vec<String> = text.lines().map(str::to_owned).collect();
     match known[..] {
@@ -52,7 +56,7 @@ pub fn set(text: &str, path: &str, value: &str) -> Result<String, String> {
             let end = end_of(text, section).ok_or_else(|| format!("there is no section {section}"))?;
             lines.insert(end, format!("{}{name}: {value}", "    ".repeat(section.split('.').count())));
         }
-        _ => return Err(format!("{path} is there {} times: edit the file", known.len())),
+        _ => return Err(format!("{path} is there {} times: add an index, from 0", known.len())),
     }
     Ok(lines.join("\n") + "\n")
 }
@@ -84,10 +88,13 @@ mod tests {
     fn values_are_read_and_written_in_place() {
         assert_eq!(get(TEXT, "totem.cluster_name"), ["a"]);
         assert_eq!(get(TEXT, "nodelist.node.name"), ["n1", "n2"]);
-        let text = set(TEXT, "totem.cluster_name", "b").unwrap();
+        let text = set(TEXT, "totem.cluster_name", "b", None).unwrap();
         assert_eq!(text, TEXT.replace("cluster_name: a", "cluster_name: b"));
-        let text = set(TEXT, "totem.token", "5000").unwrap();
+        let text = set(TEXT, "totem.token", "5000", None).unwrap();
         assert_eq!(get(&text, "totem.token"), ["5000"]);
-        assert!(set(TEXT, "nodelist.node.name", "x").is_err() && set(TEXT, "nosuch.x", "1").is_err());
+        assert!(
+            set(TEXT, "nodelist.node.name", "x", None).is_err() && set(TEXT, "nosuch.x", "1", None).is_err()
+        );
+        assert_eq!(set(TEXT, "nodelist.node.name", "x", Some(1)).unwrap(), TEXT.replace("n2", "x"));
     }
 }

@@ -8,6 +8,7 @@ mod columns;
 mod complete;
 mod compose;
 mod corosync_conf;
+mod hosts;
 pub use language;
 mod levels;
 mod lookup;

@@ -336,7 +336,9 @@ impl Shell {
     }
 
     fn carry_out(&mut self, level: Level, command: &Command, given: &Given<'_>) -> Done {
-        if given.words.len() == 1 && matches!(given.words[0].text.as_str(), "--help" | "-h") {
+        // a command with options lists them itself
+        let has_options = level.name == "cluster" && command.words.starts_with("[OPTIONS");
+        if !has_options && given.words.len() == 1 && matches!(given.words[0].text.as_str(), "--help" | "-h") {
             println!("{}", levels::usage(level, command));
             return Ok(());
         }

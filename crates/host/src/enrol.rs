@@ -5,6 +5,7 @@ use std::io;
 
 use crate::fleet::{self, Fleet, Met, Trouble};
 use crate::identity::Identity;
+use crate::login::Login;
 use crate::wire::{Answer, Request};
 use crate::{Places, Secret};
 
@@ -47,7 +48,7 @@ pub fn look(fleet: &Fleet, name: &str, address: Option<&str>, port: u16) -> Cand
 }
 
 /// Gives this host the name that it has among the candidates, and the address that leads to the others.
-pub fn settle(places: &Places, candidates: &[Candidate]) -> io::Result<()> {
+fn settle(places: &Places, candidates: &[Candidate]) -> io::Result<()> {
     let met = candidates.iter().find_map(|candidate| match &candidate.state {
         State::New(met) => Some(met.own_address.to_string()),
         _ => None,
@@ -63,7 +64,7 @@ pub fn settle(places: &Places, candidates: &[Candidate]) -> io::Result<()> {
 }
 
 /// Takes one in.
-pub fn admit(places: &Places, candidate: &Candidate, user: &str, password: &Secret) -> Result<(), Trouble> {
+fn admit(places: &Places, candidate: &Candidate, user: &str, password: &Secret) -> Result<(), Trouble> {
     let State::New(met) = &candidate.state else { return Ok(()) };
     let broken = |error: io::Error| Trouble::Broken(error.to_string());
     let identity = Identity::load(places).map_err(broken)?;
@@ -76,12 +77,40 @@ pub fn admit(places: &Places, candidate: &Candidate, user: &str, password: &Secr
     };
     let place = candidate.address.as_ref().unwrap_or(&candidate.name);
     let answer = fleet::first_contact(place, candidate.port, &met.fingerprint, &request)?;
-    if let Answer::Hosts(hosts) = answer {
-        Identity::change(places, |identity| {
-            identity.trust.hosts.merge(&hosts);
-            Ok(())
-        })
-        .map_err(broken)?;
-    }
-    Ok(())
+    let take = |identity: &mut Identity| match answer {
+        Answer::Hosts(hosts) => identity.merge(&hosts),
+        // it is a node of a cluster, whose hosts this one belongs to now
+        Answer::Trust(trust) => identity.adopt(trust, &identity.name.clone()),
+        _ => Ok(()),
+    };
+    Identity::change(places, take).map(drop).map_err(broken)
+}
+
+/// Takes all in; asks for what `login` lacks if one is new. Gives a result for each.
+pub fn admit_all(
+    places: &Places,
+    candidates: &[Candidate],
+    login: &Login,
+) -> io::Result<Vec<Result<(), Trouble>>> {
+    let is_any_new = candidates.iter().any(|candidate| matches!(candidate.state, State::New(_)));
+    let (user, password) =
+        if is_any_new { login.complete(&fingerprints(candidates))? } else { Default::default() };
+    settle(places, candidates)?;
+    let one = |candidate: &Candidate| match &candidate.state {
+        State::Unreachable(trouble) => Err(trouble.clone()),
+        _ => admit(places, candidate, &user, &password),
+    };
+    let results = candidates.iter().map(one).collect();
+    fleet::spread(places)?;
+    Ok(results)
+}
+
+fn fingerprints(candidates: &[Candidate]) -> String {
+    let line = |candidate: &Candidate| match &candidate.state {
+        State::New(met) => {
+            Some(format!("{} ({}) has the fingerprint {}\n", candidate.name, met.address, met.fingerprint))
+        }
+        _ => None,
+    };
+    candidates.iter().filter_map(line).collect()
 }

@@ -7,10 +7,13 @@ use std::path::Path;
 use change::corosync::{self, Section};
 use serde::{Deserialize, Serialize};
 
+use crate::program::is_installed;
+use crate::self_fencing::SelfFencing;
 use crate::wire::{Digests, File};
 use crate::{Places, files, now, units};
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Facts {
     /// Release of Systole.
     pub release: String,
@@ -30,6 +33,15 @@ pub struct Facts {
     pub log_directory: String,
     /// It is a container, whose Corosync gets less of the kernel.
     pub is_contained: bool,
+    /// Its `pacemakerd` is Pacemaker's.
+    pub has_pacemaker: bool,
+    /// Directories of the cluster whose file system is nearly full.
+    pub full: Vec<String>,
+    /// The program's file, if SELinux is enforcing and the file lacks the type of cluster programs.
+    pub unlabelled: Option<String>,
+    pub self_fencing: Option<SelfFencing>,
+    pub has_device_client: bool,
+    pub has_device_certificate: bool,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,6 +60,7 @@ pub struct NodeState {
     pub name: String,
     pub is_online: bool,
     pub has_quorum: bool,
+    pub votes: u32,
     /// Votes that quorum needs.
     pub needed_votes: u32,
     /// All that are online.
@@ -62,6 +75,15 @@ pub struct Resolved {
     pub addresses: Vec<IpAddr>,
     /// The host has the first of them itself.
     pub is_own: bool,
+}
+
+impl NodeState {
+    /// Whether other nodes go on after these have stopped, and then lack quorum.
+    pub fn loses_quorum_without(&self, stopping: &[String]) -> bool {
+        let leaving = self.online.iter().filter(|name| stopping.contains(name)).count();
+        let left = (self.votes as usize).saturating_sub(leaving);
+        self.has_quorum && leaving < self.online.len() && left < self.needed_votes as usize
+    }
 }
 
 impl Facts {
@@ -86,13 +108,46 @@ pub fn gather(places: &Places, asked: &[String]) -> Facts {
         addresses: asked.iter().map(|name| (name.clone(), resolve(name))).collect(),
         log_directory: places.corosync_log().to_owned(),
         is_contained: std::env::var_os("container").is_some() || Path::new("/run/systemd/container").exists(),
+        has_pacemaker: units::manager() == "pacemaker.service"
+            && std::fs::symlink_metadata("/usr/sbin/pacemakerd").is_ok_and(|file| file.is_file()),
+        full: [places.corosync_conf(), places.cib(), places.state()]
+            .iter()
+            .filter_map(|path| full(path))
+            .collect(),
+        unlabelled: unlabelled(),
+        self_fencing: SelfFencing::of_host(places),
+        has_device_client: is_installed("corosync-qdevice"),
+        has_device_certificate: crate::operations::qdevice::has_certificate(places),
     }
 }
 
 fn missing() -> Vec<String> {
-    let folders = ["/usr/sbin", "/usr/bin", "/sbin", "/usr/local/sbin"];
-    let is_there = |name: &str| folders.iter().any(|folder| Path::new(folder).join(name).exists());
-    ["corosync", "corosync-cfgtool"].into_iter().filter(|name| !is_there(name)).map(str::to_owned).collect()
+    ["corosync", "corosync-cfgtool"]
+        .into_iter()
+        .filter(|name| !is_installed(name))
+        .map(str::to_owned)
+        .collect()
+}
+
+/// The directory of a path, if less than 4 MiB are free there.
+fn full(path: &Path) -> Option<String> {
+    let folder = path.ancestors().find(|folder| folder.is_dir())?;
+    let space = rustix::fs::statvfs(folder).ok()?;
+    (space.f_blocks > 0 && space.f_bfree.saturating_mul(space.f_frsize) < 4 << 20)
+        .then(|| folder.display().to_string())
+}
+
+fn unlabelled() -> Option<String> {
+    std::fs::read("/sys/fs/selinux/enforce").ok().filter(|mode| mode.starts_with(b"1"))?;
+    let (program, mut label) = (std::env::current_exe().ok()?, [0; 256]);
+    let length = rustix::fs::getxattr(&program, "security.selinux", &mut label[..]).ok()?;
+    (!String::from_utf8_lossy(&label[..length]).contains(":cluster_exec_t"))
+        .then(|| program.display().to_string())
+}
+
+/// The nodes of this host's cluster, by its `corosync.conf`.
+pub fn nodes(places: &Places) -> Vec<String> {
+    cluster(places).filter(|cluster| !cluster.is_example).map(|cluster| cluster.nodes).unwrap_or_default()
 }
 
 fn digests(places: &Places) -> Digests {
@@ -138,6 +193,7 @@ pub fn node_of(client: &mut client::Client) -> Option<NodeState> {
     Some(NodeState {
         is_online: online.contains(&status.node),
         has_quorum: status.quorate,
+        votes: status.quorum.as_ref().map_or(0, |quorum| quorum.total_votes),
         needed_votes: status.quorum.map_or(0, |quorum| quorum.needed_votes),
         online,
         known: status.members.iter().map(|member| member.name.clone()).collect(),
@@ -171,6 +227,20 @@ mod tests {
         assert!(cluster(&places).unwrap().is_example);
         write("nodelist {\n node {\n name: n1\n nodeid: 1\n ring0_addr: 10.0.0.1\n }\n}\n");
         assert!(!cluster(&places).unwrap().is_example);
+    }
+
+    #[test]
+    fn the_vote_of_a_quorum_device_counts() {
+        let online = vec!["a".to_owned(), "b".to_owned()];
+        let node = |votes| NodeState {
+            has_quorum: true,
+            votes,
+            needed_votes: 2,
+            online: online.clone(),
+            ..NodeState::default()
+        };
+        assert!(node(2).loses_quorum_without(&online[..1]) && !node(3).loses_quorum_without(&online[..1]));
+        assert!(!node(2).loses_quorum_without(&online));
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::net::IpAddr;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use rustls::CertificateError;
@@ -16,16 +16,32 @@ use tokio_rustls::TlsConnector;
 use crate::hosts::Host;
 use crate::identity::Identity;
 use crate::tls::{self, Authority};
-use crate::wire::{self, Answer, MAX_MESSAGE, Reason, Refusal, Reply, Request};
+use crate::wire::{self, Answer, Reason, Refusal, Reply, Request};
 use crate::{Places, certificates, operations};
 
 /// How long a host may take to take a connection.
 const CONNECT: Duration = Duration::from_secs(5);
 
+/// How long a busy host may take for the TLS handshake.
+const HANDSHAKE: Duration = Duration::from_secs(20);
+
+static REQUEST_TIMEOUT: OnceLock<Duration> = OnceLock::new();
+
+/// Replaces the time limits of all requests that this process makes (rule 6.1.3).
+pub fn set_request_timeout(limit: Duration) {
+    REQUEST_TIMEOUT.get_or_init(|| limit);
+}
+
+fn proxy_note() -> &'static str {
+    let is_set =
+        ["https_proxy", "HTTPS_PROXY", "all_proxy"].iter().any(|name| std::env::var_os(name).is_some());
+    if is_set { " (hosts connect directly, not through the proxy of your environment)" } else { "" }
+}
+
 /// Why a host did not do what it was asked for.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Trouble {
-    #[error("no answer from {0}: the host is off, or a firewall or the network keeps TCP port {1} from it")]
+    #[error("no answer from {0}: the host is off, or a firewall blocks TCP port {1}{proxy}", proxy = proxy_note())]
     Silent(String, u16),
     #[error(
         "nobody listens on TCP port {1} of {0}: 'systemctl start systole-host' there starts the host service"
@@ -85,6 +101,14 @@ impl Fleet {
         self.ask_all(&[host.to_owned()], request).remove(host).unwrap_or(Err(Trouble::Unknown))
     }
 
+    /// The content with which a host answers.
+    pub fn content(&self, host: &str, request: &Request) -> Result<crate::Secret, Trouble> {
+        match self.ask(host, request)? {
+            Answer::Content(content) => Ok(content),
+            _ => Err(Trouble::Broken(format!("unexpected answer to: {request}"))),
+        }
+    }
+
     /// Asks all of them at once, and waits for all.
     pub fn ask_all(&self, hosts: &[String], request: &Request) -> Answers {
         self.ask_each(hosts.iter().map(|host| (host.clone(), request.clone())).collect())
@@ -132,10 +156,7 @@ pub fn spread(places: &Places) -> io::Result<Vec<String>> {
     let mut removed_by = Vec::new();
     for (host, answer) in fleet.ask_all(&fleet.identity.others(), &request) {
         match answer {
-            Ok(Answer::Hosts(hosts)) => drop(Identity::change(places, |identity| {
-                identity.trust.hosts.merge(&hosts);
-                Ok(())
-            })?),
+            Ok(Answer::Hosts(hosts)) => drop(Identity::change(places, |identity| identity.merge(&hosts))?),
             Err(Trouble::Refused(refusal)) if refusal.reason == Reason::Removed => removed_by.push(host),
             _ => {}
         }
@@ -202,10 +223,11 @@ async fn converse(
         _ => Trouble::Broken(error.to_string()),
     };
     wire::send(&mut stream, request).await.map_err(broken)?;
-    let reply = timeout(request.patience(), wire::receive::<Reply>(&mut stream, MAX_MESSAGE)).await;
-    let reply = reply.map_err(|_| {
-        Trouble::Broken(format!("no answer within {} s to: {request}", request.patience().as_secs()))
-    })?;
+    let given = REQUEST_TIMEOUT.get().filter(|_| !matches!(request, Request::AwaitOnline { .. }));
+    let limit = given.copied().unwrap_or_else(|| request.patience());
+    let reply = timeout(limit, wire::receive::<Reply>(&mut stream, request.largest_answer())).await;
+    let reply = reply
+        .map_err(|_| Trouble::Broken(format!("no answer within {} s to: {request}", limit.as_secs())))?;
     reply.map_err(broken)?.map_err(Trouble::Refused)
 }
 
@@ -222,10 +244,12 @@ async fn connect(
         _ if error.raw_os_error().is_none() => Trouble::NoAddress(host.address.clone()),
         _ => silent(),
     })?;
+    // small messages in turns: Nagle's algorithm would add 40 ms to each
+    let _ = stream.set_nodelay(true);
     let config = tls::client(identity, authority).map_err(|error| Trouble::Broken(error.to_string()))?;
     // names do not matter: the key is compared below
     let name = ServerName::IpAddress(IpAddr::from([127, 0, 0, 1]).into());
-    let stream = timeout(CONNECT, TlsConnector::from(Arc::new(config)).connect(name, stream)).await;
+    let stream = timeout(HANDSHAKE, TlsConnector::from(Arc::new(config)).connect(name, stream)).await;
     let stream = stream.map_err(|_| silent())?.map_err(|error| distrust(host, &error))?;
     let shown = stream.get_ref().1.peer_certificates().and_then(|chain| certificates::pin(chain.first()?));
     if !host.key.is_empty() && shown.as_ref() != Some(&host.key) {

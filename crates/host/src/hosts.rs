@@ -58,6 +58,13 @@ impl Hosts {
         self.0.retain(|known, host| known == name || Some(&host.key) != key.as_ref());
     }
 
+    pub fn rename(&mut self, old: &str, new: &str, now: i64) {
+        if let Some(host) = self.get(old).cloned() {
+            self.remove(old, now);
+            self.add(new, Host { changed: now, ..host });
+        }
+    }
+
     pub fn remove(&mut self, name: &str, now: i64) -> bool {
         let found = self.0.get_mut(name).filter(|host| !host.removed);
         found.map(|host| (host.removed, host.changed) = (true, now.max(host.changed + 1))).is_some()

@@ -99,6 +99,19 @@ impl Identity {
         self.renew()
     }
 
+    /// Takes over what another host's list knows better, a new name for this host included.
+    pub(crate) fn merge(&mut self, hosts: &Hosts) -> io::Result<()> {
+        self.trust.hosts.merge(hosts);
+        let is_gone = self.trust.hosts.get(&self.name).is_none();
+        match self.trust.hosts.owner(&self.entry("", 0).key).filter(|_| is_gone) {
+            Some(name) => {
+                self.name = name.to_owned();
+                self.renew()
+            }
+            None => Ok(()),
+        }
+    }
+
     /// Says where this host is reached, and how it is called.
     pub fn settle(&mut self, name: &str, address: &str) -> io::Result<()> {
         let port = self.trust.hosts.get(&self.name).map_or(crate::PORT, |host| host.port);

@@ -19,13 +19,17 @@ pub mod hosts;
 pub mod identity;
 pub mod invitation;
 pub mod limits;
+pub mod login;
 mod online;
 mod operations;
 pub mod pam;
 pub mod places;
 pub mod plan;
 pub mod power;
+mod program;
 mod secret;
+pub mod secrets;
+pub mod self_fencing;
 pub mod service;
 mod tls;
 mod units;
@@ -35,7 +39,7 @@ pub use files::{PRIVATE, replace as replace_file, save as save_private};
 pub use places::Places;
 pub use secret::Secret;
 pub use tls::provider as tls_provider;
-pub use units::{is_served, running};
+pub use units::{ensure_served, running};
 
 /// The port of the service, TCP.
 pub const PORT: u16 = 2225;

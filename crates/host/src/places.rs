@@ -64,6 +64,29 @@ impl Places {
         self.at("etc/pacemaker/authkey")
     }
 
+    /// Exists after the other hosts have said that this one was removed.
+    pub fn removed(&self) -> PathBuf {
+        self.state().join("removed")
+    }
+
+    /// The NSS database of the quorum device's client.
+    pub fn device_certificates(&self) -> PathBuf {
+        self.at("etc/corosync/qdevice/net/nssdb")
+    }
+
+    /// The NSS database of the quorum device's server.
+    pub fn qnetd_certificates(&self) -> PathBuf {
+        self.at("etc/corosync/qnetd/nssdb")
+    }
+
+    pub fn sbd_settings(&self) -> [PathBuf; 2] {
+        [self.at("etc/default/sbd"), self.at("etc/sysconfig/sbd")]
+    }
+
+    pub fn secrets(&self) -> PathBuf {
+        self.at("var/lib/pacemaker/lrm/secrets")
+    }
+
     pub fn cib(&self) -> PathBuf {
         self.at("var/lib/pacemaker/cib")
     }

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::fleet::Fleet;
-use crate::wire::{Answer, Request};
+use crate::wire::{Answer, CertificateJob, Request};
 
 /// One thing that is asked of several hosts at once.
 #[derive(Debug, Clone)]
@@ -15,6 +15,15 @@ pub struct Step {
 #[derive(Debug, Clone)]
 pub enum Action {
     Ask(Request),
+    /// Get a new certificate from the server of a quorum device.
+    Certify {
+        server: String,
+        cluster: String,
+    },
+    /// Get the quorum device's certificate from a node that has it.
+    CopyCertificate {
+        from: String,
+    },
     /// Until all of them are online and see these others, for at most so many seconds.
     AwaitOnline {
         seconds: u64,
@@ -47,6 +56,8 @@ impl fmt::Display for Action {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Action::Ask(request) => request.fmt(f),
+            Action::Certify { server, .. } => write!(f, "get a certificate from the quorum device {server}"),
+            Action::CopyCertificate { from } => write!(f, "copy the quorum device's certificate from {from}"),
             Action::AwaitOnline { .. } => f.write_str("wait until online"),
         }
     }
@@ -55,6 +66,13 @@ impl fmt::Display for Action {
 impl fmt::Display for Step {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: {}", self.hosts.join(", "), self.action)
+    }
+}
+
+impl fmt::Display for Plan {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "Nothing was done. The steps would be:")?;
+        self.steps.iter().try_for_each(|step| writeln!(f, "  {step}"))
     }
 }
 
@@ -71,7 +89,7 @@ impl fmt::Display for Stopped {
         };
         list(f, "Done so far", &self.done)?;
         list(f, "Not done", &self.missing)?;
-        f.write_str("Mend what is named above, then type the same command again: it does the rest.")
+        f.write_str("Fix the problem above and run the same command again: it continues from here.")
     }
 }
 
@@ -93,6 +111,16 @@ impl Plan {
             voice.begin(step);
             let failures = match &step.action {
                 Action::Ask(request) => ask(fleet, step, request, voice),
+                Action::Certify { server, cluster } => {
+                    let one = |host: &String| {
+                        certify(fleet, host, server, cluster).map(|()| voice.done(step, host)).err()
+                    };
+                    step.hosts.iter().filter_map(one).collect()
+                }
+                Action::CopyCertificate { from } => match exported(fleet, from) {
+                    Ok(import) => ask(fleet, step, &Request::Certificate(import), voice),
+                    Err(failure) => vec![failure],
+                },
                 Action::AwaitOnline { seconds, seen } => {
                     let request = Request::AwaitOnline { seconds: *seconds, seen: seen.clone() };
                     ask(fleet, step, &request, voice)
@@ -114,7 +142,8 @@ fn ask(fleet: &Fleet, step: &Step, request: &Request, voice: &mut dyn Voice) -> 
         match answer {
             Ok(answer) => {
                 if let Answer::Note(text) = answer {
-                    voice.note(&host, &text);
+                    let own = format!("{host}: ");
+                    text.lines().for_each(|line| voice.note(&host, line.trim_start_matches(&own)));
                 }
                 voice.done(step, &host);
             }
@@ -122,4 +151,24 @@ fn ask(fleet: &Fleet, step: &Step, request: &Request, voice: &mut dyn Voice) -> 
         }
     }
     failures
+}
+
+/// The error has the host and what went wrong there.
+fn certificate(fleet: &Fleet, host: &str, job: CertificateJob) -> Result<crate::Secret, (String, String)> {
+    fleet.content(host, &Request::Certificate(job)).map_err(|trouble| (host.to_owned(), trouble.to_string()))
+}
+
+fn certify(fleet: &Fleet, node: &str, server: &str, cluster: &str) -> Result<(), (String, String)> {
+    let authority = certificate(fleet, server, CertificateJob::ServerAuthority)?;
+    let request =
+        certificate(fleet, node, CertificateJob::Request { authority, cluster: cluster.to_owned() })?;
+    let signed = certificate(fleet, server, CertificateJob::Sign { request, cluster: cluster.to_owned() })?;
+    certificate(fleet, node, CertificateJob::Accept { certificate: signed }).map(drop)
+}
+
+fn exported(fleet: &Fleet, node: &str) -> Result<CertificateJob, (String, String)> {
+    Ok(CertificateJob::Import {
+        authority: certificate(fleet, node, CertificateJob::ExportAuthority)?,
+        identity: certificate(fleet, node, CertificateJob::ExportIdentity)?,
+    })
 }

@@ -22,7 +22,7 @@ const CONNECTIONS: usize = 64;
 const STRANGERS: usize = 4;
 
 /// How long a connection may take to say who it is and what it wants.
-const GREETING: Duration = Duration::from_secs(10);
+const GREETING: Duration = Duration::from_secs(20);
 
 /// How often certificates are looked at, and lists of hosts compared.
 const UPKEEP: Duration = Duration::from_secs(60 * 60);
@@ -125,6 +125,11 @@ fn look_after(places: &Places) -> io::Result<()> {
         by = removed_by.join(" "),
         "this host was removed from its cluster while it was away: it stays down until it joins again"
     );
+    // one that is in another cluster by now, or in none, has nothing to stop
+    if !crate::facts::nodes(places).iter().any(|node| removed_by.contains(node)) {
+        return Ok(());
+    }
+    crate::files::replace(&places.removed(), b"", crate::PRIVATE, None)?;
     for job in [Job::Disable, Job::StopManager, Job::StopCorosync] {
         units::run(places, job).map_err(|refusal| io::Error::other(refusal.text))?;
     }
@@ -134,6 +139,7 @@ fn look_after(places: &Places) -> io::Result<()> {
 impl Service {
     async fn answer(&self, stream: TcpStream, peer: SocketAddr) -> io::Result<()> {
         let identity = Identity::load(&self.places)?;
+        stream.set_nodelay(true)?;
         let config = tls::server(&identity).map_err(io::Error::other)?;
         let accept = TlsAcceptor::from(Arc::new(config)).accept(stream);
         let mut stream = timeout(GREETING, accept).await??;

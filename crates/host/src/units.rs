@@ -61,6 +61,14 @@ pub fn run(places: &Places, job: Job) -> Result<()> {
         Job::Disable => set_enabled(&with_device(&[COROSYNC, manager()]), false),
         Job::Reload => reload(),
         Job::Kill => kill(),
+        Job::StartDevice => {
+            set_enabled(&[DEVICE], is_enabled(COROSYNC))?;
+            // Debian starts it at installation, where it fails until systemd gives up
+            let _ = systemctl("reset-failed", &[DEVICE]);
+            if running().0 { systemctl("restart", &[DEVICE]) } else { Ok(()) }
+        }
+        Job::StopDevice if !crate::program::is_installed("corosync-qdevice") => Ok(()),
+        Job::StopDevice => set_enabled(&[DEVICE], false).and_then(|()| systemctl("stop", &[DEVICE])),
     }
 }
 
@@ -86,7 +94,7 @@ fn kill() -> Result<()> {
 fn uses_device(places: &Places) -> bool {
     let text = std::fs::read_to_string(places.corosync_conf()).unwrap_or_default();
     let whole = change::corosync::parse(&text).unwrap_or_default();
-    whole.section("quorum").is_some_and(|quorum| quorum.section("device").is_some())
+    whole.quorum_device().is_some()
 }
 
 fn start(places: &Places, units: &[&str]) -> Result<()> {
@@ -102,8 +110,27 @@ fn start(places: &Places, units: &[&str]) -> Result<()> {
     started
 }
 
+pub fn is_enabled(unit: &str) -> bool {
+    crate::program::output(&["systemctl", "is-enabled", unit]).is_ok()
+}
+
+/// Starts and enables the host service, unless the package has done so.
+///
+/// # Errors
+/// Why other hosts cannot reach this one.
+pub fn ensure_served() -> std::result::Result<(), String> {
+    if is_served() {
+        return Ok(());
+    }
+    let started =
+        crate::program::output(&["systemctl", "enable", "--quiet", "--now", "systole-host.service"]);
+    started
+        .map(drop)
+        .map_err(|why| format!("other hosts cannot reach this one: {why}; run 'systole host serve'"))
+}
+
 /// Whether this host's own service answers, and will do so after the next boot.
-pub fn is_served() -> bool {
+fn is_served() -> bool {
     let local = std::net::SocketAddr::from(([127, 0, 0, 1], crate::PORT));
     std::fs::symlink_metadata("/etc/systemd/system/multi-user.target.wants/systole-host.service").is_ok()
         && std::net::TcpStream::connect_timeout(&local, std::time::Duration::from_secs(1)).is_ok()

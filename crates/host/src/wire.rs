@@ -12,17 +12,21 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use crate::facts::Facts;
 use crate::hosts::{Host, Hosts};
 use crate::identity::Trust;
+use crate::secrets::Secrets;
 use crate::{Places, Secret};
 
 /// Number of this protocol: hosts with another one refuse each other.
 pub const PROTOCOL: u32 = 1;
 
-/// Tells a command that others ask all hosts: it is for this one only.
+/// Tells a command that others ask all hosts: it is for this one only. The value is this host's name.
 pub const THIS_HOST: &str = "SYSTOLE_THIS_HOST";
 
 /// Largest message of a known host, and of one that nobody knows yet.
 pub const MAX_MESSAGE: u32 = 4 << 20;
 pub const MAX_FIRST_MESSAGE: u32 = 64 << 10;
+
+/// Largest answer with a support bundle, whose bytes take two characters each.
+const MAX_REPORT: u32 = 256 << 20;
 
 /// Everything that a host can be asked for.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -55,6 +59,21 @@ pub enum Request {
         file: File,
         content: Secret,
         replaces: Option<String>,
+    },
+    /// Replace the stored CIB of a stopped node.
+    PutCib(Secret),
+    /// Set the property `cluster-name`, in the running cluster or in the stored CIB.
+    NameCluster(String),
+    FetchSecrets,
+    PutSecrets(Secrets),
+    /// One step of giving the cluster a certificate for its quorum device.
+    Certificate(CertificateJob),
+    /// This host's part of a support bundle, as a compressed archive.
+    Report {
+        from: String,
+        to: String,
+        masks: Vec<String>,
+        with_logs: bool,
     },
     /// Open the ports of the cluster in the firewall that runs, if one does.
     OpenPorts,
@@ -108,6 +127,40 @@ pub enum Job {
     Reload,
     /// End everything at once; resources go on running.
     Kill,
+    /// Restart the quorum device's client if Corosync runs, and enable it if Corosync is enabled.
+    StartDevice,
+    /// Stop and disable it.
+    StopDevice,
+}
+
+/// In the order of rule 6.8.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub enum CertificateJob {
+    /// On the server: the certificate of its authority.
+    ServerAuthority,
+    /// On one node: a new key, and a signing request for it.
+    Request {
+        authority: Secret,
+        cluster: String,
+    },
+    /// On the server.
+    Sign {
+        request: Secret,
+        cluster: String,
+    },
+    /// On the node that made the request.
+    Accept {
+        certificate: Secret,
+    },
+    /// On a node that has them: the authority's certificate; the cluster's key and certificate as PKCS #12.
+    ExportAuthority,
+    ExportIdentity,
+    /// On the other nodes.
+    Import {
+        authority: Secret,
+        identity: Secret,
+    },
+    Remove,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -119,6 +172,8 @@ pub enum Answer {
     Hosts(Hosts),
     Facts(Box<Facts>),
     Files(Shared),
+    Secrets(Secrets),
+    Content(Secret),
 }
 
 /// A host's reason for not doing something.
@@ -169,9 +224,14 @@ impl Request {
         Duration::from_secs(match self {
             Request::Leave { .. } | Request::Run(Job::StopManager) => 35 * 60,
             Request::Run(_) | Request::Forget { .. } | Request::SelfFencing { .. } => 150,
+            Request::Report { .. } | Request::Certificate(_) => 300,
             Request::AwaitOnline { seconds, .. } => seconds.saturating_add(30),
-            _ => 30,
+            _ => 60,
         })
+    }
+
+    pub(crate) fn largest_answer(&self) -> u32 {
+        if matches!(self, Request::Report { .. }) { MAX_REPORT } else { MAX_MESSAGE }
     }
 
     /// What it is, for the log: nothing that is secret.
@@ -196,6 +256,15 @@ impl fmt::Display for Request {
             Request::Hosts(_) => "tell the known hosts",
             Request::Fetch => "read the cluster's files",
             Request::Put { file, .. } => return write!(f, "write {file}"),
+            Request::PutCib(_) => "write cib.xml",
+            Request::NameCluster(_) => "set the property cluster-name",
+            Request::FetchSecrets => "read the secret parameters",
+            Request::PutSecrets(_) => "write the secret parameters",
+            Request::Certificate(CertificateJob::Remove) => "remove the quorum device's certificate",
+            Request::Certificate(_) => "set up the quorum device's certificate",
+            Request::Report { .. } => "collect a report",
+            Request::Run(Job::StartDevice) => "start the quorum device's client",
+            Request::Run(Job::StopDevice) => "stop the quorum device's client",
             Request::OpenPorts => "open the cluster's ports in the firewall",
             Request::Run(Job::Start) => "start the cluster",
             Request::Run(Job::StopManager) => "stop the cluster manager and its resources",
@@ -204,12 +273,12 @@ impl fmt::Display for Request {
             Request::Run(Job::Disable) => "do not start the cluster at boot",
             Request::Run(Job::Reload) => "have Corosync read its configuration again",
             Request::Run(Job::Kill) => "kill the cluster's processes",
-            Request::SelfFencing { .. } => "set or show how the host fences itself",
+            Request::SelfFencing { words } => return write!(f, "sbd {}", words.join(" ")),
             Request::AwaitOnline { .. } => "wait until online",
             Request::Leave { .. } => "stop, and put aside what there is of a cluster",
             Request::Forget { node } => return write!(f, "forget node {node}"),
-            Request::TakeTurn { .. } => "hold off other changes of the membership",
-            Request::EndTurn { .. } => "allow other changes of the membership",
+            Request::TakeTurn { .. } => "lock the membership",
+            Request::EndTurn { .. } => "unlock the membership",
         })
     }
 }

@@ -61,7 +61,7 @@ pub fn backup(options: &Options, file: Option<&str>) -> Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// `config restore --local [FILE]`: puts the files back while nothing of the cluster runs here.
+/// `config restore [--local] [FILE]`: puts the files back on all nodes or on this one, while the cluster is stopped.
 pub fn restore(options: &Options, file: Option<&str>) -> Result<ExitCode> {
     let unreadable = |error: &dyn std::fmt::Display| format!("unable to read the tarball: {error}");
     let content = match file {
@@ -78,11 +78,14 @@ pub fn restore(options: &Options, file: Option<&str>) -> Result<ExitCode> {
         return Err("Unsupported version of the tarball, cannot restore the configuration".into());
     }
     if !options.flag("--local") {
-        return Err(
-            "restoring all nodes at once is not part of Systole yet: run 'pcs config restore --local' on each of them, or \
-             'systole restore' for a new cluster"
-                .into(),
-        );
+        let cib = Secret::from(member(CIB).map_err(|error| unreadable(&error))?);
+        let shared =
+            SHARED.iter().filter_map(|(kind, name)| Some((*kind, member(name).ok()?.into()))).collect();
+        crate::hosts::carry_out(options, |command| command.put_back(&shared, cib))?;
+        return Ok(ExitCode::SUCCESS);
+    }
+    if options.flag("--dry-run") {
+        return Err("Only one of '--dry-run', '--local' can be used".into());
     }
     if host::running() != (false, false) {
         return Err("Cluster is currently running on this node. You need to stop the cluster in order to restore the configuration.".into());

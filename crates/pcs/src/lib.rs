@@ -95,6 +95,7 @@ fn dispatch(options: &Options, words: &[String]) -> Result<ExitCode> {
     let context = Context { options, upgraded };
     declared::check(options, words)?;
     check_format(options)?;
+    hosts::set_request_timeout(options)?;
     match group.as_str() {
         "resource" => context.resource(rest),
         "stonith" => context.stonith(rest),

@@ -5,6 +5,7 @@ use std::process::{Command, ExitCode, Output};
 use super::words::{Failure, Options, Result};
 
 const UNIT: &str = "corosync-qnetd";
+const CERTIFICATES: &str = "/etc/corosync/qnetd/nssdb";
 
 pub fn run(options: &Options, words: &[&str]) -> Result<ExitCode> {
     let (verb, model, rest) = match words {
@@ -33,7 +34,12 @@ pub fn run(options: &Options, words: &[&str]) -> Result<ExitCode> {
 }
 
 fn setup(options: &Options) -> Result<()> {
-    done("initialize", &["corosync-qnetd-certutil", "-i"])?;
+    // Debian's package has made them already
+    if !std::path::Path::new(CERTIFICATES).join("cert9.db").exists() {
+        done("initialize", &["corosync-qnetd-certutil", "-i"])?;
+        // the service runs in this group where there is one
+        command(&["chgrp", "-R", "coroqnetd", CERTIFICATES])?;
+    }
     eprintln!("Quorum device 'net' initialized");
     for (flag, verb) in [("--enable", "enable"), ("--start", "start")] {
         if options.flag(flag) {
@@ -60,7 +66,6 @@ fn destroy(options: &Options) -> Result<()> {
     }
     control("stop")?;
     control("disable")?;
-    const CERTIFICATES: &str = "/etc/corosync/qnetd/nssdb";
     match std::fs::remove_dir_all(CERTIFICATES) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
             return Err(format!("Unable to remove {CERTIFICATES}: {error}").into());

@@ -41,7 +41,7 @@ impl Options {
     }
 }
 
-const FLAGS: [&str; 40] = [
+const FLAGS: [&str; 42] = [
     "--help",
     "--version",
     "--fullhelp",
@@ -79,13 +79,15 @@ const FLAGS: [&str; 40] = [
     "--no-strict",
     "--no-cluster-uuid",
     "--no-keys-sync",
+    "--pacemaker",
+    "--corosync",
     "--overwrite",
     "--no-watchdog-validation",
     // of commands across hosts; with all others it never gets here
     "--dry-run",
 ];
 
-const VALUES: [&str; 26] = [
+const VALUES: [&str; 33] = [
     "--booth-conf",
     "--booth-key",
     "--group",
@@ -109,6 +111,13 @@ const VALUES: [&str; 26] = [
     "--miss_count_const",
     "--fail_recv_const",
     "--netmtu",
+    "--rrpmode",
+    "--addr0",
+    "--addr1",
+    "--mcast0",
+    "--mcast1",
+    "--mcastport0",
+    "--mcastport1",
     "--wait_for_all",
     "--auto_tie_breaker",
     "--last_man_standing",

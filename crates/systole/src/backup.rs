@@ -41,6 +41,8 @@ struct Backup {
     corosync_conf: String,
     keys: BTreeMap<File, Secret>,
     cib: String,
+    #[serde(default)]
+    secrets: host::secrets::Secrets,
 }
 
 pub fn save(arguments: &Save) -> ExitCode {
@@ -73,7 +75,8 @@ fn write(arguments: &Save) -> Result<(), String> {
     let cib = cib.map_err(|problem| problem.message)?;
     let day = jiff::Zoned::now().strftime("%Y-%m-%d").to_string();
     let file = arguments.file.clone().unwrap_or_else(|| format!("{cluster}-{day}.backup").into());
-    let backup = Backup { format: FORMAT, cluster, corosync_conf, keys: files, cib };
+    let secrets = host::secrets::read(&places).map_err(|error| error.to_string())?;
+    let backup = Backup { format: FORMAT, cluster, corosync_conf, keys: files, cib, secrets };
     host::save_private(&file, &backup).map_err(|error| error.to_string())?;
     println!("{} has the configuration and the keys of {}.", file.display(), backup.cluster);
     Ok(())
@@ -93,13 +96,23 @@ fn read(file: &std::path::Path) -> Result<Backup, String> {
 /// A new cluster with one node, which gets the old configuration when it runs.
 fn bring_back(backup: &Backup, how: &crate::cluster::How) -> Result<(), String> {
     let document = commands::files::parse(backup.cib.clone()).map_err(|problem| problem.message)?;
-    let old = Configuration::new(document);
+    let mut old = Configuration::new(document);
+    // a node without a watchdog leaves a cluster that relies on watchdogs
+    for pair in old.section("crm_config").map(|section| old.descendants(section)).unwrap_or_default() {
+        if old.attribute(pair, "name").ends_with("-watchdog-timeout") && old.attribute(pair, "value") != "0" {
+            old.document.set_attribute(pair, "value", "0");
+            println!(
+                "Watchdog fencing is left out: run 'systole fence setup watchdog' when all nodes have joined."
+            );
+        }
+    }
     let mut shared: Shared = backup.keys.clone();
     shared.insert(File::CorosyncConf, Secret::from(&backup.corosync_conf));
     crate::cluster::restore(&shared, how).map_err(|failure| failure.to_string())?;
     if how.dry_run {
         return Ok(());
     }
+    host::secrets::write(&Places::system(), &backup.secrets).map_err(|error| error.to_string())?;
     let mut session = Session::open(None).map_err(|problem| problem.message)?;
     session
         .edit("systole", |configuration: &mut Configuration| -> Result<(), Problem> {

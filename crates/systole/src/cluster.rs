@@ -4,22 +4,18 @@ use std::io::{Read, Write};
 use std::os::unix::process::CommandExt;
 use std::process::ExitCode;
 
-use change::Configuration;
+use change::corosync::Transport;
 use clap::Subcommand;
-use commands::Session;
 use host::Places;
 use host::cluster::setup::After;
 use host::cluster::{self, Failure};
 use host::identity::{Identity, host_name};
 use host::invitation::Invitation;
-use host::plan::{Plan, Step, Voice};
 use host::wire::Shared;
 
-use crate::fencing::Overview;
+use crate::fencing;
 use crate::host_service::{HOUR, invite, start_service};
-
-/// Seconds that a new node has until it is online.
-const PATIENCE: u64 = 60;
+use crate::steps::with;
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
@@ -64,9 +60,9 @@ pub enum Command {
 
 #[derive(Debug, clap::Args)]
 pub struct How {
-    /// Address of this host for the cluster's traffic
+    /// Address or network interface of this host for the cluster's traffic; once for each link
     #[arg(long)]
-    address: Option<String>,
+    address: Vec<String>,
     /// Also if this host is in a cluster already, which it leaves, or if its clock is wrong
     #[arg(long)]
     force: bool,
@@ -96,34 +92,15 @@ pub fn run(command: Command) -> ExitCode {
     }
 }
 
-fn after() -> After {
-    After { enable: true, start: true, wait: Some(PATIENCE), keep_keys: false }
-}
-
-/// Carries a command out, or shows its plan.
-fn with(
-    force: bool,
-    skip_offline: bool,
-    dry_run: bool,
-    work: impl FnOnce(&mut cluster::Command) -> cluster::Result<Plan>,
-) -> cluster::Result<Plan> {
-    let places = Places::system();
-    let plan =
-        work(&mut cluster::Command { places: &places, voice: &mut Steps, force, skip_offline, dry_run })?;
-    if dry_run {
-        println!("This would be done:");
-        plan.steps.iter().for_each(|step| println!("  {step}"));
-    }
-    Ok(plan)
-}
-
 fn init(name: &str, how: &How) -> cluster::Result<()> {
     let places = Places::system();
     if !how.dry_run && is_node_of(&places, name) {
         println!("{} is a node of {name} already.", host_name());
         return welcome(&places);
     }
-    with(how.force, false, how.dry_run, |command| command.init(name, how.address.as_deref(), &after()))?;
+    with(how.force, false, how.dry_run, |command| {
+        command.init(name, &how.address, Transport::Knet, &After::ONLINE)
+    })?;
     if how.dry_run {
         return Ok(());
     }
@@ -133,7 +110,7 @@ fn init(name: &str, how: &How) -> cluster::Result<()> {
 
 /// Makes this host the first node of a cluster like one of old.
 pub fn restore(shared: &Shared, how: &How) -> cluster::Result<()> {
-    with(how.force, false, how.dry_run, |command| command.restore(shared, how.address.as_deref(), &after()))
+    with(how.force, false, how.dry_run, |command| command.restore(shared, &how.address, &After::ONLINE))
         .map(drop)
 }
 
@@ -147,9 +124,8 @@ fn is_node_of(places: &Places, name: &str) -> bool {
 /// How the next host comes in.
 pub fn welcome(places: &Places) -> cluster::Result<()> {
     start_service();
-    tell_next(places)?;
-    tell_fencing();
-    Ok(())
+    fencing::offer();
+    tell_next(places)
 }
 
 /// The line to type on another host.
@@ -157,17 +133,6 @@ fn tell_next(places: &Places) -> cluster::Result<()> {
     let invitation = invite(places, HOUR)?;
     println!("\nOn the next host, if there is one, within an hour:\n\n    systole cluster join {invitation}");
     Ok(())
-}
-
-/// A cluster that cannot fence starts nothing, and nobody should have to find that out.
-fn tell_fencing() {
-    println!("\nServices start when the cluster can fence its nodes. For that this host has:");
-    let ways = host::power::ways_to_fence();
-    ways.iter().for_each(|way| println!("  - {way}"));
-    if ways.is_empty() {
-        println!("  - nothing that was found: a power switch or a shared disk does it as well");
-    }
-    println!("  - for a trial only: 'pcs property set stonith-enabled=false'");
 }
 
 fn join(invitation: &str, how: &How, skip_offline: bool) -> cluster::Result<()> {
@@ -179,29 +144,15 @@ fn join(invitation: &str, how: &How, skip_offline: bool) -> cluster::Result<()> 
     let invitation: Invitation = text.parse().map_err(Failure::Other)?;
     start_service();
     with(how.force, skip_offline, how.dry_run, |command| {
-        command.join(&invitation, how.address.as_deref(), &after())
+        command.join(&invitation, &how.address, &After::ONLINE)
     })?;
     if how.dry_run {
         return Ok(());
     }
     let places = Places::system();
     let identity = Identity::load(&places)?;
-    println!("{} is a node of the cluster now, beside {}.", identity.name, identity.others().join(", "));
-    tell_next(&places)?;
-    if !can_fence() {
-        tell_fencing();
-    }
-    Ok(())
-}
-
-/// Whether every node can be fenced, as far as the configuration says.
-fn can_fence() -> bool {
-    let cib = Session::open(None).and_then(|mut session| session.cib());
-    cib.is_ok_and(|document| {
-        let configuration = Configuration::new(document);
-        let (cib, _) = cib::Cib::from_document(&configuration.document);
-        Overview::of(&configuration, &cib).warnings().is_empty()
-    })
+    println!("{} has joined. The nodes are: {}.", identity.name, host::facts::nodes(&places).join(", "));
+    welcome(&places)
 }
 
 /// Every user can read the words of a running command. So this one goes on as another, which reads the invitation from
@@ -218,20 +169,5 @@ fn pass_on(invitation: &str) -> Failure {
     match go_on() {
         Ok(never) => match never {},
         Err(error) => error.into(),
-    }
-}
-
-/// Tells each step when it begins.
-struct Steps;
-
-impl Voice for Steps {
-    fn begin(&mut self, step: &Step) {
-        println!("  {step}");
-    }
-
-    fn done(&mut self, _: &Step, _: &str) {}
-
-    fn note(&mut self, host: &str, text: &str) {
-        println!("  {host}: {text}");
     }
 }

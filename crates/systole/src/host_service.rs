@@ -4,6 +4,7 @@ use std::process::ExitCode;
 
 use clap::Subcommand;
 use host::cluster;
+use host::facts::Facts;
 use host::fleet::Fleet;
 use host::identity::Identity;
 use host::invitation::{self, Invitation};
@@ -38,6 +39,16 @@ enum Command {
     },
     /// Show the known hosts
     Status,
+    /// Send this host's corosync.conf, keys and secret parameters to nodes that have missed a change
+    #[command(after_help = "Example:\n  systole host sync --dry-run")]
+    Sync {
+        /// Go on if nodes cannot be reached
+        #[arg(long)]
+        skip_offline: bool,
+        /// Show what would be done, and do nothing
+        #[arg(long)]
+        dry_run: bool,
+    },
     /// No longer trust a host
     Forget { host: String },
 }
@@ -70,6 +81,9 @@ pub fn run(arguments: Arguments) -> ExitCode {
             start_service();
             invite(&places, lifetime).map(|invitation| println!("systole cluster join {invitation}"))
         }
+        Command::Sync { skip_offline, dry_run } => {
+            crate::steps::with(false, skip_offline, dry_run, |command| command.synchronize()).map(drop)
+        }
         Command::Status => return status(&places),
         Command::Forget { host } => cluster::forget(&places, &host).and_then(|found| match found {
             true => Ok(()),
@@ -91,17 +105,21 @@ pub fn invite(places: &Places, lifetime: i64) -> cluster::Result<Invitation> {
 
 /// Without it nobody can join; the package has it running already.
 pub fn start_service() {
-    if host::is_served() {
-        return;
+    if let Err(why) = host::ensure_served() {
+        eprintln!("Warning: {why}");
     }
-    let unit = "systole-host.service";
-    let started = std::process::Command::new("systemctl").args(["enable", "--quiet", "--now", unit]).output();
-    let why = match started {
-        Ok(output) if output.status.success() => return,
-        Ok(output) => String::from_utf8_lossy(&output.stderr).trim().to_owned(),
-        Err(error) => format!("systemctl: {error}"),
-    };
-    eprintln!("Warning: other hosts cannot reach this one: {why}; 'systole host serve' answers them as well");
+}
+
+/// What a node of the same cluster has otherwise than this host.
+fn differences(own: &Facts, other: &Facts) -> Vec<String> {
+    let name = |facts: &Facts| facts.cluster.as_ref().map(|cluster| cluster.name.clone());
+    if name(own) != name(other) {
+        return Vec::new();
+    }
+    let files = own.digests.iter().filter(|(file, digest)| other.digests.get(file) != Some(digest));
+    let certificate = (own.has_device_certificate && !other.has_device_certificate)
+        .then(|| "quorum device certificate".to_owned());
+    files.map(|(file, _)| file.to_string()).chain(certificate).collect()
 }
 
 fn status(places: &Places) -> ExitCode {
@@ -119,7 +137,7 @@ fn status(places: &Places) -> ExitCode {
         identity.valid_until()
     );
     println!("Fingerprint of these hosts: {}\n", identity.fingerprint());
-    let mut all_fine = true;
+    let (own, mut all_fine) = (host::facts::gather(places, &[]), true);
     for (host, answer) in fleet.ask_all(&identity.hosts().names(), &Request::Check { addresses: Vec::new() })
     {
         let text = match answer {
@@ -127,7 +145,15 @@ fn status(places: &Places) -> ExitCode {
                 (Some(cluster), node) if !cluster.is_example => {
                     let state =
                         if node.as_ref().is_some_and(|node| node.is_online) { "online" } else { "offline" };
-                    format!("node of {}, {state}", cluster.name)
+                    let differing = differences(&own, &facts).join(", ");
+                    all_fine &= differing.is_empty();
+                    match differing.is_empty() {
+                        true => format!("node of {}, {state}", cluster.name),
+                        false => format!(
+                            "node of {}, {state}; differs in {differing} ('systole host sync' sends this host's)",
+                            cluster.name
+                        ),
+                    }
                 }
                 _ => "in no cluster".to_owned(),
             },

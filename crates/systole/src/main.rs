@@ -22,6 +22,7 @@ mod node;
 mod schemas;
 mod simulate;
 mod status;
+mod steps;
 mod survive;
 mod trial;
 mod undo;

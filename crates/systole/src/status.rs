@@ -53,6 +53,11 @@ pub fn run(arguments: &Arguments) -> ExitCode {
         Ok(_) => ExitCode::SUCCESS,
         Err(problem) => {
             eprintln!("systole status: {problem}");
+            if host::Places::system().removed().exists() {
+                eprintln!(
+                    "This host was removed from its cluster, and stays down until 'systole cluster join --force'."
+                );
+            }
             ExitCode::from(problem.code)
         }
     }

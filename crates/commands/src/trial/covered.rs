@@ -45,7 +45,18 @@ const NOT_COVERED: [(&str, &[&str]); 2] = [
 ];
 
 /// Commands across hosts, which show their plan instead of what follows in the cluster.
-const SHOWS_PLAN: [&str; 10] = [
+const SHOWS_PLAN: &[&str] = &[
+    "cluster start",
+    "cluster stop",
+    "cluster enable",
+    "cluster disable",
+    "cluster destroy",
+    "cluster sync",
+    "cluster node add-outside",
+    "cluster node rename-corosync",
+    "config restore",
+    "stonith sbd enable",
+    "stonith sbd disable",
     "cluster authkey",
     "cluster setup",
     "cluster node add",
@@ -58,11 +69,31 @@ const SHOWS_PLAN: [&str; 10] = [
     "quorum device",
 ];
 
+const CRM_SHOWS_PLAN: &[&str] = &[
+    "cluster init",
+    "cluster join",
+    "cluster remove",
+    "cluster rename",
+    "cluster start",
+    "cluster stop",
+    "cluster restart",
+    "cluster enable",
+    "cluster disable",
+    "corosync link",
+    "corosync push",
+    "corosync pull",
+];
+
 /// Whether the command reads `--dry-run` itself.
 pub fn shows_plan(name: &str, words: &[String]) -> bool {
     let said =
         words.iter().filter(|word| !word.starts_with('-')).take(3).cloned().collect::<Vec<_>>().join(" ");
-    name == "pcs" && SHOWS_PLAN.iter().any(|start| said == *start || said.starts_with(&format!("{start} ")))
+    let showing = match name {
+        "pcs" => SHOWS_PLAN,
+        "crm" => CRM_SHOWS_PLAN,
+        _ => &[],
+    };
+    showing.iter().any(|start| said == *start || said.starts_with(&format!("{start} ")))
 }
 
 /// Why the command cannot be tried, if so.
@@ -122,6 +153,6 @@ mod tests {
         }
         let shows = |line: &str| shows_plan("pcs", &line.split(' ').map(str::to_owned).collect::<Vec<_>>());
         assert!(shows("cluster setup --start c a") && shows("cluster node add n3"));
-        assert!(!shows("cluster start --all") && !shows("cluster node clear x") && !shows("cluster destroy"));
+        assert!(shows("cluster start --all") && !shows("cluster node clear x") && !shows("cluster kill"));
     }
 }

@@ -1,49 +1,112 @@
-//! This host's cluster services (rule 5e.8.2).
+//! The cluster's hosts and their services (rules 5e.8.2 and 6.11).
+
+mod bootstrap;
 
 use std::process::Command as Process;
 
-use super::{Command, command};
+use commands::options::{NO_SHORT, Table, flag};
+use host::plan::{Action, Plan};
+use host::wire::{Job, Request};
+
+use super::{Command, command, ended};
+use crate::hosts::{Call, DRY_RUN, call, fleet};
 use crate::shell::{Done, Given, Shell, Trouble};
 
 pub const COMMANDS: &[Command] = &[
+    command(
+        "init",
+        &[],
+        "[OPTIONS…] [STAGE]",
+        0,
+        "make a new cluster, with this host as its first node",
+        bootstrap::init,
+    ),
+    command("join", &[], "[OPTIONS…]", 0, "add this host to a cluster", bootstrap::join),
+    command("remove", &[], "[OPTIONS…] [NODE]", 0, "take a node or the quorum device out", bootstrap::remove),
+    command(
+        "rename",
+        &[],
+        "NAME [--dry-run]",
+        1,
+        "another name for the cluster, from its next start on",
+        rename,
+    ),
     command("status", &[], "[NODE…]", 0, "services and links of this host", status),
-    command("start", &[], "[NODE…]", 0, "start the cluster's services here", services),
-    command("stop", &[], "[NODE…]", 0, "stop the cluster's services here", services),
-    command("restart", &[], "[NODE…]", 0, "stop and start them", services),
-    command("enable", &[], "[NODE…]", 0, "start them at boot", services),
-    command("disable", &[], "[NODE…]", 0, "do not start them at boot", services),
+    command("start", &[], "[--all] [NODE…]", 0, "start the cluster's services", services),
+    command("stop", &[], "[--all] [NODE…]", 0, "stop the cluster's services", services),
+    command("restart", &[], "[--all] [NODE…]", 0, "stop and start them", services),
+    command("enable", &[], "[--all] [NODE…]", 0, "start them at boot", services),
+    command("disable", &[], "[--all] [NODE…]", 0, "do not start them at boot", services),
+    command("health", &[], "", 0, "check the hosts and the cluster", health),
+    command("run", &["copy", "diff"], "…", 0, "refused: hosts give each other no shell", refuse),
     command("wait_for_startup", &[], "[NODE…]", 0, "until this node is online", wait),
 ];
 
-/// In the order in which they start.
-const SERVICES: [&str; 2] = ["corosync.service", "systole.service"];
+const SERVICES: [&str; 2] = ["corosync.service", "pacemaker.service"];
 
-fn systemctl(words: &[&str]) -> Result<bool, Trouble> {
-    let status = Process::new("systemctl").args(words).status();
-    status.map(|status| status.success()).map_err(|error| Trouble::new(format!("systemctl: {error}")))
+const ON_NODES: Table = Table {
+    tool: "crm cluster",
+    about: "the services of this host, or of the named nodes",
+    options: &[flag(NO_SHORT, "all", "On all nodes"), DRY_RUN],
+    examples: &["crm cluster start --all"],
+};
+
+fn services(shell: &mut Shell, given: &Given<'_>) -> Done {
+    let (jobs, result): (&[Job], _) = match given.name() {
+        "start" => (&[Job::Start], "started"),
+        "stop" => (&[Job::StopManager, Job::StopCorosync], "stopped"),
+        "restart" => (&[Job::StopManager, Job::StopCorosync, Job::Start], "started"),
+        "enable" => (&[Job::Enable], "is enabled"),
+        _ => (&[Job::Disable], "is disabled"),
+    };
+    call(shell, given, &ON_NODES, |call| {
+        let (hosts, mut plan) = (chosen(call)?, Plan::default());
+        call.with(|command| command.look(&fleet()?, &hosts, Vec::new(), false))?;
+        jobs.iter().for_each(|job| plan.then(&hosts, Request::Run(*job)));
+        if jobs.contains(&Job::Start) {
+            plan.add(&hosts, Action::AwaitOnline { seconds: 120, seen: hosts.clone() });
+        }
+        call.run(plan)?;
+        hosts.iter().for_each(|host| call.done(format!("The cluster stack {result} on {host}")));
+        Ok(())
+    })
 }
 
-fn services(_: &mut Shell, given: &Given<'_>) -> Done {
-    if !given.words.is_empty() {
-        return Err(Trouble::new("other hosts are not part of Systole yet: type it on each of them"));
+fn chosen(call: &Call) -> Result<Vec<String>, Trouble> {
+    match (call.given.has("all"), call.given.words.is_empty()) {
+        (true, false) => Err(Trouble::new("Should either use --all or specific node(s)")),
+        (false, true) => Ok(vec![fleet()?.identity().name.clone()]),
+        _ => call.nodes(),
     }
-    let verb = given.name();
-    let steps: Vec<Vec<&str>> = match verb {
-        "stop" => vec![vec!["stop", SERVICES[1]], vec!["stop", SERVICES[0]]],
-        "restart" => {
-            vec![vec!["stop", SERVICES[1]], vec!["restart", SERVICES[0]], vec!["start", SERVICES[1]]]
-        }
-        verb => SERVICES.iter().map(|service| vec![verb, *service]).collect(),
-    };
-    for step in steps {
-        if !systemctl(&step)? {
-            return Err(Trouble::told());
-        }
-    }
-    Ok(())
+}
+
+fn rename(shell: &mut Shell, given: &Given<'_>) -> Done {
+    call(shell, given, &Table { options: &[DRY_RUN], ..ON_NODES }, |call| {
+        let [name] = &call.given.words[..] else { return Err(Trouble::new("one name is expected")) };
+        call.carry_out(|command| command.rename(name, false))?;
+        call.done("To apply the change, run 'crm cluster restart --all' at a convenient time");
+        Ok(())
+    })
+}
+
+fn health(_: &mut Shell, _: &Given<'_>) -> Done {
+    let hosts = crate::own::run("host", &[]);
+    println!();
+    ended(hosts.max(crate::own::run("doctor", &[])))
+}
+
+fn refuse(_: &mut Shell, _: &Given<'_>) -> Done {
+    Err(Trouble::new(
+        "the host service runs no commands and copies no arbitrary files: use ssh for that, and 'crm corosync push' or \
+         'systole host sync' for the cluster's own files",
+    ))
 }
 
 fn status(_: &mut Shell, _: &Given<'_>) -> Done {
+    let conf = super::corosync::text().unwrap_or_default();
+    if let Some(name) = crate::corosync_conf::get(&conf, "totem.cluster_name").last() {
+        println!("Name: {name}\n");
+    }
     println!("Services:");
     for service in SERVICES {
         let output = Process::new("systemctl").args(["is-active", service]).output();

@@ -1,4 +1,7 @@
-//! Configuration of the messaging layer on this host (rule 5e.8).
+//! Configuration of the messaging layer (rules 5e.8 and 6.11.3).
+
+pub mod links;
+mod nodes;
 
 use std::path::PathBuf;
 use std::process::Command as Process;
@@ -11,7 +14,11 @@ pub const COMMANDS: &[Command] = &[
     command("status", &[], "[ring|quorum|qdevice|qnetd|cpg]", 0, "its links, or its quorum", status),
     command("show", &[], "", 0, "the configuration file", show),
     command("get", &[], "SECTION.NAME", 1, "one value, such as totem.cluster_name", read),
-    command("set", &[], "SECTION.NAME VALUE", 2, "change one value in the file", set),
+    command("set", &[], "SECTION.NAME VALUE [INDEX]", 2, "change one value in the file", set),
+    command("edit", &[], "", 0, "change the file in an editor", edit),
+    command("push", &[], "[NODE…]", 0, "copy the file to these nodes, or to all", nodes::push),
+    command("pull", &[], "NODE [--dry-run]", 1, "take the file of that node", nodes::pull),
+    command("diff", &[], "[--checksum] [NODE…]", 0, "compare the files of the nodes", nodes::diff),
     command("reload", &[], "", 0, "take the file into use on all hosts", reload),
     command("log", &[], "", 0, "its log file", log),
 ];
@@ -21,7 +28,7 @@ fn path() -> PathBuf {
     given.map_or_else(|| "/etc/corosync/corosync.conf".into(), PathBuf::from)
 }
 
-fn text() -> Result<String, Trouble> {
+pub fn text() -> Result<String, Trouble> {
     let path = path();
     std::fs::read_to_string(&path).map_err(|error| {
         Trouble::new(format!("no corosync configuration on this host: {}: {error}", path.display()))
@@ -61,9 +68,45 @@ fn read(_: &mut Shell, given: &Given<'_>) -> Done {
 
 fn set(_: &mut Shell, given: &Given<'_>) -> Done {
     let words = given.texts();
-    let new = changed(&text()?, words[0], words[1]).map_err(Trouble::new)?;
-    commands::replace_file(&path(), &new)?;
+    let index =
+        words.get(2).map(|word| word.parse().map_err(|_| Trouble::new(format!("'{word}' is no index"))));
+    replace(&changed(&text()?, words[0], words[1], index.transpose()?).map_err(Trouble::new)?)
+}
+
+fn edit(shell: &mut Shell, _: &Given<'_>) -> Done {
+    let old = text()?;
+    let file = scratch(&old)?;
+    run(
+        "sh",
+        &["-c", &format!("{} \"$1\"", shell.settings.editor()), "crm", &file.path().to_string_lossy()],
+    )?;
+    let new = std::fs::read_to_string(file.path()).map_err(|error| Trouble::new(error.to_string()))?;
+    if new != old {
+        replace(&new)?;
+        shell
+            .say
+            .info("Use 'crm corosync push' to copy the file to the other nodes, then 'crm corosync reload'");
+    }
     Ok(())
+}
+
+fn scratch(text: &str) -> Result<tempfile::NamedTempFile, Trouble> {
+    let file =
+        tempfile::NamedTempFile::new().and_then(|file| std::fs::write(file.path(), text).map(|()| file));
+    file.map_err(|error| Trouble::new(format!("temporary file: {error}")))
+}
+
+/// Writes the file, unless Corosync takes the old one and would refuse the new one.
+fn replace(new: &str) -> Done {
+    change::corosync::parse(new).map_err(Trouble::new)?;
+    let objection = |file: &std::path::Path| {
+        let output = Process::new("corosync").args(["-t", "-c"]).arg(file).output().ok()?;
+        (!output.status.success()).then(|| String::from_utf8_lossy(&output.stderr).trim().to_owned())
+    };
+    if let Some(why) = objection(scratch(new)?.path()).filter(|_| objection(&path()).is_none()) {
+        return Err(Trouble::new(format!("Corosync refuses the new file, so nothing was changed: {why}")));
+    }
+    Ok(commands::replace_file(&path(), new)?)
 }
 
 fn reload(_: &mut Shell, _: &Given<'_>) -> Done {

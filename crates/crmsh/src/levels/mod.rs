@@ -83,7 +83,7 @@ const LEVELS: &[Level] = &[
     },
     level("resource", "start, stop and move resources", resource::COMMANDS),
     level("node", "nodes and their attributes", node::COMMANDS),
-    level("cluster", "this host's cluster services", cluster::COMMANDS),
+    level("cluster", "hosts and their cluster services", cluster::COMMANDS),
     CIB,
     CIB_STATUS,
     RA,
@@ -91,7 +91,12 @@ const LEVELS: &[Level] = &[
     level("maintenance", "leave resources alone", maintenance::COMMANDS),
     HISTORY,
     level("script", "wizards: usual services from a few answers", script::COMMANDS),
-    level("corosync", "configuration of the messaging layer", corosync::COMMANDS),
+    Level {
+        name: "corosync",
+        about: "configuration of the messaging layer",
+        commands: corosync::COMMANDS,
+        below: &[LINK],
+    },
     level("options", "settings of this shell", options::COMMANDS),
 ];
 const RA: Level = level("ra", "agents", ra::COMMANDS);
@@ -99,6 +104,7 @@ const CIB: Level =
     Level { name: "cib", about: "shadow copies", commands: cib::COMMANDS, below: &[CIB_STATUS] };
 const CIB_STATUS: Level =
     level("cibstatus", "what would be done if the status were another", cibstatus::COMMANDS);
+const LINK: Level = level("link", "networks between the nodes", corosync::links::COMMANDS);
 const TICKET: Level = level("ticket", "tickets", site::TICKET);
 const HISTORY: Level = level("history", "what happened, from logs and plans", history::COMMANDS);
 const ASSIST: Level = level("assist", "constraints that take more than one object", configure::ASSIST);

@@ -6,11 +6,25 @@ use std::process::Command;
 use crate::facts::resolve;
 use crate::identity::host_name;
 
+/// One address for each link, from addresses, names or network interfaces; a single one if none is given.
+pub fn own_for_links(given: &[String]) -> Result<Vec<String>, String> {
+    if given.is_empty() {
+        return Ok(vec![own(None)?]);
+    }
+    given.iter().map(|one| own(Some(of_interface(one).as_ref().unwrap_or(one)))).collect()
+}
+
+fn of_interface(name: &str) -> Option<String> {
+    let line =
+        crate::program::output(&["ip", "-brief", "address", "show", "dev", name, "scope", "global"]).ok()?;
+    Some(line.split_whitespace().nth(2)?.split('/').next()?.to_owned())
+}
+
 /// The given one if it is this host's; else that of its name, or the only one that it has.
 ///
 /// # Errors
 /// The address is not this host's, or there are several to choose from.
-pub fn own(given: Option<&str>) -> Result<String, String> {
+fn own(given: Option<&str>) -> Result<String, String> {
     if let Some(given) = given {
         let found = resolve(given);
         return match found.addresses.first() {

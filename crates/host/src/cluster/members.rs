@@ -2,17 +2,20 @@
 
 use change::corosync;
 
-use super::preflight::Looked;
+use super::preflight::{Looked, Problem, Weight};
 use super::setup::After;
 use crate::Secret;
 use crate::plan::{Action, Plan};
+use crate::self_fencing::SelfFencing;
 use crate::wire::{File, Job, Request, Shared};
 
 /// A host that is to become a node.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Newcomer {
     pub name: String,
     pub addresses: Vec<String>,
+    /// Its watchdog and disks, where they differ from those of the other nodes.
+    pub devices: SelfFencing,
 }
 
 /// The configuration with the new node; as it is if an earlier attempt has added it already.
@@ -29,7 +32,14 @@ pub fn with(conf: &str, newcomer: &Newcomer) -> Result<String, String> {
 
 /// What is still to be done on the new host and on the others (rule 6.6.1). Nothing starts before everybody knows the
 /// new node: the membership would break for a minute otherwise.
-pub fn add(newcomer: &Newcomer, conf: &str, shared: &Shared, looked: &Looked, after: &After) -> Plan {
+pub fn add(
+    newcomer: &Newcomer,
+    conf: &str,
+    shared: &Shared,
+    inherited: Vec<Action>,
+    looked: &Looked,
+    after: &After,
+) -> Plan {
     let mut plan = Plan::default();
     let new = [newcomer.name.clone()];
     let content = Secret::from(conf);
@@ -49,6 +59,7 @@ pub fn add(newcomer: &Newcomer, conf: &str, shared: &Shared, looked: &Looked, af
             plan.then(&new, Request::Put { file: *file, content: key.clone(), replaces: None });
         }
     }
+    inherited.into_iter().for_each(|action| plan.add(&new, action));
     let others: Vec<String> = looked.keys().filter(|host| **host != newcomer.name).cloned().collect();
     spread(&mut plan, &others, &content, looked);
     if is_new {
@@ -66,31 +77,57 @@ pub fn add(newcomer: &Newcomer, conf: &str, shared: &Shared, looked: &Looked, af
 }
 
 /// Gives hosts the configuration that they do not have, and has one that runs load it for all.
-pub fn spread(plan: &mut Plan, hosts: &[String], conf: &Secret, looked: &Looked) {
-    let digest = conf.digest();
-    let has_it = |host: &&String| looked[*host].digests.get(&File::CorosyncConf) == Some(&digest);
-    let behind: Vec<String> = hosts.iter().filter(|host| !has_it(host)).cloned().collect();
-    plan.then(&behind, Request::Put { file: File::CorosyncConf, content: conf.clone(), replaces: None });
+fn spread(plan: &mut Plan, hosts: &[String], conf: &Secret, looked: &Looked) {
+    write(plan, hosts, File::CorosyncConf, conf, looked);
     // also when all have the file: an earlier attempt may have ended just before this
+    reload(plan, hosts, looked);
+}
+
+/// Writes a file on those of the hosts that have another.
+pub fn write(plan: &mut Plan, hosts: &[String], file: File, content: &Secret, looked: &Looked) {
+    let digest = content.digest();
+    let behind = hosts.iter().filter(|host| looked[*host].digests.get(&file) != Some(&digest));
+    plan.then(
+        &behind.cloned().collect::<Vec<_>>(),
+        Request::Put { file, content: content.clone(), replaces: None },
+    );
+}
+
+/// The first of the hosts that runs Corosync reloads it for its whole membership.
+pub fn reload(plan: &mut Plan, hosts: &[String], looked: &Looked) {
     if let Some(running) = hosts.iter().find(|host| looked[*host].corosync_runs) {
         plan.then(std::slice::from_ref(running), Request::Run(Job::Reload));
     }
 }
 
-/// What is to be done when a node goes (rule 6.6.2). `looked` has all hosts that answer.
-pub fn remove(name: &str, conf: &str, looked: &Looked) -> Result<Plan, String> {
-    let mut whole = corosync::parse(conf)?;
-    whole.remove_member(name);
+/// What speaks against the removal of a node.
+pub fn against_removal(name: &str, conf: &corosync::Section, looked: &Looked) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    let tie_breaker =
+        conf.quorum_device().and_then(|device| device.section("net")?.get("tie_breaker")?.parse().ok());
+    if conf.members().iter().any(|member| member.name == name && Some(member.id) == tie_breaker) {
+        let text = "it is the quorum device's tie breaker: run 'pcs quorum device update model tie_breaker=lowest' first";
+        problems.push(Problem::new(name, Weight::Fatal, text));
+    }
+    let node = looked.get(name).and_then(|facts| facts.node.as_ref());
+    if node.is_some_and(|node| node.loses_quorum_without(&[name.to_owned()])) {
+        problems.push(Problem::new(name, Weight::Forcible, "removing it will cause a loss of the quorum"));
+    }
+    problems
+}
+
+/// What is to be done when a node goes (rule 6.6.2). `conf` is without it; `looked` has all hosts that answer.
+pub fn remove(name: &str, conf: &str, looked: &Looked) -> Plan {
     let mut plan = Plan::default();
     if looked.contains_key(name) {
         plan.then(&[name.to_owned()], Request::Leave { alone: true });
     }
     let others: Vec<String> = looked.keys().filter(|host| *host != name).cloned().collect();
-    spread(&mut plan, &others, &Secret::from(whole.to_string()), looked);
+    spread(&mut plan, &others, &Secret::from(conf), looked);
     if let Some(running) = others.iter().find(|host| looked[*host].manager_runs) {
         plan.then(std::slice::from_ref(running), Request::Forget { node: name.to_owned() });
     }
-    Ok(plan)
+    plan
 }
 
 #[cfg(test)]
@@ -114,7 +151,8 @@ mod tests {
 
     #[test]
     fn all_know_the_new_node_before_it_starts() {
-        let newcomer = Newcomer { name: "b".to_owned(), addresses: vec!["10.0.0.2".to_owned()] };
+        let newcomer =
+            Newcomer { name: "b".to_owned(), addresses: vec!["10.0.0.2".to_owned()], ..Newcomer::default() };
         let conf = with(CONF, &newcomer).unwrap();
         assert_eq!(with(&conf, &newcomer).unwrap(), conf);
         let shared = Shared::from([(File::CorosyncKey, Secret::from("k"))]);
@@ -128,17 +166,18 @@ mod tests {
             "b: do not start the cluster at boot",
             "b: start the cluster",
         ];
-        assert_eq!(steps(&add(&newcomer, &conf, &shared, &looked(CONF), &after)), written);
-        let again = steps(&add(&newcomer, &conf, &shared, &looked(&conf), &after));
+        assert_eq!(steps(&add(&newcomer, &conf, &shared, Vec::new(), &looked(CONF), &after)), written);
+        let again = steps(&add(&newcomer, &conf, &shared, Vec::new(), &looked(&conf), &after));
         assert!(!again.contains(&written[2].to_owned()) && again.contains(&written[3].to_owned()));
     }
 
     #[test]
     fn a_node_that_goes_is_taken_out_of_all_others() {
-        let newcomer = Newcomer { name: "b".to_owned(), addresses: vec!["10.0.0.2".to_owned()] };
+        let newcomer =
+            Newcomer { name: "b".to_owned(), addresses: vec!["10.0.0.2".to_owned()], ..Newcomer::default() };
         let both = with(CONF, &newcomer).unwrap();
         assert_eq!(
-            steps(&remove("b", &both, &looked(&both)).unwrap()),
+            steps(&remove("b", CONF, &looked(&both))),
             [
                 "b: stop, and put aside what there is of a cluster",
                 "a: write corosync.conf",

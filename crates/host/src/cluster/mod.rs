@@ -2,28 +2,28 @@
 //! against it at once, and then does what is missing.
 
 mod address;
+mod joining;
 pub mod members;
 pub mod preflight;
+mod qdevice;
 mod reconfigure;
 pub mod setup;
 mod turn;
 
 use std::fmt;
 
-use change::corosync::{self, Setup};
+use change::corosync::{self, Setup, Transport};
 
 use crate::fleet::{self, Fleet, Trouble};
 use crate::identity::{Identity, host_name};
-use crate::invitation::Invitation;
 use crate::plan::{Plan, Stopped, Voice};
 use crate::wire::{Answer, File, Request, Shared};
-use crate::{Places, Secret, now};
+use crate::{Places, now};
 
-use members::Newcomer;
 use preflight::{Looked, Problem, Weight};
 use setup::{After, Draft};
 
-pub use address::own as own_address;
+pub use address::own_for_links as own_addresses;
 
 pub use crate::operations::shared;
 
@@ -133,152 +133,57 @@ impl Command<'_> {
 
     /// Makes this host the first node of a cluster that is like one of old: with its options and keys, and without its
     /// nodes.
-    pub fn restore(&mut self, shared: &Shared, address: Option<&str>, after: &After) -> Result<Plan> {
-        let (host, address) = (host_name(), address::own(address)?);
+    pub fn restore(&mut self, shared: &Shared, addresses: &[String], after: &After) -> Result<Plan> {
+        let (host, addresses) = (host_name(), address::own_for_links(addresses)?);
         let mut conf = corosync::parse(&text(shared))?;
+        if conf.quorum_device().is_some() {
+            conf.section_mut("quorum").remove_section("device");
+            self.voice.note(
+                &host,
+                "Warning: the quorum device is left out: add it again when all nodes have joined",
+            );
+        }
+        for link in conf.links().into_iter().filter(|link| *link >= addresses.len()) {
+            conf.remove_link_options(link);
+        }
         for member in conf.members() {
             conf.remove_member(&member.name);
         }
-        let members = vec![(host.clone(), vec![address.clone()])];
+        let members = vec![(host.clone(), addresses.clone())];
         conf.add_member(&host, &members[0].1)?;
         if !self.dry_run {
-            Identity::change(self.places, |identity| identity.settle(&host, &address))?;
+            Identity::change(self.places, |identity| identity.settle(&host, &addresses[0]))?;
         }
         let fleet = Fleet::open(self.places)?;
-        let looked = self.look(&fleet, &[host], vec![address], false)?;
+        let looked = self.look(&fleet, &[host], addresses, false)?;
         let draft = Draft::like(conf.to_string(), shared)?;
         self.found(&fleet, &draft, &members, &looked, after)
     }
 
     /// Makes this host the first node of a new cluster.
-    pub fn init(&mut self, name: &str, address: Option<&str>, after: &After) -> Result<Plan> {
-        let (host, address) = (host_name(), address::own(address)?);
+    pub fn init(
+        &mut self,
+        name: &str,
+        addresses: &[String],
+        transport: Transport,
+        after: &After,
+    ) -> Result<Plan> {
+        let (host, addresses) = (host_name(), address::own_for_links(addresses)?);
         if !self.dry_run {
-            Identity::change(self.places, |identity| identity.settle(&host, &address))?;
+            Identity::change(self.places, |identity| identity.settle(&host, &addresses[0]))?;
         }
-        let members = vec![(host, vec![address])];
+        let count = if transport == Transport::Knet { addresses.len() } else { 0 };
+        let members = vec![(host, addresses)];
         let uuid = Some(String::new());
-        let links = vec![vec![("ping_interval".to_owned(), PING_INTERVAL.to_owned())]];
-        self.setup(Setup { name: name.to_owned(), members, uuid, links, ..Setup::default() }, after)
+        let links = vec![vec![("ping_interval".to_owned(), PING_INTERVAL.to_owned())]; count];
+        self.setup(
+            Setup { name: name.to_owned(), members, uuid, links, transport, ..Setup::default() },
+            after,
+        )
     }
 
-    /// Makes this host a node of the cluster that the invitation is from.
-    pub fn join(&mut self, invitation: &Invitation, address: Option<&str>, after: &After) -> Result<Plan> {
-        let identity = Identity::load(self.places)?;
-        let name = host_name();
-        let place = format!("{}:{}", invitation.address, invitation.port);
-        let told = |trouble: Trouble| match trouble {
-            Trouble::Stranger(_) => Failure::Other(format!(
-                "the host that answers at {place} is not the one that gave this invitation: is the address right, and \
-                 nobody between?"
-            )),
-            other => Failure::Other(format!("{place}: {other}")),
-        };
-        let met = fleet::look(&invitation.address, invitation.port).map_err(told)?;
-        let address = match address {
-            Some(address) => address::own(Some(address))?,
-            None => met.own_address.to_string(),
-        };
-        let newcomer = Newcomer { name: name.clone(), addresses: vec![address.clone()] };
-        if identity.fingerprint() != invitation.fingerprint || !self.is_accepted()? {
-            self.judge_self(&name)?;
-            if self.dry_run {
-                return Ok(members::add(&newcomer, "", &Shared::new(), &Looked::new(), after));
-            }
-            let request = Request::Enter {
-                secret: invitation.secret.clone(),
-                name: name.clone(),
-                host: identity.entry(&address, crate::PORT),
-            };
-            let contact =
-                fleet::first_contact(&invitation.address, invitation.port, &invitation.fingerprint, &request);
-            let Answer::Trust(trust) = contact.map_err(told)? else {
-                return Err(Failure::Other(format!("{place} gave an answer that does not fit")));
-            };
-            Identity::change(self.places, |identity| identity.adopt(trust, &name))?;
-        }
-        self.add(&newcomer, after)
-    }
-
-    /// Whether one of the known hosts still knows this one: an earlier attempt may have come so far.
-    fn is_accepted(&self) -> Result<bool> {
-        let fleet = Fleet::open(self.places)?;
-        let answers = fleet.ask_all(&fleet.identity().others(), &Request::Check { addresses: Vec::new() });
-        Ok(answers.values().any(std::result::Result::is_ok))
-    }
-
-    /// What this host must fulfil before the invitation is used.
-    fn judge_self(&mut self, name: &str) -> Result<()> {
-        let facts = crate::facts::gather(self.places, &[]);
-        let mut problems = preflight::of_hosts(&Looked::from([(name.to_owned(), facts.clone())]), now());
-        problems.extend(preflight::of_membership(name, &facts, ""));
-        self.weigh(problems)
-    }
-
-    /// Adds a known host to the cluster of the others.
-    pub fn add(&mut self, newcomer: &Newcomer, after: &After) -> Result<Plan> {
-        let fleet = Fleet::open(self.places)?;
-        let (keeper, _) = self.find_cluster(&fleet, &newcomer.name)?;
-        let turn = self.take_turn(&fleet, &keeper, &newcomer.name)?;
-        let shared = fetch(&fleet, &keeper)?;
-        let old = text(&shared);
-        let conf = members::with(&old, newcomer)?;
-        let hosts = names(&conf)?;
-        let looked = self.look(&fleet, &hosts, newcomer.addresses.clone(), self.skip_offline)?;
-        let Some(facts) = looked.get(&newcomer.name) else {
-            return Err(Failure::Other(format!(
-                "{} does not answer, and it is the one to be added",
-                newcomer.name
-            )));
-        };
-        let mut problems = preflight::of_hosts(&looked, now());
-        problems
-            .extend(preflight::of_addresses(&looked, &[(newcomer.name.clone(), newcomer.addresses.clone())]));
-        let uuid = corosync::parse(&conf)?.cluster_uuid().map(str::to_owned);
-        if uuid.is_none() || facts.cluster.as_ref().and_then(|cluster| cluster.uuid.clone()) != uuid {
-            problems.extend(preflight::of_membership(&newcomer.name, facts, &Secret::from(&conf).digest()));
-        }
-        self.weigh(problems)?;
-        let mut plan = members::add(newcomer, &conf, &shared, &looked, after);
-        turn.renew_in(&mut plan);
-        self.carry_out(&fleet, &plan)?;
-        drop(turn);
-        Ok(plan)
-    }
-
-    /// Takes a node out of the cluster, and its host out of the known ones.
-    pub fn remove(&mut self, name: &str) -> Result<Plan> {
-        let fleet = Fleet::open(self.places)?;
-        let (keeper, _) = self.find_cluster(&fleet, name)?;
-        let turn = self.take_turn(&fleet, &keeper, &fleet.identity().name)?;
-        let conf = text(&fetch(&fleet, &keeper)?);
-        let hosts = names(&conf)?;
-        if !hosts.iter().any(|host| host == name) && fleet.identity().hosts().get(name).is_none() {
-            return Err(Failure::Other(format!("there is no node '{name}' in the cluster")));
-        }
-        let others: Vec<String> = hosts.iter().filter(|host| *host != name).cloned().collect();
-        let mut looked = self.look(&fleet, &others, Vec::new(), self.skip_offline)?;
-        match fleet.ask(name, &Request::Check { addresses: Vec::new() }) {
-            Ok(Answer::Facts(facts)) => drop(looked.insert(name.to_owned(), *facts)),
-            Err(trouble) if trouble.is_stranger() => {}
-            Err(trouble) => self.weigh(vec![Problem::new(
-                name,
-                Weight::Forcible,
-                format!("{trouble}. Removed now, it must not run again: switch it off, and clean it up when it is back"),
-            )])?,
-            Ok(_) => {}
-        }
-        let mut plan = members::remove(name, &conf, &looked)?;
-        turn.renew_in(&mut plan);
-        self.carry_out(&fleet, &plan)?;
-        drop(turn);
-        if !self.dry_run {
-            forget(self.places, name)?;
-        }
-        Ok(plan)
-    }
-
-    fn carry_out(&mut self, fleet: &Fleet, plan: &Plan) -> Result<()> {
+    /// Runs a plan, unless this is a dry run.
+    pub fn carry_out(&mut self, fleet: &Fleet, plan: &Plan) -> Result<()> {
         if self.dry_run {
             return Ok(());
         }
@@ -328,8 +233,11 @@ impl Command<'_> {
     /// The first host that is a node of a cluster, other than `except`, and that cluster's nodes. All hosts find the
     /// same one, so it can keep the turn.
     pub fn find_cluster(&mut self, fleet: &Fleet, except: &str) -> Result<(String, Vec<String>)> {
-        let hosts: Vec<String> =
-            fleet.identity().hosts().names().into_iter().filter(|host| host != except).collect();
+        let mut hosts = fleet.identity().hosts().names();
+        // known hosts may be in other clusters, as a quorum device or a second site is
+        let own = crate::facts::nodes(self.places);
+        let is_own_meant = !own.is_empty() && fleet.identity().name != except;
+        hosts.retain(|host| host != except && (!is_own_meant || own.contains(host)));
         let mut troubles = Vec::new();
         for (host, answer) in fleet.ask_all(&hosts, &Request::Check { addresses: Vec::new() }) {
             match answer {
@@ -350,7 +258,8 @@ impl Command<'_> {
     }
 }
 
-fn fetch(fleet: &Fleet, host: &str) -> Result<Shared> {
+/// The cluster's files as a host has them.
+pub fn fetch(fleet: &Fleet, host: &str) -> Result<Shared> {
     match fleet.ask(host, &Request::Fetch) {
         Ok(Answer::Files(shared)) => Ok(shared),
         Ok(_) => Err(Failure::Other(format!("{host} gave an answer that does not fit"))),
@@ -358,7 +267,8 @@ fn fetch(fleet: &Fleet, host: &str) -> Result<Shared> {
     }
 }
 
-fn text(shared: &Shared) -> String {
+/// The `corosync.conf` among them.
+pub fn text(shared: &Shared) -> String {
     shared
         .get(&File::CorosyncConf)
         .map(|it| String::from_utf8_lossy(it.bytes()).into_owned())

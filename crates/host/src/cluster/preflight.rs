@@ -41,6 +41,24 @@ pub fn of_hosts(looked: &Looked, now: i64) -> Vec<Problem> {
                 format!("not installed there: {}; install the package corosync", facts.missing.join(", "));
             problems.push(Problem::new(host, Weight::Fatal, text));
         }
+        if facts.has_pacemaker {
+            let text = "Pacemaker is installed there, and cannot share a cluster with Systole: install the package systole";
+            problems.push(Problem::new(host, Weight::Fatal, text));
+        }
+        if let Some(folder) = facts.full.first() {
+            problems.push(Problem::new(
+                host,
+                Weight::Fatal,
+                format!("the disk with {folder} is full: free some space"),
+            ));
+        }
+        if let Some(file) = &facts.unlabelled {
+            let text = format!(
+                "SELinux is enforcing, and may deny resource agents their work: run 'semanage fcontext -a -t cluster_exec_t \
+                 {file} && restorecon {file}' there"
+            );
+            problems.push(Problem::new(host, Weight::Warning, text));
+        }
         let off = (facts.clock - now).abs();
         if off > CLOCK_WARNING {
             let weight = if off > CLOCK_LIMIT { Weight::Forcible } else { Weight::Warning };
@@ -136,6 +154,18 @@ mod tests {
         assert_eq!(other, ["'a' is 10.9.9.9 there, and 10.0.0.1 on a"]);
         let gone = told(knows(&[("a", "10.0.0.1", false), ("b", "10.0.0.2", false)]));
         assert_eq!(gone, ["it has no address 10.0.0.2 ('b')"]);
+    }
+
+    #[test]
+    fn each_layer_is_named() {
+        let (full, unlabelled) = (vec!["/etc".to_owned()], Some("/usr/bin/systole".to_owned()));
+        let facts = Facts { has_pacemaker: true, full, unlabelled, ..Facts::default() };
+        let problems = of_hosts(&Looked::from([("a".to_owned(), facts)]), 0);
+        for (word, weight) in
+            [("Pacemaker", Weight::Fatal), ("/etc is full", Weight::Fatal), ("semanage", Weight::Warning)]
+        {
+            assert!(problems.iter().any(|it| it.text.contains(word) && it.weight == weight), "{word}");
+        }
     }
 
     #[test]

@@ -34,6 +34,11 @@ pub struct After {
     pub keep_keys: bool,
 }
 
+impl After {
+    /// Enabled, started and online.
+    pub const ONLINE: After = After { enable: true, start: true, wait: Some(120), keep_keys: false };
+}
+
 impl Draft {
     /// The draft of an earlier attempt if it was for the same, else a new one.
     pub fn of(places: &Places, setup: &Setup) -> io::Result<Draft> {

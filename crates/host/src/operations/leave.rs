@@ -23,6 +23,11 @@ pub fn leave(places: &Places, alone: bool) -> Reply {
     if alone {
         units::run(places, Job::Disable)?;
     }
+    if places.device_certificates().exists() {
+        units::run(places, Job::StopDevice)?;
+        super::qdevice::remove(places)?;
+    }
+    files::remove(&places.removed())?;
     put_aside(places)?;
     if alone {
         files::remove(&places.invitations())?;

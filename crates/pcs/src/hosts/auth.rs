@@ -1,12 +1,12 @@
 //! `pcs host auth` and its old form `pcs cluster auth`: hosts that know each other (rules 5d.8.1 and 6.2).
 
-use std::io::{BufRead, IsTerminal, Write};
 use std::process::ExitCode;
 
 use host::enrol::{self, Candidate, State};
-use host::fleet::{Fleet, spread};
+use host::fleet::Fleet;
+use host::login::Login;
 use host::wire::Request;
-use host::{PORT, Places, Secret};
+use host::{PORT, Places};
 
 use crate::words::{Options, Result};
 
@@ -20,6 +20,11 @@ struct Named<'a> {
 
 /// `host auth N [addr=A[:PORT]]…`.
 pub fn host(options: &Options, words: &[&str]) -> Result<ExitCode> {
+    if options.value("token").is_some() {
+        return Err(
+            "hosts use certificates, not tokens: give a password, or use 'systole host invite'".into()
+        );
+    }
     let named = read(words)?;
     if named.is_empty() {
         return Err("No host specified".into());
@@ -76,22 +81,10 @@ fn authorize(options: &Options, named: &[Named]) -> Result<ExitCode> {
     let fleet = super::fleet()?;
     let candidates: Vec<Candidate> =
         named.iter().map(|host| enrol::look(&fleet, host.name, host.address.as_deref(), host.port)).collect();
-    let is_new = |candidate: &&Candidate| matches!(candidate.state, State::New(_));
-    let login = match candidates.iter().any(|candidate| is_new(&candidate)) {
-        true => Some(Login::ask(options)?),
-        false => None,
-    };
-    if login.as_ref().is_some_and(|login| login.typed) {
-        compare(options, candidates.iter().filter(is_new))?;
-    }
-    enrol::settle(&places, &candidates)?;
+    let is_confirmed = options.flag("--yes") || options.force;
+    let login = Login { user: options.value("username"), password: options.value("password"), is_confirmed };
     let mut failed = false;
-    for candidate in &candidates {
-        let done = match (&candidate.state, &login) {
-            (State::Unreachable(trouble), _) => Err(trouble.clone()),
-            (State::New(_), Some(login)) => enrol::admit(&places, candidate, &login.user, &login.password),
-            _ => Ok(()),
-        };
+    for (candidate, done) in candidates.iter().zip(enrol::admit_all(&places, &candidates, &login)?) {
         match done {
             Ok(()) if candidate.state == State::Known => eprintln!("{}: Already authorized", candidate.name),
             Ok(()) => eprintln!("{}: Authorized", candidate.name),
@@ -101,97 +94,7 @@ fn authorize(options: &Options, named: &[Named]) -> Result<ExitCode> {
             }
         }
     }
-    spread(&places)?;
     Ok(if failed { ExitCode::FAILURE } else { ExitCode::SUCCESS })
-}
-
-/// Who meets hosts for the first time at a terminal compares whom the password would go to.
-fn compare<'a>(options: &Options, new: impl Iterator<Item = &'a Candidate>) -> Result<()> {
-    for candidate in new {
-        if let State::New(met) = &candidate.state {
-            eprintln!("{} ({}) shows the fingerprint {}", candidate.name, met.address, met.fingerprint);
-        }
-    }
-    if options.flag("--yes") || options.force {
-        return Ok(());
-    }
-    eprint!(
-        "'systole host' on each of them shows the same, if nobody is between. Send the password there? [Y/n] "
-    );
-    let mut answer = String::new();
-    std::io::stdin().read_line(&mut answer)?;
-    match answer.trim().to_lowercase().as_str() {
-        "" | "y" | "yes" => Ok(()),
-        _ => Err("Canceled".into()),
-    }
-}
-
-struct Login {
-    user: String,
-    password: Secret,
-    /// By a person at a terminal.
-    typed: bool,
-}
-
-impl Login {
-    /// From the options, else asked for; where standard input is no terminal, the password is its next line.
-    fn ask(options: &Options) -> Result<Login> {
-        let typed = std::io::stdin().is_terminal() && options.value("password").is_none();
-        let user = match options.value("username") {
-            Some(user) => user.to_owned(),
-            None => {
-                eprint!("Username: ");
-                line()?
-            }
-        };
-        let password = match options.value("password") {
-            Some(password) => password.to_owned(),
-            None => {
-                eprint!("Password: ");
-                let hidden = typed.then(Hidden::new);
-                let password = line()?;
-                drop(hidden);
-                eprintln!();
-                password
-            }
-        };
-        if user.is_empty() {
-            return Err("no user name is given: hacluster is the usual one".into());
-        }
-        Ok(Login { user, password: password.into(), typed })
-    }
-}
-
-fn line() -> Result<String> {
-    std::io::stderr().flush()?;
-    let mut text = String::new();
-    std::io::stdin().lock().read_line(&mut text)?;
-    Ok(text.trim_end_matches(['\r', '\n']).to_owned())
-}
-
-/// A terminal that does not show what is typed, until this is dropped.
-struct Hidden(Option<rustix::termios::Termios>);
-
-impl Hidden {
-    fn new() -> Hidden {
-        use rustix::termios::{LocalModes, OptionalActions, tcgetattr, tcsetattr};
-        let before = tcgetattr(std::io::stdin()).ok();
-        if let Some(mut modes) = before.clone() {
-            modes.local_modes.remove(LocalModes::ECHO);
-            // shown is better than not read
-            let _ = tcsetattr(std::io::stdin(), OptionalActions::Now, &modes);
-        }
-        Hidden(before)
-    }
-}
-
-impl Drop for Hidden {
-    fn drop(&mut self) {
-        if let Some(before) = &self.0 {
-            let _ =
-                rustix::termios::tcsetattr(std::io::stdin(), rustix::termios::OptionalActions::Now, before);
-        }
-    }
 }
 
 /// `host deauth [N…]`: all others, without names.

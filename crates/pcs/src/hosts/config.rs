@@ -12,9 +12,12 @@ pub fn sync(options: &Options) -> Result<ExitCode> {
     let members = super::configuration(options)?.members();
     let hosts: Vec<String> = members.into_iter().map(|member| member.name).collect();
     let content = Secret::from(std::fs::read(Places::system().corosync_conf())?);
+    let request = Request::Put { file: File::CorosyncConf, content, replaces: None };
+    if options.flag("--dry-run") {
+        return super::show(&hosts, [request]);
+    }
     println!("Sending updated corosync.conf to nodes...");
     let mut code = ExitCode::SUCCESS;
-    let request = Request::Put { file: File::CorosyncConf, content, replaces: None };
     for (host, answer) in super::fleet()?.ask_all(&hosts, &request) {
         match answer {
             Ok(_) => println!("{host}: Succeeded"),

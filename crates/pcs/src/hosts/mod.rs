@@ -22,7 +22,7 @@ use host::plan::Plan;
 use super::wording::Told;
 use super::words::{Failure, Options, Result};
 use corosync_conf as file;
-pub use voice::Lines;
+use voice::Lines;
 
 /// `pcs cluster …` where it concerns hosts and not the CIB. `None`: it is no such command.
 pub fn cluster(options: &Options, words: &[String]) -> Option<Result<ExitCode>> {
@@ -53,13 +53,39 @@ pub fn cluster(options: &Options, words: &[String]) -> Option<Result<ExitCode>> 
         ("rename", [name]) => reconfigure::rename(options, name),
         ("pcsd-status", names) => auth::status(names),
         ("uidgid", words) => uidgid::run(words),
-        ("link", ["update", _, _, ..]) | ("node", ["clear", _]) => Err(missing(
-            &format!("cluster {}", words.join(" ")),
-            "'pcs cluster link add' and 'remove' change links; 'pcs cluster node remove' forgets a node everywhere",
-        )),
-        ("report", [_]) => Err(missing("cluster report", "'crm_report' makes the same report")),
+        ("node", ["add-outside", member, name, words @ ..]) => {
+            nodes::add_outside(options, member, name, words)
+        }
+        ("node", ["clear", name]) => nodes::clear(options, name),
+        ("node", ["rename-corosync", old, new]) => nodes::rename_in_corosync(options, old, new),
+        ("node", ["rename-cib", old, new]) => nodes::rename_in_cib(options, old, new),
+        ("link", ["update", link, _, ..]) => reconfigure::update_link(options, link, &rest[2..]),
+        ("report", [destination]) => report(options, destination),
         _ => return None,
     })
+}
+
+/// `cluster report [--from T] [--to T] DEST`.
+fn report(options: &Options, destination: &str) -> Result<ExitCode> {
+    let archive = format!("{}.tar.gz", destination.trim_end_matches(".tar.gz"));
+    if !options.force && std::path::Path::new(&archive).exists() {
+        return Err(format!("{archive} already exists, use --force to overwrite").into());
+    }
+    Ok(commands::itself::run_again("crm_report", |command| {
+        let times =
+            ["from", "to"].into_iter().filter_map(|end| Some(format!("--{end}={}", options.value(end)?)));
+        command.args(times).arg(format!("--dest={archive}"));
+    }))
+}
+
+/// Applies `--request-timeout` to all requests to other hosts.
+pub fn set_request_timeout(options: &Options) -> Result<()> {
+    let Some(text) = options.value("request-timeout") else { return Ok(()) };
+    let seconds = text.parse::<u32>().ok().filter(|seconds| *seconds > 0);
+    let seconds = seconds
+        .ok_or_else(|| format!("'{text}' is not a valid --request-timeout value, use a positive integer"))?;
+    host::fleet::set_request_timeout(std::time::Duration::from_secs(seconds.into()));
+    Ok(())
 }
 
 /// `pcs host …` and `pcs pcsd …`.
@@ -69,10 +95,15 @@ pub fn host(options: &Options, group: &str, words: &[String]) -> Result<ExitCode
         ("host", ["auth", names @ ..]) => auth::host(options, names),
         ("host", ["deauth", names @ ..]) => auth::forget(names),
         ("pcsd", ["status", names @ ..]) => auth::status(names),
-        ("pcsd", [other @ ("sync-certificates" | "deauth"), ..] | [other @ "certkey", _, _]) => Err(missing(
-            &format!("pcsd {other}"),
-            "hosts make and renew their certificates themselves; 'systole host' shows them",
-        )),
+        ("pcsd", ["deauth"]) => auth::forget(&[]),
+        ("pcsd", ["deauth", ..]) => Err("hosts use certificates, not tokens: run 'pcs host deauth <host name>'".into()),
+        ("pcsd", ["sync-certificates"]) => {
+            host::fleet::spread(&Places::system())?;
+            auth::status(&[])
+        }
+        ("pcsd", ["certkey", _, _]) => Err(
+            "hosts make and renew their certificates themselves; for browsers use 'systole console serve --certificate FILE --key FILE'".into(),
+        ),
         _ => Err(Failure::words()),
     }
 }
@@ -143,23 +174,35 @@ fn fleet() -> Result<Fleet> {
     Ok(Fleet::open(&Places::system())?)
 }
 
-/// Carries out a command of several steps, or shows them; whether it was done.
-fn carry_out(
+pub fn with_command<T>(
     options: &Options,
-    work: impl FnOnce(&mut cluster::Command) -> cluster::Result<Plan>,
-) -> Result<bool> {
-    let (places, dry_run) = (Places::system(), options.flag("--dry-run"));
-    let mut command = cluster::Command {
-        places: &places,
+    work: impl FnOnce(&mut cluster::Command) -> cluster::Result<T>,
+) -> Result<T> {
+    Ok(work(&mut cluster::Command {
+        places: &Places::system(),
         voice: &mut Lines,
         force: options.force,
         skip_offline: options.flag("--skip-offline"),
-        dry_run,
-    };
-    let plan = work(&mut command)?;
+        dry_run: options.flag("--dry-run"),
+    })?)
+}
+
+/// `--dry-run` of a command that asks the same of all its hosts.
+pub fn show(hosts: &[String], requests: impl IntoIterator<Item = host::wire::Request>) -> Result<ExitCode> {
+    let mut plan = Plan::default();
+    requests.into_iter().for_each(|request| plan.then(hosts, request));
+    print!("{plan}");
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Carries out a command of several steps, or shows them; whether it was done.
+pub fn carry_out(
+    options: &Options,
+    work: impl FnOnce(&mut cluster::Command) -> cluster::Result<Plan>,
+) -> Result<bool> {
+    let (plan, dry_run) = (with_command(options, work)?, options.flag("--dry-run"));
     if dry_run {
-        println!("Nothing was done. This would be:");
-        plan.steps.iter().for_each(|step| println!("  {step}"));
+        print!("{plan}");
     }
     Ok(!dry_run)
 }

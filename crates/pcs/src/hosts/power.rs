@@ -17,6 +17,9 @@ const START_PATIENCE: u64 = 15 * 60;
 
 /// `cluster start [--all | N…] [--wait[=n]]`.
 pub fn start(options: &Options, names: &[&str]) -> Result<ExitCode> {
+    if options.flag("--dry-run") {
+        return show(options, names, &[Job::Start]);
+    }
     if let Some(demo) = Place::of_environment() {
         return crate::cluster::start_demo(&demo, options, names);
     }
@@ -34,6 +37,14 @@ pub fn start(options: &Options, names: &[&str]) -> Result<ExitCode> {
         plan.run(&fleet, &mut Lines).map_err(host::cluster::Failure::Stopped)?;
     }
     Ok(code)
+}
+
+fn show(options: &Options, names: &[&str], jobs: &[Job]) -> Result<ExitCode> {
+    let named = Some(super::chosen(options, names)?).filter(|hosts| !hosts.is_empty());
+    super::show(
+        &named.unwrap_or_else(|| vec![host::identity::host_name()]),
+        jobs.iter().copied().map(Request::Run),
+    )
 }
 
 /// The named hosts, or this one; and whether they were named.
@@ -63,18 +74,26 @@ fn tell(answers: Answers, done: Option<&str>) -> ExitCode {
 /// `cluster stop [--all | N…] [--force]`: first the managers of all named nodes, which stop or move their resources;
 /// then Corosync.
 pub fn stop(options: &Options, names: &[&str]) -> Result<ExitCode> {
+    let mut parts = vec![(Job::StopManager, "pacemaker"), (Job::StopCorosync, "corosync")];
+    if options.flag("--pacemaker") || options.flag("--corosync") {
+        parts.retain(|(_, part)| options.flag(&format!("--{part}")));
+    }
+    if options.flag("--dry-run") {
+        return show(options, names, &parts.iter().map(|(job, _)| *job).collect::<Vec<_>>());
+    }
     if Place::of_environment().is_some() || runs_by_hand() {
         return crate::cluster::stop(&mut Session::open(None)?, options, names);
     }
     let fleet = super::fleet()?;
     let (told, hosts) = addressed(&fleet, super::chosen(options, names)?);
     if !options.force
+        && parts.iter().any(|(job, _)| *job == Job::StopCorosync)
         && loses_quorum(&fleet.ask_all(&hosts, &Request::Check { addresses: Vec::new() }), &hosts)
     {
         return Err("Stopping the node will cause a loss of the quorum, use --force to override".into());
     }
     let mut code = ExitCode::SUCCESS;
-    for (job, part) in [(Job::StopManager, "pacemaker"), (Job::StopCorosync, "corosync")] {
+    for (job, part) in parts {
         for host in &hosts {
             let host = if told { format!("{host}: ") } else { String::new() };
             println!("{host}Stopping Cluster ({part})...");
@@ -98,14 +117,11 @@ fn client_answers() -> bool {
 
 /// Whether nodes go on without these, and too few of them.
 fn loses_quorum(answers: &Answers, stopping: &[String]) -> bool {
-    let facts = answers.values().find_map(|answer| match answer {
-        Ok(Answer::Facts(facts)) => facts.node.as_ref().filter(|node| node.has_quorum),
-        _ => None,
-    });
-    facts.is_some_and(|node| {
-        let rest = node.online.iter().filter(|name| !stopping.contains(name)).count();
-        let votes = u32::try_from(rest).unwrap_or(u32::MAX);
-        votes > 0 && votes < node.needed_votes
+    answers.values().any(|answer| match answer {
+        Ok(Answer::Facts(facts)) => {
+            facts.node.as_ref().is_some_and(|node| node.loses_quorum_without(stopping))
+        }
+        _ => false,
     })
 }
 
@@ -115,6 +131,9 @@ pub fn set_enabled(options: &Options, names: &[&str], enabled: bool) -> Result<E
     let (told, hosts) = addressed(&fleet, super::chosen(options, names)?);
     let (job, done) =
         if enabled { (Job::Enable, "Cluster Enabled") } else { (Job::Disable, "Cluster Disabled") };
+    if options.flag("--dry-run") {
+        return show(options, names, &[job]);
+    }
     Ok(tell(fleet.ask_all(&hosts, &Request::Run(job)), told.then_some(done)))
 }
 
@@ -131,6 +150,12 @@ pub fn destroy(options: &Options) -> Result<ExitCode> {
         true => super::chosen(options, &[])?,
         false => vec![fleet.identity().name.clone()],
     };
+    if options.flag("--dry-run") {
+        return super::show(
+            &hosts,
+            [Request::Run(Job::StopManager), Request::Run(Job::Disable), Request::Leave { alone: false }],
+        );
+    }
     options.confirm(&format!("This will destroy the cluster configuration on: {}", hosts.join(", ")))?;
     println!("Shutting down pacemaker/corosync services...");
     // with all managers gone first, nobody moves resources to hosts that are about to go as well

@@ -2,10 +2,14 @@
 
 use std::process::ExitCode;
 
+use change::Pair;
 use change::corosync::Section;
 use host::Secret;
 use host::cluster::setup::KEY;
 
+use super::corosync_conf::is_knet;
+use super::corosync_conf::rules::{self, Empty};
+use crate::wording::Told;
 use crate::words::{Options, Result, pairs_as_given, sections};
 
 /// Whether the cluster may run meanwhile.
@@ -28,14 +32,31 @@ pub fn reconfigure(
 /// `cluster link add N=A… [options …]`, `cluster link remove L…`.
 pub fn link(options: &Options, verb: &str, words: &[String]) -> Result<ExitCode> {
     if verb == "add" {
-        let (head, parts) = sections(words, &["options"]);
-        let addresses = pairs_as_given(head)?;
-        let given = parts.first().map_or(Ok(Vec::new()), |(_, words)| pairs_as_given(words))?;
+        let (addresses, given) = link_words(options, words, Empty::Wrong)?;
         return reconfigure(options, While::Running, |whole| whole.add_link(&addresses, &given).map(drop));
     }
-    let number = |word: &String| word.parse().map_err(|_| format!("'{word}' is not the number of a link"));
-    let links: Vec<usize> = words.iter().map(number).collect::<std::result::Result<_, _>>()?;
+    let links: Vec<usize> = words.iter().map(|word| link_number(word)).collect::<Result<_>>()?;
     reconfigure(options, While::Running, |whole| links.iter().try_for_each(|link| whole.remove_link(*link)))
+}
+
+/// `cluster link update L [N=A…] [options …]`.
+pub fn update_link(options: &Options, link: &str, words: &[String]) -> Result<ExitCode> {
+    let (link, (addresses, given)) = (link_number(link)?, link_words(options, words, Empty::Removes)?);
+    reconfigure(options, While::Stopped, |whole| whole.update_link(link, &addresses, &given))
+}
+
+fn link_number(word: &str) -> Result<usize> {
+    word.parse().map_err(|_| format!("'{word}' is not the number of a link").into())
+}
+
+/// Addresses by node, and checked options.
+fn link_words(options: &Options, words: &[String], empty: Empty) -> Result<(Vec<Pair>, Vec<Pair>)> {
+    let (head, parts) = sections(words, &["options"]);
+    let given = parts.first().map_or(Ok(Vec::new()), |(_, words)| pairs_as_given(words))?;
+    let (addresses, mut told) = (pairs_as_given(head)?, Told::default());
+    rules::link(is_knet(&super::configuration(options)?)).check(&given, empty, &mut told);
+    told.passed()?;
+    Ok((addresses, given))
 }
 
 /// `cluster authkey corosync [FILE]`.
@@ -54,17 +75,10 @@ pub fn new_key(options: &Options, file: Option<&str>) -> Result<ExitCode> {
 
 /// `cluster rename NAME`.
 pub fn rename(options: &Options, name: &str) -> Result<ExitCode> {
-    check_values(&[("name".to_owned(), name.to_owned())])?;
-    reconfigure(options, While::Stopped, |whole| {
-        whole.section_mut("totem").set("cluster_name", name);
-        Ok(())
-    })
-}
-
-/// What would end a line of the file, or open a section in it.
-fn check_values(pairs: &[(String, String)]) -> Result<()> {
-    match pairs.iter().find(|(name, value)| format!("{name}{value}").contains(['{', '}', '\n', '\r'])) {
-        Some((name, _)) => Err(format!("'{name}' must not contain braces or line ends").into()),
-        None => Ok(()),
+    if super::carry_out(options, |command| command.rename(name, true))? {
+        eprintln!(
+            "Warning: GFS2 file systems carry the cluster's name: change it on each with 'tunegfs2 -o locktable='"
+        );
     }
+    Ok(ExitCode::SUCCESS)
 }

@@ -153,7 +153,37 @@ fn old_form(options: &Options, name: &str, words: &[String]) -> Result<Setup> {
         names.iter().filter_map(value).collect()
     };
     (setup.totem, setup.quorum) = (given(&OLD_TOTEM), given(&OLD_QUORUM));
+    old_rings(options, &mut setup);
     Ok(setup)
+}
+
+/// The rings of Corosync 2 are links now (rule 6.3.5).
+fn old_rings(options: &Options, setup: &mut Setup) {
+    let is_knet = setup.transport == Transport::Knet;
+    let mapped = |old: &str, new: &str, applies: bool| {
+        let value = options.value(old)?;
+        match applies {
+            true => eprintln!("Warning: '--{old}' is now '{new}={value}'"),
+            false => eprintln!("Warning: '--{old}' is ignored: this transport does not use it"),
+        }
+        applies.then(|| (new.to_owned(), value.to_owned()))
+    };
+    setup.transport_options.extend(mapped("rrpmode", "link_mode", is_knet));
+    for ring in 0..2 {
+        let names = [
+            ("addr", "bindnetaddr", !is_knet),
+            ("mcast", "mcastaddr", !is_knet),
+            ("mcastport", "mcastport", true),
+        ];
+        let link: Vec<Pair> = names
+            .iter()
+            .filter_map(|(old, new, applies)| mapped(&format!("{old}{ring}"), new, *applies))
+            .collect();
+        if !link.is_empty() {
+            setup.links.resize(ring, Vec::new());
+            setup.links.push(link);
+        }
+    }
 }
 
 /// `--corosync_conf FILE`: only the file.
@@ -192,6 +222,8 @@ mod tests {
             setup("--start --name my_cluster node1 node2,10.0.1.2 --token 9000 --wait_for_all=1").unwrap();
         assert_eq!((old.name.as_str(), old.members.len()), ("my_cluster", 2));
         assert_eq!(old.members[1].1, ["node2", "10.0.1.2"]);
+        let rings = setup("--name c a,b --rrpmode passive --addr0 10.0.0.0 --mcastport1 5409").unwrap();
+        assert_eq!(rings.links, [vec![], vec![("mcastport".to_owned(), "5409".to_owned())]]);
         assert_eq!((old.totem[0].1.as_str(), old.quorum[0].1.as_str()), ("9000", "1"));
     }
 

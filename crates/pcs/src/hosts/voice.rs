@@ -12,6 +12,9 @@ fn wording(action: &Action, hosts: &str) -> Option<(String, String)> {
         Action::AwaitOnline { .. } => {
             return Some(("Waiting for node(s) to start...".to_owned(), "Started".to_owned()));
         }
+        Action::Certify { .. } | Action::CopyCertificate { .. } => {
+            return Some((format!("Setting up qdevice certificates on {hosts}..."), "Succeeded".to_owned()));
+        }
         Action::Ask(request) => request,
     };
     let (begin, end) = match request {
@@ -30,6 +33,8 @@ fn wording(action: &Action, hosts: &str) -> Option<(String, String)> {
         Request::Run(Job::Reload) => {
             ("Reloading corosync configuration...".to_owned(), "Corosync configuration reloaded".to_owned())
         }
+        Request::Run(Job::StartDevice) => ("Starting corosync-qdevice...".to_owned(), "Succeeded".to_owned()),
+        Request::Run(Job::StopDevice) => ("Stopping corosync-qdevice...".to_owned(), "Succeeded".to_owned()),
         Request::Forget { node } => {
             (format!("Removing node '{node}' from the cluster configuration"), "Succeeded".to_owned())
         }

@@ -2,11 +2,11 @@
 
 use std::process::ExitCode;
 
+use host::Places;
 use host::fleet::Fleet;
 use host::wire::{Answer, Request, THIS_HOST};
-use host::{Places, cluster};
 
-use crate::hosts::{Lines, configuration};
+use crate::hosts::{carry_out, configuration, show, with_command};
 use crate::words::{Options, Result};
 
 /// The hosts that a command is for, and the way to them. `None`: this one only, because it was asked by another, or has
@@ -24,20 +24,52 @@ pub fn all(words: &[&str], options: &Options) -> Option<(Fleet, Vec<String>)> {
     (names.len() > 1 && names.iter().all(|name| known.contains(name))).then_some((fleet, names))
 }
 
-/// Nothing is changed unless all answer; what the others have is shown even if one is off.
+/// Nothing is changed unless all can do it; what the others have is shown even if one is off.
 pub fn run(fleet: &Fleet, hosts: &[String], words: &[&str], options: &Options) -> Result<ExitCode> {
-    if matches!(words, ["enable" | "disable", ..]) {
-        let mut command = cluster::Command {
-            places: &Places::system(),
-            voice: &mut Lines,
-            force: options.force,
-            skip_offline: false,
-            dry_run: false,
-        };
-        command.look(fleet, hosts, Vec::new(), false)?;
+    let passed = options
+        .given()
+        .into_iter()
+        .filter(|name| ["--force", "--full", "--no-watchdog-validation"].contains(&name.as_str()));
+    let line: Vec<String> = words.iter().map(|word| (*word).to_owned()).chain(passed).collect();
+    if !matches!(words, ["enable" | "disable", ..]) {
+        return Ok(ask(fleet, hosts, line));
     }
-    let force = options.force.then_some("--force");
-    let words = words.iter().copied().chain(force).map(str::to_owned).collect();
+    let named = words.iter().filter(|word| word.starts_with("watchdog=") || word.starts_with("device="));
+    if let Some((_, node)) = named
+        .filter_map(|word| word.rsplit_once('@'))
+        .find(|(_, node)| !hosts.iter().any(|host| host == node))
+    {
+        return Err(format!("Node '{node}' does not appear to exist in configuration").into());
+    }
+    let looked =
+        with_command(options, |command| command.look(fleet, hosts, Vec::new(), command.skip_offline))?;
+    let hosts: Vec<String> = looked.into_keys().collect();
+    let check = [&line[..], &["--dry-run".to_owned()]].concat();
+    if ask(fleet, &hosts, check) != ExitCode::SUCCESS {
+        return Err("Nothing was changed".into());
+    }
+    let is_diskless = words[0] == "enable" && !words.iter().any(|word| word.starts_with("device="));
+    if is_diskless && configuration(options)?.needs_tie_breaker() {
+        eprintln!("Warning: auto_tie_breaker quorum option will be enabled to make SBD fencing effective");
+        carry_out(options, |command| {
+            command.reconfigure_later(&|conf| {
+                conf.set_tie_breaker();
+                Ok(())
+            })
+        })?;
+    }
+    if options.flag("--dry-run") {
+        return show(&hosts, [Request::SelfFencing { words: line }]);
+    }
+    if !is_diskless {
+        super::waiting::turn_off(words[0] == "disable" && !options.force)?;
+    }
+    let code = ask(fleet, &hosts, line);
+    eprintln!("{}", super::RESTART);
+    Ok(code)
+}
+
+fn ask(fleet: &Fleet, hosts: &[String], words: Vec<String>) -> ExitCode {
     let mut code = ExitCode::SUCCESS;
     for (host, answer) in fleet.ask_all(hosts, &Request::SelfFencing { words }) {
         match answer {
@@ -49,5 +81,5 @@ pub fn run(fleet: &Fleet, hosts: &[String], words: &[&str], options: &Options) -
             }
         }
     }
-    Ok(code)
+    code
 }

@@ -38,17 +38,21 @@ const RESTART: &str = "Warning: Cluster restart is required in order to apply th
 /// One command. Settings are those of all hosts of the cluster, disks and watchdogs those of this one.
 pub fn run(words: &[&str], options: &Options) -> Result<ExitCode> {
     if let Some((fleet, all)) = hosts::all(words, options) {
-        let code = hosts::run(&fleet, &all, words, options)?;
-        if matches!(words, ["enable" | "disable", ..]) {
-            eprintln!("{RESTART}");
-        }
-        return Ok(code);
+        return hosts::run(&fleet, &all, words, options);
     }
     match words {
+        [verb @ ("enable" | "disable"), rest @ ..] if options.flag("--dry-run") => {
+            if *verb == "enable" {
+                check(&Wanted::read(rest, &host(), options.force)?, options)?;
+            }
+            if std::env::var_os(THIS_HOST).is_none() {
+                println!("Nothing was done. {} would be changed.", read()?.0.display());
+            }
+        }
         ["enable", rest @ ..] => enable(&Wanted::read(rest, &host(), options.force)?)?,
         ["disable"] => disable()?,
         ["config"] => print!("{}", shown(&read()?.1, &host())),
-        ["status"] | [] => status()?,
+        ["status"] | [] => status(options.flag("--full"))?,
         ["device", "message", device, node, message] => {
             return sbd(&["-d", device, "message", node, message]);
         }
@@ -68,6 +72,21 @@ pub fn run(words: &[&str], options: &Options) -> Result<ExitCode> {
         }
     }
     Ok(ExitCode::SUCCESS)
+}
+
+/// Whether this host has what the settings name.
+fn check(wanted: &Wanted, options: &Options) -> Result<()> {
+    if !wanted.devices.is_empty() && !Path::new(PROGRAM).exists() {
+        return Err("SBD is not installed: install the package sbd".into());
+    }
+    if let Some(disk) = wanted.devices.iter().find(|disk| !Path::new(disk).exists()) {
+        return Err(format!("device '{disk}' not found").into());
+    }
+    let watchdog = wanted.watchdog.as_deref().unwrap_or(WATCHDOG);
+    if !Path::new(watchdog).exists() && !options.flag("--no-watchdog-validation") {
+        return Err(format!("watchdog '{watchdog}' does not exist: load its driver, or 'softdog'").into());
+    }
+    Ok(())
 }
 
 fn enable(wanted: &Wanted) -> Result<()> {
@@ -127,7 +146,7 @@ fn turn_off() -> Result<()> {
     }
 }
 
-fn status() -> Result<()> {
+fn status(full: bool) -> Result<()> {
     let yes = |yes: bool| if yes { "YES" } else { " NO" };
     let enabled = Command::new("systemctl").args(["is-enabled", "--quiet", "sbd.service"]).status();
     let (installed, running) = (Path::new(PROGRAM).exists(), !daemon::sbd::processes().is_empty());
@@ -145,6 +164,10 @@ fn status() -> Result<()> {
         match list.ok().filter(|output| output.status.success()) {
             Some(output) => println!("{}", String::from_utf8_lossy(&output.stdout).trim_end()),
             None => println!("<unknown>"),
+        }
+        if full {
+            println!("\nSBD header on device '{device}':");
+            sbd(&["-d", device, "dump"])?;
         }
     }
     Ok(())
@@ -188,5 +211,5 @@ fn sbd(words: &[&str]) -> Result<ExitCode> {
 }
 
 fn host() -> String {
-    rustix::system::uname().nodename().to_string_lossy().into_owned()
+    std::env::var(THIS_HOST).unwrap_or_else(|_| ::host::identity::host_name())
 }

@@ -61,3 +61,24 @@ pub fn others_wait() -> bool {
     let properties = document.map(|document| change::properties::configured(&Configuration::new(document)));
     properties.is_ok_and(|all| all.iter().any(|(name, value)| turns_waiting_on(&format!("{name}={value}"))))
 }
+
+/// Stops the cluster from relying on watchdogs. `keep_fencing`: not if that is its only way to fence.
+pub fn turn_off(keep_fencing: bool) -> Result<()> {
+    if !others_wait() {
+        return Ok(());
+    }
+    Session::open(None)?.edit("pcs", |configuration| -> Result<()> {
+        if keep_fencing && !configuration.resources().into_iter().any(|it| configuration.is_fence_device(it)) {
+            return Err("Requested action leaves the cluster with no enabled means to fence nodes, use --force to override".into());
+        }
+        let properties = configuration.section_or_new("crm_config");
+        for pair in configuration.descendants(properties) {
+            if configuration.attribute(pair, "name").ends_with("-watchdog-timeout") {
+                configuration.document.set_attribute(pair, "value", "0");
+            }
+        }
+        Ok(())
+    })?;
+    eprintln!("stonith-watchdog-timeout was set to 0");
+    Ok(())
+}

@@ -1,12 +1,10 @@
 //! What `pcs stonith sbd enable` writes.
 
 use daemon::OWN_DEVICE;
+use host::self_fencing::OPTIONS as OPEN;
 
 use super::{CLOSED, MOST_DEVICES, WATCHDOG};
 use crate::words::Result;
-
-/// Settings that users give.
-const OPEN: [&str; 4] = ["SBD_DELAY_START", "SBD_STARTMODE", "SBD_WATCHDOG_TIMEOUT", "SBD_TIMEOUT_ACTION"];
 
 /// Whether the cluster's start waits for sbd, and sbd for the cluster; it follows from `SBD_PACEMAKER`.
 const SYNC: &str = "SBD_SYNC_RESOURCE_STARTUP";

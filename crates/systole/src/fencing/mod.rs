@@ -1,6 +1,7 @@
 //! `systole fence`: how each node can be fenced, and the proof that it can.
 
 mod outlook;
+mod setup;
 mod test;
 
 use std::process::ExitCode;
@@ -10,9 +11,12 @@ use commands::outlook::Outlook;
 use commands::{Problem, Session, exit};
 
 pub use outlook::Overview;
+pub use setup::offer;
 
 #[derive(Debug, clap::Subcommand)]
 pub enum Command {
+    /// Show what this machine has for fencing, or set one of these up and test it
+    Setup(setup::Arguments),
     /// Prove that a node can be fenced, and write down when
     Test(test::Arguments),
     /// Show how each node can be fenced, when that was last proven, and what is missing
@@ -22,6 +26,7 @@ pub enum Command {
 /// `systole fence …`.
 pub fn run(command: &Command) -> ExitCode {
     let outcome = match command {
+        Command::Setup(arguments) => setup::run(arguments),
         Command::Test(arguments) => test::run(arguments),
         Command::Status => status(),
     };

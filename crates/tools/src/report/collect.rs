@@ -24,8 +24,14 @@ const LOGS: [&str; 4] = [
 const LONGEST: u64 = 50 << 20;
 
 /// Files of the system that say how it is set up.
-const SETTINGS: [&str; 4] =
-    ["/etc/corosync/corosync.conf", "/etc/default/pacemaker", "/etc/sysconfig/pacemaker", "/etc/os-release"];
+const SETTINGS: [&str; 6] = [
+    "/etc/corosync/corosync.conf",
+    "/etc/default/pacemaker",
+    "/etc/sysconfig/pacemaker",
+    "/etc/default/sbd",
+    "/etc/sysconfig/sbd",
+    "/etc/os-release",
+];
 
 /// Commands whose answers say what the system is like.
 const COMMANDS: [(&str, &[&str]); 6] = [
@@ -164,7 +170,8 @@ impl Collector<'_> {
 
     /// The system's journal of the cluster's services.
     fn journal(&mut self) {
-        let units = ["systole", "pacemaker", "corosync", "sbd"].map(|unit| format!("--unit={unit}"));
+        let units = ["systole", "pacemaker", "systole-host", "corosync", "corosync-qdevice", "sbd"]
+            .map(|unit| format!("--unit={unit}"));
         let (from, to) = (self.window.begin_text(), self.window.end_text());
         let done = Command::new("journalctl")
             .args(["--no-pager", "--output=short-iso", "--since", &from, "--until", &to])

@@ -2,6 +2,7 @@
 //! of all nodes, without their secrets (rule 5a.17).
 
 mod collect;
+mod hosts;
 mod window;
 
 use std::fs;
@@ -89,8 +90,9 @@ fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
             lacking.push(format!("only this host is collected (name others with --nodes): {error}"));
             Vec::new()
         });
+        let mut served = hosts::fetch(&others, &root, given, &window);
         for node in others {
-            if let Err(why) = fetch(&node, &root, given, &window) {
+            if let Err(why) = served.remove(&node).unwrap_or_else(|| fetch(&node, &root, given, &window)) {
                 lacking.push(format!("nothing from node {node}: {why}"));
             }
         }
@@ -134,8 +136,10 @@ fn other_nodes(given: &Given, here: &str) -> Result<Vec<String>, client::Error> 
     let mut nodes: Vec<String> =
         given.values("nodes").flat_map(str::split_whitespace).map(str::to_owned).collect();
     if nodes.is_empty() {
-        let status = Client::connect(Client::default_socket())?.status()?;
-        nodes.extend(status.members.into_iter().map(|member| member.name));
+        nodes = match Client::connect(Client::default_socket()).and_then(|mut client| client.status()) {
+            Ok(status) => status.members.into_iter().map(|member| member.name).collect(),
+            Err(error) => hosts::configured().ok_or(error)?,
+        };
     }
     nodes.retain(|name| !name.is_empty() && name != here);
     Ok(nodes)

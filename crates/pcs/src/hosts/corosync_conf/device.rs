@@ -3,18 +3,15 @@
 use std::process::ExitCode;
 
 use change::Pair;
-use change::corosync::{Item, Section};
+use change::corosync::Section;
 
+use super::device_words;
 use super::rules::{Device, Empty};
-use super::{device_words, edit};
 use crate::hosts::{self, reconfigure::While};
 use crate::wording::Told;
 use crate::words::{Failure, Options, Result, pairs_as_given};
 
 const NO_DEVICE: &str = "no quorum device is defined in this cluster";
-const WITHOUT_CERTIFICATES: &str = "certificates for a quorum device are not part of Systole yet: make them with \
-     'corosync-qdevice-net-certutil', add the device with '--corosync_conf /etc/corosync/corosync.conf', then 'pcs cluster sync' \
-     and 'pcs cluster reload corosync'; or add it with 'tls=off --force'";
 const DISABLED: &str = "No exec_NAME options are specified, so heuristics are effectively disabled";
 
 /// Options of the section `quorum` that a device takes over.
@@ -25,9 +22,6 @@ const TAKEN_OVER: [&str; 4] =
 pub fn add(options: &Options, words: &[String]) -> Result<ExitCode> {
     let (head, model, heuristics) = device_words(words)?;
     let model = model.ok_or_else(Failure::words)?;
-    if options.corosync_conf.is_none() && !model.iter().any(|word| word == "tls=off") {
-        return Err(WITHOUT_CERTIFICATES.into());
-    }
     let Some((name, rest)) = model.split_first() else { return Err("No model options specified".into()) };
     if name.contains('=') {
         return Err(Failure::words());
@@ -36,7 +30,12 @@ pub fn add(options: &Options, words: &[String]) -> Result<ExitCode> {
     let own = pairs_as_given(rest)?;
     let heuristics = heuristics_given(heuristics)?;
     let whole = hosts::configuration(options)?;
-    if device(&whole).is_some() {
+    // the same command again finishes an interrupted one
+    let is_repeated = |device: &Section| {
+        let has = |(option, value): &Pair| device.section(name).and_then(|it| it.get(option)) == Some(value);
+        options.corosync_conf.is_none() && own.iter().all(has)
+    };
+    if whole.quorum_device().is_some_and(|device| !is_repeated(device)) {
         return Err("quorum device is already defined".into());
     }
     let nodes = whole.members().iter().map(|member| member.id.to_string()).collect();
@@ -49,7 +48,7 @@ pub fn add(options: &Options, words: &[String]) -> Result<ExitCode> {
     told.passed()?;
     warn_of_idle(&heuristics, &mut told);
     crate::print_told(&told);
-    edit(options, While::Running, |whole| {
+    edit(options, |whole| {
         let quorum = whole.section_mut("quorum");
         TAKEN_OVER.iter().for_each(|option| quorum.set(option, ""));
         let device = quorum.section_mut("device");
@@ -78,14 +77,14 @@ pub fn update(options: &Options, words: &[String]) -> Result<ExitCode> {
     };
     let heuristics = heuristics_given(heuristics)?;
     let whole = hosts::configuration(options)?;
-    let name = device(&whole).ok_or(NO_DEVICE)?.get("model").unwrap_or("net").to_owned();
+    let name = whole.quorum_device().ok_or(NO_DEVICE)?.get("model").unwrap_or("net").to_owned();
     let nodes = whole.members().iter().map(|member| member.id.to_string()).collect();
     let mut told = Told::default();
     let asked = Device { generic: &generic, model: &own, heuristics: &heuristics, nodes };
     asked.check(name == "net", Empty::Removes, options.force, &mut told);
     told.passed()?;
     crate::print_told(&told);
-    edit(options, While::Running, |whole| {
+    edit(options, |whole| {
         let device = whole.section_mut("quorum").section_mut("device");
         set_sorted(device, &generic);
         set_sorted(device.section_mut(&name), &own);
@@ -100,9 +99,9 @@ pub fn update(options: &Options, words: &[String]) -> Result<ExitCode> {
 
 /// `quorum device remove`.
 pub fn remove(options: &Options) -> Result<ExitCode> {
-    device(&hosts::configuration(options)?).ok_or(NO_DEVICE)?;
-    edit(options, While::Running, |whole| {
-        drop_section(whole.section_mut("quorum"), "device");
+    hosts::configuration(options)?.quorum_device().ok_or(NO_DEVICE)?;
+    edit(options, |whole| {
+        whole.section_mut("quorum").remove_section("device");
         whole.fit_quorum();
         Ok(())
     })
@@ -110,15 +109,23 @@ pub fn remove(options: &Options) -> Result<ExitCode> {
 
 /// `quorum device heuristics remove`.
 pub fn remove_heuristics(options: &Options) -> Result<ExitCode> {
-    device(&hosts::configuration(options)?).ok_or(NO_DEVICE)?;
-    edit(options, While::Running, |whole| {
-        drop_section(whole.section_mut("quorum").section_mut("device"), "heuristics");
+    hosts::configuration(options)?.quorum_device().ok_or(NO_DEVICE)?;
+    edit(options, |whole| {
+        whole.section_mut("quorum").section_mut("device").remove_section("heuristics");
         Ok(())
     })
 }
 
-fn device(whole: &Section) -> Option<&Section> {
-    whole.section("quorum")?.section("device")
+/// Changes the named file alone, or the cluster with its certificates and clients.
+fn edit(
+    options: &Options,
+    change: impl Fn(&mut Section) -> std::result::Result<(), String>,
+) -> Result<ExitCode> {
+    if options.corosync_conf.is_some() {
+        return super::edit(options, While::Running, change);
+    }
+    hosts::carry_out(options, |command| command.change_quorum_device(&change))?;
+    Ok(ExitCode::SUCCESS)
 }
 
 fn generic(words: &[String]) -> Result<Vec<Pair>> {
@@ -159,12 +166,8 @@ fn fit_votes(device: &mut Section) {
     }
 }
 
-fn drop_section(section: &mut Section, name: &str) {
-    section.items.retain(|item| !matches!(item, Item::Section(section) if section.name == name));
-}
-
 fn drop_empty(section: &mut Section, name: &str) {
     if section.section(name).is_some_and(|section| section.items.is_empty()) {
-        drop_section(section, name);
+        section.remove_section(name);
     }
 }

@@ -47,7 +47,7 @@ fn settings(section: Option<&Section>, prefix: &str) -> Vec<Pair> {
     all.filter_map(|(name, value)| Some((name.strip_prefix(prefix)?.to_owned(), value.to_owned()))).collect()
 }
 
-fn is_knet(whole: &Section) -> bool {
+pub fn is_knet(whole: &Section) -> bool {
     let transport = whole.section("totem").and_then(|totem| totem.get("transport"));
     !matches!(transport, Some("udp" | "udpu"))
 }
@@ -78,7 +78,8 @@ pub fn update(options: &Options, words: &[String]) -> Result<ExitCode> {
         refuse_knet_options(compression, crypto, &mut told);
     }
     told.passed()?;
-    edit(options, While::Running, |whole| {
+    let needs_restart = transport.iter().any(|(name, _)| name == "ip_version" || name == "netmtu");
+    edit(options, if needs_restart { While::Stopped } else { While::Running }, |whole| {
         let section = whole.section_mut("totem");
         for (prefix, pairs) in
             [("", totem), ("", transport), ("knet_compression_", compression), ("crypto_", crypto)]

@@ -1,0 +1,278 @@
+//! `crm cluster init`, `join` and `remove` (rules 5e.8.1 and 6.11), without ssh.
+
+use change::corosync::{Section, Transport, check_value};
+use commands::options::{NO_SHORT, Opt, Table, flag, old_flag, value};
+use host::cluster::members::Newcomer;
+use host::cluster::setup::After;
+use host::cluster::{Failure, own_addresses};
+use host::invitation::Invitation;
+use host::login::Login;
+use host::{PORT, Places, enrol};
+
+use crate::hosts::{Call, DRY_RUN, call, fleet};
+use crate::levels::ended;
+use crate::own;
+use crate::shell::{Done, Given, Shell, Trouble};
+
+const YES: Opt = flag('y', "yes", "Do not ask");
+const QUIET: Opt = old_flag('q', "quiet", "quiet");
+const INTERFACE: Opt =
+    value('i', "interface", "IF", "Network interface or address of this host; once for each link");
+
+const INIT: Table = Table {
+    tool: "crm cluster init",
+    about: "make a new cluster; with the stage qdevice, sbd or admin, add that to the running one",
+    options: &[
+        value('n', "name", "NAME", "Name of the cluster (hacluster)"),
+        INTERFACE,
+        value(
+            'N',
+            "node",
+            "HOST",
+            "Another node; asks for the password of hacluster there (may be repeated)",
+        ),
+        value('t', "transport", "KIND", "knet (default), udpu or udp"),
+        flag('u', "unicast", "The same as '-t udpu'"),
+        flag('U', "multicast", "The same as '-t udp'"),
+        value('A', "admin-ip", "IP", "A floating address for administration"),
+        flag('S', "enable-sbd", "Fence with watchdogs, without disks"),
+        value(
+            's',
+            "sbd-device",
+            "DEVICE",
+            "Fence with this shared disk, which is initialized (may be repeated)",
+        ),
+        value('w', "watchdog", "DEVICE", "The watchdog for both (/dev/watchdog)"),
+        value(NO_SHORT, "qnetd-hostname", "HOST", "Use the quorum device on this host"),
+        value(NO_SHORT, "qdevice-port", "PORT", "Its port (5403)"),
+        value(NO_SHORT, "qdevice-algo", "NAME", "ffsplit (default) or lms"),
+        value(NO_SHORT, "qdevice-tie-breaker", "WHO", "lowest (default), highest, or a node id"),
+        YES,
+        QUIET,
+        DRY_RUN,
+    ],
+    examples: &[
+        "crm cluster init -n my_cluster -y",
+        "crm cluster init -y -N node2 -N node3 -S",
+        "crm cluster init qdevice --qnetd-hostname witness",
+    ],
+};
+
+const JOIN: Table = Table {
+    tool: "crm cluster join",
+    about: "add this host to a cluster",
+    options: &[
+        value('c', "cluster-node", "HOST", "A node of the cluster; asks for the password of hacluster there"),
+        INTERFACE,
+        YES,
+        QUIET,
+        DRY_RUN,
+    ],
+    examples: &["crm cluster join -c node1"],
+};
+
+const REMOVE: Table = Table {
+    tool: "crm cluster remove",
+    about: "take a node or the quorum device out of the cluster",
+    options: &[
+        value('c', "cluster-node", "NODE", "The node"),
+        flag('F', "force", "Also this host itself, or a node that is down"),
+        flag(NO_SHORT, "qdevice", "Remove the quorum device"),
+        YES,
+        QUIET,
+        DRY_RUN,
+    ],
+    examples: &["crm cluster remove -y node3"],
+};
+
+/// What crmsh gives a new cluster.
+const DEFAULTS: [&str; 3] = [
+    "property stonith-enabled=false",
+    "op_defaults timeout=600",
+    "rsc_defaults resource-stickiness=1 migration-threshold=3",
+];
+
+pub fn init(shell: &mut Shell, given: &Given<'_>) -> Done {
+    call(shell, given, &INIT, |call| {
+        let has = |option| call.given.has(option);
+        if call.given.value("admin-ip").is_some_and(|address| address.parse::<std::net::IpAddr>().is_err()) {
+            return Err(Trouble::new("--admin-ip takes an IP address"));
+        }
+        match call.given.words.join(" ").as_str() {
+            "" => new_cluster(call),
+            "qdevice" if has("qnetd-hostname") => quorum_device(call),
+            "sbd" if has("enable-sbd") || has("sbd-device") => sbd(call),
+            "admin" if has("admin-ip") => admin_address(call),
+            _ => Err(Trouble::new(
+                "the stages are 'qdevice --qnetd-hostname HOST', 'sbd -S', 'sbd -s DEVICE' and 'admin -A IP'",
+            )),
+        }
+    })
+}
+
+fn new_cluster(call: &Call) -> Done {
+    let name = call.given.value("name").unwrap_or("hacluster");
+    let short =
+        [("unicast", "udpu"), ("multicast", "udp")].into_iter().find(|(option, _)| call.given.has(option));
+    let kind = call.given.value("transport").or(short.map(|(_, kind)| kind)).unwrap_or("knet");
+    let transport =
+        Transport::parse(kind).ok_or_else(|| Trouble::new("the transport is knet, udpu or udp"))?;
+    let named = call.given.values("node").flat_map(str::split_whitespace).map(without_user);
+    let others: Vec<&str> = named.filter(|node| *node != host::identity::host_name()).collect();
+    if !others.is_empty() && interfaces(call).len() > 1 {
+        return Err(Trouble::new(
+            "with several links, run 'crm cluster join -i IF -i IF' on each node instead of -N",
+        ));
+    }
+    log_in(call, &others)?;
+    let facts = host::facts::gather(&Places::system(), &[]);
+    // a repeated command goes on with the rest
+    if !(facts.manager_runs && facts.is_member() && facts.cluster.is_some_and(|cluster| cluster.name == name))
+    {
+        call.carry_out(|command| command.init(name, &interfaces(call), transport, &After::ONLINE))?;
+        DEFAULTS.iter().try_for_each(|statement| step(call, &format!("crm configure {statement}"), &[]))?;
+    }
+    for node in others {
+        add(call, node, Vec::new())?;
+    }
+    quorum_device(call).and_then(|()| sbd(call)).and_then(|()| admin_address(call))?;
+    // on a running cluster this prints the offers for fencing and an invitation
+    if call.is_dry() { Ok(()) } else { step(call, "cluster init", &[name]) }
+}
+
+pub fn join(shell: &mut Shell, given: &Given<'_>) -> Done {
+    call(shell, given, &JOIN, |call| {
+        let member = call.given.value("cluster-node").filter(|_| call.given.words.is_empty());
+        let member =
+            member.ok_or_else(|| Trouble::new("name a node of the cluster, and no stage: -c HOST"))?;
+        if member.parse::<Invitation>().is_ok() {
+            return Err(Trouble::new("this is an invitation: give it to 'systole cluster join'"));
+        }
+        let given = interfaces(call);
+        let addresses = if given.is_empty() { given } else { own_addresses(&given).map_err(Trouble::new)? };
+        log_in(call, &[without_user(member)])?;
+        add(call, &fleet()?.identity().name, addresses)?;
+        call.done("Done");
+        Ok(())
+    })
+}
+
+pub fn remove(shell: &mut Shell, given: &Given<'_>) -> Done {
+    call(shell, given, &REMOVE, |call| {
+        let nodes: Vec<&str> =
+            call.given.words.iter().map(String::as_str).chain(call.given.values("cluster-node")).collect();
+        let is_forced = call.given.has("force") || call.shell.settings.force();
+        match (&nodes[..], call.given.has("qdevice")) {
+            ([], true) => {
+                confirm(call, "Remove the quorum device")?;
+                call.carry_out(|command| command.change_quorum_device(&without_device))
+            }
+            ([node], false) if *node == fleet()?.identity().name && !is_forced => {
+                Err(Trouble::new("Removing self requires --force"))
+            }
+            ([node], false) => {
+                confirm(call, &format!("Remove node {node} from the cluster"))?;
+                call.carry_out(|command| command.remove(node))
+            }
+            _ => Err(Trouble::new("name one node, or --qdevice")),
+        }
+    })
+}
+
+fn without_device(conf: &mut Section) -> Result<(), String> {
+    conf.quorum_device().ok_or("No QDevice configuration in this cluster")?;
+    conf.section_mut("quorum").remove_section("device");
+    conf.fit_quorum();
+    Ok(())
+}
+
+fn confirm(call: &Call, question: &str) -> Done {
+    match call.is_dry() || call.given.has("yes") || call.given.has("force") || call.shell.ask(question) {
+        true => Ok(()),
+        false => Err(Trouble::new(format!("{question}? Not confirmed: -y does that"))),
+    }
+}
+
+fn interfaces(call: &Call) -> Vec<String> {
+    call.given.values("interface").map(str::to_owned).collect()
+}
+
+/// crmsh takes `USER@HOST` for ssh.
+fn without_user(host: &str) -> &str {
+    host.rsplit('@').next().unwrap_or(host)
+}
+
+/// Makes hosts known, with the password of `hacluster` where they are not.
+fn log_in(call: &Call, hosts: &[&str]) -> Done {
+    if call.is_dry() || hosts.is_empty() {
+        return Ok(());
+    }
+    host::ensure_served().map_err(Trouble::new)?;
+    let fleet = fleet()?;
+    let candidates: Vec<_> = hosts.iter().map(|name| enrol::look(&fleet, name, None, PORT)).collect();
+    call.shell.say.info(format!("Logging in to {} as hacluster", hosts.join(", ")));
+    let login = Login { user: Some("hacluster"), password: None, is_confirmed: call.given.has("yes") };
+    let results = enrol::admit_all(&Places::system(), &candidates, &login).map_err(Failure::from)?;
+    let failed: Vec<String> = hosts
+        .iter()
+        .zip(results)
+        .filter_map(|(host, result)| Some(format!("{host}: {}", result.err()?)))
+        .collect();
+    if failed.is_empty() { Ok(()) } else { Err(Trouble::new(failed.join("; "))) }
+}
+
+/// Adds a known host; without addresses, by the one under which it is known.
+fn add(call: &Call, name: &str, mut addresses: Vec<String>) -> Done {
+    if call.is_dry() {
+        println!("  {name}: join the cluster");
+        return Ok(());
+    }
+    if addresses.is_empty() {
+        addresses.extend(fleet()?.identity().hosts().get(name).map(|host| host.address.clone()));
+    }
+    let newcomer = Newcomer { name: name.to_owned(), addresses, ..Newcomer::default() };
+    call.carry_out(|command| command.add(&newcomer, &After::ONLINE))
+}
+
+fn quorum_device(call: &Call) -> Done {
+    let Some(server) = call.given.value("qnetd-hostname").map(without_user) else { return Ok(()) };
+    check_value(server).map_err(Trouble::new)?;
+    let algorithm = call.given.value("qdevice-algo").unwrap_or("ffsplit");
+    let mut options = vec![format!("host={server}"), format!("algorithm={algorithm}")];
+    for (option, name) in [("qdevice-port", "port"), ("qdevice-tie-breaker", "tie_breaker")] {
+        options.extend(call.given.value(option).map(|value| format!("{name}={value}")));
+    }
+    log_in(call, &[server])?;
+    step(call, "pcs quorum device add model net", &options.iter().map(String::as_str).collect::<Vec<_>>())
+}
+
+fn sbd(call: &Call) -> Done {
+    let disks = call.given.values("sbd-device").flat_map(|all| all.split(';'));
+    let disks: Vec<String> = disks.map(|disk| format!("device={disk}")).collect();
+    let watchdog = call.given.value("watchdog").map(|path| format!("watchdog={path}"));
+    let all: Vec<&str> = disks.iter().chain(&watchdog).map(String::as_str).collect();
+    if disks.is_empty() {
+        return if call.given.has("enable-sbd") { step(call, "fence setup watchdog", &all) } else { Ok(()) };
+    }
+    confirm(call, "All data on the sbd devices will be destroyed. Continue")?;
+    step(call, "pcs stonith sbd device setup --force", &all[..disks.len()])?;
+    step(call, "fence setup sbd", &all)
+}
+
+fn admin_address(call: &Call) -> Done {
+    let Some(address) = call.given.value("admin-ip") else { return Ok(()) };
+    let statement = format!(
+        "primitive admin-ip ocf:heartbeat:IPaddr2 params ip={address} op monitor interval=10 timeout=20"
+    );
+    step(call, &format!("crm configure {statement}"), &[])
+}
+
+/// Runs another command of this program, or shows it.
+fn step(call: &Call, command: &str, values: &[&str]) -> Done {
+    let words: Vec<&str> = command.split(' ').chain(values.iter().copied()).collect();
+    if call.is_dry() {
+        println!("  systole {}", words.join(" "));
+        return Ok(());
+    }
+    ended(own::run(words[0], &words[1..]))
+}

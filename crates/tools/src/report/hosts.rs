@@ -1,0 +1,67 @@
+//! Reports of other nodes through their host services, which need no ssh.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::process::Command;
+
+use commands::options::Given;
+use host::Places;
+use host::fleet::Fleet;
+use host::wire::{Answer, Request};
+
+use super::window::Window;
+
+/// Unpacks the reports of those nodes that are known hosts into `root`; gives a result for each of them.
+pub fn fetch(
+    nodes: &[String],
+    root: &Path,
+    given: &Given,
+    window: &Window,
+) -> BTreeMap<String, Result<(), String>> {
+    let places = Places::system();
+    // the service reads no file that a caller names
+    let needs_shell = ["rsh", "user", "logfile"].iter().any(|option| given.has(option));
+    let is_usable = !needs_shell && is_of_this_host() && places.identity().exists();
+    let Some(fleet) = is_usable.then(|| Fleet::open(&places).ok()).flatten() else { return BTreeMap::new() };
+    let known: Vec<String> =
+        fleet.identity().others().into_iter().filter(|host| nodes.contains(host)).collect();
+    let request = Request::Report {
+        from: window.begin_text(),
+        to: window.end_text(),
+        masks: given.values("mask").map(str::to_owned).collect(),
+        with_logs: !given.has("no-search"),
+    };
+    let unpacked = fleet.ask_all(&known, &request).into_iter().map(|(node, answer)| {
+        let result = match answer {
+            Ok(Answer::Content(archive)) => {
+                unpack(archive.bytes(), &root.join(&node)).map_err(|error| error.to_string())
+            }
+            Ok(_) => Err("unexpected answer".to_owned()),
+            Err(trouble) => Err(trouble.to_string()),
+        };
+        (node, result)
+    });
+    unpacked.collect()
+}
+
+/// The nodes in `corosync.conf`, for when the cluster is down.
+pub fn configured() -> Option<Vec<String>> {
+    Some(host::facts::nodes(&Places::system())).filter(|nodes| is_of_this_host() && !nodes.is_empty())
+}
+
+/// The report is about this host's cluster, and not about one like the demo's.
+fn is_of_this_host() -> bool {
+    std::env::var_os(client::SOCKET_VARIABLE).is_none()
+}
+
+fn unpack(archive: &[u8], folder: &Path) -> std::io::Result<()> {
+    let file = tempfile::NamedTempFile::new()?;
+    std::fs::write(file.path(), archive)?;
+    std::fs::create_dir_all(folder)?;
+    let status = Command::new("tar")
+        .args(["--strip-components=2", "-xzf"])
+        .arg(file.path())
+        .current_dir(folder)
+        .status()?;
+    if status.success() { Ok(()) } else { Err(std::io::Error::other(format!("tar ended with {status}"))) }
+}
