@@ -1,50 +1,63 @@
 //! Manual pages and shell completion, made from what each command says of itself.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::process::Command;
 
+use super::run_program;
 use super::tree::Tree;
 
-/// Writes a page for each name, and one completion for all.
+/// What may follow, by the words of a command line so far.
+type Completions = BTreeMap<String, BTreeSet<String>>;
+
+/// Writes a page and a completion for each name, and a page for each command of `systole` and `pcs`.
 pub fn write(tree: &Tree, binary: &Path, names: &[String]) -> Result<(), String> {
-    let mut completion = String::from(HEAD);
     for name in names {
-        let help = help(binary, name)?;
-        tree.write(&format!("usr/share/man/man8/{name}.8"), &page(name, &help), 0o644)?;
-        completion.push_str(&format!("        {name}) words='{}' ;;\n", words(&help).join(" ")));
-    }
-    completion.push_str(TAIL);
-    completion.push_str(&format!("complete -F _systole {}\n", names.join(" ")));
-    tree.write("usr/share/bash-completion/completions/systole", &completion, 0o644)?;
-    for name in names.iter().filter(|name| *name != "systole") {
-        let load = "# the words of this command stand with those of systole\n. /usr/share/bash-completion/completions/systole\n";
-        if name != "pcs" && name != "crm" {
-            tree.write(&format!("usr/share/bash-completion/completions/{name}"), load, 0o644)?;
+        let (mut completions, mut pages) = (Completions::new(), BTreeMap::<String, String>::new());
+        for (line, help) in helps(binary, name)? {
+            complete(&mut completions, &line, &help);
+            let text = pages.entry(line.split(' ').take(2).collect::<Vec<_>>().join("-")).or_default();
+            match text.is_empty() {
+                true => text.push_str(help.trim_start()),
+                false => text.extend(
+                    [format!("\n{line}:\n")].into_iter().chain(help.lines().map(|it| format!(" {it}\n"))),
+                ),
+            }
         }
+        for (title, help) in pages {
+            tree.write(&format!("usr/share/man/man8/{title}.8"), &page(&title, &help), 0o644)?;
+        }
+        tree.write(
+            &format!("usr/share/bash-completion/completions/{name}"),
+            &script(name, &completions),
+            0o644,
+        )?;
     }
-    Ok(())
+    run_program("gzip", &["-9nrq", &tree.path().join("usr/share/man").to_string_lossy()]).map(drop)
 }
 
-fn help(binary: &Path, name: &str) -> Result<String, String> {
-    let mut command = Command::new(binary);
-    if name != "systole" {
-        command.arg(name);
+/// The help of a command line, and of all commands below it.
+fn helps(binary: &Path, line: &str) -> Result<Vec<(String, String)>, String> {
+    let words: Vec<&str> = line.split(' ').skip_while(|word| *word == "systole").chain(["--help"]).collect();
+    let help = run_program(&binary.to_string_lossy(), &words)?;
+    let mut all = vec![(line.to_owned(), help.clone())];
+    if line == "pcs" || line.starts_with("systole") {
+        for command in
+            commands(&help).iter().filter_map(|words| words.first()).filter(|word| **word != "help")
+        {
+            all.extend(helps(binary, &format!("{line} {command}"))?);
+        }
     }
-    let output = command.arg("--help").output().map_err(|error| format!("{name}: {error}"))?;
-    match output.status.success() {
-        true => Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
-        false => Err(format!("{name} --help: {}", output.status)),
-    }
+    Ok(all)
 }
 
 /// A manual page: headings of the help become sections, the rest stands as it is.
 fn page(name: &str, help: &str) -> String {
-    let about = help.lines().next().unwrap_or_default();
+    let about = help.lines().find(|line| !line.starts_with("Usage:")).unwrap_or_default();
     let about = about.split_once(" - ").map_or(about, |(_, about)| about);
     let upper = name.to_uppercase();
     let mut page =
         format!(".TH {upper} 8 \"\" \"Systole\"\n.SH NAME\n{name} \\- {}\n.SH USAGE\n.nf\n", escaped(about));
-    for line in help.lines().skip(1) {
+    for line in help.lines().skip(usize::from(!help.starts_with("Usage:"))) {
         match line.strip_suffix(':').filter(|heading| !heading.is_empty() && !heading.starts_with(' ')) {
             Some(heading) => page.push_str(&format!(".fi\n.SH {}\n.nf\n", escaped(&heading.to_uppercase()))),
             None => page.push_str(&format!("{}\n", escaped(line))),
@@ -60,41 +73,62 @@ fn escaped(text: &str) -> String {
     if text.starts_with(['.', '\'']) { format!("\\&{text}") } else { text }
 }
 
-/// Long options, and the commands that stand in a list of their own.
-fn words(help: &str) -> Vec<String> {
-    let mut found = Vec::new();
-    let mut in_commands = false;
-    for line in help.lines() {
-        if !line.starts_with(' ') {
-            in_commands = matches!(line, "Commands:" | "Levels:");
-            continue;
+fn is_word(word: &str) -> bool {
+    !word.is_empty() && word.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || "-_".contains(c))
+}
+
+/// The fixed words with which each entry of the list of commands begins.
+fn commands(help: &str) -> Vec<Vec<&str>> {
+    let list = help.lines().skip_while(|line| *line != "Commands:").skip(1).filter(|line| !line.is_empty());
+    let list: Vec<&str> = list.take_while(|line| line.starts_with(' ')).collect();
+    let indent = |line: &str| line.len() - line.trim_start().len();
+    let entries = list.iter().filter(|line| indent(line) == indent(list[0]));
+    entries
+        .map(|line| {
+            line.trim_start_matches([' ', '[']).split([' ', ']']).take_while(|word| is_word(word)).collect()
+        })
+        .collect()
+}
+
+fn complete(completions: &mut Completions, line: &str, help: &str) {
+    for words in commands(help) {
+        for (at, word) in words.iter().enumerate() {
+            completions
+                .entry([&[line], &words[..at]].concat().join(" "))
+                .or_default()
+                .insert((*word).to_owned());
         }
-        let first = line.split_whitespace().next().unwrap_or_default();
-        if in_commands && line.starts_with("  ") && !line.starts_with("   ") {
-            found.push(first.to_owned());
-        }
-        let option =
-            line.split(|c: char| c.is_whitespace() || ",=[".contains(c)).find(|word| word.starts_with("--"));
-        found.extend(option.filter(|_| line.trim_start().starts_with('-')).map(str::to_owned));
     }
-    found.retain(|word| word.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c)));
-    found.sort();
-    found.dedup();
-    found
+    let listed = help.lines().filter(|line| line.trim_start().starts_with('-'));
+    let options =
+        listed.filter_map(|line| line.split([' ', ',', '=', '[']).find(|word| word.starts_with("--")));
+    completions
+        .entry(line.to_owned())
+        .or_default()
+        .extend(options.filter(|word| is_word(word)).map(str::to_owned));
 }
 
-const HEAD: &str = "\
-# Completion of Systole's commands for bash.
-_systole() {
-    local words=''
-    case \"${1##*/}\" in
-";
-
-const TAIL: &str = "\
-    esac
-    COMPREPLY=($(compgen -W \"$words\" -- \"$2\"))
+fn script(name: &str, completions: &Completions) -> String {
+    let case = |(line, words): (&String, &BTreeSet<String>)| {
+        format!("            '{line}') words='{}' ;;\n", words.iter().cloned().collect::<Vec<_>>().join(" "))
+    };
+    SCRIPT.replace("@CASES@", &completions.iter().map(case).collect::<String>()).replace("@NAME@", name)
 }
-";
+
+const SCRIPT: &str = r#"# Completion of @NAME@ for bash.
+_systole_@NAME@() {
+    local line='' words='' word
+    for word in @NAME@ "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
+        [[ $word != -* ]] || continue
+        line=${line:+$line }$word
+        case $line in
+@CASES@            *) [[ $2 == -* ]] || words='' ;;
+        esac
+    done
+    COMPREPLY=($(compgen -W "$words" -- "$2"))
+}
+complete -o default -F _systole_@NAME@ @NAME@
+"#;
 
 #[cfg(test)]
 mod tests {
@@ -103,7 +137,11 @@ mod tests {
     #[test]
     fn a_help_gives_its_words_and_a_page() {
         let help = "x - does things\n\nCommands:\n  start  Begin\n\nOptions:\n  -a, --all=WHO  All\n      --quiet    Less\n";
-        assert_eq!(words(help), ["--all", "--quiet", "start"]);
+        let mut completions = Completions::new();
+        complete(&mut completions, "x", help);
+        assert!(script("x", &completions).contains("'x') words='--all --quiet start'"));
+        let pcs = "Commands:\n    node add <name>\n        Adds one.\n\n    [status]\n";
+        assert_eq!(commands(pcs), [vec!["node", "add"], vec!["status"]]);
         assert!(page("x", help).contains(".SH NAME\nx \\- does things\n"));
         assert!(page("x", help).contains(".SH OPTIONS\n"));
     }

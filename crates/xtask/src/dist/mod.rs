@@ -15,7 +15,7 @@ const PACKAGES: [Package; 3] = [
         name: "systole",
         version: None,
         summary: "high-availability cluster resource manager, in the place of Pacemaker",
-        control: "Depends: corosync (>= 3), pacemaker-common (>= 2.1), dbus, libc6 (>= 2.34)\n\
+        control: "Depends: corosync (>= 3), pacemaker-common (>= 2.1), dbus, bzip2, libc6 (>= @LIBC@)\n\
             Recommends: pacemaker-resource-agents, resource-agents, fence-agents\n\
             Provides: pacemaker (= 2.1.5), pacemaker-cli-utils (= 2.1.5)\n\
             Conflicts: pacemaker (<< 1:0), pacemaker-cli-utils, pacemaker-remote\n\
@@ -50,7 +50,12 @@ pub fn run(root: &Path, options: &[&str]) -> ExitCode {
             return ExitCode::from(64);
         }
     };
-    match build(root, &folder) {
+    if !rpm::is_possible() {
+        println!("no .rpm: it needs rpmbuild, which Debian's package 'rpm' has");
+    }
+    match crate::live::release_binary(root)
+        .and_then(|binary| build(root, &binary, &folder, rpm::is_possible()))
+    {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("xtask dist: {error}");
@@ -59,19 +64,15 @@ pub fn run(root: &Path, options: &[&str]) -> ExitCode {
     }
 }
 
-/// Builds the release binary and all packages; gives their files.
-fn build(root: &Path, folder: &Path) -> Result<(), String> {
-    let binary = crate::live::release_binary(root)?;
+/// Makes all packages of this program, and prints their files.
+pub fn build(root: &Path, binary: &Path, folder: &Path, with_rpm: bool) -> Result<(), String> {
     std::fs::create_dir_all(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
     for package in &PACKAGES {
-        let tree = Tree::new(root, &binary)?;
+        let tree = Tree::new(root, binary)?;
         (package.fill)(&tree)?;
         println!("{}", package.deb(&tree, folder)?.display());
-        if package.name == "systole" {
-            match rpm::build(package, &tree, folder)? {
-                Some(path) => println!("{} (untested: no RPM system was at hand)", path.display()),
-                None => println!("no .rpm: it needs rpmbuild, which Debian's package 'rpm' has"),
-            }
+        if with_rpm && let Some(path) = rpm::build(package, &tree, folder)? {
+            println!("{} (untested on an RPM system)", path.display());
         }
     }
     Ok(())

@@ -1,48 +1,41 @@
-//! The same files as an RPM package (rule 6.16).
+//! The same files as RPM packages (rule 6.16). Relations and scripts of each are in `packaging/rpm/NAME.spec`.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use super::run_program;
 use super::tree::{Package, Tree};
 
-/// Relations on RPM systems.
-const RELATIONS: &str = "\
-Requires: corosync >= 3, pacemaker-schemas, pacemaker-libs, dbus
-Recommends: resource-agents, fence-agents-common
-Provides: pacemaker = 2.1.5, pacemaker-cli = 2.1.5, pcmk-cluster-manager = 2.1.5, pacemaker-ticket-support = 2.0
-Conflicts: pacemaker, pacemaker-cli, pacemaker-remote
-";
+pub fn is_possible() -> bool {
+    run_program("rpmbuild", &["--version"]).is_ok()
+}
 
-/// Packs the tree; `None` where `rpmbuild` is not installed.
+/// Packs the tree; `None` for a package that is only for Debian.
 pub fn build(package: &Package, tree: &Tree, folder: &Path) -> Result<Option<PathBuf>, String> {
-    if Command::new("rpmbuild").arg("--version").output().is_err() {
-        return Ok(None);
-    }
+    let Ok(own) = tree.read(&format!("packaging/rpm/{}.spec", package.name)) else { return Ok(None) };
     let work = tempfile::tempdir().map_err(|error| error.to_string())?;
-    let version = package.version();
-    let spec = format!(
-        "Name: {}\nVersion: {version}\nRelease: 1\nSummary: {}\nLicense: GPL-2.0-or-later\n{RELATIONS}\
-         AutoReqProv: no\n%define __os_install_post %{{nil}}\n%description\n{}\n\
-         %install\nmkdir -p %{{buildroot}}/usr/lib/systemd\n\
-         cp -a {tree}/usr %{{buildroot}}/\ncp -a {tree}/lib/systemd/system %{{buildroot}}/usr/lib/systemd/\n\
-         rm -f %{{buildroot}}/usr/share/pacemaker/api/api-result.rng\n\
-         %post\nsystemctl daemon-reload >/dev/null 2>&1 || :\n\
-         %files\n/usr\n",
-        package.name,
-        package.summary,
-        package.summary,
-        tree = tree.path().display()
+    let (name, version) = (package.name, package.version());
+    let head = format!(
+        "Name: {name}\nVersion: {version}\nRelease: 1\nSummary: {}\nLicense: GPL-2.0-or-later\nAutoReqProv: no\n",
+        package.summary
     );
-    let spec_file = work.path().join("systole.spec");
-    std::fs::write(&spec_file, spec).map_err(|error| error.to_string())?;
-    let top = format!("_topdir {}", work.path().join("build").display());
-    let out = format!("_rpmdir {}", folder.display());
-    let name = "_build_name_fmt %{NAME}-%{VERSION}.%{ARCH}.rpm";
-    run_program(
-        "rpmbuild",
-        &["-bb", "--define", &top, "--define", &out, "--define", name, &spec_file.to_string_lossy()],
-    )?;
-    let architecture = std::env::consts::ARCH;
-    Ok(Some(folder.join(format!("{}-{version}.{architecture}.rpm", package.name))))
+    let spec = work.path().join("package.spec");
+    std::fs::write(&spec, head + &own + &tree.read("packaging/rpm/files.inc")?)
+        .map_err(|error| error.to_string())?;
+    let file = format!("{name}-{version}-1.{}.rpm", std::env::consts::ARCH);
+    let out = std::path::absolute(folder).map_err(|error| error.to_string())?;
+    let macros = [
+        format!("_topdir {}", work.path().display()),
+        format!("_dbpath {}/database", work.path().display()),
+        format!("_rpmdir {}", out.display()),
+        format!("_rpmfilename {file}"),
+        format!("tree {}", tree.path().display()),
+        format!("libc {}", tree.libc()?),
+        "__os_install_post %{nil}".to_owned(),
+        "_build_id_links none".to_owned(),
+        "_binary_payload w3.zstdio".to_owned(),
+    ];
+    let spec = spec.to_string_lossy();
+    let words: Vec<&str> = macros.iter().flat_map(|text| ["--define", text]).chain(["-bb", &spec]).collect();
+    run_program("rpmbuild", &words)?;
+    Ok(Some(folder.join(file)))
 }

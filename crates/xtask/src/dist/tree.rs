@@ -32,7 +32,7 @@ const SBIN: &str = "usr/sbin";
 
 const PAM: &str = "etc/pam.d/systole";
 
-/// Schemas that `pacemaker-common` does not bring.
+/// Schemas that older releases of `pacemaker-common` lack; they are linked at installation where they are missing.
 const SCHEMAS: [&str; 2] = ["pacemaker-3.10.rng", "pacemaker-4.0.rng"];
 
 impl Tree {
@@ -70,7 +70,7 @@ impl Tree {
         symlink(target, &place).map_err(|error| format!("{}: {error}", place.display()))
     }
 
-    fn read(&self, path: &str) -> Result<String, String> {
+    pub fn read(&self, path: &str) -> Result<String, String> {
         fs::read_to_string(self.root.join(path)).map_err(|error| format!("{path}: {error}"))
     }
 
@@ -86,6 +86,7 @@ impl Tree {
         }
         self.unit()?;
         self.schemas()?;
+        self.agents()?;
         for page in ["README.md", "CHANGELOG.md"] {
             self.copy(&self.root.join(page), &format!("usr/share/doc/systole/{page}"), 0o644)?;
         }
@@ -97,7 +98,7 @@ impl Tree {
         self.write("usr/share/doc/systole/copyright", &self.read("packaging/debian/copyright")?, 0o644)?;
         let described: Vec<String> = ["systole".to_owned()]
             .into_iter()
-            .chain(names.into_iter().filter(|name| !name.starts_with("pacemaker-")))
+            .chain(names.into_iter().filter(|name| !name.starts_with("pacemaker-") && name != "pcs"))
             .collect();
         manual::write(self, &self.binary, &described)
     }
@@ -120,6 +121,7 @@ impl Tree {
         let unit = self.read("packaging/systole.service")?;
         let changed = [
             ("Conflicts=pacemaker.service\n", ""),
+            ("Type=exec\n", "Type=exec\nEnvironment=PCMK_logfile=/var/log/pacemaker/pacemaker.log\n"),
             ("ExecStart=/usr/bin/systole daemon\n", "ExecStart=/usr/sbin/pacemakerd\n"),
         ];
         let unit = changed.iter().try_fold(unit, |unit, (old, new)| match unit.contains(old) {
@@ -130,6 +132,7 @@ impl Tree {
         self.link("pacemaker.service", "lib/systemd/system/systole.service")?;
         let sbd = self.read("packaging/sbd.conf")?;
         self.write("lib/systemd/system/sbd.service.d/systole.conf", &sbd, 0o644)?;
+        self.write("usr/share/systole/replace-daemon", &self.read("packaging/replace-daemon")?, 0o755)?;
         self.host_service()
     }
 
@@ -147,11 +150,33 @@ impl Tree {
         self.write("DEBIAN/conffiles", &format!("/{PAM}\n"), 0o644)
     }
 
+    /// Agents of the package `pacemaker` that other programs look for by their paths (rule 6.15).
+    fn agents(&self) -> Result<(), String> {
+        for name in ["controld", "remote"] {
+            let path = format!("ocf/resource.d/pacemaker/{name}");
+            self.copy(&self.root.join("agents").join(&path), &format!("usr/lib/{path}"), 0o755)?;
+        }
+        self.write(&format!("{SBIN}/fence_watchdog"), &self.read("packaging/fence_watchdog")?, 0o755)
+    }
+
+    /// The oldest C library that the program runs with, from the symbol versions that it needs.
+    pub fn libc(&self) -> Result<String, String> {
+        let needs = run_program("readelf", &["--version-info", &self.binary.to_string_lossy()])?;
+        let minors = needs
+            .split("Name: GLIBC_2.")
+            .skip(1)
+            .filter_map(|rest| rest.split([' ', '.']).next()?.parse::<u32>().ok());
+        minors
+            .max()
+            .map(|minor| format!("2.{minor}"))
+            .ok_or_else(|| "the program is not linked with glibc".to_owned())
+    }
+
     fn schemas(&self) -> Result<(), String> {
         let schemas = tempfile::tempdir().map_err(|error| error.to_string())?;
         run_program(&self.binary.to_string_lossy(), &["install-schemas", &schemas.path().to_string_lossy()])?;
         for name in SCHEMAS {
-            self.copy(&schemas.path().join(name), &format!("usr/share/pacemaker/{name}"), 0o644)?;
+            self.copy(&schemas.path().join(name), &format!("usr/share/systole/schemas/{name}"), 0o644)?;
         }
         let result = "api/api-result.rng";
         self.copy(&schemas.path().join(result), &format!("usr/share/pacemaker/{result}"), 0o644)
@@ -159,7 +184,9 @@ impl Tree {
 
     /// The command `pcs`.
     pub fn pcs(&self) -> Result<(), String> {
-        self.link("../bin/systole", &format!("{SBIN}/pcs"))
+        self.link("../bin/systole", &format!("{SBIN}/pcs"))?;
+        self.write("lib/systemd/system/pcsd.service", &self.read("packaging/pcsd.service")?, 0o644)?;
+        manual::write(self, &self.binary, &["pcs".to_owned()])
     }
 
     pub fn empty(&self) -> Result<(), String> {
@@ -181,7 +208,7 @@ impl Package {
             self.name,
             self.version(),
             architecture.trim(),
-            self.control,
+            self.control.replace("@LIBC@", &tree.libc()?),
             self.summary
         );
         tree.write("DEBIAN/control", &control, 0o644)?;
@@ -199,7 +226,7 @@ impl Package {
         let file = folder.join(format!("{}_{version}_{}.deb", self.name, architecture.trim()));
         let (tree, target) =
             (tree.path().to_string_lossy().into_owned(), file.to_string_lossy().into_owned());
-        run_program("dpkg-deb", &["--root-owner-group", "-Zxz", "--build", &tree, &target])?;
+        run_program("dpkg-deb", &["--root-owner-group", "-Zzstd", "--build", &tree, &target])?;
         Ok(file)
     }
 }

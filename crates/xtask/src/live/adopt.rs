@@ -5,12 +5,10 @@ use std::fs;
 use std::io;
 use std::path::Path;
 use std::process::{Child, Command};
-use std::time::Instant;
 
 use super::client::{Log, now};
 use super::documents::Reader;
 use super::machines::Machines;
-use crate::report::Report;
 
 pub const PAGE: &str = "docs/upgrading.md";
 
@@ -36,7 +34,6 @@ const CIB: &str = r#"<cib crm_feature_set="3.16.1" validate-with="pacemaker-3.9"
 "#;
 
 const START: &str = r#"set -e
-for n in 1 2 3; do echo 192.168.0.1$n node$n; done >>/etc/hosts
 cp /shared/authkey /shared/corosync.conf /etc/corosync/
 install -m 600 -o hacluster -g haclient /shared/cib.xml /var/lib/pacemaker/cib/cib.xml
 systemctl enable -q corosync pacemaker
@@ -52,25 +49,7 @@ impl Drop for Client {
     }
 }
 
-pub fn play(root: &Path, machines: &Machines, report: &mut Report) {
-    let begun = Instant::now();
-    match change_over(root, machines) {
-        Ok(requests) => {
-            println!(
-                "  ok: from Pacemaker to Systole and back, {requests} requests answered ({:.1} s)",
-                begun.elapsed().as_secs_f64()
-            );
-            report.pass(1);
-        }
-        Err(error) => {
-            println!("  FAILED: {PAGE}: {error}");
-            report.fail(format!("live adopt: {error}"), 1);
-        }
-    }
-}
-
-fn change_over(root: &Path, machines: &Machines) -> io::Result<usize> {
-    start(machines)?;
+pub fn change_over(root: &Path, machines: &Machines) -> io::Result<()> {
     let path = machines.shared().join("client.log");
     let own = std::env::current_exe()?;
     let mut poll = Command::new("ip");
@@ -84,11 +63,17 @@ fn change_over(root: &Path, machines: &Machines) -> io::Result<usize> {
         failures(&path, from).map_err(|error| io::Error::other(format!("{}: {error}", block.place())))?;
     }
     drop(client);
-    failures(&path, begun)
+    match failures(&path, begun)? {
+        0 => Err(io::Error::other("the client made no request")),
+        count => {
+            println!("  all {count} requests were answered");
+            Ok(())
+        }
+    }
 }
 
 /// Pacemaker's cluster, with its website up.
-fn start(machines: &Machines) -> io::Result<()> {
+pub fn start(machines: &Machines) -> io::Result<()> {
     let member = |number: usize| {
         format!("node {{\n ring0_addr: 192.168.0.1{number}\n name: node{number}\n nodeid: {number}\n}}\n")
     };

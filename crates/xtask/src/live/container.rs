@@ -29,6 +29,15 @@ mount -t overlay -o "lowerdir=$1,upperdir=$2/changes,workdir=$2/work" overlay "$
 
 const UNMOUNT: &str = r#"umount -l "$1/root"; umount -l "$1"; rmdir "$1""#;
 
+/// Enters the cgroups that the first argument lists, and runs the rest.
+const ENTER: &str =
+    r#"set -e; for group in $1; do mkdir -p $group; echo $$ >$group/cgroup.procs; done; shift; exec "$@""#;
+
+/// Removes cgroups as soon as they are empty.
+const REMOVE: &str = r#"for group in $1; do
+  for try in $(seq 100); do [ -d $group ] || break; find $group -depth -type d -delete || sleep 0.1; done
+done"#;
+
 /// A container that runs. Killed when dropped, or when this process ends.
 pub struct Container {
     name: String,
@@ -40,6 +49,7 @@ pub struct Container {
     running: Mutex<Option<Running>>,
     // after the machine has ended
     _disk: Guard,
+    _cgroups: Guard,
 }
 
 struct Running {
@@ -74,6 +84,7 @@ impl Container {
             leader: AtomicU32::new(0),
             running: Mutex::new(None),
             _disk: guard,
+            _cgroups: Guard::new(REMOVE, [cgroups(name)?])?,
         };
         container.power_on()?;
         Ok(container)
@@ -107,7 +118,8 @@ impl Container {
     fn launch(&self) -> io::Result<Child> {
         let output = fs::File::options().create(true).append(true).open(&self.console)?;
         // killed with this process until its first process is known
-        Command::new("setpriv")
+        Command::new("sh")
+            .args(["-c", ENTER, "enter", &cgroups(&self.name)?, "setpriv"])
             .args(["--pdeathsig", "KILL", "systemd-nspawn", "--quiet", "--boot", "--keep-unit"])
             .args(["--register=no", "--link-journal=no", "--console=pipe", "--machine", &self.name])
             .arg(format!("--directory={}", self.disk.join("root").display()))
@@ -181,6 +193,22 @@ impl Drop for Container {
     fn drop(&mut self) {
         self.cut();
     }
+}
+
+/// A container's own cgroups, below those of this process in the hierarchies that systemd uses. In shared ones, each
+/// systemd would remove the cgroups of the others' services.
+fn cgroups(name: &str) -> io::Result<String> {
+    let group = |line: &str| {
+        let (controllers, own) = line.split_once(':')?.1.split_once(':')?;
+        let roots: &[&str] = match controllers {
+            "" => &["/sys/fs/cgroup", "/sys/fs/cgroup/unified"],
+            "name=systemd" => &["/sys/fs/cgroup/systemd"],
+            _ => &[],
+        };
+        let root = roots.iter().find(|root| Path::new(root).join("cgroup.procs").exists())?;
+        Some(format!("{root}{own}/{name}-{}", std::process::id()))
+    };
+    Ok(fs::read_to_string("/proc/self/cgroup")?.lines().filter_map(group).collect::<Vec<_>>().join(" "))
 }
 
 /// The container's first process: the only one below `launcher` that is number 1 in its own namespace.

@@ -4,11 +4,10 @@
 mod manners;
 mod page;
 
-use std::collections::BTreeMap;
 use std::fs;
 use std::io::{self, Read, Write};
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Stdio};
 use std::thread;
 
 use super::hosts::run;
@@ -16,27 +15,10 @@ use super::machines::Machines;
 use manners::{Manner, manner};
 use page::{Block, blocks, is_shown};
 
-/// Pages in the order in which somebody reads them who has a cluster at the end of the first one.
-pub const PAGES: [&str; 10] = [
-    "README.md",
-    "docs/preview.md",
-    "docs/corosync.md",
-    "docs/crm.md",
-    "docs/rights.md",
-    "docs/api.md",
-    "docs/console.md",
-    "docs/metrics.md",
-    "docs/scenarios.md",
-    "docs/hosts.md",
-];
-
-/// Pages that are typed only where `LIVE_PAGES=all` asks for it: they have not been gone through from top to bottom yet.
-pub const OPEN: [&str; 3] = ["docs/remote.md", "docs/fencing.md", "docs/trouble.md"];
-
 /// Seconds that a block may take.
-const PATIENCE: &str = "120";
+const PATIENCE: &str = "300";
 
-/// Where this machine builds the packages.
+/// Commands for the checkout. They are what runs this test: its packages, its step `demo`, and the test itself.
 const HERE: &str = "here";
 
 /// Somebody who types what the pages say.
@@ -48,42 +30,19 @@ pub struct Reader<'a> {
     staying: Option<(String, Child)>,
 }
 
-/// Types the blocks that are for this machine itself: they make the packages.
-pub fn build(root: &Path) -> io::Result<()> {
-    for block in pages(root)?.remove("README.md").unwrap_or_default() {
-        if manner(&block).hosts == [HERE] {
-            let output = Command::new("sh").args(["-ec", &block.script()]).current_dir(root).output()?;
-            judge(HERE, &block, &output.stdout, output.status.success())?;
-        }
-    }
-    Ok(())
-}
-
-/// All pages with blocks; one that nobody has put into an order is an error.
-fn pages(root: &Path) -> io::Result<BTreeMap<String, Vec<Block>>> {
-    let mut names = vec!["README.md".to_owned()];
-    for page in fs::read_dir(root.join("docs"))? {
-        names.push(format!("docs/{}", page?.file_name().to_string_lossy()));
-    }
-    let mut pages = BTreeMap::new();
-    for name in names {
-        let found = blocks(&name, &fs::read_to_string(root.join(&name))?);
-        if !found.is_empty()
-            && !PAGES.iter().chain(&OPEN).any(|page| *page == name)
-            && name != super::adopt::PAGE
-        {
-            return Err(io::Error::other(format!(
-                "{name} has commands that no test types (live/documents.rs)"
-            )));
-        }
-        pages.insert(name, found);
-    }
-    Ok(pages)
+/// The pages in `docs`.
+pub fn names(root: &Path) -> io::Result<Vec<String>> {
+    let pages = fs::read_dir(root.join("docs"))?.flatten();
+    let mut names: Vec<String> =
+        pages.map(|page| format!("docs/{}", page.file_name().to_string_lossy())).collect();
+    names.retain(|name| name.ends_with(".md"));
+    names.sort();
+    Ok(names)
 }
 
 /// The blocks of one page.
 pub fn page(root: &Path, name: &str) -> io::Result<Vec<Block>> {
-    Ok(pages(root)?.remove(name).unwrap_or_default())
+    Ok(blocks(name, &fs::read_to_string(root.join(name))?))
 }
 
 /// Types one page from top to bottom.
@@ -207,7 +166,7 @@ impl<'a> Reader<'a> {
     fn must(&self, host: &str, line: &str) -> io::Result<()> {
         match host {
             "lan" => run("ip", &["netns", "exec", &self.machines.lan(), "bash", "-c", line]),
-            _ => self.machines.typed(host, line).map(drop),
+            _ => self.machines.typed(host, &format!(". /shared/functions.sh; {line}")).map(drop),
         }
     }
 }

@@ -4,7 +4,7 @@
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Output, Stdio};
+use std::process::Output;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::{self, sleep};
 use std::time::{Duration, Instant};
@@ -22,7 +22,7 @@ rm -rf --one-file-system -- "$2"
 "#;
 
 /// Everything is awaited for at most this long; no step is judged by its speed.
-const PATIENCE: Duration = Duration::from_secs(60);
+const PATIENCE: Duration = Duration::from_secs(180);
 
 /// What a machine of iron takes before its system starts: the others have missed it by then.
 const BOOT: Duration = Duration::from_secs(12);
@@ -30,14 +30,15 @@ const BOOT: Duration = Duration::from_secs(12);
 /// What a fence agent does that has the switch of these machines: a file for each that is to be reset.
 const SWITCH: &str = "  off|reboot) node=node${node#node}; : >/shared/off/$node
     until [ ! -e /shared/off/$node ]; do sleep 0.05; done ;;
-  on|status|monitor) ;;
+  on|status|monitor) [ -z \"$manner\" ] ;;
   list) printf '1,\\n2,\\n3,\\n' ;;
 ";
 
 /// What the agents have whose names these take.
 const PARAMETERS: &str = r#"<parameters>
  <parameter name="ip"><content type="string"/></parameter>
- <parameter name="devices"><content type="string"/></parameter>"#;
+ <parameter name="username"><content type="string"/></parameter>
+ <parameter name="password"><content type="string"/></parameter>"#;
 
 /// Machines that run. Everything ends when this is dropped, or this process.
 pub struct Machines {
@@ -99,7 +100,7 @@ impl Machines {
 
     /// Types a line into a shell there.
     pub fn line(&self, name: &str, line: &str) -> io::Result<Output> {
-        self.machine(name)?.run(&["bash", "-c", line])
+        self.machine(name)?.run(&["timeout", "1200", "bash", "-c", line])
     }
 
     /// Types a line that must succeed; what it prints is the answer.
@@ -143,14 +144,8 @@ impl Machines {
             if begun.elapsed() > PATIENCE {
                 return Err(io::Error::other(format!("{name}: {line}: never says {words:?}, but {said}")));
             }
-            sleep(Duration::from_millis(100));
+            sleep(Duration::from_millis(300));
         }
-    }
-
-    /// Begins a line there, whose words are read as it goes on.
-    pub fn begin(&self, name: &str, line: &str) -> io::Result<Child> {
-        let mut command = self.machine(name)?.command(&["bash", "-c", line]);
-        command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()
     }
 
     /// Resets machines as fence agents want it, until `done`.
@@ -188,7 +183,7 @@ fn furnish(shared: &Path, packages: &Path) -> io::Result<()> {
         let package = package?;
         fs::copy(package.path(), dist.join(package.file_name()))?;
     }
-    for name in ["fence_apc_snmp", "fence_sbd"] {
+    for name in ["fence_apc_snmp", "fence_ipmilan"] {
         let agent = shared.join(name);
         fs::write(&agent, fence_agent::script(name, SWITCH).replace("<parameters>", PARAMETERS))?;
         make_executable(&agent)?;

@@ -65,7 +65,7 @@ pub fn run(root: &Path, report: &mut Report) {
             match &*only {
                 "tutorial" => tutorial::run(&binary, report),
                 "systemd" => systemd::run(root, &binary, report),
-                "setup" => setup::run(root, report),
+                row if setup::has_row(row) => setup::run(row, root, &binary, report),
                 "remote" => remote::run(&binary, report),
                 _ => everything(root, &binary, report),
             }
@@ -86,7 +86,7 @@ fn everything(root: &Path, binary: &Path, report: &mut Report) {
         });
         tutorial::run(binary, report);
         systemd::run(root, binary, report);
-        setup::run(root, report);
+        setup::run("setup", root, binary, report);
         for (_, scenario) in SCENARIOS {
             scenario(binary, report);
         }

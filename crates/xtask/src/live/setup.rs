@@ -1,7 +1,8 @@
-//! Clusters of machines that start from the built packages: everything that the documents tell to type, and what goes
-//! wrong on the way.
+//! Clusters of machines that start from the built packages. Each row is a script in `crates/xtask/machines`.
 
-use std::io::{self, BufRead, BufReader};
+mod script;
+
+use std::io;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
@@ -11,23 +12,55 @@ use super::machines::Machines;
 use super::trees::Kind;
 use super::{adopt, documents};
 use crate::report::Report;
+use script::{Expect, Line, Typed};
 
-/// After this page there is a cluster of three nodes that two commands have made.
-const BEFORE_FAULTS: &str = "docs/scenarios.md";
+const FOLDER: &str = "crates/xtask/machines";
 
-pub fn run(root: &Path, report: &mut Report) {
-    if let Err(error) = documents::build(root) {
-        return report.fail(format!("live setup: the packages cannot be built: {error}"), 1);
+/// Names, with the machines that each needs. Only the first is part of every test run.
+pub const ROWS: [(&str, Kind, usize); 11] = [
+    ("setup", Kind::Fresh, 3),
+    ("documents", Kind::Fresh, 4),
+    ("kills", Kind::Fresh, 3),
+    ("hosts", Kind::Fresh, 4),
+    ("crm-cluster", Kind::Fresh, 3),
+    ("adopt", Kind::Pacemaker, 3),
+    ("mixed", Kind::Pacemaker, 3),
+    ("pcsd", Kind::Pacemaker, 3),
+    ("packages", Kind::Pacemaker, 1),
+    ("debian13", Kind::Debian13, 2),
+    ("setup-time", Kind::Pacemaker, 3),
+];
+
+pub fn has_row(name: &str) -> bool {
+    ROWS.iter().any(|(known, ..)| *known == name)
+}
+
+pub fn run(row: &str, root: &Path, binary: &Path, report: &mut Report) {
+    let Some((_, kind, count)) = ROWS.into_iter().find(|(name, ..)| *name == row) else { return };
+    let packages = match build(root, binary, row == "packages") {
+        Ok(packages) => packages,
+        Err(error) => return report.fail(format!("live {row}: the packages cannot be built: {error}"), 1),
+    };
+    let machines = match Machines::boot(kind, count, packages.path()) {
+        Ok(machines) => machines,
+        Err(error) => return report.skip(format!("live {row}"), format!("no machines boot here: {error}")),
+    };
+    let session = Session { root, machines: &machines };
+    with_switch(&machines, || {
+        if let Err(error) = session.play(row, report) {
+            session.show_state();
+            report.fail(format!("live {row}: {error}"), 1);
+        }
+    });
+}
+
+fn build(root: &Path, binary: &Path, with_rpm: bool) -> Result<tempfile::TempDir, String> {
+    if with_rpm {
+        super::install(&["rpm"])?;
     }
-    let packages = root.join("target/dist");
-    match Machines::boot(Kind::Fresh, 4, &packages) {
-        Ok(machines) => with_switch(&machines, || Session { root, machines: &machines }.play(report)),
-        Err(error) => return report.skip("live setup", format!("no machines boot here: {error}")),
-    }
-    match Machines::boot(Kind::Pacemaker, 3, &packages) {
-        Ok(machines) => adopt::play(root, &machines, report),
-        Err(error) => report.skip("live adopt", format!("no machines boot here: {error}")),
-    }
+    let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
+    crate::dist::build(root, binary, folder.path(), with_rpm)?;
+    Ok(folder)
 }
 
 /// Fence agents work meanwhile.
@@ -58,154 +91,101 @@ struct Session<'a> {
     machines: &'a Machines,
 }
 
-type Step<'a> = fn(&Session<'a>) -> io::Result<()>;
-
 impl Session<'_> {
-    fn play(&self, report: &mut Report) {
-        // Debian's installer gives the own name such an address
-        let names = "echo \"127.0.1.1 $(hostname)\" >>/etc/hosts; for n in 1 2 3 4; do echo 192.168.0.1$n node$n; done >>/etc/hosts";
-        let faults: [(&str, Step); 3] = [
-            ("wrong and used invitations are refused", Session::invitations),
-            ("a join that is killed is finished by the same command", Session::killed_joins),
-            ("a node that is removed while it is away stays down, and may join anew", Session::away),
-        ];
-        let mut is_well = self.judge("machines have names", || self.machines.everywhere(names), report);
-        let all = std::env::var("LIVE_PAGES").is_ok_and(|pages| pages == "all");
-        for page in documents::PAGES.into_iter().chain(documents::OPEN.into_iter().filter(|_| all)) {
-            is_well = is_well && self.judge(page, || documents::read(self.root, self.machines, page), report);
-            for (what, step) in faults.iter().filter(|_| page == BEFORE_FAULTS) {
-                is_well = is_well && self.judge(what, || step(self), report);
+    fn play(&self, row: &str, report: &mut Report) -> io::Result<()> {
+        let folder = self.root.join(FOLDER);
+        std::fs::copy(folder.join("functions.sh"), self.machines.shared().join("functions.sh"))?;
+        self.machines.everywhere(". /shared/functions.sh; prepare")?;
+        let text = std::fs::read_to_string(folder.join(format!("{row}.txt")))?;
+        for (title, lines) in script::parse(&text).map_err(io::Error::other)? {
+            let begun = Instant::now();
+            for line in &lines {
+                if let Err(error) = self.obey(line) {
+                    println!("  FAILED: {title}: {error}");
+                    if !self.hold()? {
+                        return Err(io::Error::other(format!("{title}: {error}")));
+                    }
+                    report.fail(format!("live {row}: {title}"), 1);
+                }
             }
-        }
-        let _ = is_well && self.judge("the tutorial of 2017, as typed", || self.old_tutorial(), report);
-    }
-
-    fn judge(&self, what: &str, step: impl FnOnce() -> io::Result<()>, report: &mut Report) -> bool {
-        let begun = Instant::now();
-        let done = step();
-        match &done {
-            Ok(()) => {
-                println!("  ok: {what} ({:.1} s)", begun.elapsed().as_secs_f64());
-                report.pass(1);
-            }
-            Err(error) => {
-                println!("  FAILED: {what}: {error}");
-                self.show_state();
-                report.fail(format!("live setup: {what}: {error}"), 1);
-            }
-        }
-        done.is_ok()
-    }
-
-    fn typed(&self, host: &str, line: &str) -> io::Result<String> {
-        self.machines.typed(host, line)
-    }
-
-    fn refused(&self, host: &str, line: &str, with: &str) -> io::Result<()> {
-        match self.typed(host, line) {
-            Err(error) if error.to_string().contains(with) => Ok(()),
-            Err(error) => Err(io::Error::other(format!("refused, but not with {with:?}: {error}"))),
-            Ok(_) => Err(io::Error::other(format!("{host}: {line}: was not refused"))),
-        }
-    }
-
-    fn online(&self, host: &str, names: &str) -> io::Result<()> {
-        self.machines.until(host, "crm_mon -1", &format!("Online: [ {names} ]"))
-    }
-
-    /// The line that a command printed for the next host.
-    fn invitation(text: &str) -> io::Result<String> {
-        let line = text.lines().map(str::trim).find(|line| line.starts_with("systole cluster join "));
-        line.map(str::to_owned).ok_or_else(|| io::Error::other(format!("no invitation in {text:?}")))
-    }
-
-    fn invitations(&self) -> io::Result<()> {
-        self.typed("node1", "systole cluster remove node3")?;
-        self.online("node1", "node1 node2")?;
-        let line = Session::invitation(&self.typed("node1", "systole host invite --for 1s")?)?;
-        self.refused("node3", &line.replace("join ", "join 0"), "no invitation")?;
-        let (before, secret) = line.split_at("systole cluster join ".len());
-        let other = format!("{before}{}{}", "0".repeat(32), &secret[32..]);
-        self.refused("node3", &other, "not known")?;
-        thread::sleep(Duration::from_secs(1));
-        self.refused("node3", &line, "expired")
-    }
-
-    /// Kills the command before the others know of the new node, and when they do.
-    fn killed_joins(&self) -> io::Result<()> {
-        for step in ["write corosync authkey", "read its configuration again"] {
-            let line = Session::invitation(&self.typed("node2", "systole host invite")?)?;
-            self.kill_at("node3", &line, step)?;
-            self.typed("node3", &line)?;
-            self.online("node1", "node1 node2 node3")?;
-            self.refused(
-                "node3",
-                &line.replace("systole cluster join", "systole cluster init"),
-                "in a cluster",
-            )?;
-            self.typed("node1", "systole cluster remove node3")?;
+            println!("  ok: {title} ({:.1} s)", begun.elapsed().as_secs_f64());
+            report.pass(1);
         }
         Ok(())
     }
 
-    fn kill_at(&self, host: &str, line: &str, step: &str) -> io::Result<()> {
-        let mut command = self.machines.begin(host, &format!("echo $$ >/run/typed; exec {line}"))?;
-        let output = command.stdout.take().ok_or_else(|| io::Error::other("no output"))?;
-        let found = BufReader::new(output).lines().map_while(Result::ok).any(|line| line.contains(step));
-        self.machines.line(host, "kill -KILL $(cat /run/typed)").map(drop)?;
-        command.wait()?;
-        match found {
-            true => Ok(()),
-            false => Err(io::Error::other(format!("{line} has no step {step:?}"))),
+    fn obey(&self, line: &Line) -> io::Result<()> {
+        match line {
+            Line::Page(page) if page == adopt::PAGE => adopt::change_over(self.root, self.machines),
+            Line::Page(page) => documents::read(self.root, self.machines, page),
+            Line::OtherPages => self.other_pages(),
+            Line::StartPacemaker => adopt::start(self.machines),
+            Line::Typed(typed) => thread::scope(|scope| {
+                let hosts = if typed.hosts == ["all"] { self.machines.names() } else { typed.hosts.clone() };
+                let typing: Vec<_> =
+                    hosts.into_iter().map(|host| scope.spawn(move || self.type_on(&host, typed))).collect();
+                typing
+                    .into_iter()
+                    .try_for_each(|one| one.join().unwrap_or_else(|_| Err(io::Error::other("broke off"))))
+            }),
         }
     }
 
-    fn away(&self) -> io::Result<()> {
-        let services = "systole-host pacemaker corosync";
-        let line = Session::invitation(&self.typed("node1", "systole host invite")?)?;
-        self.typed("node3", &line)?;
-        self.typed("node3", &format!("systemctl stop {services}"))?;
-        self.refused("node1", "systole cluster remove node3", "nobody listens on TCP port 2225")?;
-        self.typed("node1", "systole cluster remove node3 --force")?;
-        self.typed("node3", "systemctl start corosync pacemaker; systemctl start systole-host")?;
-        self.machines.until("node3", "systemctl is-active corosync; true", "inactive")?;
-        self.refused("node3", "systole host", "this host was removed")?;
-        let line = Session::invitation(&self.typed("node1", "systole host invite")?)?;
-        self.refused("node3", &line, "--force overrides")?;
-        self.typed("node3", &format!("{line} --force"))?;
-        self.online("node1", "node1 node2 node3")
+    /// Pages that no script names, so that a new one is typed without further ado.
+    fn other_pages(&self) -> io::Result<()> {
+        let scripts = ROWS
+            .iter()
+            .map(|(row, ..)| std::fs::read_to_string(self.root.join(format!("{FOLDER}/{row}.txt"))));
+        let scripts = scripts.collect::<io::Result<String>>()?;
+        let mut others = documents::names(self.root)?
+            .into_iter()
+            .filter(|page| !scripts.contains(&format!("page {page}\n")));
+        others.try_for_each(|page| documents::read(self.root, self.machines, &page))
     }
 
-    /// In the words of old: what `docs/hosts.md` has was typed before.
-    fn old_tutorial(&self) -> io::Result<()> {
-        for host in ["node1", "node2", "node3"] {
-            self.typed(host, "pcs cluster destroy --force")?;
+    fn type_on(&self, host: &str, typed: &Typed) -> io::Result<()> {
+        let line = format!(". /shared/functions.sh; {}", typed.command);
+        let result = match (&typed.expect, host) {
+            (Expect::Eventually(words), _) => return self.machines.until(host, &line, words),
+            (_, "here") => std::process::Command::new("bash")
+                .args(["-ec", &typed.command])
+                .current_dir(self.machines.shared())
+                .output(),
+            _ => self.machines.line(host, &line),
+        }?;
+        let said = String::from_utf8_lossy(&[result.stdout, result.stderr].concat()).into_owned();
+        said.lines()
+            .filter_map(|line| line.strip_prefix("figure: "))
+            .for_each(|figure| println!("  {figure}"));
+        match &typed.expect {
+            Expect::Success(words) if result.status.success() && said.contains(words) => Ok(()),
+            Expect::Refusal(words) if !result.status.success() && said.contains(words) => Ok(()),
+            expect => Err(io::Error::other(format!(
+                "{host}: {}: expected {expect:?}, got {}:\n{said}",
+                typed.command, result.status
+            ))),
         }
-        self.typed("node1", "pcs host deauth")?;
-        self.refused("node1", "pcs cluster auth node1 node2 -u hacluster -p wrong", "wrong")?;
-        self.typed("node1", "pcs cluster auth node1 node2 -u hacluster -p secret")?;
-        let line = "pcs cluster setup --start --name my_cluster node1 node2";
-        let plan = self.typed("node1", &format!("{line} --dry-run"))?;
-        if !plan.contains("node1, node2: write corosync.conf") {
-            return Err(io::Error::other(format!("no plan is shown: {plan}")));
+    }
+
+    /// With `LIVE_HOLD` set, keeps the machines up after a failure; gives whether to go on.
+    fn hold(&self) -> io::Result<bool> {
+        if std::env::var_os("LIVE_HOLD").is_none() {
+            return Ok(false);
         }
-        self.typed("node1", line)?;
-        self.online("node2", "node1 node2")?;
-        self.typed("node1", "pcs cluster stop --all")?;
-        self.typed("node1", "pcs cluster start --all --wait=60")?;
-        self.typed("node3", "echo hacluster:secret | chpasswd")?;
-        self.typed("node1", "pcs host auth node3 -u hacluster -p secret")?;
-        self.refused("node1", "pcs cluster setup other node1 node3", "in a cluster already")?;
-        self.typed("node1", "pcs cluster node add node3 --start --enable --wait=60")?;
-        self.online("node3", "node1 node2 node3")?;
-        self.typed("node1", "pcs cluster node remove node3")?;
-        self.online("node1", "node1 node2")
+        let file = self.machines.shared().join("hold");
+        let shell = |host: &String| Ok(format!("{:?}\n", self.machines.machine(host)?.command(&["bash"])));
+        std::fs::write(&file, self.machines.names().iter().map(shell).collect::<io::Result<String>>()?)?;
+        println!("  {} has a shell for each machine; remove it to go on", file.display());
+        while file.exists() {
+            thread::sleep(Duration::from_millis(200));
+        }
+        Ok(true)
     }
 
     /// What helps to understand a failure.
     fn show_state(&self) {
         for host in self.machines.names() {
-            let line = "journalctl -b -o cat --no-pager -n 40 -u systole-host -u corosync -u pacemaker; systole host; cat /etc/corosync/corosync.conf";
+            let line = "journalctl -b -o cat --no-pager -n 40 -u systole-host -u corosync -u pacemaker; systole host";
             if let Ok(output) = self.machines.line(&host, line) {
                 println!("--- {host}\n{}", String::from_utf8_lossy(&output.stdout));
             }

@@ -15,20 +15,27 @@ const EDITION: u32 = 2;
 /// What a machine has on which a cluster is to be set up.
 const PACKAGES: &str = "systemd,dbus,corosync,pacemaker-common,iproute2";
 
-/// Machines have no way to the world: what people install on them later is in their store of packages. Root gets from
-/// each to each.
+/// Root can log in from each machine to each.
 const FURNISH: &str = r#"set -e
 export DEBIAN_FRONTEND=noninteractive LC_ALL=C
 printf 'APT::Install-Recommends "false";\nAPT::Get::Assume-Yes "true";\n' >/etc/apt/apt.conf.d/90tests
 apt-get install -qy resource-agents apache2 curl openssh-server
 systemctl disable apache2
-for packages in "pacemaker pacemaker-cli-utils pacemaker-resource-agents pcs" pacemaker-remote sbd; do
-  apt-get install -qy --download-only $packages
-done
 ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519
 cp /root/.ssh/id_ed25519.pub /root/.ssh/authorized_keys
 echo 'StrictHostKeyChecking accept-new' >/root/.ssh/config
 "#;
+
+/// Machines have no network to the world, so what is installed on them later is downloaded into the tree. Each line is one
+/// installation; a tree that is there already gets what it lacks.
+const STORE: &str = "pacemaker pacemaker-cli-utils pacemaker-resource-agents pcs
+pacemaker-remote
+sbd bzip2 ufw
+corosync-qdevice corosync-qnetd
+";
+
+/// More for machines with Pacemaker: its clients.
+const CLIENTS: &str = "crmsh booth-pacemaker resource-agents-paf prometheus-hacluster-exporter\n";
 
 /// A machine of somebody who has used Debian's cluster so far.
 const PACEMAKER: &str = r#"set -e
@@ -43,6 +50,8 @@ pub enum Kind {
     Fresh,
     /// Debian's Pacemaker and pcs are installed.
     Pacemaker,
+    /// Fresh, of that release.
+    Debian13,
 }
 
 /// Machines that boot at once make it once.
@@ -54,15 +63,35 @@ pub fn tree(kind: Kind) -> io::Result<PathBuf> {
     found_or_made(kind)
 }
 
+fn stock(kind: Kind, tree: &Path) -> io::Result<()> {
+    let wanted = format!("{STORE}{}", if kind == Kind::Pacemaker { CLIENTS } else { "" });
+    let list = tree.join("var/cache/apt/store");
+    if fs::read_to_string(&list).is_ok_and(|there| there == wanted) {
+        return Ok(());
+    }
+    for packages in wanted.lines() {
+        run(
+            "chroot",
+            &[
+                &tree.to_string_lossy(),
+                "sh",
+                "-c",
+                &format!("apt-get install -qy --download-only {packages}"),
+            ],
+        )?;
+    }
+    fs::write(list, wanted)
+}
+
 fn found_or_made(kind: Kind) -> io::Result<PathBuf> {
-    let suite = suite()?;
+    let suite = if kind == Kind::Debian13 { "trixie".to_owned() } else { suite()? };
     let name = match kind {
-        Kind::Fresh => "fresh",
+        Kind::Fresh | Kind::Debian13 => "fresh",
         Kind::Pacemaker => "pacemaker",
     };
     let tree = Path::new(CACHE).join(format!("{suite}-{name}-{EDITION}"));
     if tree.is_dir() {
-        return Ok(tree);
+        return stock(kind, &tree).map(|()| tree);
     }
     println!("making a small Debian ({suite}) in {}", tree.display());
     fs::create_dir_all(CACHE)?;
@@ -71,12 +100,12 @@ fn found_or_made(kind: Kind) -> io::Result<PathBuf> {
     // another run may have been faster
     let _ = fs::remove_dir_all(&partial);
     made.or_else(|error| if tree.is_dir() { Ok(()) } else { Err(error) })?;
-    Ok(tree)
+    stock(kind, &tree).map(|()| tree)
 }
 
 fn make(kind: Kind, suite: &str, folder: &str) -> io::Result<()> {
     match kind {
-        Kind::Fresh => {
+        Kind::Fresh | Kind::Debian13 => {
             let include = format!("--include={PACKAGES}");
             run("debootstrap", &["--variant=minbase", &include, suite, folder])?;
             run("chroot", &[folder, "sh", "-c", FURNISH])

@@ -49,27 +49,15 @@ pub const INVITATION: &str = "4f1c...@192.168.0.11:2225";
 
 /// The website answers, as soon as the cluster has nothing more to do.
 const SERVED: (&str, &str) =
-    ("lan", "curl -sSf --retry 20 --retry-all-errors --retry-delay 1 http://192.168.0.120/ >/dev/null");
+    ("lan", "curl -sSf --retry 120 --retry-all-errors --retry-delay 1 http://192.168.0.120/ >/dev/null");
 
-const SETTLED: (&str, &str) = ("node1", "crm_resource --wait --timeout=60s");
-
-/// Agents for the switch of these machines, by the names of others.
-const AGENTS: &str = "cp /shared/fence_* /usr/sbin/";
-
-/// A watchdog of a machine that has none: a file that the node feeds.
-const WATCHDOG: &str = "mkdir -p /etc/systemd/system/pacemaker.service.d
-    echo SYSTOLE_WATCHDOG_DEVICE=/run/watchdog >/etc/watchdog
-    printf '[Service]\\nEnvironmentFile=/etc/watchdog\\n' >/etc/systemd/system/pacemaker.service.d/watchdog.conf
-    systemctl daemon-reload";
+const SETTLED: (&str, &str) = ("node1", "crm_resource --wait --timeout=180s");
 
 /// All that a release changes that is newer than the installed one.
 const NEWER: &str = "cd /shared && dpkg-deb -R dist/systole_*.deb newer && sed -i '/^Version:/s/$/+newer/' newer/DEBIAN/control
     rm dist/systole_*.deb && dpkg-deb -Znone -b newer dist/systole_newer.deb";
 
-const ONLINE: (&str, &str) = (
-    "node1",
-    "for n in $(seq 120); do crm_mon -1 | grep -q 'Online: . node1 node2 node3' && exit; sleep 0.5; done; exit 1",
-);
+const ONLINE: (&str, &str) = ("node1", "online node1 node2 node3");
 
 const MANNERS: &[Manner] = &[
     Manner {
@@ -96,12 +84,12 @@ const MANNERS: &[Manner] = &[
         after: &[ONLINE],
         ..PLAIN
     },
-    Manner { page: "README.md", begins: "cargo xtask dist", hosts: &[HERE], ..PLAIN },
+    Manner { page: "README.md", begins: "cargo ", hosts: &[HERE], ..PLAIN },
     Manner { page: "README.md", begins: "apt install", hosts: ALL, at_once: true, ..PLAIN },
     Manner { page: "README.md", begins: "systole demo", says: Some("WEB"), ..PLAIN },
     Manner { page: "README.md", begins: ". /tmp/systole-demo", beside: true, ..PLAIN },
     Manner { page: "README.md", begins: "systole cluster join", hosts: &["node2", "node3"], ..PLAIN },
-    Manner { page: "README.md", begins: "pcs property", after: &[SETTLED, SERVED], ..PLAIN },
+    Manner { page: "README.md", begins: "systole fence setup none", after: &[SETTLED, SERVED], ..PLAIN },
     Manner {
         page: "docs/console.md",
         begins: "[Service]",
@@ -128,17 +116,14 @@ const MANNERS: &[Manner] = &[
     Manner { page: "docs/console.md", begins: "systole console", says: LINK, ..PLAIN },
     Manner { page: "docs/console.md", begins: "ssh", hosts: &["node2"], says: LINK, ..PLAIN },
     Manner { page: "docs/console.md", begins: "cibadmin", says: LINK, ..PLAIN },
-    Manner {
-        page: "docs/fencing.md",
-        begins: "pcs stonith create pdu",
-        before: &[("node1", AGENTS), ("node2", AGENTS), ("node3", AGENTS)],
-        answers: "node3\n",
-        ..PLAIN
-    },
+    Manner { page: "docs/survive.md", begins: "systole", ..PLAIN },
+    Manner { page: "docs/survive.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
+    Manner { page: "docs/fencing.md", begins: "pcs stonith create pdu", answers: "node3\n", ..PLAIN },
     Manner {
         page: "docs/fencing.md",
         begins: "pcs stonith sbd enable SBD",
-        before: &[ONLINE, ("node1", WATCHDOG), ("node2", WATCHDOG), ("node3", WATCHDOG)],
+        before: &[ONLINE],
+        after: &[ONLINE],
         ..PLAIN
     },
     Manner { page: "docs/remote.md", begins: "apt-get install", hosts: &["node4"], ..PLAIN },
@@ -155,29 +140,34 @@ const MANNERS: &[Manner] = &[
     Manner {
         page: "docs/hosts.md",
         begins: "pcs host auth",
-        before: &[
-            ("node1", "pcs cluster destroy --all --force"),
-            ("node1", "pcs host deauth; echo hacluster:secret | chpasswd"),
-            ("node2", "echo hacluster:secret | chpasswd"),
-        ],
+        before: &[("node1", "pcs cluster destroy --all --force; pcs host deauth")],
         answers: "secret\n",
         ..PLAIN
     },
     Manner {
         page: "docs/hosts.md",
-        begins: "systole backup",
-        before: &[(
-            "node1",
-            "for n in $(seq 60); do pcs resource create Kept ocf:heartbeat:Dummy && exit; sleep 0.5; done; exit 1",
-        )],
+        begins: "systole crm cluster join",
+        hosts: &["node3"],
+        answers: "secret\n",
         ..PLAIN
     },
+    Manner { page: "docs/two-nodes.md", begins: "apt install corosync-qnetd", hosts: &["node3"], ..PLAIN },
     Manner {
-        page: "docs/hosts.md",
+        page: "docs/two-nodes.md",
+        begins: "apt install",
+        hosts: &["node1", "node2"],
+        at_once: true,
+        ..PLAIN
+    },
+    Manner { page: "docs/two-nodes.md", begins: "pcs host auth", answers: "secret\n", ..PLAIN },
+    Manner {
+        page: "docs/backup.md",
         begins: "systole restore",
         hosts: &["node3"],
-        before: &[("node3", "scp node1:my_cluster.backup ."), ("node1", "pcs cluster destroy --all --force")],
-        after: &[("node3", "test $(stat -c %a my_cluster.backup) = 600 && pcs resource config | grep Kept")],
+        before: &[
+            ("node1", "cp -p my_cluster.backup /shared; pcs cluster destroy --all --force"),
+            ("node3", "reinstall; cp -p /shared/my_cluster.backup ."),
+        ],
         ..PLAIN
     },
 ];

@@ -3,8 +3,8 @@
 /// Stands before the output of each command.
 pub const MARK: char = '\u{1e}';
 
-/// Its exit code says what it has found, and not whether it worked.
-const VERDICT: &str = "systole doctor";
+/// Their exit codes say what they have found, and not whether they worked.
+const VERDICTS: [&str; 2] = ["systole doctor", "systole survive"];
 
 const DAYS: [&str; 7] = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"];
 
@@ -75,10 +75,11 @@ impl Block {
 
     /// For a shell that ends at the first failure.
     pub fn script(&self) -> String {
-        let typed = self.steps.iter().map(|step| match step.typed.starts_with(VERDICT) {
-            true => format!("printf '\\036'\n{{ {}\n}} || [ $? -le 2 ]\n", step.typed),
-            false => format!("printf '\\036'\n{}\n", step.typed),
-        });
+        let typed =
+            self.steps.iter().map(|step| match VERDICTS.iter().any(|it| step.typed.starts_with(it)) {
+                true => format!("printf '\\036'\n{{ {}\n}} || [ $? -le 2 ]\n", step.typed),
+                false => format!("printf '\\036'\n{}\n", step.typed),
+            });
         format!("exec 2>&1\n{}", typed.collect::<String>())
     }
 

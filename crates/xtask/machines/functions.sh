@@ -1,0 +1,70 @@
+# Loaded before each command of a script.
+set -e
+export DEBIAN_FRONTEND=noninteractive
+
+# What an administrator's machine has before the first command.
+prepare() {
+    # a node that panics must not be able to reset the machine that runs the tests
+    test ! -w /proc/sysrq-trigger
+    # Debian's installer gives the own name this address
+    echo "127.0.1.1 $(hostname)" >>/etc/hosts
+    for n in 1 2 3 4; do echo "192.168.0.1$n node$n"; done >>/etc/hosts
+    echo hacluster:secret | chpasswd
+    cp /shared/fence_* /usr/sbin/
+}
+
+install_systole() { apt-get -qq install ./target/dist/systole_*.deb ./target/dist/systole-pcs_*.deb "$@"; }
+
+# A plain file in the place of a watchdog, also after a reboot.
+fake_watchdog() {
+    echo 'f /dev/watchdog' >/etc/tmpfiles.d/watchdog.conf
+    test ! -c /dev/watchdog
+    touch /dev/watchdog
+}
+
+# Forgets who this host was.
+reinstall() {
+    rm -rf /var/lib/systole /var/lib/pacemaker/lrm
+    systemctl restart systole-host
+}
+
+# online NODE...: waits until exactly these are online.
+online() {
+    local end=$((SECONDS + 180))
+    until crm_mon -1 2>&1 | grep -F "Online: [ $* ]"; do
+        [ $SECONDS -lt $end ] || { crm_mon -1; return 1; }
+        sleep 0.3
+    done
+}
+
+invite() { systole host invite "$@" | cut -d' ' -f4 >/shared/invitation; }
+join() { systole cluster join "$(cat /shared/invitation)" "$@"; }
+
+# interrupt N COMMAND...: kills the command when it has printed its Nth line; fails if it has fewer.
+interrupt() {
+    local count=$1 pid
+    shift
+    exec 3< <(exec "$@" 2>&1)
+    pid=$!
+    while [ "$count" -gt 0 ] && read -r -u 3; do count=$((count - 1)); done
+    kill -KILL $pid 2>/dev/null || true
+    cat <&3 >/dev/null
+    [ "$count" = 0 ]
+}
+
+# The resources of the tutorial "Clusters from Scratch".
+website() {
+    pcs property set stonith-enabled=false
+    pcs resource create VIP ocf:heartbeat:IPaddr2 ip=192.168.0.120 cidr_netmask=24 op monitor interval=30s
+    pcs resource create Website ocf:heartbeat:apache configfile=/etc/apache2/apache2.conf op monitor interval=1min
+    pcs constraint colocation add Website with VIP INFINITY
+    pcs constraint order VIP then Website
+    served
+}
+
+served() { curl -sSf -m 5 -o /dev/null --retry 120 --retry-all-errors --retry-delay 1 http://192.168.0.120/; }
+
+# What Corosync needs in a container; Systole writes it by itself, Debian's pcs does not.
+for_containers() {
+    printf 'system {\n allow_knet_handle_fallback: yes\n sched_rr: no\n move_to_root_cgroup: no\n}\n' >>/etc/corosync/corosync.conf
+}

@@ -1,0 +1,6 @@
+Requires: systole
+Provides: pcs = 0.11.5
+Conflicts: pcs
+
+%description
+%{summary}. This package is untested on RPM systems.
