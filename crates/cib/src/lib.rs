@@ -26,6 +26,7 @@ pub mod refusal;
 pub mod rule;
 pub mod schema;
 pub mod status;
+pub mod temporary;
 pub mod text;
 pub mod typed;
 pub mod upgrade;

@@ -363,6 +363,12 @@ impl Replica {
         self.shown().query(&query).map_err(refusal)
     }
 
+    /// The edit that removes the temporary constraints of moves, if there are any.
+    #[must_use]
+    pub fn end_of_moves(&self) -> Option<Edit> {
+        cib::temporary::removal(self.document.document())
+    }
+
     /// Whether anything matches.
     #[must_use]
     pub fn has(&self, path: &str) -> bool {

@@ -187,11 +187,10 @@ impl Node {
         reply
     }
 
-    /// What the cluster itself changes is no news to anybody.
     fn remember_change(&mut self, before: &Document, client: &Client, node: &str, at: i64, out: &mut Outbox) {
         let (after, version) = (self.replica.configuration(), self.replica.version().to_string());
         let made = Made { before, after: &after, client, node, at, version };
-        if *client != Client::of_cluster() && self.changes.note(&made) {
+        if self.changes.note(&made) {
             out.push(Output::KeepChanges(self.changes.clone()));
         }
     }

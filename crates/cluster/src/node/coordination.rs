@@ -52,6 +52,8 @@ pub struct Dc {
     compared_at: Option<u64>,
     /// When they are to do so again while the cluster is idle.
     compare_at: Option<u64>,
+    /// The replica that was last searched for finished moves; a removal that fails is not repeated for it.
+    moves_ended: Option<Version>,
 }
 
 impl Dc {
@@ -356,6 +358,19 @@ impl Node {
         }
     }
 
+    /// Removes the constraints of moves once nothing is left to do; whether there were any. A partition without quorum
+    /// leaves them: its configuration must not become the newer one.
+    fn end_moves(&mut self, out: &mut Outbox) -> bool {
+        let version = self.replica.version();
+        let Some(dc) = self.dc.as_mut().filter(|_| self.view.quorate) else { return false };
+        if dc.moves_ended.replace(version) == Some(version) {
+            return false;
+        }
+        let Some(operation) = self.replica.end_of_moves() else { return false };
+        self.send(Body::Change { operation, at: self.now.epoch() }, out);
+        true
+    }
+
     /// Announces that there is nothing more to do, once for each state of the CIB.
     fn announce_idle(&mut self, out: &mut Outbox) {
         let version = self.replica.version();
@@ -365,7 +380,7 @@ impl Node {
             || !self.history.in_flight.is_empty()
             || self.outgoing.on_their_way().next().is_some()
             || self.fencing.is_under_way();
-        if busy {
+        if busy || self.end_moves(out) {
             return;
         }
         self.flush_history();

@@ -150,9 +150,14 @@ impl Trial {
         self.inject(&Injections { down: vec![node.to_owned()], ..Injections::default() })
     }
 
-    /// Time passes: the cluster does all that it has to.
+    /// Time passes: the cluster does all that it has to, and ends moves as the DC does.
     pub fn settle(&mut self) {
         self.course.go_on(&mut self.document, self.now, &self.measured);
+        let ended = cib::temporary::constraints(&self.document);
+        if !ended.is_empty() {
+            ended.into_iter().for_each(|constraint| self.document.remove(constraint));
+            self.course.go_on(&mut self.document, self.now, &self.measured);
+        }
     }
 
     /// Lets the cluster settle, and tells all that has happened since the beginning.
