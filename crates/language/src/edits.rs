@@ -85,6 +85,17 @@ pub fn rename(document: &mut Document, old: &str, new: &str) -> Result<Vec<Note>
     document.set_attribute(found.element, "id", new);
     let mut notes = Vec::new();
     constraints::rename(document, old, new, &mut notes);
+    let rights = document.root_element().descendants().filter_map(|it| {
+        let attribute = match it.name() {
+            "acl_permission" => "reference",
+            "role" => "id",
+            _ => return None,
+        };
+        (it.attr(attribute) == Some(old)).then_some((it.id(), attribute))
+    });
+    for (element, attribute) in rights.collect::<Vec<_>>() {
+        document.set_attribute(element, attribute, new);
+    }
     Ok(notes)
 }
 

@@ -5,6 +5,7 @@
 mod constraints;
 mod edits;
 mod ids;
+mod merge;
 mod parse;
 mod put;
 mod roles;
@@ -16,6 +17,7 @@ mod yaml;
 use std::fmt;
 
 pub use edits::{delete, erase, erase_nodes, join_group, leave_group, rename};
+pub use merge::merge;
 pub use parse::{Agents, Object, Target, object};
 pub use put::{Existing, Note, put, put_all, release};
 pub use select::{fits, select};

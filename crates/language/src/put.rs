@@ -68,7 +68,7 @@ fn configuration(document: &mut Document) -> NodeId {
     document.child(root, "configuration").unwrap_or_else(|| document.append_element(root, "configuration"))
 }
 
-fn section(document: &mut Document, name: &str) -> NodeId {
+pub(super) fn section(document: &mut Document, name: &str) -> NodeId {
     let configuration = configuration(document);
     if let Some(section) = document.child(configuration, name) {
         return section;
@@ -389,7 +389,9 @@ fn operation(document: &mut Document, object: &Object) -> Result<(), Fault> {
         let message = format!("{} already has a monitor op with interval {given}", word.text);
         return Err(Fault::new(word.place, message));
     }
-    document.import(operations, None, &object.element, object.element.root());
+    // its id is made from the resource's, also where the list has one
+    let new = document.import(resource, None, &object.element, object.element.root());
     Ids::of(document, None).fill(document, resource);
+    document.move_to(new, operations, None);
     Ok(())
 }

@@ -30,15 +30,12 @@ pub(super) fn location(parser: &mut Parser<'_>) -> Parsed<()> {
     Ok(())
 }
 
-/// A role and where to look for the resource, before or behind the place.
+/// `role=` and `resource-discovery=`, in any order.
 fn options(parser: &mut Parser<'_>) {
     let root = parser.root();
-    for (name, attribute) in
-        [("role", "role"), ("$role", "role"), ("resource-discovery", "resource-discovery")]
-    {
-        if let Some(value) = parser.option(name) {
-            parser.set(root, attribute, value);
-        }
+    let names = ["role", "$role", "resource-discovery"];
+    while let Some((name, value)) = names.into_iter().find_map(|name| Some((name, parser.option(name)?))) {
+        parser.set(root, name.trim_start_matches('$'), value);
     }
 }
 

@@ -161,10 +161,10 @@ pub(super) fn monitor(parser: &mut Parser<'_>) -> Parsed<()> {
         .text
         .split_once(':')
         .map_or((times.text.as_str(), None), |(interval, timeout)| (interval, Some(timeout)));
-    parser.set(root, "interval", interval);
     if let Some(role) = &item.detail {
         parser.set(root, "role", role);
     }
+    parser.set(root, "interval", interval);
     if let Some(timeout) = timeout {
         parser.set(root, "timeout", timeout);
     }

@@ -49,7 +49,9 @@ fn operations(shown: &Shown<'_>, operations: NodeId, statement: &mut Statement) 
     let document = shown.document;
     for (attribute, option) in [("id", "$id"), ("id-ref", "$id-ref")] {
         if let Some(id) = document.attribute(operations, attribute) {
-            statement.part(format!("operations {}", assignment(option, id)));
+            // the crm shell leaves the place of the missing id
+            let gap = if attribute == "id-ref" { " " } else { "" };
+            statement.part(format!("operations {gap}{}", assignment(option, id)));
         }
     }
     for operation in document.children(operations) {
