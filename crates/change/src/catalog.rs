@@ -9,6 +9,12 @@ pub struct Parameter {
     pub declared_required: bool,
     pub unique_group: Option<String>,
     pub deprecated: bool,
+    /// Listed only on request.
+    pub advanced: bool,
+    /// A change needs no restart.
+    pub reloadable: bool,
+    /// The values that it takes, if they are listed.
+    pub choices: Vec<String>,
     /// What is to be given in its place.
     pub replaced_with: Vec<String>,
     pub short: String,

@@ -121,13 +121,14 @@ pub(crate) fn add_order(
     refuse_duplicate(configuration, "rsc_order", &ends, review);
     review.passed()?;
     let kind = order.kind.as_deref();
+    let score = order.options.iter().find(|(name, _)| name == "score").map(|(_, score)| score.as_str());
     let id = order.id.clone().unwrap_or_else(|| {
-        configuration.free_id(&format!("order-{first}-{then}-{}", kind.unwrap_or("mandatory")))
+        configuration.free_id(&format!("order-{first}-{then}-{}", kind.or(score).unwrap_or("mandatory")))
     });
     let mut attributes = ends.to_vec();
     attributes.push(("id", &id));
     attributes.extend(kind.map(|kind| ("kind", kind)));
-    attributes.extend(named(&order.options, &["symmetrical", "require-all"]));
+    attributes.extend(named(&order.options, &["symmetrical", "require-all", "score"]));
     append(configuration, "rsc_order", &attributes);
     Ok(())
 }

@@ -41,12 +41,14 @@ impl Wish {
 
     /// Writes the constraint in place of an older one, and takes out what says the opposite.
     pub fn write(&self, configuration: &mut Configuration) {
-        remove(configuration, &self.id());
-        self.remove_opposite(configuration);
+        self.remove_earlier(configuration);
+        self.write_as(configuration, &self.id());
+    }
+
+    fn write_as(&self, configuration: &mut Configuration, id: &str) {
         let role = if self.promoted { "Promoted" } else { "Started" };
-        let id = self.id();
         let section = configuration.section_or_new("constraints");
-        let common = [("id", &*id), ("rsc", &*self.resource), ("role", role)];
+        let common = [("id", id), ("rsc", &*self.resource), ("role", role)];
         match &self.until {
             None => {
                 let place = [("node", &*self.node), ("score", self.score())];
@@ -57,6 +59,21 @@ impl Wish {
                 self.write_rule(configuration, location, until);
             }
         }
+    }
+
+    /// Writes a constraint that the cluster removes when it has settled; returns its id.
+    pub fn write_temporary(&self, configuration: &mut Configuration) -> String {
+        let way = if self.way == Way::Prefer { "to" } else { "from" };
+        let id = format!("{}{}-{way}-{}", cib::temporary::PREFIX, self.resource, self.node);
+        let id = configuration.free_id(&crate::configuration::sanitized(&id));
+        self.write_as(configuration, &id);
+        id
+    }
+
+    /// Takes out what earlier moves have left that stands against this one.
+    pub fn remove_earlier(&self, configuration: &mut Configuration) {
+        remove(configuration, &self.id());
+        self.remove_opposite(configuration);
     }
 
     fn remove_opposite(&self, configuration: &mut Configuration) {
@@ -128,6 +145,27 @@ pub fn nodes_of(configuration: &Configuration, id: &str) -> Vec<String> {
         _ => None,
     };
     configuration.descendants(constraint).iter().filter_map(value).map(str::to_owned).collect()
+}
+
+/// The bans and preferences that moves have left, each with its constraint.
+pub fn all(configuration: &Configuration) -> Vec<(NodeId, Wish)> {
+    let read = |constraint: NodeId| {
+        let it = configuration.document.element(constraint);
+        let id = it.attr("id")?;
+        let (_, way) = [("cli-ban-", Way::Ban), ("cli-prefer-", Way::Prefer)]
+            .into_iter()
+            .find(|(start, _)| id.starts_with(start))?;
+        let wish = Wish {
+            way,
+            resource: it.attr("rsc")?.to_owned(),
+            node: nodes_of(configuration, id).pop()?,
+            promoted: matches!(it.attr("role"), Some("Promoted" | "Master")),
+            until: it.descendants().find_map(|part| part.attr("end")).map(str::to_owned),
+        };
+        Some((constraint, wish))
+    };
+    let section = configuration.section("constraints");
+    section.into_iter().flat_map(|section| configuration.children(section)).filter_map(read).collect()
 }
 
 #[cfg(test)]

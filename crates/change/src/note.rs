@@ -6,6 +6,11 @@ use std::fmt;
 /// One thing that whoever makes a change should know, or that speaks against it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Note {
+    /// One change gives two names of one property different values.
+    ConflictingNames {
+        one: String,
+        other: String,
+    },
     /// No node of this name is configured.
     NoSuchNode {
         node: String,
@@ -117,6 +122,9 @@ impl fmt::Display for Note {
         let hint =
             |near: &Option<&str>| near.map(|it| format!(" (did you mean '{it}'?)")).unwrap_or_default();
         match self {
+            Note::ConflictingNames { one, other } => {
+                write!(f, "'{one}' and '{other}' are two names of one property: set only one")
+            }
             Note::NoSuchNode { node } => write!(f, "there is no node '{node}'"),
             Note::NoSuchResource { id } => write!(f, "there is no resource '{id}'"),
             Note::IdTaken { id } => write!(f, "there is something with the id '{id}' already"),

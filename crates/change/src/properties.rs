@@ -36,6 +36,15 @@ pub(crate) fn set(
     review: &mut Review,
 ) -> Result<(), Refusal> {
     let known = configured(configuration);
+    let option = |name: &str| cib::options::find(CLUSTER_OPTIONS, name).map(|option| option.name);
+    let given = || values.iter().filter(|(name, value)| !value.is_empty() && option(name).is_some());
+    for (one, value) in given() {
+        for (other, _) in
+            given().filter(|(other, its)| one < other && option(one) == option(other) && its != value)
+        {
+            review.object(Note::ConflictingNames { one: one.clone(), other: other.clone() });
+        }
+    }
     for (name, value) in values {
         if value.is_empty() && !known.iter().any(|(set, _)| set == name) {
             review.object(Note::PropertyNotSet { name: name.clone() });

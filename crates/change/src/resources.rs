@@ -20,7 +20,7 @@ pub fn check_meta(configuration: &mut Configuration, values: &[Pair], review: &m
             configuration.warned_of.push(name.clone());
         }
     }
-    let is_known = |name: &str| RESOURCE_META_ATTRIBUTES.iter().any(|option| option.name == name);
+    let is_known = |name: &str| cib::options::find(RESOURCE_META_ATTRIBUTES, name).is_some();
     for (name, _) in values.iter().filter(|(name, _)| !is_known(name)) {
         let near = did_you_mean(RESOURCE_META_ATTRIBUTES, name);
         review.tell(Note::UnknownMeta { name: name.clone(), near });
@@ -132,7 +132,9 @@ pub(crate) fn delete(
             }
         }
         review.passed()?;
+        let nodes = remote_nodes(configuration, element);
         delete_element(configuration, element, review);
+        forget_nodes(configuration, &nodes, review);
     }
     Ok(())
 }
@@ -172,5 +174,25 @@ fn delete_element(configuration: &mut Configuration, element: NodeId, review: &m
     }
     if let Some(container) = container {
         delete_element(configuration, container, review);
+    }
+}
+
+/// The remote and guest nodes that a resource and its members make.
+fn remote_nodes(configuration: &Configuration, resource: NodeId) -> Vec<String> {
+    let node = |it: NodeId| match ["provider", "type"].map(|name| configuration.attribute(it, name)) {
+        ["pacemaker", "remote"] => Some(configuration.id(it).to_owned()),
+        _ => configuration.meta(it, "remote-node"),
+    };
+    configuration.descendants(resource).into_iter().filter_map(node).collect()
+}
+
+/// Removes the location constraints of nodes that are gone.
+fn forget_nodes(configuration: &mut Configuration, nodes: &[String], review: &mut Review) {
+    let all = configuration.section("constraints").map(|section| configuration.children(section));
+    for constraint in all.unwrap_or_default() {
+        if nodes.iter().any(|node| node == configuration.attribute(constraint, "node")) {
+            review.tell(Note::ConstraintRemoved { id: configuration.id(constraint).to_owned() });
+            configuration.document.remove(constraint);
+        }
     }
 }

@@ -54,3 +54,15 @@ pub fn well_formed(text: String) -> Result<Document, Problem> {
     Document::parse_owned(text)
         .map_err(|error| Problem::new(78, format!("the CIB is not well-formed XML: {error}")))
 }
+
+/// Refuses an upgrade to the newest schema that monitoring plugins would not survive.
+pub fn refuse_to_drop_plugins(cib: &xml::Document) -> Result<(), Problem> {
+    let plugins = cib::upgrade::plugins(cib).join(", ");
+    if plugins.is_empty() {
+        return Ok(());
+    }
+    let text = format!(
+        "not upgraded: the newest schema has no monitoring plugins (class nagios); replace these first: {plugins}"
+    );
+    Err(Problem::new(crate::exit::CONFIG, text))
+}

@@ -20,6 +20,7 @@ pub mod options;
 pub mod outlook;
 pub mod output;
 pub mod overwrite;
+pub mod own;
 pub mod picture;
 pub mod place;
 mod problem;

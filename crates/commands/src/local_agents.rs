@@ -188,6 +188,11 @@ pub fn read_metadata(text: &str, fence_agent: bool) -> Result<AgentMetadata, Str
                     .map(str::to_owned)
                     .or_else(|| truth(attribute("unique")).then(|| "default".to_owned())),
                 deprecated: truth(attribute("deprecated")) || document.child(element, "deprecated").is_some(),
+                advanced: truth(attribute("advanced")),
+                reloadable: truth(attribute("reloadable")),
+                choices: (content.into_iter().flat_map(|content| document.children(content)))
+                    .filter_map(|option| document.attribute(option, "value").map(str::to_owned))
+                    .collect(),
                 replaced_with: replacements(&document, element),
                 short: text_of(element, "shortdesc"),
                 long: text_of(element, "longdesc"),

@@ -18,6 +18,7 @@ struct Place {
     names: Vec<String>,
     active_on: Vec<String>,
     planned_on: Vec<String>,
+    is_promoted: bool,
 }
 
 /// The state of a cluster and the next plan, as plain data.
@@ -220,12 +221,17 @@ impl Outlook {
         self.nodes_of(id, |place| &place.planned_on)
     }
 
-    fn nodes_of(&self, id: &str, of: impl Fn(&Place) -> &Vec<String>) -> Vec<String> {
+    /// Nodes on which an instance of it is promoted; sorted.
+    pub fn promoted_on(&self, id: &str) -> Vec<String> {
+        self.nodes_of(id, |place| if place.is_promoted { &place.active_on } else { &[] })
+    }
+
+    fn nodes_of(&self, id: &str, of: impl Fn(&Place) -> &[String]) -> Vec<String> {
         let mut nodes: Vec<String> = self
             .places
             .iter()
             .filter(|place| place.names.iter().any(|name| name == id))
-            .flat_map(|place| of(place).clone())
+            .flat_map(|place| of(place).to_vec())
             .collect();
         nodes.sort();
         nodes.dedup();
@@ -273,6 +279,7 @@ fn places(model: &Model) -> Vec<Place> {
             let runs = resource.next_role > Role::Stopped;
             Place {
                 names: names(model, id),
+                is_promoted: resource.current_role == Role::Promoted,
                 active_on: resource.active_on.iter().map(|node| name(*node)).collect(),
                 planned_on: resource.assigned.filter(|_| runs).into_iter().map(name).collect(),
             }

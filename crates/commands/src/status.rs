@@ -10,11 +10,11 @@ use crate::outlook::Outlook;
 
 /// How much is shown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Detail {
-    /// Without resources that are not active.
-    Active,
-    Normal,
-    Full,
+pub struct Detail {
+    /// With ids, attributes and failure counts.
+    pub full: bool,
+    /// With resources that are not active.
+    pub inactive: bool,
 }
 
 /// The wanted sections of the status; `host` is the node that was asked.
@@ -31,8 +31,7 @@ pub fn screen(
 
 /// The status as pcs shows it: everything that is configured.
 pub fn text(outlook: &Outlook, document: &::xml::Document, detail: Detail) -> String {
-    let full = detail == Detail::Full;
-    let inactive = detail != Detail::Active;
+    let Detail { full, inactive } = detail;
     let sections =
         Sections { inactive, attributes: full, fail_counts: full, detail: full, ..Sections::default() };
     screen(outlook, &Configuration::new(document.clone()), &sections, None)
@@ -51,7 +50,7 @@ pub fn report(document: &::xml::Document) -> (String, String) {
     let mut history = Sections { nodes: false, resources: false, failures: false, ..history };
     history.set_summary(false);
     let operations = screen(&outlook, &Configuration::new(document.clone()), &history, None);
-    (text(&outlook, document, Detail::Full), operations)
+    (text(&outlook, document, Detail { full: true, inactive: true }), operations)
 }
 
 /// What the root and the options of a CIB say about the cluster as a whole.

@@ -33,3 +33,11 @@ pub fn three(names: &[&str]) -> String {
 pub fn print<T: AsRef<str>>(names: &[T]) {
     print!("{}", lines(names));
 }
+
+/// In columns, or one a line as with `-R`.
+pub fn list<T: AsRef<str>>(names: &[T], one_a_line: bool) {
+    match one_a_line {
+        true => names.iter().for_each(|name| println!("{}", name.as_ref())),
+        false => print(names),
+    }
+}

@@ -14,16 +14,18 @@ mod levels;
 mod lookup;
 mod meta;
 mod options;
-mod own;
 mod past;
 mod prompt;
 mod say;
+mod scratch;
 mod settings;
 mod shell;
+mod store;
 mod work;
 
 use std::process::ExitCode;
 
+use commands::own;
 use xml::Document;
 
 /// The configuration that a text in the configure language describes, or the same as YAML, in an otherwise empty CIB.
@@ -45,6 +47,12 @@ pub fn configuration(text: &str) -> Result<Document, String> {
     language::put_all(&mut document, objects, language::Existing::Replace)
         .map_err(|fault| fault.to_string())?;
     Ok(document)
+}
+
+/// What can stand at the end of a command line (without the word `crm`).
+pub fn candidates(line: &str) -> Vec<String> {
+    let agents = lookup::Installed::default();
+    complete::candidates(&complete::Place { path: Vec::new(), edited: None, agents: &agents }, line)
 }
 
 /// Runs one `crm` command line (without the word `crm`).

@@ -17,6 +17,7 @@ pub fn set(document: &mut Document, shell: &Shell, id: &str, name: &str, value: 
     }
     for owner in owners {
         make_room(document, shell, owner, name);
+        remove_empty_sets(document, owner);
         write(document, owner, name, value);
     }
     Ok(())
@@ -91,6 +92,12 @@ fn make_room(document: &mut Document, shell: &Shell, owner: NodeId, name: &str) 
     }
 }
 
+fn remove_empty_sets(document: &mut Document, owner: NodeId) {
+    let sets = document.element(owner).descendants().filter(|it| it.name().ends_with("_attributes"));
+    let empty = sets.filter(|set| set.attr("id-ref").is_none() && set.children().next().is_none());
+    empty.map(|set| set.id()).collect::<Vec<_>>().into_iter().for_each(|set| document.remove(set));
+}
+
 fn is_to_go(shell: &Shell, question: &str) -> bool {
     match shell.settings.manage_children() {
         ManageChildren::Always => true,
@@ -117,7 +124,10 @@ fn write(document: &mut Document, owner: NodeId, name: &str, value: &str) {
     let mut sets = sets(document, owner);
     if sets.is_empty() {
         let id = format!("{}-meta_attributes", document.attribute(owner, "id").unwrap_or_default());
-        let set = document.append_element(owner, "meta_attributes");
+        let set = match document.name(owner) {
+            "primitive" => document.append_element(owner, "meta_attributes"),
+            _ => document.insert_element(owner, 0, "meta_attributes"),
+        };
         document.set_attribute(set, "id", &id);
         sets.push(set);
     }

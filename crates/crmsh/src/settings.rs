@@ -60,6 +60,7 @@ pub const KNOWN: &[Known] = &[
         "strict",
         "relaxed: commit in spite of what agents say",
     ),
+    known("core.colorscheme", Kind::Text, "", KEPT),
     known("core.debug", Kind::YesNo, "false", KEPT),
     known("core.dot", Kind::Text, "", KEPT),
     known("core.dotty", Kind::Text, "", KEPT),
@@ -121,7 +122,9 @@ impl Settings {
         let known = find(name).ok_or_else(|| format!("Unknown option: {name}"))?;
         let taken = match known.kind {
             Kind::YesNo => parse_boolean(value).is_some(),
-            Kind::Choice(words) => words.contains(&value),
+            Kind::Choice(words) => {
+                value.split(',').all(|one| words.contains(&one)) && (words == STYLES || !value.contains(','))
+            }
             Kind::Text => true,
         };
         if !taken {
@@ -131,12 +134,13 @@ impl Settings {
             };
             return Err(format!("{value} not in {wanted}"));
         }
-        let value = match (known.kind, parse_boolean(value)) {
-            (Kind::YesNo, Some(value)) => value.to_string(),
-            _ => value.to_owned(),
-        };
-        self.user.insert(known.name, value);
+        self.user.insert(known.name, value.to_owned());
         Ok(())
+    }
+
+    /// Forgets the settings of this user.
+    pub fn reset(&mut self) {
+        self.user.clear();
     }
 
     /// What is not as it is where nobody sets anything.
@@ -153,7 +157,9 @@ impl Settings {
     }
 
     pub fn save(&self) -> std::io::Result<()> {
-        let Some(path) = own_file().filter(|_| !self.user.is_empty()) else { return Ok(()) };
+        let Some(path) = own_file().filter(|path| !self.user.is_empty() || path.exists()) else {
+            return Ok(());
+        };
         let mut text = String::new();
         for section in ["core", "color"] {
             let own = self.user.iter().filter_map(|(name, value)| {

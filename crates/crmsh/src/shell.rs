@@ -53,6 +53,12 @@ impl From<Problem> for Trouble {
     }
 }
 
+impl From<std::io::Error> for Trouble {
+    fn from(error: std::io::Error) -> Trouble {
+        Trouble::new(error.to_string())
+    }
+}
+
 impl From<language::Fault> for Trouble {
     fn from(fault: language::Fault) -> Trouble {
         Trouble::new(fault.to_string())
@@ -76,8 +82,13 @@ pub struct Shell {
     pub past: Past,
     /// Changes of the status for `cibstatus run`, as options of `crm_simulate`.
     pub supposed: Vec<String>,
+    /// Where `cibstatus` takes the status from, if not from the cluster: `shadow:NAME` or a file.
+    pub status_origin: Option<String>,
+    /// The draft that `template` works on.
+    pub draft: Option<String>,
     refuse: bool,
-    echo: bool,
+    /// `-R`: each line is printed before it is carried out.
+    pub echo: bool,
     left: bool,
 }
 
@@ -91,12 +102,18 @@ pub fn run(options: Options, words: &[String]) -> ExitCode {
         work: None,
         agents: Installed::default(),
         interactive: false,
-        past: Past { report: options.history.map(Into::into), ..Past::default() },
+        past: Past::default(),
         supposed: Vec::new(),
+        status_origin: None,
+        draft: None,
         refuse: options.refuse,
         echo: options.echo,
         left: false,
     };
+    if let Some(Err(message)) = options.history.map(|source| shell.past.open(&source)) {
+        shell.say.error(message);
+        return ExitCode::FAILURE;
+    }
     if let Some(shadow) = shadow {
         let words = ["cib", "use", &shadow].map(str::to_owned);
         if !shell.obey(&compose::statement(&words)) {
@@ -339,10 +356,17 @@ impl Shell {
         // a command with options lists them itself
         let has_options = level.name == "cluster" && command.words.starts_with("[OPTIONS");
         if !has_options && given.words.len() == 1 && matches!(given.words[0].text.as_str(), "--help" | "-h") {
-            println!("{}", levels::usage(level, command));
+            println!("{}", levels::described(level, command));
             return Ok(());
         }
         let path = format!("{}{}", level.prefix(), command.name);
+        // by its full name: it may have been typed in part, or have come from a script
+        if commands::copies::are_used()
+            && let Some(refusal) =
+                commands::trial::refusal("crm", &[level.name, command.name].map(str::to_owned))
+        {
+            return Err(Trouble::general(refusal));
+        }
         if given.words.len() < command.least || given.words.len() > command.most() {
             return Err(Trouble::new(format!("{path}: usage: {}", levels::usage(level, command))));
         }
@@ -394,7 +418,7 @@ impl Shell {
 
     /// Waits for the cluster's rest where that is wanted.
     pub fn after_change(&self) {
-        if self.settings.wait() {
+        if self.settings.wait() && commands::Session::open(None).is_ok_and(|session| session.is_live()) {
             crate::own::run("crm_resource", &["--wait"]);
         }
     }

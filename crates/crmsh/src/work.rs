@@ -156,7 +156,7 @@ fn same_configuration(one: &Document, other: &Document) -> bool {
     }
 }
 
-pub fn replace_configuration(target: &mut Document, source: &Document) {
+fn replace_configuration(target: &mut Document, source: &Document) {
     let Some(new) = source.child(source.root(), "configuration") else { return };
     let root = target.root();
     if let Some(old) = target.child(root, "configuration") {

@@ -128,12 +128,14 @@ pub fn role_delete(configuration: &mut Configuration, id: &str, with_empty: bool
 /// `acl user create U [R…]` and `acl group create G [R…]`.
 pub fn target_create(configuration: &mut Configuration, kind: &str, words: &[&str]) -> Result<Told> {
     let [id, roles @ ..] = words else { return Err(Failure::words()) };
-    if element(configuration, tag_of(kind), id).is_some() {
+    if element(configuration, tag_of(kind), id).is_some()
+        || (kind == "group" && configuration.by_id(id).is_some())
+    {
         return Err(format!("'{id}' already exists").into());
     }
     let missing: Vec<String> = (roles.iter())
         .filter(|role| element(configuration, "acl_role", role).is_none())
-        .map(|role| format!("ACL role '{role}' does not exist"))
+        .map(|role| crate::given::not_found(configuration, role, "ACL role", &["acl_role"], "acls"))
         .collect();
     if !missing.is_empty() {
         return Err(missing.join("\nError: ").into());

@@ -216,6 +216,7 @@ fn replace_child(
 
 /// `cluster cib-upgrade`: the newest schema.
 pub fn upgrade(session: &mut Session) -> Result<ExitCode> {
+    commands::files::refuse_to_drop_plugins(&session.cib()?)?;
     let change = api::CibChange::new(api::CibOperation::Upgrade);
     session.change_cib(&change).map_err(|problem| format!("unable to upgrade cib: {}", problem.message))?;
     eprintln!("Cluster CIB has been upgraded to latest version");
@@ -257,4 +258,16 @@ pub fn edit(session: &mut Session, words: &[&str], options: &Options) -> Result<
         eprintln!("What was edited is in {}", file.display());
     }
     result
+}
+
+/// `-f` with a new name starts an empty configuration.
+pub fn create_if_missing(path: &std::path::Path) -> Result<()> {
+    const EMPTY: &str = "<cib admin_epoch=\"0\" epoch=\"1\" num_updates=\"1\" validate-with=\"pacemaker-3.1\"><configuration>\
+                         <crm_config/><nodes/><resources/><constraints/></configuration><status/></cib>\n";
+    if path.exists() || path.as_os_str() == "-" {
+        return Ok(());
+    }
+    commands::copies::refuse_to_write(path)?;
+    std::fs::write(path, EMPTY)
+        .map_err(|error| format!("Unable to write to file: '{}': '{error}'", path.display()).into())
 }

@@ -21,32 +21,72 @@ pub fn lines(catalog: &dyn Catalog, name: &str, fence_device: bool, full: bool) 
             "Deprecation Warning: Ability of this command to accept stonith / fence agents is deprecated and will be removed in a future release. Please use 'pcs stonith describe' instead."
         );
     }
-    let metadata = catalog
-        .metadata(&agent)
-        .map_err(|why| Told::default().refuse(resource::without_metadata(&agent, &why)))?;
+    let metadata = metadata(catalog, &agent)?;
+    let fence_device = agent.class == "stonith";
     let shown = if fence_device { agent.kind.clone() } else { agent.to_string() };
-    let title = if fence_device { "Stonith options:" } else { "Resource options:" };
-    let mut lines = vec![format!("{shown} - {}", metadata.short), String::new()];
-    lines.extend([one_line(&metadata.long), String::new(), title.to_owned()]);
-    let is_shown = |parameter: &&Parameter| {
-        full || !(parameter.deprecated
-            || fence_device && matches!(&*parameter.name, "action" | "help" | "version"))
-    };
-    lines.extend(metadata.parameters.iter().filter(is_shown).map(parameter));
-    if fence_device {
-        lines.extend(of_every_device(full));
+    let mut lines = vec![if metadata.short.is_empty() {
+        shown
+    } else {
+        format!("{shown} - {}", one_line(&metadata.short))
+    }];
+    if !metadata.long.is_empty() {
+        lines.extend([String::new(), one_line(&metadata.long)]);
     }
-    lines.extend([String::new(), "Default operations:".to_owned()]);
-    lines.extend(operations(&metadata, fence_device));
+    let listed = metadata.parameters.iter().filter(|it| full || !(it.deprecated || it.advanced));
+    let title = if fence_device { "Stonith options:" } else { "Resource options:" };
+    let operations = default_operations(&metadata, fence_device).iter().flat_map(operation).collect();
+    for (title, part) in
+        [(title, listed.map(parameter).collect::<Vec<_>>()), ("Default operations:", operations)]
+    {
+        if !part.is_empty() {
+            lines.extend([String::new(), title.to_owned()].into_iter().chain(part));
+        }
+    }
     Ok(lines)
 }
 
+/// What an agent says, with the parameters that the cluster adds and without those that it fills in itself.
+pub fn metadata(catalog: &dyn Catalog, agent: &AgentName) -> Result<AgentMetadata> {
+    let metadata = catalog
+        .metadata(agent)
+        .map_err(|why| Told::default().refuse(resource::without_metadata(agent, &why)))?;
+    let mut metadata = resource::with_tracing(agent, metadata);
+    if agent.class != "stonith" {
+        return Ok(metadata);
+    }
+    metadata.parameters.retain(|it| !matches!(&*it.name, "help" | "version"));
+    for parameter in &mut metadata.parameters {
+        parameter.declared_required &= !matches!(&*parameter.name, "action" | "port" | "plug");
+        if parameter.name == "action" {
+            (parameter.advanced, parameter.deprecated) = (true, true);
+            parameter.replaced_with = vec!["pcmk_off_action".into(), "pcmk_reboot_action".into()];
+        }
+    }
+    let common = cib::options::FENCING_PARAMETERS.iter().filter(|option| option.name.starts_with("pcmk_"));
+    metadata.parameters.extend(common.map(as_parameter));
+    Ok(metadata)
+}
+
+/// An option of the cluster in the form of an agent's parameter.
+pub fn as_parameter(option: &cib::options::OptionInfo) -> Parameter {
+    Parameter {
+        name: option.name.to_owned(),
+        short: option.description.to_owned(),
+        long: format!("{}. {}", option.description, option.details).trim_end().to_owned(),
+        kind: option.kind.name().to_owned(),
+        default: option.default.map(str::to_owned),
+        advanced: option.advanced,
+        choices: option.kind.words().iter().map(|word| (*word).to_owned()).collect(),
+        ..Parameter::default()
+    }
+}
+
 fn one_line(text: &str) -> String {
-    text.split_whitespace().collect::<Vec<_>>().join(" ")
+    text.replace('\n', " ")
 }
 
 fn parameter(parameter: &Parameter) -> String {
-    let required = if parameter.required { " (required)" } else { "" };
+    let required = if parameter.declared_required { " (required)" } else { "" };
     let unique = match parameter.unique_group.as_deref() {
         None => String::new(),
         Some("default") => " (unique)".to_owned(),
@@ -58,24 +98,25 @@ fn parameter(parameter: &Parameter) -> String {
         names => format!(" (deprecated by {})", names.join(", ")),
     };
     let text = if parameter.long.trim().is_empty() { &parameter.short } else { &parameter.long };
-    format!("  {}{required}{unique}{instead}: {}", parameter.name, one_line(text))
+    let text = if text.is_empty() { "No description available" } else { text };
+    format!("  {}{instead}{required}{unique}: {}", parameter.name, one_line(text))
 }
 
-fn of_every_device(full: bool) -> impl Iterator<Item = String> {
-    let all = cib::options::FENCING_PARAMETERS.iter();
-    let shown = all.filter(move |option| option.name.starts_with("pcmk_") && (full || !option.advanced));
-    shown.map(|option| {
-        format!("  {}: {}", option.name, one_line(&format!("{}. {}", option.description, option.details)))
-    })
-}
-
-/// The operations that a new resource gets.
-fn operations(metadata: &AgentMetadata, fence_device: bool) -> Vec<String> {
-    if fence_device {
-        return vec!["  monitor:".to_owned(), "    interval=60s".to_owned()];
+/// The operations that a new resource gets: always a monitor, and for a fence device nothing else.
+pub fn default_operations(metadata: &AgentMetadata, fence_device: bool) -> Vec<AdvertisedAction> {
+    let is_configured =
+        |name: &str| name == "monitor" || !(fence_device || resource::NEVER_CONFIGURED.contains(&name));
+    let mut actions: Vec<AdvertisedAction> =
+        metadata.actions.iter().filter(|it| is_configured(&it.name)).cloned().collect();
+    if !actions.iter().any(|action| action.name == "monitor") {
+        actions.push(AdvertisedAction { name: "monitor".to_owned(), attributes: Vec::new() });
     }
-    let configured = |action: &&AdvertisedAction| !super::resource::NEVER_CONFIGURED.contains(&&*action.name);
-    metadata.actions.iter().filter(configured).flat_map(operation).collect()
+    for action in actions.iter_mut().filter(|it| !it.attributes.iter().any(|(name, _)| name == "interval")) {
+        action
+            .attributes
+            .push(("interval".into(), if action.name == "monitor" { "60s" } else { "0s" }.into()));
+    }
+    actions
 }
 
 fn operation(action: &AdvertisedAction) -> Vec<String> {
@@ -84,8 +125,10 @@ fn operation(action: &AdvertisedAction) -> Vec<String> {
     };
     let mut lines =
         vec![format!("  {}:", action.name), format!("    interval={}", value("interval").unwrap_or("0s"))];
-    for name in ["timeout", "role", "start-delay"] {
-        lines.extend(value(name).map(|value| format!("    {name}={value}")));
+    for name in ["start-delay", "timeout", "role"] {
+        lines.extend(
+            value(name).map(|value| format!("    {name}={}", crate::words::operation_value(name, value))),
+        );
     }
     lines.extend(
         value("depth").filter(|depth| *depth != "0").map(|depth| format!("    OCF_CHECK_LEVEL={depth}")),

@@ -26,7 +26,12 @@ impl Wanted {
     /// The options do not go together, or need a cluster.
     pub fn read(options: &Options, is_safe: bool) -> Result<Wanted> {
         let simulate = options.flag("--simulate");
-        let safe = is_safe || options.flag("--safe");
+        if is_safe && options.force {
+            eprintln!(
+                "Warning: option '--force' is specified therefore checks for disabling resource safely will be skipped"
+            );
+        }
+        let safe = (is_safe && !options.force) || options.flag("--safe");
         if simulate && options.file.is_some() {
             return Err("Only one of '--simulate', '-f' can be used".into());
         }
@@ -162,7 +167,7 @@ impl Effects {
 }
 
 /// The named resources, members of tags, and all that is in them.
-fn inside(configuration: &Configuration, ids: &[String]) -> BTreeSet<String> {
+pub fn inside(configuration: &Configuration, ids: &[String]) -> BTreeSet<String> {
     let tags = configuration.section("tags").map(|tags| configuration.children(tags)).unwrap_or_default();
     let tagged = tags.into_iter().filter(|tag| ids.iter().any(|id| id == configuration.id(*tag)));
     let members =

@@ -114,8 +114,11 @@ fn devices(words: &[String], told: &mut Told) -> Vec<String> {
 /// `stonith level add LEVEL TARGET DEVICE…`.
 pub fn add(configuration: &mut Configuration, words: &[String], force: bool) -> Result<Told> {
     let [number, target, names @ ..] = words else { return Err(Failure::words()) };
+    let own_id = names.last().and_then(|word| word.strip_prefix("id=")).filter(|_| names.len() > 1);
+    let names = &names[..names.len() - usize::from(own_id.is_some())];
     let target = Target::read(target)?;
     Told::of(|told| {
+        own_id.into_iter().for_each(|id| crate::given::check_new_id(configuration, id, "level id", told));
         let devices = devices(names, told);
         let index = number.parse::<u32>().ok().filter(|number| *number > 0);
         if index.is_none() {
@@ -129,14 +132,17 @@ pub fn add(configuration: &mut Configuration, words: &[String], force: bool) -> 
         if !meant.found(configuration).is_empty() {
             return Err(told.refuse(format!("{} already exists", meant.text())));
         }
-        write(configuration, &meant, index.unwrap_or_default());
+        write(configuration, &meant, index.unwrap_or_default(), own_id);
         Ok(())
     })
 }
 
-fn write(configuration: &mut Configuration, level: &Meant, index: u32) {
+fn write(configuration: &mut Configuration, level: &Meant, index: u32, own_id: Option<&str>) {
     let Some(target) = &level.target else { return };
-    let id = configuration.free_id(&sanitized(&format!("fl-{}-{index}", target.name())));
+    let id = own_id.map_or_else(
+        || configuration.free_id(&sanitized(&format!("fl-{}-{index}", target.name()))),
+        str::to_owned,
+    );
     let section = configuration.section_or_new("fencing-topology");
     let element = configuration.document.append_element(section, "fencing-level");
     let (index, devices) = (index.to_string(), level.devices.join(","));

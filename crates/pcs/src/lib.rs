@@ -5,14 +5,17 @@ mod alert;
 mod archive;
 mod booth;
 mod bundle;
+mod by_hand;
 mod checkpoint;
 mod cib_file;
 mod cluster;
+mod complete;
 mod constraint;
 mod declared;
 mod defaults;
 mod describe;
 mod disable;
+mod failures;
 mod given;
 mod hosts;
 mod levels;
@@ -36,6 +39,7 @@ mod rule_text;
 mod sbd;
 mod show;
 mod stonith;
+pub mod syntax;
 mod tag;
 mod told;
 mod usage;
@@ -48,6 +52,7 @@ use change::Configuration;
 use commands::local_agents::LocalAgents;
 use commands::{Problem, Session};
 
+pub use complete::candidates;
 use wording::Told;
 use words::{Failure, Options, Result};
 
@@ -63,6 +68,12 @@ pub fn run(arguments: &[String]) -> ExitCode {
         Ok(split) => split,
         Err(failure) => return told_of(&failure, &[]),
     };
+    if !options.unguarded.is_empty() {
+        eprintln!(
+            "Deprecation Warning: Using '{}' without '--' is deprecated, those parameters will be considered position independent options in future pcs versions",
+            options.unguarded.join("', '")
+        );
+    }
     if let Some(today) = older::today(&words) {
         eprintln!("Deprecation Warning: 'pcs {}' is now 'pcs {}'", words.join(" "), today.join(" "));
         words = today;
@@ -94,8 +105,19 @@ fn dispatch(options: &Options, words: &[String]) -> Result<ExitCode> {
     };
     let context = Context { options, upgraded };
     declared::check(options, words)?;
+    // again, now that the values of options cannot pass for words
+    if commands::copies::are_used()
+        && let Some(refusal) = commands::trial::refusal("pcs", words)
+    {
+        return Err(refusal.into());
+    }
     check_format(options)?;
     hosts::set_request_timeout(options)?;
+    if options.flag("--master") && rest.first().is_some_and(|verb| verb != "create") {
+        eprintln!(
+            "Deprecation Warning: Option '--master' is deprecated and has been replaced by option '--promoted' "
+        );
+    }
     match group.as_str() {
         "resource" => context.resource(rest),
         "stonith" => context.stonith(rest),
@@ -148,15 +170,26 @@ struct Context<'a> {
     upgraded: &'static str,
 }
 
-/// Whether a change that the present schema does not have fits the newest one.
-fn fits_newest_schema(document: &xml::Document, edit: impl Fn(&mut Configuration) -> Result<Told>) -> bool {
-    let mut document = document.clone();
-    if cib::upgrade::upgrade(&mut document).is_err() {
-        return false;
-    }
-    let mut tried = Configuration::new(document);
+/// Schemas to which a command upgrades when it has to. Those of Pacemaker 2 come first: 4.0 rewrites the configuration,
+/// and closes the way back.
+const UPGRADES: [&str; 3] = ["pacemaker-3.9", "pacemaker-3.10", cib::upgrade::NEWEST];
+
+/// The request for the first upgrade after which a change fits.
+fn upgrade_for(
+    document: &xml::Document,
+    edit: impl Fn(&mut Configuration) -> Result<Told>,
+) -> Option<api::CibChange> {
     let is_error = |finding: &cib::schema::Finding| finding.severity == cib::notice::Severity::Error;
-    edit(&mut tried).is_ok() && !cib::schema::validate(&tried.document).iter().any(is_error)
+    let upgraded = UPGRADES.into_iter().find_map(|schema| {
+        let mut upgraded = document.clone();
+        cib::upgrade::upgrade_to(&mut upgraded, schema).ok()?;
+        let mut tried = Configuration::new(upgraded.clone());
+        (edit(&mut tried).is_ok() && !cib::schema::validate(&tried.document).iter().any(is_error))
+            .then_some(upgraded)
+    })?;
+    let patch = cib::patchset::Patchset::compare(document, &upgraded, Default::default())?;
+    let xml = Some(patch.to_document().to_string());
+    Some(api::CibChange { xml, client: "pcs".to_owned(), ..api::CibChange::new(api::CibOperation::Patch) })
 }
 
 fn strs(words: &[String]) -> Vec<&str> {
@@ -184,22 +217,29 @@ impl Context<'_> {
         Ok(Session::open(self.options.file.as_deref())?)
     }
 
+    /// Refuses `--wait` on a file before anything is changed.
+    fn session_for_change(&self) -> Result<Session> {
+        if let Some(path) = self.options.file.as_deref() {
+            cib_file::create_if_missing(path.as_ref())?;
+        }
+        let session = self.session()?;
+        if self.options.wait.is_some() && !session.is_live() {
+            return Err("Cannot use '-f' together with '--wait'".into());
+        }
+        Ok(session)
+    }
+
     fn configuration(&self) -> Result<Configuration> {
         Ok(Configuration::new(self.session()?.cib()?))
     }
 
     /// Changes the configuration, prints what the command tells, and waits if asked to.
     fn change(&self, edit: impl Fn(&mut Configuration) -> Result<Told>) -> Result<ExitCode> {
-        let mut session = self.session()?;
-        if self.options.wait.is_some() && !session.is_live() {
-            return Err("Cannot use '-f' together with '--wait'".into());
-        }
+        let mut session = self.session_for_change()?;
         let told = match session.edit("pcs", &edit) {
             Err(refused) if refused.message.contains("does not conform to the configured schema") => {
-                if !fits_newest_schema(&session.cib()?, &edit) {
-                    return Err(refused);
-                }
-                session.change_cib(&api::CibChange::new(api::CibOperation::Upgrade))?;
+                let upgrade = upgrade_for(&session.cib()?, &edit).ok_or(refused)?;
+                session.change_cib(&upgrade)?;
                 eprintln!("{}", self.upgraded);
                 session.edit("pcs", &edit)?
             }
@@ -307,11 +347,14 @@ impl Context<'_> {
                 live::print_some_resources(&mut session, self.options, filter, false)
             }
             ["cluster"] => live::print_cluster_status(&mut session),
-            ["nodes", what @ ..] if what.len() < 2 => live::print_nodes(&mut session, what.first().copied()),
+            ["nodes", what @ ..] if what.len() < 2 => {
+                live::print_nodes(&mut session, self.options, what.first().copied())
+            }
             ["groups"] => print_lines(&resource::group_list(&Configuration::new(session.cib()?))),
             ["xml"] => live::print_status_xml(&mut session),
-            ["wait", limit @ ..] => {
-                let limit = limit.first().and_then(|text| text.parse().ok());
+            ["wait", limit @ ..] if limit.len() < 2 => {
+                let limit = limit.first().map(|text| words::seconds(text)).transpose()?.filter(|it| *it > 0);
+                session.client()?;
                 live::wait_until_settled(&mut session, limit)?;
                 Ok(ExitCode::SUCCESS)
             }
@@ -321,9 +364,12 @@ impl Context<'_> {
 
     fn config(&self, words: &[String]) -> Result<ExitCode> {
         if self.options.output_format.as_deref() == Some("cmd") && matches!(strs(words)[..], [] | ["show"]) {
-            let (commands, left_out) = recreate::whole(&self.configuration()?);
-            left_out.iter().for_each(|what| eprintln!("Warning: no command makes this: {what}"));
-            return print_lines(&commands);
+            return print_lines(&recreate::whole(&self.configuration()?));
+        }
+        if self.options.output_format.as_deref() == Some("json") {
+            return Err(
+                "JSON is there for each part, as in 'pcs resource config --output-format=json'".into()
+            );
         }
         match strs(words).as_slice() {
             [] | ["show"] => {}

@@ -32,7 +32,7 @@ impl Family {
         })
     }
 
-    fn tag(self) -> &'static str {
+    pub fn tag(self) -> &'static str {
         match self {
             Family::Location => "rsc_location",
             Family::Order => "rsc_order",
@@ -440,11 +440,8 @@ pub fn properties(configuration: &Configuration, wanted: Properties<'_>) -> Vec<
     let set = configured(configuration);
     let defaults = || {
         let all = cib::options::CLUSTER_OPTIONS.iter();
-        all.filter(|option| change::properties::for_users().contains(&option.name)).map(|option| {
-            // the names of the release that pcs answers for: those of the daemons were gone by then
-            let name = option.legacy.iter().find(|name| !name.starts_with("crmd-")).unwrap_or(&option.name);
-            ((*name).to_owned(), option.default.unwrap_or("").to_owned())
-        })
+        all.filter(|option| change::properties::for_users().contains(&option.name))
+            .map(|option| (property_name(option).to_owned(), option.default.unwrap_or("").to_owned()))
     };
     let is_set = |(name, _): &(String, String)| set.iter().any(|(known, _)| known == name);
     let mut pairs: Vec<(String, String)> = match wanted {
@@ -461,44 +458,58 @@ pub fn properties(configuration: &Configuration, wanted: Properties<'_>) -> Vec<
     ["Cluster Properties:".to_owned()].into_iter().chain(lines).collect()
 }
 
-/// `property defaults`.
-pub fn property_defaults(names: &[&str]) -> Vec<String> {
-    let all = cib::options::CLUSTER_OPTIONS.iter();
-    let wanted = all.filter(|option| names.is_empty() || names.contains(&option.name));
-    let mut lines: Vec<String> =
-        wanted.filter_map(|option| Some(format!("{}={}", option.name, option.default?))).collect();
-    lines.sort();
-    lines
-}
+/// A cluster property, with the name by which it is shown.
+type Property = (String, &'static cib::options::OptionInfo);
 
-/// `property describe`.
+/// The properties with these names; without names the common ones, or all if `with_advanced`.
 ///
 /// # Errors
 /// There is no such property.
-pub fn described(names: &[&str]) -> Result<Vec<String>> {
+pub fn known_properties(names: &[&str], with_advanced: bool) -> Result<Vec<Property>> {
     let all = cib::options::CLUSTER_OPTIONS;
-    if let Some(unknown) = names.iter().find(|name| cib::options::find(all, name).is_none()) {
-        let near = cib::options::did_you_mean(all, unknown);
-        let near = near.map(|near| format!(" (did you mean '{near}'?)")).unwrap_or_default();
-        return Err(format!("there is no cluster property '{unknown}'{near}").into());
-    }
-    let is_wanted = |option: &&cib::options::OptionInfo| {
-        names.is_empty() || names.iter().any(|name| *name == option.name || option.legacy.contains(name))
+    let named = |name: &&str| match cib::options::find(all, name) {
+        Some(option) => Ok(((*name).to_owned(), option)),
+        None => {
+            let near = cib::options::did_you_mean(all, name);
+            let near = near.map(|near| format!(" (did you mean '{near}'?)")).unwrap_or_default();
+            Err(format!("there is no cluster property '{name}'{near}").into())
+        }
     };
-    let describe = |option: &cib::options::OptionInfo| {
+    let mut found: Vec<Property> = names.iter().map(named).collect::<Result<_>>()?;
+    if names.is_empty() {
+        let shown = all.iter().filter(|option| with_advanced || !option.advanced);
+        found.extend(shown.map(|option| (property_name(option).to_owned(), option)));
+    }
+    found.sort_by(|a, b| a.0.cmp(&b.0));
+    Ok(found)
+}
+
+/// Its name in the release that pcs answers for: the names of the daemons were gone by then.
+pub fn property_name(option: &cib::options::OptionInfo) -> &'static str {
+    option.legacy.iter().find(|name| !name.starts_with("crmd-")).unwrap_or(&option.name)
+}
+
+/// `property defaults`.
+pub fn property_defaults(properties: &[Property]) -> Vec<String> {
+    properties.iter().filter_map(|(name, option)| Some(format!("{name}={}", option.default?))).collect()
+}
+
+/// `property describe`.
+pub fn described(properties: &[Property]) -> Vec<String> {
+    let describe = |(name, option): &Property| {
         let kind = match option.kind.words() {
             [] => format!("Type: {}", option.kind.name()),
             words => format!("Allowed values: {}", words.join(", ")),
         };
         let default = option.default.unwrap_or("");
         [
-            option.name.to_owned(),
+            name.clone(),
             format!("  Description: {}", option.description),
             format!("  {kind}"),
             format!("  Default: {default}"),
         ]
     };
-    Ok(all.iter().filter(is_wanted).flat_map(describe).collect())
+    properties.iter().flat_map(describe).collect()
 }
 
 /// `alert [config]`.

@@ -8,8 +8,9 @@ use cib::options::{CLUSTER_OPTIONS, OptionInfo};
 use serde_json::{Map, Value, json};
 use xml::NodeId;
 
-use super::resource;
+use super::listing::property_name;
 use super::words::Result;
+use super::{describe, resource};
 
 fn print(value: &Value) -> Result<ExitCode> {
     println!("{value}");
@@ -19,19 +20,32 @@ fn print(value: &Value) -> Result<ExitCode> {
 /// `property get_cluster_properties_definition`.
 pub fn properties() -> Result<ExitCode> {
     let shown = CLUSTER_OPTIONS.iter().filter(|option| !option.generated);
-    let all: Map<String, Value> = shown.map(|option| (option.name.to_owned(), property(option))).collect();
+    let all: Map<String, Value> =
+        shown.map(|option| (property_name(option).to_owned(), property(option))).collect();
     print(&Value::Object(all))
+}
+
+/// `property describe --output-format=json`.
+pub fn property_metadata() -> Result<ExitCode> {
+    let described = |option: &OptionInfo| {
+        parameter(&Parameter { name: property_name(option).to_owned(), ..describe::as_parameter(option) })
+    };
+    let generated = CLUSTER_OPTIONS.iter().filter(|option| option.generated);
+    print(&json!({
+        "properties_metadata": CLUSTER_OPTIONS.iter().map(described).collect::<Vec<_>>(),
+        "readonly_properties": generated.map(property_name).collect::<Vec<_>>(),
+    }))
 }
 
 fn property(option: &OptionInfo) -> Value {
     let mut value = json!({
-        "name": option.name,
+        "name": property_name(option),
         "shortdesc": option.description,
         "longdesc": option.details,
         "type": option.kind.name(),
         "default": option.default.unwrap_or_default(),
         "advanced": option.advanced,
-        "readable_name": option.name,
+        "readable_name": property_name(option),
         "source": "systole",
     });
     if !option.kind.words().is_empty() {
@@ -92,14 +106,13 @@ pub fn agent(catalog: &dyn Catalog, names: &[&str], fence_device: bool) -> Resul
         (true, Some(kind)) => AgentName { class: "stonith".into(), provider: None, kind: kind.to_owned() },
         (false, _) => resource::agent_named(catalog, name)?,
     };
-    let metadata = catalog.metadata(&agent)?;
+    let metadata = describe::metadata(catalog, &agent)?;
     print(&described(&agent, &metadata))
 }
 
 fn described(agent: &AgentName, metadata: &AgentMetadata) -> Value {
-    let configured = |action: &&AdvertisedAction| !resource::NEVER_CONFIGURED.contains(&&*action.name);
     let defaults: Vec<Value> =
-        metadata.actions.iter().filter(configured).map(|it| action(it, Some("0s"))).collect();
+        describe::default_operations(metadata, agent.class == "stonith").iter().map(action).collect();
     json!({
         "name": agent.to_string(),
         "standard": agent.class,
@@ -108,37 +121,38 @@ fn described(agent: &AgentName, metadata: &AgentMetadata) -> Value {
         "shortdesc": metadata.short,
         "longdesc": metadata.long,
         "parameters": metadata.parameters.iter().map(parameter).collect::<Vec<_>>(),
-        "actions": metadata.actions.iter().map(|it| action(it, None)).collect::<Vec<_>>(),
+        "actions": metadata.actions.iter().map(action).collect::<Vec<_>>(),
         "default_actions": defaults,
     })
 }
 
 fn parameter(parameter: &Parameter) -> Value {
+    let is_old_unique = parameter.unique_group.as_deref() == Some("default");
     json!({
         "name": parameter.name,
         "shortdesc": parameter.short,
-        "longdesc": parameter.long,
+        "longdesc": Some(&parameter.long).filter(|text| !text.is_empty()),
         "type": parameter.kind,
         "default": parameter.default,
-        "enum_values": null,
-        "required": parameter.required,
-        "advanced": false,
+        "enum_values": Some(&parameter.choices).filter(|all| !all.is_empty()),
+        "required": parameter.declared_required,
+        "advanced": parameter.advanced,
         "deprecated": parameter.deprecated || !parameter.replaced_with.is_empty(),
         "deprecated_by": parameter.replaced_with,
         "deprecated_desc": null,
-        "unique_group": parameter.unique_group,
-        "reloadable": parameter.unique_group.is_some(),
+        "unique_group": if is_old_unique { Some(format!("_pcs_unique_group_{}", parameter.name)) } else { parameter.unique_group.clone() },
+        "reloadable": parameter.reloadable || is_old_unique,
     })
 }
 
-fn action(action: &AdvertisedAction, usual_interval: Option<&str>) -> Value {
+fn action(action: &AdvertisedAction) -> Value {
     let value =
         |name: &str| action.attributes.iter().find(|(known, _)| known == name).map(|(_, it)| it.as_str());
     json!({
         "name": action.name,
         "timeout": value("timeout"),
-        "interval": value("interval").or(usual_interval),
-        "role": value("role"),
+        "interval": value("interval"),
+        "role": value("role").map(crate::words::modern_role),
         "start-delay": value("start-delay"),
         "OCF_CHECK_LEVEL": value("depth").filter(|depth| *depth != "0"),
         "automatic": value("automatic") == Some("1"),

@@ -7,6 +7,7 @@ use change::configuration::RESOURCE_TAGS;
 use change::moves::{Way, Wish, nodes_of, remove};
 use commands::outlook::Outlook;
 use commands::{Session, lifetime};
+use view::preview::Trial;
 use xml::NodeId;
 
 use super::Context;
@@ -93,7 +94,7 @@ fn is_promotable(configuration: &Configuration, element: NodeId) -> bool {
 }
 
 /// The clone or bundle that it is, or that it is in.
-fn clone_around(configuration: &Configuration, subject: NodeId) -> Option<NodeId> {
+pub(crate) fn clone_around(configuration: &Configuration, subject: NodeId) -> Option<NodeId> {
     let mut around = std::iter::successors(Some(subject), |inner| configuration.container(*inner));
     around.find(|it| matches!(configuration.name(*it), "bundle" | "clone" | "master"))
 }
@@ -144,12 +145,21 @@ fn wish(
     way: Way,
     promoted: bool,
 ) -> Result<Wish> {
+    let mut present = Vec::new();
+    if target.node.is_none() {
+        let outlook = Outlook::current(&configuration.document)?;
+        present = outlook.active_on(subject);
+        // of a promotable clone the promoted instance is meant
+        if let [node] = outlook.promoted_on(subject).as_slice() {
+            present = vec![node.clone()];
+        }
+    }
     let (way, node) = match target.node {
         Some(node) => {
             check_node(configuration, node)?;
             (way, node.to_owned())
         }
-        None => match Outlook::of(&configuration.document)?.active_on(subject).as_slice() {
+        None => match present.as_slice() {
             [node] => (Way::Ban, node.clone()),
             [] => return Err("You must specify a node when moving/banning a stopped resource".into()),
             several => {
@@ -191,7 +201,7 @@ fn told_first(look: impl FnOnce(&mut Told) -> Result<NodeId>) -> Result<NodeId> 
 /// `resource move-with-constraint R [N] [lifetime=L] [--promoted]`.
 pub(crate) fn move_with_constraint(context: &Context<'_>, words: &[&str]) -> Result<ExitCode> {
     let (id, words) = named(words, "move", 2)?;
-    let (session, options) = (&mut context.session()?, context.options);
+    let (session, options) = (&mut context.session_for_change()?, context.options);
     let configuration = Configuration::new(session.cib()?);
     let promoted = only_promoted(options);
     let subject = told_first(|told| {
@@ -212,9 +222,6 @@ pub(crate) fn move_with_constraint(context: &Context<'_>, words: &[&str]) -> Res
 
 fn wait_and_tell(session: &mut Session, options: &Options, id: &str, subject: &str) -> Result<ExitCode> {
     if let Some(limit) = options.wait {
-        if !session.is_live() {
-            return Err("Cannot use '-f' together with '--wait'".into());
-        }
         wait_until_settled(session, limit)?;
         print_location(session, id, subject)?;
     }
@@ -224,7 +231,7 @@ fn wait_and_tell(session: &mut Session, options: &Options, id: &str, subject: &s
 /// `resource move R [N]`: the resource moves and nothing is left behind.
 pub(crate) fn move_resource(context: &Context<'_>, words: &[&str]) -> Result<ExitCode> {
     let (id, words) = named(words, "move", 1)?;
-    let (session, options) = (&mut context.session()?, context.options);
+    let (session, options) = (&mut context.session_for_change()?, context.options);
     let configuration = Configuration::new(session.cib()?);
     let promoted = only_promoted(options);
     let subject = told_first(|told| {
@@ -239,56 +246,85 @@ pub(crate) fn move_resource(context: &Context<'_>, words: &[&str]) -> Result<Exi
     }
     let subject = configuration.id(subject).to_owned();
     refuse_move_to_itself(&configuration, &subject, target.node, promoted)?;
+    if !session.is_live() {
+        return Err("a move waits for the cluster; on a file use 'pcs resource move-with-constraint'".into());
+    }
+    if Outlook::current(&configuration.document)?.active_on(id).is_empty() {
+        return Err(
+            format!("It is not possible to move resource '{id}' as it is not running at the moment").into()
+        );
+    }
     let wish = wish(&configuration, &subject, &target, Way::Prefer, promoted)?;
-    session.edit("pcs", |configuration: &mut Configuration| -> Result<()> {
-        wish.write(configuration);
-        Ok(())
+    check_move(&configuration, &wish, options.flag("--strict"))?;
+    let constraint = session.edit("pcs", |configuration: &mut Configuration| -> Result<String> {
+        wish.remove_earlier(configuration);
+        Ok(wish.write_temporary(configuration))
     })?;
     eprintln!("Location constraint to move resource '{id}' has been created");
-    if !session.is_live() {
-        return Ok(ExitCode::SUCCESS);
-    }
-    settle_without(session, options, id, &wish)?;
-    print_location(session, id, &subject)?;
-    Ok(ExitCode::SUCCESS)
-}
-
-/// Waits for the move, takes the constraint out again, and says so if the resource will not stay.
-fn settle_without(session: &mut Session, options: &Options, id: &str, wish: &Wish) -> Result<()> {
     eprintln!("Waiting for the cluster to apply configuration changes...");
-    wait_until_settled(session, options.wait.flatten())?;
-    let constraint = wish.id();
-    let would_return = would_move_without(session, &constraint, &wish.resource)?;
-    session.edit("pcs", |configuration: &mut Configuration| -> Result<()> {
-        remove(configuration, &constraint);
-        Ok(())
-    })?;
+    wait_and_remove(session, options.wait.flatten(), &[constraint])?;
     eprintln!("Location constraint created to move resource '{id}' has been removed");
     eprintln!("Waiting for the cluster to apply configuration changes...");
     wait_until_settled(session, options.wait.flatten())?;
-    match would_return {
-        None => Ok(()),
-        Some(nodes) => Err(format!(
-            "Unable to ensure that moved resource '{id}' will stay on the same node after a constraint used for moving it is removed: it prefers {nodes}. 'systole why {id}' says why"
-        )
-        .into()),
+    print_location(session, id, &subject)?;
+    match is_fulfilled(&wish, &session.cib()?)? {
+        true => Ok(ExitCode::SUCCESS),
+        false => Err(format!("resource '{id}' did not move as asked; 'systole why {id}' says why").into()),
     }
 }
 
-/// Where the resource would be if the constraint were gone, if that is somewhere else than now.
-fn would_move_without(session: &mut Session, constraint: &str, subject: &str) -> Result<Option<String>> {
-    let document = session.cib()?;
-    let now_on = Outlook::of(&document)?.active_on(subject);
-    let mut without = Configuration::new(document);
-    remove(&mut without, constraint);
-    let planned = Outlook::of(&without.document)?.planned_on(subject);
-    Ok((planned != now_on).then(|| planned.join(", ")))
+/// Waits for temporary constraints to take effect. They are gone afterwards, whether the DC or this command was first.
+pub(crate) fn wait_and_remove(session: &mut Session, limit: Option<u64>, ids: &[String]) -> Result<()> {
+    wait_until_settled(session, limit)
+        .map_err(|it| it.with_hint("the cluster finishes the move and then removes its constraint"))?;
+    session.edit("pcs", |configuration: &mut Configuration| {
+        ids.iter().for_each(|id| _ = remove(configuration, id));
+        Ok(())
+    })
+}
+
+fn is_fulfilled(wish: &Wish, cib: &xml::Document) -> Result<bool> {
+    let (outlook, id) = (Outlook::current(cib)?, &wish.resource);
+    let nodes = if wish.promoted { outlook.promoted_on(id) } else { outlook.active_on(id) };
+    Ok(!nodes.is_empty() && nodes.contains(&wish.node) == (wish.way == Way::Prefer))
+}
+
+/// Tries the move on a copy: a service is not interrupted for a move that fails or is taken back at once.
+fn check_move(configuration: &Configuration, wish: &Wish, is_strict: bool) -> Result<()> {
+    let id = &wish.resource;
+    let mut trial = Trial::new(configuration.document.clone(), commands::clock::now().into());
+    let mut step = |edit: &dyn Fn(&mut Configuration)| {
+        let mut copy = Configuration::new(trial.document().clone());
+        edit(&mut copy);
+        trial.replace(copy.document);
+        trial.settle();
+        is_fulfilled(wish, trial.document())
+    };
+    if !step(&|copy| wish.write(copy))? {
+        return Err(format!(
+            "Unable to move resource '{id}' using a location constraint: something else decides where it runs. 'systole why {id}' says what"
+        )
+        .into());
+    }
+    if !step(&|copy| _ = remove(copy, &wish.id()))? {
+        return Err(Failure::from(format!(
+            "Unable to ensure that moved resource '{id}' will stay on the same node after a constraint used for moving it is removed"
+        ))
+        .with_hint("nothing was moved; raise its resource-stickiness, or use 'pcs resource move-with-constraint'"));
+    }
+    let own = crate::disable::inside(configuration, std::slice::from_ref(id));
+    let affected = if is_strict { trial.finish().services } else { Vec::new() };
+    let others = affected.into_iter().filter(|it| !it.anyway && !own.contains(&it.resource));
+    match others.map(|it| it.resource).collect::<Vec<_>>().join("', '") {
+        none if none.is_empty() => Ok(()),
+        others => Err(format!("Moving resource '{id}' affects resources: '{others}'").into()),
+    }
 }
 
 /// `resource ban R [N] [lifetime=L] [--promoted]`.
 pub(crate) fn ban(context: &Context<'_>, words: &[&str]) -> Result<ExitCode> {
     let (id, words) = named(words, "ban", 2)?;
-    let (session, options) = (&mut context.session()?, context.options);
+    let (session, options) = (&mut context.session_for_change()?, context.options);
     let configuration = Configuration::new(session.cib()?);
     let promoted = only_promoted(options);
     let subject = told_first(|told| subject(&configuration, id, promoted, told))?;
@@ -301,7 +337,7 @@ pub(crate) fn ban(context: &Context<'_>, words: &[&str]) -> Result<ExitCode> {
 /// `resource clear R [N] [--promoted] [--expired]`: removes what move and ban left.
 pub(crate) fn clear(context: &Context<'_>, words: &[&str]) -> Result<ExitCode> {
     let (id, words) = named(words, "clear", 1)?;
-    let (session, options) = (&mut context.session()?, context.options);
+    let (session, options) = (&mut context.session_for_change()?, context.options);
     let node = words.first().copied();
     let removed = session.edit("pcs", |configuration: &mut Configuration| -> Result<Vec<String>> {
         let subject = subject(configuration, id, only_promoted(options), &mut Told::default())?;
@@ -314,7 +350,7 @@ pub(crate) fn clear(context: &Context<'_>, words: &[&str]) -> Result<ExitCode> {
     for constraint in removed {
         eprintln!("Removing constraint: {constraint}");
     }
-    Ok(ExitCode::SUCCESS)
+    wait_and_tell(session, options, id, id)
 }
 
 /// The constraints of ours that are meant.
@@ -328,7 +364,9 @@ fn left_behind(
     let is_meant = |constraint: &NodeId| {
         let id = configuration.id(*constraint);
         let role = configuration.attribute(*constraint, "role");
-        (id.starts_with("cli-prefer-") || id.starts_with("cli-ban-"))
+        (id.starts_with("cli-prefer-")
+            || id.starts_with("cli-ban-")
+            || id.starts_with(cib::temporary::PREFIX))
             && configuration.attribute(*constraint, "rsc") == subject
             && node.is_none_or(|node| nodes_of(configuration, id).iter().any(|it| it == node))
             && (!only_promoted(options) || matches!(role, "Promoted" | "Master"))

@@ -66,14 +66,14 @@ pub fn set_node_mode(
 }
 
 /// `node attribute N n=v…`.
-pub fn node_attribute(configuration: &mut Configuration, words: &[String]) -> Result<Told> {
+pub fn node_attribute(configuration: &mut Configuration, words: &[String], force: bool) -> Result<Told> {
     let [node, rest @ ..] = words else { return Err(Failure::words()) };
     let values = pairs(rest)?;
     let has = |name: &str| {
         let sets = configuration.node(node).and_then(|node| configuration.child(node, "instance_attributes"));
         sets.is_some_and(|set| configuration.pairs(set).iter().any(|(known, _)| known == name))
     };
-    if let Some((name, _)) = values.iter().find(|(name, value)| value.is_empty() && !has(name)) {
+    if let Some((name, _)) = values.iter().find(|(name, value)| value.is_empty() && !has(name) && !force) {
         let text = format!("attribute: '{name}' doesn't exist for node: '{node}'");
         return Err(Failure::from(text).with_code(2));
     }

@@ -38,7 +38,9 @@ struct Node {
 /// # Errors
 /// There is no such resource.
 pub fn lines(configuration: &Configuration, id: &str, full: bool) -> Result<Vec<String>> {
-    let root = configuration.resource(id).ok_or_else(|| format!("resource '{id}' does not exist"))?;
+    let root = configuration
+        .resource(id)
+        .ok_or_else(|| super::given::not_found(configuration, id, "resource", &RESOURCE_TAGS, "resources"))?;
     let objects = Objects { configuration };
     let nodes = objects.tree(Object { kind: Kind::Resource, element: root });
     let mut lines = Vec::new();
@@ -122,7 +124,7 @@ impl Objects<'_> {
 
     fn relations(&self, resource: NodeId) -> Vec<Object> {
         let mut relations = Vec::new();
-        if !self.inside(resource).is_empty() {
+        if self.configuration.name(resource) != "primitive" {
             relations.push(Object { kind: Kind::Inner, element: resource });
         }
         let id = self.configuration.id(resource);
@@ -179,13 +181,31 @@ impl Objects<'_> {
         let names = |elements: &[NodeId]| {
             elements.iter().map(|it| configuration.id(*it)).collect::<Vec<_>>().join(" ")
         };
+        let settings = |element: NodeId, known: &[&str]| {
+            let set = known.iter().filter_map(|name| {
+                Some(format!("{name}={}", configuration.document.attribute(element, name)?))
+            });
+            Some(set.collect::<Vec<_>>().join(" ")).filter(|text| !text.is_empty())
+        };
+        let options = settings(object.element, &["kind", "require-all", "score", "symmetrical"]);
         match object.kind {
             Kind::Resource | Kind::Outer => Vec::new(),
-            Kind::Inner if configuration.name(object.element) != "group" => Vec::new(),
+            Kind::Inner if self.inside(object.element).len() < 2 => Vec::new(),
             Kind::Inner => vec![format!("members: {}", names(&self.inside(object.element)))],
             Kind::Order if self.is_set(object.element) => {
                 let sets = configuration.children(object.element).into_iter();
-                sets.map(|set| format!("set {}", names(&configuration.children(set)))).collect()
+                let line = |set| {
+                    let own = settings(
+                        set,
+                        &["action", "kind", "ordering", "require-all", "role", "score", "sequential"],
+                    );
+                    format!(
+                        "   set {}{}",
+                        names(&configuration.children(set)),
+                        own.map(|it| format!(" ({it})")).unwrap_or_default()
+                    )
+                };
+                options.into_iter().chain(sets.map(line)).collect()
             }
             Kind::Order => {
                 let of = |name: &str, usual: &'static str| {
@@ -193,10 +213,7 @@ impl Objects<'_> {
                 };
                 let (first, then) = (of("first-action", "start"), of("then-action", "start"));
                 let mut lines = vec![format!("{first} {} then {then} {}", of("first", ""), of("then", ""))];
-                let options = ["kind", "require-all", "score", "symmetrical"].into_iter();
-                lines.extend(options.filter_map(|name| {
-                    Some(format!("{name}={}", configuration.document.attribute(object.element, name)?))
-                }));
+                lines.extend(options);
                 lines
             }
         }

@@ -12,7 +12,7 @@ pub fn text(configuration: &Configuration, rule: NodeId) -> String {
 
 /// A configured rule in words as they are typed for a location constraint.
 pub fn words(configuration: &Configuration, rule: NodeId) -> Vec<String> {
-    let with = configuration.document.attribute(rule, "boolean-op").unwrap_or("or");
+    let with = configuration.document.attribute(rule, "boolean-op").unwrap_or("and");
     let mut words = Vec::new();
     for part in configuration.children(rule) {
         if !words.is_empty() {
@@ -57,7 +57,7 @@ pub fn meaning(configuration: &Configuration, rule: NodeId) -> String {
         })
         .collect();
     parts.sort();
-    let with = configuration.document.attribute(rule, "boolean-op").unwrap_or("or");
+    let with = configuration.document.attribute(rule, "boolean-op").unwrap_or("and");
     parts.join(&format!(" {with} "))
 }
 

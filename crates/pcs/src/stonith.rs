@@ -56,12 +56,7 @@ pub fn history(session: &mut Session, words: &[&str]) -> Result<ExitCode> {
         }
         // every node has the whole history already
         ["update"] => println!("gather fencing-history from all nodes"),
-        [other, ..] => {
-            return Err(format!(
-                "unknown command 'stonith history {other}'; there are: show, cleanup, update"
-            )
-            .into());
-        }
+        _ => return Err(crate::words::Failure::words()),
     }
     Ok(ExitCode::SUCCESS)
 }

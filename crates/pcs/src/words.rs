@@ -14,6 +14,8 @@ pub struct Options {
     pub wait: Option<Option<u64>>,
     pub output_format: Option<String>,
     pub flags: Vec<String>,
+    /// Negative numbers among the words that no `--` stands before.
+    pub unguarded: Vec<String>,
     /// Long options with a value that one command or another knows.
     pub values: BTreeMap<String, String>,
 }
@@ -141,9 +143,7 @@ pub fn split(arguments: &[String]) -> Result<(Options, Vec<String>)> {
         // a negative score such as -INFINITY or -5 is a word
         if !word.starts_with('-') || word == "-" || is_negative_score(word) {
             if is_negative_score(word) && !is_guarded {
-                eprintln!(
-                    "Deprecation Warning: Using '{word}' without '--' is deprecated, those parameters will be considered position independent options in future pcs versions"
-                );
+                options.unguarded.push(word.clone());
             }
             words.push(word.clone());
             continue;
@@ -182,21 +182,29 @@ pub fn split(arguments: &[String]) -> Result<(Options, Vec<String>)> {
                 options.values.insert(known.trim_start_matches('-').to_owned(), text);
             }
             unknown => {
-                return Err(Failure::from(format!("option {unknown} not recognized")).with_usage());
+                let failure = Failure::from(format!("option {unknown} not recognized"));
+                let near =
+                    cib::options::closest(long_options().map(|it| &it[2..]), unknown.trim_start_matches('-'));
+                return Err(match near.filter(|_| unknown.len() > 4) {
+                    Some(near) => failure.with_hint(format!("did you mean '--{near}'?")),
+                    None => failure.with_usage(),
+                });
             }
         }
     }
     Ok((options, words))
 }
 
+fn long_options() -> impl Iterator<Item = &'static str> + Clone {
+    ["--corosync_conf", "--output-format", "--wait"].iter().chain(&FLAGS).chain(&VALUES).copied()
+}
+
 /// An option may be typed as far as it is the only one that begins so.
 fn in_full(typed: &str) -> &str {
-    let own = ["--corosync_conf", "--output-format", "--wait", "--force"];
-    let all = || own.iter().chain(&FLAGS).chain(&VALUES).copied();
-    let mut beginning = all().filter(|known| known.starts_with(typed));
+    let mut beginning = long_options().filter(|known| known.starts_with(typed));
     match (typed, beginning.next(), beginning.next()) {
         ("-h", ..) => "--help",
-        (typed, ..) if !typed.starts_with("--") || all().any(|known| known == typed) => typed,
+        (typed, ..) if !typed.starts_with("--") || long_options().any(|known| known == typed) => typed,
         (_, Some(known), None) => known,
         _ => typed,
     }
@@ -208,7 +216,8 @@ fn is_negative_score(word: &str) -> bool {
     })
 }
 
-fn seconds(text: &str) -> Result<u64> {
+/// A time to wait.
+pub fn seconds(text: &str) -> Result<u64> {
     let (number, factor) = match text.strip_suffix(['s', 'm', 'h']) {
         Some(number) if text.ends_with('m') => (number, 60),
         Some(number) if text.ends_with('h') => (number, 3600),

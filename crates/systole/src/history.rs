@@ -17,6 +17,7 @@ use crate::format::Format;
 )]
 pub struct Arguments {
     /// Only changes of this resource, constraint, node or setting
+    #[arg(value_name = "RESOURCE|NODE|ID")]
     about: Option<String>,
     /// Only the last so many
     #[arg(short = 'n', long, value_name = "NUMBER")]
@@ -118,7 +119,11 @@ fn print(change: &Change) {
 
 /// `Tue 14:02  alice on node1: pcs resource ban db`.
 pub fn title(change: &Change) -> String {
-    let user = change.user.as_deref().unwrap_or("somebody");
+    let user = change.user.as_deref().unwrap_or(if change.command.is_none() && change.program == "systole" {
+        "the cluster"
+    } else {
+        "somebody"
+    });
     let command = change.command.as_deref().unwrap_or(&change.program);
     format!("{}  {user} on {}: {command}", clock::short(change.at), change.node)
 }

@@ -42,21 +42,25 @@ pub fn run(arguments: &Arguments, names: &[&str]) -> ExitCode {
         let path = arguments.directory.join(name);
         if let Err(why) = link(&program, &path, arguments.force) {
             eprintln!("systole install-links: {}: {why}", path.display());
+            if why.kind() == io::ErrorKind::PermissionDenied {
+                eprintln!("systole install-links: run it as root, or name a directory of your own");
+                return ExitCode::from(73);
+            }
             failed = true;
         }
     }
     if failed { ExitCode::from(73) } else { ExitCode::SUCCESS }
 }
 
-fn link(program: &Path, path: &Path, force: bool) -> Result<(), String> {
+fn link(program: &Path, path: &Path, force: bool) -> io::Result<()> {
     match std::fs::symlink_metadata(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-        Err(error) => return Err(error.to_string()),
+        Err(error) => return Err(error),
         Ok(_) if std::fs::canonicalize(path).is_ok_and(|target| target == program) => return Ok(()),
         Ok(_) if !force => {
-            return Err("exists already and is something else (use --force to replace it)".to_owned());
+            return Err(io::Error::other("exists already and is something else (use --force to replace it)"));
         }
-        Ok(_) => std::fs::remove_file(path).map_err(|error| error.to_string())?,
+        Ok(_) => std::fs::remove_file(path)?,
     }
-    symlink(program, path).map_err(|error| error.to_string())
+    symlink(program, path)
 }

@@ -4,6 +4,7 @@ mod adopt;
 mod apply;
 mod backup;
 mod cluster;
+mod completion;
 mod console;
 mod daemons;
 mod demo;
@@ -32,7 +33,7 @@ mod why;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory, Parser, Subcommand};
 
 #[derive(Debug, Parser)]
 #[command(
@@ -52,6 +53,7 @@ enum Command {
     Daemon(node::Arguments),
     /// Make and change the embedded bus of a cluster on one machine
     #[command(subcommand)]
+    #[command(after_help = "Examples:\n  systole bus create /tmp/bus trial node1 node2")]
     Bus(BusCommand),
     /// Set up a cluster of several machines
     #[command(subcommand)]
@@ -79,6 +81,7 @@ enum Command {
     Why(why::Arguments),
     /// Prove that nodes can be fenced
     #[command(subcommand)]
+    #[command(after_help = "Examples:\n  systole fence status\n  systole fence test node2")]
     Fence(fencing::Command),
     /// Show what happened, and why
     Events(events::Arguments),
@@ -105,6 +108,8 @@ enum Command {
     InstallSchemas(schemas::Arguments),
     /// Make the names of the classic commands as links to this program
     InstallLinks(links::Arguments),
+    /// Print the completion for bash
+    Completion(completion::Arguments),
     /// Programs that shipped agents call
     #[command(hide = true, subcommand)]
     Internal(internal::Command),
@@ -116,6 +121,7 @@ enum Command {
 #[derive(Debug, Subcommand)]
 enum BusCommand {
     /// Make the directory of a bus
+    #[command(after_help = "Examples:\n  systole bus create /tmp/bus trial node1 node2")]
     Create {
         directory: PathBuf,
         /// Name of the cluster
@@ -125,8 +131,10 @@ enum BusCommand {
         nodes: Vec<String>,
     },
     /// Cut a node off from all others
+    #[command(after_help = "Examples:\n  systole bus cut /tmp/bus node2")]
     Cut { directory: PathBuf, node: String },
     /// Connect a node that was cut off
+    #[command(after_help = "Examples:\n  systole bus heal /tmp/bus node2")]
     Heal { directory: PathBuf, node: String },
 }
 
@@ -191,10 +199,20 @@ fn own(name: &str, rest: &[String]) -> ExitCode {
         Command::Survive(arguments) => survive::run(&arguments),
         Command::InstallSchemas(arguments) => schemas::run(&arguments),
         Command::InstallLinks(arguments) => links::run(&arguments, &linked_names()),
+        Command::Completion(arguments) => completion::run(&arguments, Arguments::command(), &linked_names()),
         Command::Internal(command) => internal::run(command),
         Command::Classic(words) => {
             let name = words.first().map(String::as_str).unwrap_or_default();
-            eprintln!("systole: there is no command {name:?}; 'systole --help' lists what there is");
+            let own = Arguments::command();
+            let known = own.get_subcommands().map(clap::Command::get_name).chain(linked_names());
+            match cib::options::closest(known, name) {
+                Some(near) => {
+                    eprintln!("systole: there is no command {name:?}; did you mean 'systole {near}'?")
+                }
+                None => {
+                    eprintln!("systole: there is no command {name:?}; 'systole --help' lists what there is")
+                }
+            }
             ExitCode::from(64)
         }
     }

@@ -17,8 +17,10 @@ use crate::trial;
 )]
 pub enum Command {
     /// Leave a node with all that runs there, or a resource, alone
+    #[command(after_help = "Examples:\n  systole maintenance on node1 --reason 'new disk' --for 2h")]
     On {
         /// A node or a resource
+        #[arg(value_name = "NODE|RESOURCE")]
         name: String,
         /// Why, for whoever finds it so
         #[arg(long)]
@@ -30,13 +32,16 @@ pub enum Command {
         options: trial::Options,
     },
     /// Take care of it again
+    #[command(after_help = "Examples:\n  systole maintenance off node1 --dry-run")]
     Off {
         /// A node or a resource
+        #[arg(value_name = "NODE|RESOURCE")]
         name: String,
         #[command(flatten)]
         options: trial::Options,
     },
     /// Show what is left alone, and what happens when that ends
+    #[command(after_help = "Examples:\n  systole maintenance list --json")]
     List {
         #[command(flatten)]
         format: Format,

@@ -100,9 +100,30 @@ fn show(sections: &Sections, as_json: bool) -> Result<Glance, Problem> {
         println!("\nMaintenance:");
         left_alone.iter().for_each(|line| println!("  * {}", view::plain::plain(line)));
     }
+    show_moves(&configuration, &facts);
     let history = live.map(|status| status.fencing).unwrap_or_default();
     show_fencing(&fencing, &outlook, &history);
     Ok(glance)
+}
+
+/// Bans and preferences that are in force, with their ends.
+fn show_moves(configuration: &Configuration, facts: &Facts) {
+    let mut moves = change::moves::all(configuration);
+    moves.retain(|(constraint, _)| !commands::lifetime::is_over(configuration.document.element(*constraint)));
+    if !moves.is_empty() {
+        println!("\nMoves and bans:");
+    }
+    for (_, wish) in moves {
+        let (resource, id) = (&wish.resource, wish.id());
+        let role = if wish.promoted { " (promoted)" } else { "" };
+        let way = if wish.way == change::moves::Way::Ban { "is banned from" } else { "prefers" };
+        let until = wish.until.unwrap_or_else(|| format!("'pcs resource clear {resource}'"));
+        let author =
+            facts.authors.iter().find(|((of, _), _)| *of == id).map(|(_, author)| format!(" ({author})"));
+        let line =
+            format!("{resource}{role} {way} {} until {until}{}", wish.node, author.unwrap_or_default());
+        println!("  * {}", view::plain::plain(&line));
+    }
 }
 
 /// What Corosync says, and what is missing; nothing on the embedded bus, and nothing for a file.

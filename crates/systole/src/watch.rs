@@ -69,8 +69,11 @@ fn print_once() -> Result<(), Problem> {
     let mut client = Client::connect(Client::default_socket())?;
     let status = client.status().ok();
     let document = parse(client.cib(&api::CibQuery::default())?)?;
-    let text =
-        commands::status::text(&Outlook::current(&document)?, &document, commands::status::Detail::Normal);
+    let text = commands::status::text(
+        &Outlook::current(&document)?,
+        &document,
+        commands::status::Detail { full: false, inactive: true },
+    );
     let verdict = crate::status::at_a_glance(&Configuration::new(document), status.as_ref()).verdict();
     let mut out = std::io::stdout().lock();
     writeln!(out, "{verdict}\n\n{text}")

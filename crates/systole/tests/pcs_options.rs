@@ -42,7 +42,7 @@ fn changing() -> BTreeMap<String, (String, String)> {
             if let Some(name) = line.strip_prefix("each ") {
                 name.clone_into(&mut input);
             } else if let Some(line) = line.strip_prefix("$ ") {
-                command = line.starts_with("pcs ").then(|| line.to_owned());
+                command = (line.starts_with("pcs ") && !line.contains("; ")).then(|| line.to_owned());
             } else if line.starts_with(['+', '-']) {
                 let Some(command) = command.take() else { continue };
                 let beginning: Vec<&str> = command.split(' ').take(4).collect();
@@ -59,6 +59,8 @@ fn what_is_only_tried_changes_nothing() {
     assert!(changing.len() > 50, "{} commands", changing.len());
     for (command, input) in changing.values() {
         let cib = fs::read_to_string(golden().join("inputs").join(input)).unwrap();
+        let (_, after) = run(&command.replacen("pcs ", "pcs --dry-run ", 1), &cib);
+        assert_eq!(after, cib, "{command} --dry-run");
         let (output, after) = run(&format!("{command} --simulate"), &cib);
         assert_eq!(after, cib, "{command} --simulate");
         let is_taken = command.contains("resource disable") || command.contains("safe-disable");

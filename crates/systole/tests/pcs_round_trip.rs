@@ -12,10 +12,11 @@ fn golden() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden")
 }
 
-/// Runs a script of the shell in a folder, with `pcs` and `crm_simulate` on its `cib.xml`.
+/// Runs a script of the shell in a folder, with the tools on its `cib.xml`.
 fn run(folder: &Path, script: &str) -> Output {
     let program = env!("CARGO_BIN_EXE_systole");
-    let names = ["pcs", "crm_simulate"].map(|name| format!("{name}() {{ {program} {name} \"$@\"; }}\n"));
+    let names =
+        ["pcs", "cibadmin", "crm_simulate"].map(|name| format!("{name}() {{ {program} {name} \"$@\"; }}\n"));
     fs::write(folder.join("script"), names.concat() + script).unwrap();
     Command::new("/bin/sh")
         .arg("script")
@@ -59,21 +60,17 @@ fn plan(folder: &Path) -> Vec<String> {
     lines
 }
 
-/// `None`: pcs has no words for something in it.
-fn comes_back(text: &str) -> Option<Result<(), String>> {
+fn comes_back(text: &str) -> Result<(), String> {
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
     fs::write(folder.join("cib.xml"), text).unwrap();
     let before = plan(folder);
     let printed = run(folder, "pcs config --output-format=cmd");
-    if !printed.stderr.is_empty() {
-        return None;
-    }
     let commands = String::from_utf8(printed.stdout).unwrap();
     fs::write(folder.join("cib.xml"), emptied(text)).unwrap();
     let typed = run(folder, &format!("set -e\n{commands}"));
     if !typed.status.success() {
-        return Some(Err(format!("refused: {}", String::from_utf8_lossy(&typed.stderr))));
+        return Err(format!("refused: {}", String::from_utf8_lossy(&typed.stderr)));
     }
     let after = plan(folder);
     let differs = |one: &[String], other: &[String]| -> Vec<String> {
@@ -81,9 +78,9 @@ fn comes_back(text: &str) -> Option<Result<(), String>> {
     };
     let (lost, new) = (differs(&before, &after), differs(&after, &before));
     if lost.is_empty() && new.is_empty() {
-        return Some(Ok(()));
+        return Ok(());
     }
-    Some(Err(format!("lost {lost:#?}\nnew {new:#?}")))
+    Err(format!("lost {lost:#?}\nnew {new:#?}"))
 }
 
 /// The inputs of the golden cases; with `CIBS` all files of that folder instead.
@@ -93,7 +90,7 @@ fn a_cluster_can_be_made_again_from_its_commands() {
     let mut files: Vec<PathBuf> = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
     files.retain(|path| path.extension().is_some_and(|it| it == "xml"));
     files.sort();
-    let (mut same, mut wordless, mut failures) = (0, 0, Vec::new());
+    let (mut same, mut failures) = (0, Vec::new());
     for path in files {
         let name = path.file_name().unwrap().to_string_lossy().into_owned();
         let text = fs::read_to_string(&path).unwrap();
@@ -101,12 +98,11 @@ fn a_cluster_can_be_made_again_from_its_commands() {
             continue;
         }
         match comes_back(&text) {
-            None => wordless += 1,
-            Some(Ok(())) => same += 1,
-            Some(Err(what)) => failures.push(format!("{name}: {what}")),
+            Ok(()) => same += 1,
+            Err(what) => failures.push(format!("{name}: {what}")),
         }
     }
-    println!("{same} come back, {wordless} have something that pcs has no words for");
+    println!("{same} come back");
     assert!(failures.is_empty(), "{} differ:\n{}", failures.len(), failures.join("\n"));
     assert!(same > 2, "{same} come back");
 }

@@ -286,6 +286,9 @@ fn send(session: &mut Session, change: &CibChange, out: &mut Output) -> Result<(
         }
         return Ok(());
     }
+    if change.operation == CibOperation::Upgrade {
+        commands::files::refuse_to_drop_plugins(&session.cib()?)?;
+    }
     let changed = match session.change_cib(change) {
         Ok(changed) => changed,
         Err(problem) => {
@@ -295,11 +298,8 @@ fn send(session: &mut Session, change: &CibChange, out: &mut Output) -> Result<(
             return Err(refused(problem));
         }
     };
-    if session.is_live() || commands::hint::is_read() {
-        for warning in changed.warnings {
-            out.fail(warning);
-        }
-    }
+    let is_read = session.is_live() || commands::hint::is_read();
+    changed.warnings.into_iter().filter(|_| is_read).for_each(|warning| out.fail(warning));
     Ok(())
 }
 

@@ -51,9 +51,8 @@ fn not_to_be_fenced(document: &xml::Document) -> Vec<Finding> {
     .collect()
 }
 
-/// What only planning finds (errors of the configuration are findings already); like typos it does not change
-/// the verdict.
-fn of_the_plan(document: &xml::Document) -> Vec<String> {
+/// What only planning finds beside the findings; like typos it does not change the verdict.
+fn of_the_plan(document: &xml::Document, found: &[Finding]) -> Vec<String> {
     let mut newest = document.clone();
     if cib::upgrade::upgrade(&mut newest).is_err() {
         return Vec::new();
@@ -61,7 +60,9 @@ fn of_the_plan(document: &xml::Document) -> Vec<String> {
     let (cib, _) = cib::Cib::from_document(&newest);
     let plan = scheduler::plan(&cib, clock::now().into(), PlanOptions::default());
     let warnings = plan.warnings().into_iter();
-    let new = warnings.filter(|notice| notice.severity < scheduler::model::Severity::ConfigurationError);
+    let new = warnings.filter(|notice| {
+        found.is_empty() || notice.severity < scheduler::model::Severity::ConfigurationError
+    });
     new.map(ToString::to_string).collect()
 }
 
@@ -104,14 +105,17 @@ fn check(given: &Given, out: &mut Output) -> Result<u8, Problem> {
         }
     }
     if given.has("verbose") && is_read {
-        for text in of_the_plan(&document) {
+        for text in of_the_plan(&document, &found) {
             eprintln!("warning: {text}");
         }
     }
-    if !given.has("quiet") && !out.is_xml && is_read {
+    if !given.has("quiet") && !out.is_xml {
+        // the crm shell pipes its configuration in, and shows every line as an error
+        let is_asked = given.has("verbose") && !given.has("xml-pipe");
+        let is_told = |text: &str| is_read || (is_asked && text.contains(" is no value for "));
         let typos = typos(&document, clock::now());
         let is_new = |text: &str| !found.iter().any(|finding| finding.text.ends_with(text));
-        for (place, text) in typos.places().filter(|(_, text)| is_new(text)) {
+        for (place, text) in typos.places().filter(|(_, text)| is_new(text) && is_told(text)) {
             eprintln!("notice: {place}: {text}");
         }
     }

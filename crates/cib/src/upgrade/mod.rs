@@ -103,9 +103,18 @@ pub struct Upgraded {
 /// # Errors
 /// `validate-with` is missing or no known schema; the document is unchanged then.
 pub fn upgrade(document: &mut Document) -> Result<Upgraded, UpgradeError> {
+    upgrade_to(document, NEWEST)
+}
+
+/// As [`upgrade`], but no further than this schema.
+///
+/// # Errors
+/// The document's schema is missing or unknown.
+pub fn upgrade_to(document: &mut Document, limit: &str) -> Result<Upgraded, UpgradeError> {
     let from = declared_schema(document)?.to_owned();
-    let plugins = plugins(document);
-    let to = if plugins.is_empty() { NEWEST } else { LAST_WITH_PLUGINS };
+    let plugins =
+        if schema_rank(limit) > schema_rank(LAST_WITH_PLUGINS) { plugins(document) } else { Vec::new() };
+    let to = if plugins.is_empty() { limit } else { LAST_WITH_PLUGINS };
     let mut warnings = Vec::new();
     if !plugins.is_empty() && from != NO_SCHEMA && from != NEWEST {
         warnings.push(format!(
@@ -135,7 +144,7 @@ pub fn upgrade(document: &mut Document) -> Result<Upgraded, UpgradeError> {
 }
 
 /// Ids of resources and templates that are monitoring plugins.
-fn plugins(document: &Document) -> Vec<&str> {
+pub fn plugins(document: &Document) -> Vec<&str> {
     let resources =
         document.child(document.root(), "configuration").and_then(|it| document.child(it, "resources"));
     let elements = resources.into_iter().flat_map(|resources| document.descendants(resources));

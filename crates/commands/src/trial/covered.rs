@@ -16,11 +16,12 @@ const COVERED: [(&str, &[&str]); 17] = [
             "acl",
             "cluster cib-push",
             "cluster cib-upgrade",
+            "config checkpoint",
             "cluster standby",
             "cluster unstandby",
         ],
     ),
-    ("crm", &["resource", "node", "configure", "maintenance", "site", "script run"]),
+    ("crm", &["resource", "node", "configure", "maintenance", "site", "ticket", "assist", "script run"]),
     ("attrd_updater", &[]),
     ("cibadmin", &[]),
     ("crm_attribute", &[]),
@@ -41,7 +42,7 @@ const COVERED: [(&str, &[&str]); 17] = [
 /// Parts of these that cannot.
 const NOT_COVERED: [(&str, &[&str]); 2] = [
     ("pcs", &["stonith sbd", "resource debug-", "property secret"]),
-    ("crm", &["resource secret", "resource trace", "node delete", "configure edit", "configure save"]),
+    ("crm", &["resource secret", "node delete", "configure edit", "configure save"]),
 ];
 
 /// Commands across hosts, which show their plan instead of what follows in the cluster.
@@ -122,7 +123,8 @@ fn said(words: &[String]) -> String {
             words.next();
         }
     }
-    words.take(2).collect::<Vec<_>>().join(" ")
+    let first = words.next();
+    first.into_iter().chain(words.find(|word| !word.starts_with('-'))).collect::<Vec<_>>().join(" ")
 }
 
 #[cfg(test)]
@@ -146,6 +148,7 @@ mod tests {
             "pcs cluster start --all",
             "pcs resource debug-start db",
             "pcs stonith sbd enable",
+            "pcs stonith --force sbd enable",
             "crm",
             "daemon",
         ] {

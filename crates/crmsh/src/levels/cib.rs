@@ -3,14 +3,16 @@
 use super::{Command, command};
 use crate::own;
 use crate::shell::{Done, Given, Shell, Trouble};
+use crate::store::plain_name;
 use crate::work::Work;
 
 pub const COMMANDS: &[Command] = &[
     command("new", &[], "NAME [withstatus] [force] [empty]", 1, "make a copy and work on it", new),
-    command("use", &[], "[NAME]", 0, "work on a copy, or on the cluster again", select),
+    command("use", &[], "[NAME] [withstatus]", 0, "work on a copy, or on the cluster again", select),
     command("commit", &[], "[NAME]", 0, "give a copy to the cluster", commit),
     command("reset", &[], "NAME", 1, "take the cluster's configuration again", reset),
     command("delete", &[], "NAME", 1, "remove a copy", delete),
+    command("import", &[], "FILE|INPUT [NAME]", 1, "a copy from a file, or from the input of a plan", import),
     command("diff", &[], "", 0, "what differs from the cluster", diff),
     command("list", &[], "", 0, "the copies", list),
 ];
@@ -43,19 +45,44 @@ fn tool(words: &[&str]) -> Done {
 
 fn new(shell: &mut Shell, given: &Given<'_>) -> Done {
     let words = given.texts();
-    let name = words[0];
+    let name = words.iter().find(|word| !matches!(**word, "withstatus" | "force" | "--force" | "empty"));
+    let name = plain_name(
+        name.filter(|name| **name != "live")
+            .ok_or_else(|| Trouble::new("a name other than 'live' is expected"))?,
+    )?;
     let how = if words.contains(&"empty") { "--create-empty" } else { "--create" };
     let mut options = vec!["--batch", how, name];
-    options.extend((words.contains(&"force") || shell.settings.force()).then_some("--force"));
+    options.extend(
+        (words.contains(&"force") || words.contains(&"--force") || shell.settings.force())
+            .then_some("--force"),
+    );
     tool(&options)?;
     shell.say.info(format!("cib.new: {name} shadow CIB created"));
     switch(shell, Some(name))
+}
+
+fn import(shell: &mut Shell, given: &Given<'_>) -> Done {
+    let input = crate::past::find(&shell.past, &given.words[0].text).map_err(Trouble::new)?;
+    let name = given.word(1).unwrap_or(&input.name);
+    write_shadow(name, &crate::past::read(&input).map_err(Trouble::new)?)?;
+    shell.status_origin = Some(format!("shadow:{name}"));
+    switch(shell, Some(name))
+}
+
+pub fn write_shadow(name: &str, cib: &xml::Document) -> Done {
+    Ok(commands::replace_private_file(
+        &commands::session::shadow_file(plain_name(name)?),
+        cib.to_pretty().as_bytes(),
+    )?)
 }
 
 fn select(shell: &mut Shell, given: &Given<'_>) -> Done {
     let name = given.word(0).filter(|name| *name != "live");
     if let Some(name) = name.filter(|name| !commands::session::shadow_file(name).exists()) {
         return Err(Trouble::new(format!("{name}: no such shadow CIB")));
+    }
+    if given.word(1) == Some("withstatus") {
+        shell.status_origin = name.map(|name| format!("shadow:{name}"));
     }
     switch(shell, name)
 }
@@ -98,7 +125,7 @@ fn diff(_: &mut Shell, _: &Given<'_>) -> Done {
     Ok(())
 }
 
-fn list(_: &mut Shell, _: &Given<'_>) -> Done {
+fn list(shell: &mut Shell, _: &Given<'_>) -> Done {
     let folder =
         commands::session::shadow_file("").parent().map(std::path::Path::to_path_buf).unwrap_or_default();
     let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
@@ -106,6 +133,6 @@ fn list(_: &mut Shell, _: &Given<'_>) -> Done {
     let mut names: Vec<String> =
         names.filter_map(|name| name.strip_prefix("shadow.").map(str::to_owned)).collect();
     names.sort();
-    crate::columns::print(&names);
+    crate::columns::list(&names, shell.echo);
     Ok(())
 }

@@ -3,9 +3,11 @@
 
 use cib::value::parse_boolean;
 use commands::Session;
+use xml::Document;
 
 use super::{Command, command, ended};
 use crate::own;
+use crate::scratch::Scratch;
 use crate::shell::{Done, Given, Shell, Trouble};
 
 const SHOWN: &str = "[nograph|scores|utilization|v]…";
@@ -19,7 +21,8 @@ pub const COMMANDS: &[Command] = &[
     command("ticket", &[], "TICKET grant|revoke|standby|activate", 2, "a ticket in another state", ticket),
     command("run", &[], SHOWN, 0, "what the cluster would do then", run),
     command("simulate", &[], SHOWN, 0, "the same, with the state after it", run),
-    command("load", &[], "live", 1, "forget the changes", load),
+    command("load", &[], "live|FILE|shadow:NAME", 1, "take a status, and forget the changes", load),
+    command("save", &[], "[FILE|shadow:NAME]", 0, "write the changed status", save),
 ];
 
 /// Exit codes of agents by the names that people type.
@@ -41,7 +44,7 @@ fn show(shell: &mut Shell, given: &Given<'_>) -> Done {
         shell.supposed.iter().for_each(|change| println!("{}", change.trim_start_matches("--")));
         return Ok(());
     }
-    let cib = Session::open(None)?.cib()?;
+    let cib = supposed(shell)?;
     if let Some(status) = cib.child(cib.root(), "status") {
         println!("{}", cib.element_to_pretty(status));
     }
@@ -49,15 +52,76 @@ fn show(shell: &mut Shell, given: &Given<'_>) -> Done {
 }
 
 fn origin(shell: &mut Shell, _: &Given<'_>) -> Done {
-    println!("live{}", if shell.supposed.is_empty() { "" } else { " (modified)" });
+    println!(
+        "{}{}",
+        shell.status_origin.as_deref().unwrap_or("live"),
+        if shell.supposed.is_empty() { "" } else { " (modified)" }
+    );
     Ok(())
 }
 
-fn load(shell: &mut Shell, given: &Given<'_>) -> Done {
-    match given.word(0) {
-        Some("live") => shell.supposed.clear(),
-        _ => return Err(Trouble::new("only 'live' can be loaded; 'crm_simulate -x FILE' takes any status")),
+/// The file behind `shadow:NAME` or a path.
+fn file(origin: &str) -> std::path::PathBuf {
+    origin.strip_prefix("shadow:").map_or_else(|| origin.into(), commands::session::shadow_file)
+}
+
+fn read(origin: &str) -> Result<Document, Trouble> {
+    Ok(Session::open(Some(&file(origin).to_string_lossy()))?.cib()?)
+}
+
+fn take_status(cib: &mut Document, from: &Document) {
+    cib.child(cib.root(), "status").into_iter().for_each(|old| cib.remove(old));
+    if let Some(status) = from.child(from.root(), "status") {
+        cib.import(cib.root(), None, from, status);
     }
+}
+
+/// The configuration as it is being edited, with the status that was loaded.
+fn current(shell: &Shell) -> Result<Document, Trouble> {
+    let mut cib = match &shell.work {
+        Some(work) => work.edited.clone(),
+        None => Session::open(None)?.cib()?,
+    };
+    if let Some(origin) = &shell.status_origin {
+        take_status(&mut cib, &read(origin)?);
+    }
+    Ok(cib)
+}
+
+/// The same with the changes of this level.
+pub fn supposed(shell: &Shell) -> Result<Document, Trouble> {
+    let cib = current(shell)?;
+    if shell.supposed.is_empty() {
+        return Ok(cib);
+    }
+    let (before, after) = (Scratch::of(&cib)?, Scratch::of(&cib)?);
+    let mut options = vec!["--quiet", "--xml-file", before.path(), "--save-input", after.path()];
+    options.extend(shell.supposed.iter().map(String::as_str));
+    match own::ask("crm_simulate", &options) {
+        ended if ended.code == 0 => read(after.path()),
+        ended => Err(Trouble::new(ended.stderr.trim_end())),
+    }
+}
+
+fn load(shell: &mut Shell, given: &Given<'_>) -> Done {
+    let origin = given.word(0).filter(|origin| *origin != "live");
+    origin.map(read).transpose()?;
+    shell.status_origin = origin.map(str::to_owned);
+    shell.supposed.clear();
+    Ok(())
+}
+
+/// A file that is there keeps its configuration.
+fn save(shell: &mut Shell, given: &Given<'_>) -> Done {
+    let target = given.word(0).or(shell.status_origin.as_deref()).filter(|target| *target != "live");
+    let target = target
+        .ok_or_else(|| Trouble::new("cannot save status to the cluster: name a file or shadow:NAME"))?;
+    let changed = supposed(shell)?;
+    let mut cib = if file(target).exists() { read(target)? } else { changed.clone() };
+    take_status(&mut cib, &changed);
+    commands::replace_private_file(&file(target), cib.to_pretty().as_bytes())?;
+    shell.status_origin = Some(target.to_owned());
+    shell.supposed.clear();
     Ok(())
 }
 
@@ -82,7 +146,7 @@ fn operation(shell: &mut Shell, given: &Given<'_>) -> Done {
     let (name, id, code) = (words[0], words[1], words[2]);
     let code = CODES.iter().find(|(name, _)| *name == code).map_or(code, |(_, code)| code);
     let number: i32 = code.parse().map_err(|_| Trouble::new(format!("Invalid exit code '{code}'")))?;
-    let cib = Session::open(None)?.cib()?;
+    let cib = current(shell)?;
     let active =
         commands::outlook::Outlook::current(&cib).map(|outlook| outlook.active_on(id)).unwrap_or_default();
     let node = words.get(4).map(|node| (*node).to_owned()).or_else(|| active.first().cloned());
@@ -92,7 +156,13 @@ fn operation(shell: &mut Shell, given: &Given<'_>) -> Done {
     let (name, interval) = match name {
         "probe" => ("monitor", "0".to_owned()),
         "monitor" => ("monitor", interval(&cib, id)),
-        name => (name, "0".to_owned()),
+        name => match name
+            .split_once(':')
+            .and_then(|(name, time)| Some((name, cib::value::parse_interval(time)?)))
+        {
+            Some((name, interval)) => (name, interval.to_string()),
+            None => (name, "0".to_owned()),
+        },
     };
     suppose(shell, "--op-inject", &format!("{id}_{name}_{interval}@{node}={number}"))
 }
@@ -126,7 +196,8 @@ fn ticket(shell: &mut Shell, given: &Given<'_>) -> Done {
 
 fn run(shell: &mut Shell, given: &Given<'_>) -> Done {
     let words = given.texts();
-    let mut options = vec!["-L", "-S"];
+    let file = Scratch::of(&current(shell)?)?;
+    let mut options = vec!["-x", file.path(), "-S"];
     options.extend(words.contains(&"scores").then_some("-s"));
     options.extend(words.contains(&"utilization").then_some("-U"));
     options.extend(shell.supposed.iter().map(String::as_str));

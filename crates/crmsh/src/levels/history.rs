@@ -1,12 +1,14 @@
 //! What happened (rule 5e.10): operations, plans and what went into them, logs. From this host, or from a report.
 
-use cib::iso8601::{DateTime, Duration, Surroundings};
+mod scope;
+
 use commands::{Session, clock};
 use xml::Document;
 
 use super::{Command, command, ended};
 use crate::own;
 use crate::past::{Deed, Input, Past, deeds, inputs, lines, read};
+use crate::scratch::Scratch;
 use crate::shell::{Done, Given, Shell, Trouble};
 use language::{objects, show as statements};
 
@@ -18,12 +20,39 @@ pub const COMMANDS: &[Command] = &[
     command("log", &[], "[TEXT…]", 0, "lines of the logs, all or with one of these texts", log),
     command("latest", &[], "", 0, "the latest plan", latest),
     command("transitions", &[], "", 0, "all plans, with their times", transitions),
-    command("peinputs", &[], "[v]", 0, "files with what went into them", peinputs),
-    command("transition", &[], "[INPUT] [nograph]", 0, "what a plan did, by its input", transition),
+    command("peinputs", &[], "[NUMBER|FIRST:LAST]… [v]", 0, "files with what went into them", peinputs),
+    command(
+        "transition",
+        &[],
+        "[showdot|log|tags|save] [INPUT] [SHADOW|scores|utilization]…",
+        0,
+        "what a plan did, by its input",
+        transition,
+    ),
     command("show", &[], "INPUT [status]", 1, "the configuration of an input, or its status", show),
     command("diff", &[], "INPUT INPUT [status]", 2, "what changed between two inputs ('live': now)", diff),
-    command("source", &[], "[live|FOLDER]", 0, "where to look: this host or a report", source),
-    command("limit", &[], "[FROM] [TO]", 0, "when to look, such as -2H or 2026-12-24T10:00", limit),
+    command("source", &[], "[live|FOLDER|ARCHIVE]", 0, "where to look: this host or a report", scope::source),
+    command(
+        "limit",
+        &["timeframe"],
+        "[FROM] [TO]",
+        0,
+        "when to look, such as -2H or 2026-12-24T10:00",
+        scope::limit,
+    ),
+    command("setnodes", &[], "[NODE…]", 0, "look at these nodes only", scope::nodes),
+    command("exclude", &[], "[PATTERN|clear]", 0, "leave out lines that match", scope::exclude),
+    command("detail", &[], "0|1", 1, "1: also probes that found nothing", scope::detail),
+    command(
+        "session",
+        &[],
+        "[save|load|delete|update|list] [NAME]",
+        0,
+        "keep source, limits and filters",
+        scope::session,
+    ),
+    command("wdiff", &[], "INPUT INPUT [status]", 2, "as 'diff', word by word; needs wdiff", diff),
+    command("graph", &[], "INPUT [dot [FILE [FORMAT]]]", 1, "a drawing of its configuration", graph),
     command("refresh", &[], "[force]", 0, "nothing to do: each command looks anew", |_, _| Ok(())),
 ];
 
@@ -44,8 +73,7 @@ fn documents(past: &Past) -> Vec<Document> {
 
 fn info(shell: &mut Shell, _: &Given<'_>) -> Done {
     let past = &shell.past;
-    let source = past.report.as_ref().map_or("live".to_owned(), |folder| folder.display().to_string());
-    println!("Source: {source}");
+    println!("Source: {}", past.source());
     let all = inputs(past);
     if let (Some(first), Some(last)) = (all.first(), all.last()) {
         println!("Period: {} - {}", time(first.time), time(last.time));
@@ -72,9 +100,17 @@ fn info(shell: &mut Shell, _: &Given<'_>) -> Done {
 fn tell(shell: &Shell, wanted: impl Fn(&Deed) -> bool) -> Done {
     let found = deeds(&documents(&shell.past));
     for deed in found.iter().filter(|deed| shell.past.covers(deed.time) && wanted(deed)) {
-        let failed = if matches!(deed.code.as_str(), "0" | "8") { "" } else { "  (not as it should be)" };
+        let is_idle_probe = deed.operation == "monitor" && deed.code == "7";
+        let failed = if is_idle_probe || matches!(deed.code.as_str(), "0" | "8") {
+            ""
+        } else {
+            "  (not as it should be)"
+        };
         let Deed { node, resource, operation, code, .. } = deed;
-        println!("{}  {node}: {resource} {operation} rc={code}{failed}", time(deed.time));
+        let line = format!("{}  {node}: {resource} {operation} rc={code}{failed}", time(deed.time));
+        if shell.past.shows(&line) && (shell.past.detailed || !is_idle_probe) {
+            println!("{line}");
+        }
     }
     Ok(())
 }
@@ -112,63 +148,96 @@ fn transitions(shell: &mut Shell, _: &Given<'_>) -> Done {
 }
 
 fn peinputs(shell: &mut Shell, given: &Given<'_>) -> Done {
-    for input in inputs(&shell.past) {
-        match given.word(0) {
-            Some(_) => println!("{:<26}{}", time(input.time), input.path.display()),
-            None => println!("{}", input.path.display()),
+    let range = |word: &str| {
+        let (first, last) = word.split_once(':').unwrap_or((word, word));
+        let range = first.parse::<u64>().and_then(|first| Ok(first..=last.parse()?));
+        range.map_err(|_| Trouble::new(format!("{word}: invalid peinputs range")))
+    };
+    let ranges: Vec<_> =
+        given.texts().into_iter().filter(|word| *word != "v").map(range).collect::<Result<_, _>>()?;
+    let is_meant = |input: &Input| {
+        ranges.is_empty() || input.number().is_some_and(|it| ranges.iter().any(|range| range.contains(&it)))
+    };
+    for input in inputs(&shell.past).into_iter().filter(is_meant) {
+        match given.texts().contains(&"v") {
+            true => println!("{:<26}{}", time(input.time), input.path.display()),
+            false => println!("{}", input.path.display()),
         }
     }
     Ok(())
 }
 
-/// An input by its name, its number, its path, or how many it is before the latest (`-1`).
 fn find(shell: &Shell, word: &str) -> Result<Input, Trouble> {
-    let all = inputs(&shell.past);
-    let back = word.parse::<i64>().ok().filter(|number| *number <= 0).map(i64::unsigned_abs);
-    let back = back.and_then(|back| usize::try_from(back).ok());
-    if let Some(input) = back.and_then(|back| all.iter().rev().nth(back)) {
-        return Ok(input.clone());
-    }
-    let is_meant = |input: &&Input| {
-        let number = input.name.rsplit('-').next();
-        input.name == word || number == Some(word) || input.path.as_os_str() == word
-    };
-    let file = std::path::Path::new(word);
-    match all.iter().rev().find(is_meant) {
-        Some(input) => Ok(input.clone()),
-        None if file.is_file() => Ok(Input { time: 0, name: word.to_owned(), path: file.to_owned() }),
-        None => {
-            Err(Trouble::new(format!("there is no plan input '{word}'; 'history transitions' lists them")))
-        }
-    }
+    crate::past::find(&shell.past, word).map_err(Trouble::new)
 }
 
 fn latest(shell: &mut Shell, _: &Given<'_>) -> Done {
-    simulated(&find(shell, "0")?)
+    simulated(&find(shell, "0")?, &[])
 }
 
 fn transition(shell: &mut Shell, given: &Given<'_>) -> Done {
-    let word = given.word(0).filter(|word| *word != "nograph");
-    simulated(&find(shell, word.unwrap_or("0"))?)
+    let is_option = |word: &&str| {
+        matches!(*word, "nograph" | "actions" | "scores" | "utilization") || word.chars().all(|it| it == 'v')
+    };
+    let (options, words): (Vec<&str>, Vec<&str>) = given.texts().into_iter().partition(is_option);
+    let (verb, words) = match words.as_slice() {
+        [verb @ ("showdot" | "log" | "save" | "tags"), words @ ..] => (*verb, words),
+        words => ("show", words),
+    };
+    let input = find(shell, words.first().unwrap_or(&"0"))?;
+    // it lasts until the next plan is made
+    let next = inputs(&shell.past).into_iter().find(|later| later.time > input.time);
+    let during = Past { from: Some(input.time), to: next.map(|next| next.time), ..shell.past.clone() };
+    match verb {
+        "save" => {
+            let name = words.get(1).copied().unwrap_or(&input.name);
+            super::cib::write_shadow(name, &read(&input).map_err(Trouble::new)?)?;
+            shell.say.info(format!("transition {} saved to shadow {name}", input.path.display()));
+        }
+        "log" => lines(&during).map_err(Trouble::new)?.iter().for_each(|line| println!("{}", line.text)),
+        "tags" => {
+            let done = deeds(&documents(&during)).into_iter().filter(|deed| during.covers(deed.time));
+            let ids =
+                Vec::from_iter(done.map(|deed| deed.resource).collect::<std::collections::BTreeSet<_>>());
+            println!("{}", if ids.is_empty() { "No tags.".to_owned() } else { ids.join(" ") });
+        }
+        "showdot" => {
+            let file = tempfile::NamedTempFile::new()?;
+            simulated(&input, &["--quiet", "--save-dotfile", &file.path().to_string_lossy()])?;
+            print!("{}", std::fs::read_to_string(file.path())?);
+        }
+        _ => {
+            let asked = [("scores", "-s"), ("utilization", "-U")]
+                .into_iter()
+                .filter(|(word, _)| options.contains(word));
+            simulated(&input, &asked.map(|(_, option)| option).collect::<Vec<_>>())?;
+        }
+    }
+    Ok(())
 }
 
-fn simulated(input: &Input) -> Done {
-    ended(own::run("crm_simulate", &["-S", "-x", &input.path.to_string_lossy()]))
+fn simulated(input: &Input, options: &[&str]) -> Done {
+    ended(own::run("crm_simulate", &[&["-S", "-x", &input.path.to_string_lossy()], options].concat()))
+}
+
+fn document(shell: &Shell, word: &str) -> Result<Document, Trouble> {
+    match word {
+        "live" => Ok(Session::open(None)?.cib()?),
+        word => read(&find(shell, word)?).map_err(Trouble::new),
+    }
+}
+
+fn graph(shell: &mut Shell, given: &Given<'_>) -> Done {
+    super::configure::drawing(&document(shell, &given.words[0].text)?, &given.texts()[1..])
 }
 
 /// An input as text: its configuration as statements, or its status.
 fn text(shell: &Shell, word: &str, status: bool) -> Result<String, Trouble> {
-    let document = match word {
-        "live" => Session::open(None)?.cib()?,
-        word => read(&find(shell, word)?).map_err(Trouble::new)?,
-    };
+    let document = document(shell, word)?;
     if !status {
         return Ok(statements(&document, &objects(&document), &shell.settings.hidden(), &shell.agents));
     }
-    let failed = |error: std::io::Error| Trouble::new(error.to_string());
-    let file = tempfile::Builder::new().suffix(".xml").tempfile().map_err(failed)?;
-    std::fs::write(file.path(), document.to_string()).map_err(failed)?;
-    Ok(own::ask("crm_simulate", &["-x", &file.path().to_string_lossy()]).stdout)
+    Ok(own::ask("crm_simulate", &["-x", Scratch::of(&document)?.path()]).stdout)
 }
 
 fn show(shell: &mut Shell, given: &Given<'_>) -> Done {
@@ -177,7 +246,7 @@ fn show(shell: &mut Shell, given: &Given<'_>) -> Done {
 }
 
 fn diff(shell: &mut Shell, given: &Given<'_>) -> Done {
-    let failed = |error: std::io::Error| Trouble::new(format!("diff: {error}"));
+    let failed = |error: std::io::Error| Trouble::new(format!("{}: {error}", given.name()));
     let status = given.word(2) == Some("status");
     let folder = tempfile::tempdir().map_err(failed)?;
     for (name, word) in ["a", "b"].into_iter().zip(given.texts()) {
@@ -185,49 +254,11 @@ fn diff(shell: &mut Shell, given: &Given<'_>) -> Done {
     }
     let labels: Vec<String> = given.texts().iter().take(2).map(|word| format!("--label={word}")).collect();
     // that something differs is its exit code, and no failure
-    std::process::Command::new("diff")
-        .arg("-u")
-        .args(labels)
+    std::process::Command::new(given.name())
+        .args(["-u".to_owned()].into_iter().chain(labels).filter(|_| given.name() == "diff"))
         .args(["a", "b"])
         .current_dir(folder.path())
         .status()
         .map_err(failed)?;
     Ok(())
-}
-
-fn source(shell: &mut Shell, given: &Given<'_>) -> Done {
-    match given.word(0) {
-        None => {
-            let report = shell.past.report.as_ref();
-            println!("{}", report.map_or("live".to_owned(), |folder| folder.display().to_string()));
-        }
-        Some("live") => shell.past.report = None,
-        Some(folder) if std::path::Path::new(folder).is_dir() => shell.past.report = Some(folder.into()),
-        Some(other) => {
-            let hint = "a folder with an unpacked report, or 'live', is expected";
-            return Err(Trouble::new(format!("{hint}, not '{other}'")));
-        }
-    }
-    Ok(())
-}
-
-fn limit(shell: &mut Shell, given: &Given<'_>) -> Done {
-    let moment = |word: Option<&str>| word.map(moment).transpose();
-    let (from, to) = (moment(given.word(0))?, moment(given.word(1))?);
-    (shell.past.from, shell.past.to) = (from, to);
-    Ok(())
-}
-
-/// `-2H`, `-30M` and `-3D` count from now; others are dates.
-fn moment(word: &str) -> Result<i64, Trouble> {
-    let now = clock::now();
-    if let Some(back) = word.strip_prefix('-') {
-        let time = if back.ends_with(['D', 'd']) { "" } else { "T" };
-        if let Ok(duration) = Duration::parse(&format!("P{time}{}", back.to_uppercase())) {
-            return Ok(now.timestamp() - duration.nominal_seconds());
-        }
-    }
-    let date = DateTime::parse(&word.replace(' ', "T"), &Surroundings { now });
-    date.map(|date| date.timestamp())
-        .map_err(|_| Trouble::new(format!("'{word}' is no time such as -2H or 2026-12-24T10:00")))
 }

@@ -14,6 +14,7 @@ mod resource;
 mod root;
 mod script;
 mod site;
+mod template;
 
 use crate::shell::{Done, Given, Shell, Trouble};
 
@@ -79,7 +80,7 @@ const LEVELS: &[Level] = &[
         name: "configure",
         about: "the configuration as text",
         commands: configure::COMMANDS,
-        below: &[RA, CIB, CIB_STATUS, HISTORY, ASSIST],
+        below: &[RA, CIB, CIB_STATUS, HISTORY, ASSIST, TEMPLATE],
     },
     level("resource", "start, stop and move resources", resource::COMMANDS),
     level("node", "nodes and their attributes", node::COMMANDS),
@@ -107,6 +108,7 @@ const CIB_STATUS: Level =
 const LINK: Level = level("link", "networks between the nodes", corosync::links::COMMANDS);
 const TICKET: Level = level("ticket", "tickets", site::TICKET);
 const HISTORY: Level = level("history", "what happened, from logs and plans", history::COMMANDS);
+const TEMPLATE: Level = level("template", "drafts made by wizards", template::COMMANDS);
 const ASSIST: Level = level("assist", "constraints that take more than one object", configure::ASSIST);
 
 /// Where a word leads.
@@ -175,7 +177,7 @@ impl Level {
 
     /// Names for somebody who looks for one, sorted.
     pub fn offered(&self) -> Vec<&'static str> {
-        let commands = self.commands.iter().map(|command| command.name);
+        let commands = self.commands.iter().map(|command| command.name).filter(|name| !name.starts_with('_'));
         let names = self.below.iter().map(|level| level.name).chain(commands);
         let mut names: Vec<&str> = names.chain(["cd", "help", "ls", "quit"]).collect();
         if !self.name.is_empty() {
@@ -219,6 +221,20 @@ pub fn usage(level: Level, command: &Command) -> String {
     format!("{}   {}", words.join(" "), command.about)
 }
 
+/// Command lines without the word `crm`.
+const EXAMPLES: &str = include_str!("examples.txt");
+
+/// The usage with examples.
+pub fn described(level: Level, command: &Command) -> String {
+    let own = format!("{} {} ", level.name, command.name);
+    let is_own = |line: &&str| {
+        let below = line.split_once(' ').map(|(_, below)| below).filter(|_| !level.name.is_empty());
+        below.into_iter().chain([*line]).any(|text| text.starts_with(own.trim_start()))
+    };
+    let examples = EXAMPLES.lines().filter(is_own).map(|line| format!("\nExample: crm {line}"));
+    std::iter::once(usage(level, command)).chain(examples).collect()
+}
+
 /// What a level offers.
 pub fn help(level: Level) -> String {
     let mut text = String::new();
@@ -243,6 +259,23 @@ mod tests {
             Step::Up => "(up)",
             Step::Leave => "(leave)",
             Step::Unknown => "(unknown)",
+        }
+    }
+
+    #[test]
+    fn examples_are_commands_with_as_many_words_as_they_take() {
+        for line in EXAMPLES.lines() {
+            let statements = language::statements(line).unwrap();
+            let (mut level, mut words) = (ROOT, statements[0].words.iter());
+            let command = loop {
+                match level.step(&words.next().expect(line).text) {
+                    Step::Below(below) => level = below,
+                    Step::Command(command) => break command,
+                    _ => panic!("{line}"),
+                }
+            };
+            assert!((command.least..=command.most()).contains(&words.len()), "{line}");
+            assert!(described(level, command).contains(line), "{line}");
         }
     }
 

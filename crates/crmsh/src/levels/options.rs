@@ -12,7 +12,7 @@ pub const COMMANDS: &[Command] = &[
     command("show", &["list"], "[all|OPTION]", 0, "what is set, or all that can be", show),
     command("set", &[], "OPTION VALUE", 2, "set an option", set),
     command("save", &[], "", 0, "keep it for the next time", save),
-    command("reset", &[], "", 0, "back to what is kept", reset),
+    command("reset", &[], "", 0, "back to the defaults", reset),
     setting("add-quotes", &["add_quotes"], "kept for scripts"),
     setting("check-frequency", &["check_frequency"], "when agents are asked"),
     setting("check-mode", &["check_mode"], "strict or relaxed"),
@@ -22,7 +22,8 @@ pub const COMMANDS: &[Command] = &[
     setting("pager", &[], "kept for scripts"),
     setting("skill-level", &["skill_level"], "kept for scripts"),
     setting("sort-elements", &["sort_elements"], "yes or no"),
-    setting("user", &[], "kept for scripts"),
+    Command { least: 0, ..setting("user", &[], "kept for scripts") },
+    setting("colorscheme", &[], "kept for scripts"),
     setting("wait", &[], "wait after each change"),
 ];
 
@@ -53,7 +54,7 @@ fn set_by_name(shell: &mut Shell, given: &Given<'_>) -> Done {
     let name = given.name().replace('-', "_");
     let known = KNOWN.iter().map(|known| known.name.trim_start_matches("core."));
     let name = known.chain(["output"]).find(|known| known.starts_with(&name)).unwrap_or_default().to_owned();
-    change(shell, &name, given.words[0].text.as_str())
+    change(shell, &name, given.word(0).unwrap_or_default())
 }
 
 /// A single command that sets something would set it for nobody if it were not kept.
@@ -71,6 +72,6 @@ fn save(shell: &mut Shell, _: &Given<'_>) -> Done {
 }
 
 fn reset(shell: &mut Shell, _: &Given<'_>) -> Done {
-    shell.settings = settings::Settings::load();
-    Ok(())
+    shell.settings.reset();
+    if shell.interactive { Ok(()) } else { kept(&shell.settings) }
 }

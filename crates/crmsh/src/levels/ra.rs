@@ -49,7 +49,7 @@ fn list(shell: &mut Shell, given: &Given<'_>) -> Done {
             },
         ));
     }
-    crate::columns::print(&names);
+    crate::columns::list(&names, shell.echo);
     Ok(())
 }
 

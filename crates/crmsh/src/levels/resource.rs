@@ -113,6 +113,8 @@ fn stop(shell: &mut Shell, given: &Given<'_>) -> Done {
 
 fn restart(shell: &mut Shell, given: &Given<'_>) -> Done {
     some(given)?;
+    // in a file or a shadow copy nothing would ever stop
+    Session::open(None)?.client()?;
     let ids = given.texts();
     shell.say.info(format!("ordering {} to stop", ids.join(", ")));
     set(shell, &ids, "target-role", "Stopped")?;

@@ -1,6 +1,6 @@
 //! Commands that need no level (rule 5e.12).
 
-use super::{Command, ROOT, Step, command, ended, help as listed, usage};
+use super::{Command, ROOT, Step, command, described, ended, help as listed};
 use crate::own;
 use crate::shell::{Done, Given, Shell, Trouble};
 
@@ -76,7 +76,7 @@ fn help(shell: &mut Shell, given: &Given<'_>) -> Done {
         match known {
             Some((_, Step::Below(below))) => level = below,
             Some((place, Step::Command(command))) => {
-                println!("{}", usage(place, command));
+                println!("{}", described(place, command));
                 return Ok(());
             }
             Some(_) => break,

@@ -14,8 +14,8 @@ use crate::work::{Committed, Work};
 use language::{select, show as statements};
 
 pub const COMMANDS: &[Command] = &[
-    command("list", &[], "[all|names]", 0, "what there is", list),
-    command("show", &[], "WIZARD", 1, "what it does, and what it asks", show),
+    command("list", &[], "[all] [names]", 0, "what there is", list),
+    command("show", &["info", "describe"], "WIZARD [all]", 1, "what it does, and what it asks", show),
     command("verify", &[], "WIZARD NAME=VALUE…", 1, "what the answers would come to", verify),
     command("run", &[], "WIZARD NAME=VALUE…", 1, "make it so", run),
     command("json", &[], "'[\"list|show|verify|run\", …]'", 1, "the same for programs", json::run),
@@ -27,7 +27,7 @@ const CONTROL: [&str; 4] = ["dry_run", "nodes", "action", "statefile"];
 const STEP: &str = "Configure cluster resources";
 
 fn list(_: &mut Shell, given: &Given<'_>) -> Done {
-    if given.word(0) == Some("names") {
+    if given.texts().contains(&"names") {
         let mut names: Vec<&str> = ALL.iter().map(|wizard| wizard.name).collect();
         names.sort_unstable();
         names.iter().for_each(|name| println!("{name}"));
@@ -42,11 +42,11 @@ fn list(_: &mut Shell, given: &Given<'_>) -> Done {
     Ok(())
 }
 
-fn wizard(name: &str) -> Result<&'static Wizard, Trouble> {
+pub fn wizard(name: &str) -> Result<&'static Wizard, Trouble> {
     find(name).ok_or_else(|| {
         let names = ALL.iter().map(|wizard| wizard.name);
-        let near = names.min_by_key(|known| strsim::damerau_levenshtein(known, name)).unwrap_or_default();
-        Trouble::new(format!("Script not found: {name}; did you mean '{near}'? 'script list' has them all"))
+        let near = cib::options::closest(names, name).map(|near| format!("; did you mean '{near}'?"));
+        Trouble::new(format!("Script not found: {name}{}", near.unwrap_or_default()))
     })
 }
 
@@ -75,14 +75,16 @@ fn described(parameter: &Parameter) -> String {
     format!("  {:<40} {}{takes}", format!("{}{need}", parameter.name), parameter.about)
 }
 
+pub fn pairs(words: &[&str]) -> Result<Vec<Pair>, Trouble> {
+    let pair = |word: &&str| match word.split_once('=') {
+        Some((name, value)) => Ok((name.to_owned(), value.to_owned())),
+        None => Err(Trouble::new(format!("NAME=VALUE is expected, not '{word}'"))),
+    };
+    words.iter().map(pair).collect()
+}
+
 fn answers(given: &Given<'_>) -> Result<(Vec<Pair>, bool), Trouble> {
-    let mut pairs = Vec::new();
-    for word in &given.words[1..] {
-        let pair = word.text.split_once('=');
-        let (name, value) =
-            pair.ok_or_else(|| Trouble::new(format!("NAME=VALUE is expected, not '{}'", word.text)))?;
-        pairs.push((name.to_owned(), value.to_owned()));
-    }
+    let mut pairs = pairs(&given.texts()[1..])?;
     let is_dry =
         pairs.iter().any(|(name, value)| name == "dry_run" && matches!(value.as_str(), "yes" | "true"));
     pairs.retain(|(name, _)| !CONTROL.contains(&name.as_str()));
@@ -90,7 +92,7 @@ fn answers(given: &Given<'_>) -> Result<(Vec<Pair>, bool), Trouble> {
 }
 
 /// The configuration with what the answers come to.
-fn made(wizard: &Wizard, answers: &[Pair]) -> Result<Work, Trouble> {
+pub fn made(wizard: &Wizard, answers: &[Pair]) -> Result<Work, Trouble> {
     let changes = wizard.changes(answers).map_err(|mistakes| {
         let mistakes: Vec<String> = mistakes.iter().map(ToString::to_string).collect();
         Trouble::new(format!("{}; 'script show {}' has all parameters", mistakes.join("; "), wizard.name))

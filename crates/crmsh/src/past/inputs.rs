@@ -21,13 +21,19 @@ pub struct Input {
     pub path: PathBuf,
 }
 
+impl Input {
+    pub fn number(&self) -> Option<u64> {
+        self.name.rsplit('-').next()?.parse().ok()
+    }
+}
+
 /// All inputs of the time that is looked at, the oldest first.
 pub fn inputs(past: &Past) -> Vec<Input> {
     let mut found = Vec::new();
     let folder = past.report.clone().unwrap_or_else(|| FOLDER.into());
     collect(&folder, 4, &mut found);
     found.retain(|input| past.covers(input.time));
-    found.sort_by(|one, other| (one.time, &one.name).cmp(&(other.time, &other.name)));
+    found.sort_by_key(|input| (input.time, input.number()));
     found
 }
 
@@ -38,7 +44,9 @@ fn collect(folder: &Path, depth: usize, found: &mut Vec<Input>) {
         let name = entry.file_name().to_string_lossy().into_owned();
         if path.is_dir() && depth > 0 {
             collect(&path, depth - 1, found);
-        } else if name.starts_with("pe-") && name.contains('.') {
+        } else if name.starts_with("pe-")
+            && [".bz2", ".raw", ".xml", ".gz"].iter().any(|end| name.ends_with(end))
+        {
             let written = entry.metadata().and_then(|metadata| metadata.modified());
             let since = written.ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok());
             let time = since.and_then(|since| i64::try_from(since.as_secs()).ok()).unwrap_or_default();
@@ -89,7 +97,8 @@ fn deed(document: &Document, operation: NodeId, node: &str) -> Option<(String, D
     let attribute = |name: &str| document.attribute(operation, name);
     let resource = document.parent(operation).and_then(|resource| document.attribute(resource, "id"))?;
     let interval = attribute("interval").filter(|interval| *interval != "0");
-    let name = attribute("operation")?;
+    // one that is pending has not ended
+    let name = attribute("operation").filter(|_| attribute("op-status") != Some("-1"))?;
     let operation = interval.map_or(name.to_owned(), |interval| format!("{name} every {interval}ms"));
     let deed = Deed {
         time: attribute("last-rc-change")?.parse().ok()?,
@@ -99,6 +108,30 @@ fn deed(document: &Document, operation: NodeId, node: &str) -> Option<(String, D
         code: attribute("rc-code").unwrap_or_default().to_owned(),
     };
     Some((attribute("call-id").unwrap_or_default().to_owned(), deed))
+}
+
+/// An input by its name, its number, its path, or how many it is before the latest (`-1`).
+pub fn find(past: &Past, word: &str) -> Result<Input, String> {
+    let all = inputs(past);
+    let back = word.parse::<i64>().ok().filter(|number| *number <= 0).map(i64::unsigned_abs);
+    let back = back.and_then(|back| usize::try_from(back).ok());
+    if let Some(input) = back.and_then(|back| all.iter().rev().nth(back)) {
+        return Ok(input.clone());
+    }
+    let is_meant = |input: &&Input| {
+        let number = input.name.rsplit('-').next();
+        input.name == word || number == Some(word) || input.path.as_os_str() == word
+    };
+    let file = Path::new(word);
+    match all.iter().rev().find(is_meant) {
+        Some(input) => Ok(input.clone()),
+        None if file.is_file() => Ok(Input {
+            time: 0,
+            name: file.file_stem().unwrap_or_default().to_string_lossy().into_owned(),
+            path: file.to_owned(),
+        }),
+        None => Err(format!("there is no plan input '{word}'; 'history transitions' lists them")),
+    }
 }
 
 #[cfg(test)]

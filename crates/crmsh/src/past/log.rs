@@ -30,7 +30,7 @@ pub fn lines(past: &Past) -> Result<Vec<Line>, String> {
             Line { time: last, text: text.to_owned() }
         })
         .collect();
-    lines.retain(|line| line.time.is_none_or(|time| past.covers(time)));
+    lines.retain(|line| line.time.is_none_or(|time| past.covers(time)) && past.shows(&line.text));
     lines.sort_by_key(|line| line.time);
     Ok(lines)
 }
@@ -51,7 +51,7 @@ fn of_report(folder: &Path, depth: usize) -> String {
     for path in std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path()) {
         if path.is_dir() && depth > 0 {
             text.push_str(&of_report(&path, depth - 1));
-        } else if path.extension().is_some_and(|extension| extension == "log") {
+        } else if [".log", "-log.txt"].iter().any(|end| path.to_string_lossy().ends_with(end)) {
             text.push_str(&commands::text_file::read(&path).unwrap_or_default());
         }
     }

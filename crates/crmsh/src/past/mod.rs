@@ -3,9 +3,11 @@
 mod inputs;
 mod log;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::rc::Rc;
 
-pub use inputs::{Deed, Input, deeds, inputs, read};
+pub use inputs::{Deed, Input, deeds, find, inputs, read};
 pub use log::lines;
 
 /// Where and when to look.
@@ -16,10 +18,57 @@ pub struct Past {
     /// Seconds since 1970.
     pub from: Option<i64>,
     pub to: Option<i64>,
+    /// None: all.
+    pub nodes: Vec<String>,
+    pub excluded: Vec<regex_lite::Regex>,
+    pub detailed: bool,
+    /// The name under which all this was saved.
+    pub session: Option<String>,
+    /// The archive that the report is from, and the folder that holds it until the shell ends.
+    pub archive: Option<(String, Rc<tempfile::TempDir>)>,
 }
 
 impl Past {
+    /// Looks at `live`, or at a report: a folder or an archive.
+    pub fn open(&mut self, source: &str) -> Result<(), String> {
+        (self.report, self.archive) = match Path::new(source) {
+            _ if source == "live" => (None, None),
+            folder if folder.is_dir() => (Some(folder.to_owned()), None),
+            file if file.is_file() => {
+                let folder = unpack(file).map_err(|error| format!("{source} cannot be unpacked: {error}"))?;
+                (Some(folder.path().to_owned()), Some((source.to_owned(), Rc::new(folder))))
+            }
+            _ => return Err(format!("source {source} doesn't exist")),
+        };
+        Ok(())
+    }
+
+    pub fn source(&self) -> String {
+        match (&self.archive, &self.report) {
+            (Some((name, _)), _) => name.clone(),
+            (_, Some(folder)) => folder.display().to_string(),
+            _ => "live".to_owned(),
+        }
+    }
+
+    /// Whether a line names one of the chosen nodes, and is not excluded.
+    pub fn shows(&self, line: &str) -> bool {
+        let is_named = |node: &String| line.split([' ', ':']).any(|word| word == node);
+        (self.nodes.is_empty() || self.nodes.iter().any(is_named))
+            && !self.excluded.iter().any(|it| it.is_match(line))
+    }
+
     pub fn covers(&self, seconds: i64) -> bool {
         self.from.is_none_or(|from| seconds >= from) && self.to.is_none_or(|to| seconds <= to)
+    }
+}
+
+fn unpack(archive: &Path) -> std::io::Result<tempfile::TempDir> {
+    let folder = tempfile::tempdir()?;
+    let options = ["--extract", "--no-same-owner", "--no-same-permissions", "--force-local", "--file"];
+    let ended = Command::new("tar").args(options).arg(archive).arg("-C").arg(folder.path()).output()?;
+    match ended.status.success() {
+        true => Ok(folder),
+        false => Err(std::io::Error::other(String::from_utf8_lossy(&ended.stderr).trim_end().to_owned())),
     }
 }

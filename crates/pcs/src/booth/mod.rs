@@ -14,7 +14,7 @@ use super::given::{check_names, repeated};
 use super::resource::{self, Family};
 use super::wording::{Told, quoted};
 use super::words::{Failure, Options, Result, keyword_groups, pairs_as_given};
-use super::{Context, live, strs};
+use super::{Context, strs};
 
 const FOLDER: &str = "/etc/booth";
 
@@ -156,7 +156,7 @@ impl Context<'_> {
         let files = Files::of(self.options)?;
         let configuration = self.configuration()?;
         let service = self.booth_service(&configuration, &files).ok_or_else(|| not_found(&files))?;
-        live::restart(self, &[&service])
+        crate::by_hand::restart(self, &[&service])
     }
 
     fn destroy_booth(&self) -> Result<()> {

@@ -37,7 +37,7 @@ fn value<'p>(pairs: &'p Pairs, name: &str) -> Option<&'p str> {
 
 /// What is typed behind the id.
 #[derive(Default)]
-struct Wanted {
+pub struct Wanted {
     kind: String,
     container: Pairs,
     network: Pairs,
@@ -67,7 +67,7 @@ fn parts(words: &[String]) -> Result<Vec<(&str, Vec<String>)>> {
 }
 
 impl Wanted {
-    fn read(words: &[String], with_kind: bool) -> Result<Wanted> {
+    pub fn read(words: &[String], with_kind: bool) -> Result<Wanted> {
         let mut wanted = Wanted::default();
         for (keyword, mut words) in parts(words)? {
             match keyword {

@@ -74,11 +74,17 @@ pub fn location_add(
     force: bool,
     live: bool,
 ) -> Result<Told> {
-    let [id, resource, node, score, options @ ..] = words else { return Err(Failure::words()) };
+    let [id, resource, node, options @ ..] = words else { return Err(Failure::words()) };
+    // since 0.12 the score is an option like others
+    let (mut score, options) = match options {
+        [score, options @ ..] if !score.contains('=') => (score.as_str(), options),
+        options => ("INFINITY", options),
+    };
     let subject = subject(resource)?;
     let mut resource_discovery = None;
     for word in options {
         match word.split_once('=') {
+            Some(("score", value)) => score = value,
             Some(("resource-discovery", value)) => resource_discovery = Some(value.to_owned()),
             Some((other, _)) if !force => {
                 return Err(format!("bad option '{other}', use --force to override").into());
@@ -93,8 +99,7 @@ pub fn location_add(
         } else {
             told.warn("Validation for node existence in the cluster will be skipped");
         }
-        // the older form names the score as well
-        let score = checked_score(score.strip_prefix("score=").unwrap_or(score))?;
+        let score = checked_score(score)?;
         check_id(id, "constraint id")?;
         let (id, node) = (Some(id.clone()), node.clone());
         add(configuration, Location { id, subject, node, score, resource_discovery }, force)

@@ -26,7 +26,7 @@ pub fn order(configuration: &mut Configuration, words: &[String], force: bool) -
     if let Some(id) = option(&options, "id") {
         unused_id(configuration, id, "constraint id")?;
     }
-    check_options(&options, &["id", "kind", "require-all", "symmetrical"])?;
+    check_options(&options, &["id", "kind", "require-all", "score", "symmetrical"])?;
     let kind = option(&options, "kind").map(normalized_kind).transpose()?;
     let order = Order {
         id: option(&options, "id").map(str::to_owned),
@@ -40,11 +40,14 @@ pub fn order(configuration: &mut Configuration, words: &[String], force: bool) -
     let mut told = apply_until_refused(configuration, &Change::AddOrder(order), force, |_| None)?;
     let shown = |(name, value): &(String, String)| format!("{name}={value}");
     let (last, others): (Vec<_>, Vec<_>) = options.iter().partition(|(name, _)| name == "symmetrical");
-    let others = others.into_iter().filter(|(name, _)| name != "kind").map(shown);
+    let others = others.into_iter().filter(|(name, _)| name != "kind" && name != "score").map(shown);
     let actions = [format!("first-action={first_action}"), format!("then-action={then_action}")];
     let shown: Vec<String> = others.chain(actions).chain(last.into_iter().map(shown)).collect();
-    let kind = kind.unwrap_or_else(|| "Mandatory".to_owned());
-    told.stderr.push(format!("Adding {first} {second} (kind: {kind}) (Options: {})", shown.join(" ")));
+    let strength = match option(&options, "score") {
+        Some(score) => format!("score: {score}"),
+        None => format!("kind: {}", kind.as_deref().unwrap_or("Mandatory")),
+    };
+    told.stderr.push(format!("Adding {first} {second} ({strength}) (Options: {})", shown.join(" ")));
     Ok(told)
 }
 

@@ -1,10 +1,13 @@
 //! Resources as the commands that make them again (rule 5d.3.3).
 
 mod object;
+mod part;
 mod whole;
+mod wordless;
 
 pub use object::object;
-pub use whole::whole;
+pub use part::Part;
+pub use whole::{some, whole};
 
 use change::Configuration;
 use client::shell_word;
@@ -55,7 +58,12 @@ impl Chosen {
 
 /// The commands that make the resources again, each of one or more lines.
 pub fn commands(configuration: &Configuration, ids: &[String], fence_devices: bool) -> Vec<String> {
-    let chosen = Chosen::of(configuration, ids, fence_devices);
+    let mut commands = each(configuration, &Chosen::of(configuration, ids, fence_devices));
+    commands.iter_mut().rev().skip(1).for_each(|command| command.push(';'));
+    commands
+}
+
+fn each(configuration: &Configuration, chosen: &Chosen) -> Vec<String> {
     let writer = Writer { configuration };
     let mut commands: Vec<Vec<String>> = Vec::new();
     for bundle in &chosen.bundles {
@@ -95,13 +103,7 @@ pub fn commands(configuration: &Configuration, ids: &[String], fence_devices: bo
         }
         commands.push(command);
     }
-    let last = commands.len().saturating_sub(1);
-    let mut lines = Vec::new();
-    for (index, command) in commands.into_iter().enumerate() {
-        let end = if index == last { "" } else { ";" };
-        lines.push(format!("{}{end}", command.join(" \\\n")));
-    }
-    lines
+    commands.into_iter().map(|lines| lines.join(" \\\n")).collect()
 }
 
 struct Writer<'c> {

@@ -24,21 +24,21 @@ pub fn object(configuration: &Configuration, ids: &[String], fence_devices: bool
     })
 }
 
-struct Reader<'c> {
-    configuration: &'c Configuration,
+pub(super) struct Reader<'c> {
+    pub configuration: &'c Configuration,
 }
 
 impl Reader<'_> {
-    fn text(&self, element: NodeId, name: &str) -> Value {
+    pub fn text(&self, element: NodeId, name: &str) -> Value {
         self.configuration.document.attribute(element, name).map_or(Value::Null, |text| json!(text))
     }
 
-    fn number(&self, element: NodeId, name: &str) -> Value {
+    pub fn number(&self, element: NodeId, name: &str) -> Value {
         let text = self.configuration.document.attribute(element, name);
         text.and_then(|text| text.parse::<i64>().ok()).map_or(Value::Null, |number| json!(number))
     }
 
-    fn truth(&self, element: NodeId, name: &str) -> Value {
+    pub fn truth(&self, element: NodeId, name: &str) -> Value {
         let text = self.configuration.document.attribute(element, name);
         text.and_then(cib::value::parse_boolean).map_or(Value::Null, |truth| json!(truth))
     }
@@ -48,12 +48,12 @@ impl Reader<'_> {
         members.into_iter().map(|member| self.configuration.id(member)).collect()
     }
 
-    fn sets(&self, element: NodeId, tag: &str) -> Vec<Value> {
+    pub fn sets(&self, element: NodeId, tag: &str) -> Vec<Value> {
         let sets = self.configuration.children(element).into_iter();
         sets.filter(|set| self.configuration.name(*set) == tag).map(|set| self.set(set)).collect()
     }
 
-    fn set(&self, set: NodeId) -> Value {
+    pub fn set(&self, set: NodeId) -> Value {
         let configuration = self.configuration;
         let children = configuration.children(set);
         let rule = children.iter().find(|child| configuration.name(**child) == "rule");
@@ -74,7 +74,7 @@ impl Reader<'_> {
     }
 
     /// A rule, or a part of one.
-    fn rule(&self, element: NodeId) -> Value {
+    pub fn rule(&self, element: NodeId) -> Value {
         let configuration = self.configuration;
         let kind = match configuration.name(element) {
             "rule" => "RULE",

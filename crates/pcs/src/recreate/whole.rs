@@ -4,38 +4,42 @@ use change::Configuration;
 use client::shell_word;
 use xml::NodeId;
 
-use super::commands;
+use super::wordless::{has_words, without_references};
+use super::{Chosen, each};
 use crate::rule_text;
 
-/// The commands, one a line of the list, and what no command can make.
-pub fn whole(configuration: &Configuration) -> (Vec<String>, Vec<String>) {
-    let mut whole = Whole { configuration, commands: Vec::new() };
-    whole.properties();
-    whole.nodes(false);
-    whole.defaults("rsc_defaults", "resource defaults");
-    whole.defaults("op_defaults", "resource op defaults");
-    // in their order, which decides between nodes that are as good as each other
-    for resource in whole.section("resources") {
-        let fence_device = configuration.is_fence_device(resource);
-        // each is one text, of several lines
-        let text = commands(configuration, &[whole.id(resource)], fence_device).join("\n");
-        let commands = text.split(";\n").filter(|it| !it.is_empty());
-        let parts = configuration.descendants(resource);
-        let has_fence_device = parts.into_iter().any(|part| configuration.is_fence_device(part));
-        whole.commands.extend(commands.map(|command| match has_fence_device {
-            // which only helps old configurations, and is refused otherwise
-            true => command.replacen("pcs resource clone ", "pcs resource clone --force ", 1),
-            false => command.to_owned(),
-        }));
+/// Sections in an order in which nothing is named before it is there.
+const SECTIONS: [&str; 10] = [
+    "crm_config",
+    "rsc_defaults",
+    "op_defaults",
+    "resources",
+    "nodes",
+    "fencing-topology",
+    "tags",
+    "constraints",
+    "alerts",
+    "acls",
+];
+
+/// The commands for a whole configuration.
+pub fn whole(configuration: &Configuration) -> Vec<String> {
+    let mut elements = Vec::new();
+    for section in SECTIONS.iter().filter_map(|tag| configuration.section(tag)) {
+        // all others keep their order, which decides between nodes that are equally good
+        let mut children = configuration.children(section);
+        children.sort_by_key(|it| !matches!(configuration.name(*it), "template" | "acl_role"));
+        elements.extend(children);
     }
-    // nodes that resources make
-    whole.nodes(true);
-    whole.levels();
-    whole.constraints();
-    whole.tags();
-    whole.alerts();
-    whole.rights();
-    (whole.commands, left_out(configuration))
+    some(configuration, &elements)
+}
+
+/// The commands for some children of sections.
+pub fn some(configuration: &Configuration, elements: &[NodeId]) -> Vec<String> {
+    let configuration = &without_references(configuration);
+    let mut whole = Whole { configuration, commands: Vec::new() };
+    elements.iter().for_each(|element| whole.object(*element));
+    whole.commands
 }
 
 struct Whole<'c> {
@@ -49,9 +53,49 @@ impl Whole<'_> {
         self.commands.push(format!("pcs {command} {}", words.join(" ")).trim_end().to_owned());
     }
 
-    fn section(&self, tag: &str) -> Vec<NodeId> {
-        let section = self.configuration.section(tag);
-        section.map(|section| self.configuration.children(section)).unwrap_or_default()
+    fn object(&mut self, element: NodeId) {
+        let it = self.configuration.document.element(element);
+        let section = it.parent().map_or("", |section| section.name());
+        match (section, it.name()) {
+            _ if !has_words(self.configuration, it) => self.xml(section, element),
+            ("crm_config", _) => self.properties(element),
+            ("rsc_defaults", _) => self.defaults(element, "resource defaults"),
+            ("op_defaults", _) => self.defaults(element, "resource op defaults"),
+            ("resources", _) => self.resource(element),
+            ("nodes", _) => self.node(element),
+            ("fencing-topology", _) => self.level(element),
+            ("tags", _) => self.tag(element),
+            ("alerts", _) => self.alert(element),
+            ("acls", "acl_role") => self.role(element),
+            ("acls", _) => self.target(element),
+            (_, "rsc_location") => self.location(element),
+            _ if it.child("resource_set").is_some() => self.sets(element),
+            (_, "rsc_order") => self.order(element),
+            (_, "rsc_colocation") => self.colocation(element),
+            _ => self.ticket(element),
+        }
+    }
+
+    /// For what pcs has no words for. Nodes and their options may be there already.
+    fn xml(&mut self, section: &str, element: NodeId) {
+        let text = shell_word(&self.configuration.document.element_to_string(element));
+        let how = if matches!(section, "resources" | "constraints") {
+            "--create"
+        } else {
+            "--modify --allow-create"
+        };
+        self.commands.push(format!("cibadmin {how} --scope {section} --xml-text {text}"));
+    }
+
+    fn resource(&mut self, element: NodeId) {
+        let mut chosen = Chosen::default();
+        chosen.add(self.configuration, element, false);
+        // its agent need not be installed where the commands are run
+        let forced = |command: String| match command.strip_prefix("pcs resource clone ") {
+            Some(rest) => format!("pcs resource clone --force {rest}"),
+            None => command,
+        };
+        self.commands.extend(each(self.configuration, &chosen).into_iter().map(forced));
     }
 
     fn id(&self, element: NodeId) -> String {
@@ -75,13 +119,13 @@ impl Whole<'_> {
         pairs.map(|(name, value)| format!("{name}={value}")).collect()
     }
 
-    fn properties(&mut self) {
+    fn properties(&mut self, set: NodeId) {
         let settable = change::properties::for_users();
         let is_settable = |name: &str| {
             let known = cib::options::find(cib::options::CLUSTER_OPTIONS, name);
             known.is_none_or(|option| settable.contains(&option.name))
         };
-        let set = change::properties::configured(self.configuration);
+        let set = self.configuration.pairs(set);
         let set = set.into_iter().filter(|(name, value)| is_settable(name) && !value.is_empty());
         let words: Vec<String> = set.map(|(name, value)| format!("{name}={value}")).collect();
         if !words.is_empty() {
@@ -89,62 +133,41 @@ impl Whole<'_> {
         }
     }
 
-    fn nodes(&mut self, are_remote: bool) {
-        for node in self.section("nodes") {
-            if (self.get(node, "type").as_deref() == Some("remote")) != are_remote {
-                continue;
-            }
-            let name = self.get(node, "uname").unwrap_or_default();
-            for (tag, command) in [("instance_attributes", "attribute"), ("utilization", "utilization")] {
-                let pairs = self.pairs(node, tag);
-                if !pairs.is_empty() {
-                    let words = std::iter::once(name.clone()).chain(pairs).collect();
-                    self.add(&format!("node {command}"), words);
-                }
+    fn node(&mut self, node: NodeId) {
+        let name = self.get(node, "uname").unwrap_or_default();
+        for (tag, command) in [("instance_attributes", "attribute"), ("utilization", "utilization")] {
+            let pairs = self.pairs(node, tag);
+            if !pairs.is_empty() {
+                let words = std::iter::once(name.clone()).chain(pairs).collect();
+                self.add(&format!("node {command}"), words);
             }
         }
     }
 
-    fn defaults(&mut self, section: &str, command: &str) {
-        for set in self.section(section) {
-            let mut words = self.named(set, &["id", "score"]);
-            words.push("meta".to_owned());
-            let pairs = self.configuration.pairs(set).into_iter();
-            words.extend(pairs.map(|(name, value)| format!("{name}={value}")));
-            if let Some(rule) = self.configuration.child(set, "rule") {
-                words.extend(["rule".to_owned(), rule_text::text(self.configuration, rule)]);
-            }
-            self.add(&format!("{command} set create"), words);
+    fn defaults(&mut self, set: NodeId, command: &str) {
+        let mut words = self.named(set, &["id", "score"]);
+        words.push("meta".to_owned());
+        let pairs = self.configuration.pairs(set).into_iter();
+        words.extend(pairs.map(|(name, value)| format!("{name}={value}")));
+        if let Some(rule) = self.configuration.child(set, "rule") {
+            words.extend(["rule".to_owned(), rule_text::text(self.configuration, rule)]);
         }
+        self.add(&format!("{command} set create"), words);
     }
 
-    fn levels(&mut self) {
-        for level in self.section("fencing-topology") {
-            let get = |name: &str| self.get(level, name);
-            let target = get("target")
-                .or_else(|| get("target-pattern").map(|pattern| format!("regexp%{pattern}")))
-                .or_else(|| {
-                    let (name, value) = (get("target-attribute")?, get("target-value")?);
-                    Some(format!("attrib%{name}={value}"))
-                });
-            let devices = get("devices").unwrap_or_default();
-            let devices = devices.split(',').map(|device| device.trim().to_owned());
-            let words = get("index").into_iter().chain(target).chain(devices).collect();
-            self.add("stonith level add --force", words);
-        }
-    }
-
-    fn constraints(&mut self) {
-        for constraint in self.section("constraints") {
-            match self.configuration.name(constraint) {
-                _ if self.configuration.child(constraint, "resource_set").is_some() => self.sets(constraint),
-                "rsc_location" => self.location(constraint),
-                "rsc_order" => self.order(constraint),
-                "rsc_colocation" => self.colocation(constraint),
-                "rsc_ticket" => self.ticket(constraint),
-                _ => {}
-            }
-        }
+    fn level(&mut self, level: NodeId) {
+        let get = |name: &str| self.get(level, name);
+        let target = get("target")
+            .or_else(|| get("target-pattern").map(|pattern| format!("regexp%{pattern}")))
+            .or_else(|| {
+                let (name, value) = (get("target-attribute")?, get("target-value")?);
+                Some(format!("attrib%{name}={value}"))
+            });
+        let devices = get("devices").unwrap_or_default();
+        let devices = devices.split(',').map(|device| device.trim().to_owned());
+        let words =
+            get("index").into_iter().chain(target).chain(devices).chain(self.named(level, &["id"])).collect();
+        self.add("stonith level add --force", words);
     }
 
     fn location(&mut self, constraint: NodeId) {
@@ -262,25 +285,21 @@ impl Whole<'_> {
         self.add(&format!("constraint {family} set --force"), words);
     }
 
-    fn tags(&mut self) {
-        for tag in self.section("tags") {
-            let members = self.configuration.children(tag).into_iter().map(|member| self.id(member));
-            let words = std::iter::once(self.id(tag)).chain(members).collect();
-            self.add("tag create", words);
-        }
+    fn tag(&mut self, tag: NodeId) {
+        let members = self.configuration.children(tag).into_iter().map(|member| self.id(member));
+        let words = std::iter::once(self.id(tag)).chain(members).collect();
+        self.add("tag create", words);
     }
 
-    fn alerts(&mut self) {
-        for alert in self.section("alerts") {
-            let words = [self.named(alert, &["id", "path", "description"]), self.settings(alert)].concat();
-            self.add("alert create", words);
-            for recipient in self.configuration.children(alert) {
-                if self.configuration.name(recipient) == "recipient" {
-                    let mut words = vec![self.id(alert)];
-                    words.extend(self.named(recipient, &["id", "value", "description"]));
-                    words.extend(self.settings(recipient));
-                    self.add("alert recipient add --force", words);
-                }
+    fn alert(&mut self, alert: NodeId) {
+        let words = [self.named(alert, &["id", "path", "description"]), self.settings(alert)].concat();
+        self.add("alert create", words);
+        for recipient in self.configuration.children(alert) {
+            if self.configuration.name(recipient) == "recipient" {
+                let mut words = vec![self.id(alert)];
+                words.extend(self.named(recipient, &["id", "value", "description"]));
+                words.extend(self.settings(recipient));
+                self.add("alert recipient add --force", words);
             }
         }
     }
@@ -298,68 +317,24 @@ impl Whole<'_> {
         words
     }
 
-    fn rights(&mut self) {
-        let all = self.section("acls");
-        let (roles, others): (Vec<NodeId>, Vec<NodeId>) =
-            all.into_iter().partition(|it| self.configuration.name(*it) == "acl_role");
-        for role in roles {
-            let mut words = vec![self.id(role)];
-            words.extend(self.named(role, &["description"]));
-            for permission in self.configuration.children(role) {
-                let scope = self.get(permission, "xpath").map(|xpath| ["xpath".to_owned(), xpath]);
-                let id = || self.get(permission, "reference").map(|id| ["id".to_owned(), id]);
-                if let (Some(kind), Some(scope)) = (self.get(permission, "kind"), scope.or_else(id)) {
-                    words.push(kind);
-                    words.extend(scope);
-                }
+    fn role(&mut self, role: NodeId) {
+        let mut words = vec![self.id(role)];
+        words.extend(self.named(role, &["description"]));
+        for permission in self.configuration.children(role) {
+            let scope = self.get(permission, "xpath").map(|xpath| ["xpath".to_owned(), xpath]);
+            let id = || self.get(permission, "reference").map(|id| ["id".to_owned(), id]);
+            if let (Some(kind), Some(scope)) = (self.get(permission, "kind"), scope.or_else(id)) {
+                words.push(kind);
+                words.extend(scope);
             }
-            self.add("acl role create", words);
         }
-        for target in others {
-            let kind = if self.configuration.name(target) == "acl_group" { "group" } else { "user" };
-            let roles = self.configuration.children(target).into_iter().map(|role| self.id(role));
-            let words = std::iter::once(self.id(target)).chain(roles).collect();
-            self.add(&format!("acl {kind} create"), words);
-        }
+        self.add("acl role create", words);
     }
-}
 
-/// What pcs has no words for, each with its id.
-fn left_out(configuration: &Configuration) -> Vec<String> {
-    let Some(root) = configuration.child(configuration.document.root(), "configuration") else {
-        return Vec::new();
-    };
-    let mut found = Vec::new();
-    for element in configuration.descendants(root) {
-        let parent = configuration.document.parent(element);
-        let of = parent.map(|parent| configuration.name(parent).to_owned()).unwrap_or_default();
-        let owner = parent.map(|parent| configuration.id(parent).to_owned()).unwrap_or_default();
-        let has = |name: &str| configuration.document.attribute(element, name).is_some();
-        let text = match (configuration.name(element), of.as_str()) {
-            ("template", _) => format!("template {}", configuration.id(element)),
-            ("primitive", _) if has("template") => format!("{}: its template", configuration.id(element)),
-            (tag, _) if has("id-ref") => format!("{owner}: a {tag} that stands elsewhere"),
-            ("rule", "instance_attributes" | "meta_attributes" | "cluster_property_set" | "utilization")
-                if !is_default(configuration, element) =>
-            {
-                format!("{owner}: its rule")
-            }
-            ("meta_attributes", "op") => format!("{owner}: meta attributes of an operation"),
-            ("instance_attributes", "group" | "clone" | "master" | "bundle") => {
-                format!("{owner}: parameters for all that is in it")
-            }
-            ("resource_set", "rsc_location") => format!("{owner}: a location of several resources"),
-            _ => continue,
-        };
-        found.push(text);
+    fn target(&mut self, target: NodeId) {
+        let kind = if self.configuration.name(target) == "acl_group" { "group" } else { "user" };
+        let roles = self.configuration.children(target).into_iter().map(|role| self.id(role));
+        let words = std::iter::once(self.id(target)).chain(roles).collect();
+        self.add(&format!("acl {kind} create"), words);
     }
-    found.sort();
-    found.dedup();
-    found
-}
-
-fn is_default(configuration: &Configuration, rule: NodeId) -> bool {
-    let set = configuration.document.parent(rule);
-    let section = set.and_then(|set| configuration.document.parent(set));
-    section.is_some_and(|section| matches!(configuration.name(section), "rsc_defaults" | "op_defaults"))
 }

@@ -63,11 +63,12 @@ pub fn agent_named(catalog: &dyn Catalog, text: &str) -> Result<AgentName> {
     if text.contains(':') {
         return resolve_agent(catalog, text, false, &mut told);
     }
-    let agent =
-        find_agent(catalog, text, &mut told).map_err(|failure| match catalog.find(text).as_slice() {
-            [] => format!("Unable to find agent '{text}', try specifying its full name").into(),
-            _ => failure,
-        })?;
+    let agent = find_agent(catalog, text, &mut told).map_err(|failure| {
+        match catalog.list().iter().any(|it| it.kind.eq_ignore_ascii_case(text)) {
+            false => format!("Unable to find agent '{text}', try specifying its full name").into(),
+            true => failure,
+        }
+    })?;
     told.stderr.iter().for_each(|line| eprintln!("{line}"));
     Ok(agent)
 }
@@ -118,13 +119,26 @@ pub(super) fn agent_metadata(
 }
 
 /// What the shell functions of these agents read besides what the agents name.
-const TRACING: [&str; 2] = ["trace_file", "trace_ra"];
+const TRACING: [(&str, &str, &str); 2] = [
+    (
+        "trace_ra",
+        "integer",
+        "1 has the agent log every command that it runs, by default below $HA_VARRUN/ra_trace",
+    ),
+    ("trace_file", "string", "File for the log of trace_ra"),
+];
 
-fn with_tracing(agent: &AgentName, mut metadata: AgentMetadata) -> AgentMetadata {
+pub fn with_tracing(agent: &AgentName, mut metadata: AgentMetadata) -> AgentMetadata {
     if agent.class == "ocf" && matches!(agent.provider.as_deref(), Some("heartbeat" | "pacemaker")) {
-        for name in TRACING {
+        for (name, kind, short) in TRACING {
             if !metadata.parameters.iter().any(|parameter| parameter.name == name) {
-                metadata.parameters.push(Parameter { name: name.to_owned(), ..Parameter::default() });
+                metadata.parameters.push(Parameter {
+                    name: name.into(),
+                    kind: kind.into(),
+                    short: short.into(),
+                    advanced: true,
+                    ..Parameter::default()
+                });
             }
         }
     }

@@ -26,7 +26,7 @@ enum Wrapping {
 }
 
 /// What is typed behind the id and the agent.
-struct Typed {
+pub struct Typed {
     parameters: Vec<(String, String)>,
     operations: Vec<Operation>,
     meta: Vec<(String, String)>,
@@ -34,12 +34,20 @@ struct Typed {
 }
 
 impl Typed {
-    fn read(words: &[String], options: &Options, family: Family) -> Result<Typed> {
+    pub fn read(words: &[String], options: &Options, family: Family) -> Result<Typed> {
         let keywords: &[&str] = match family {
-            Family::Resource => &["op", "meta", "clone", "promotable", "bundle"],
+            Family::Resource => &["op", "meta", "clone", "promotable", "bundle", "group"],
             Family::Stonith => &["op", "meta"],
         };
-        let (parameters, parts) = sections(words, keywords);
+        let (parameters, mut parts) = sections(words, keywords);
+        if options.flag("--future") {
+            // there `meta` behind `clone` is the clone's
+            for at in 1..parts.len() {
+                if let (clone @ ("clone" | "promotable"), "meta") = (parts[at - 1].0, parts[at].0) {
+                    parts[at].0 = clone;
+                }
+            }
+        }
         let of = |keyword: &str| {
             let own = parts.iter().filter(|(known, _)| *known == keyword);
             own.flat_map(|(_, words)| words.iter().cloned()).collect::<Vec<String>>()
@@ -64,9 +72,28 @@ impl Typed {
             };
             wrappings.push(Wrapping::Bundle(bundle.clone()));
         }
+        if has("group") {
+            wrappings.push(read_group(&of("group"))?);
+        }
         wrappings.extend(wrapping_from_options(options)?);
         Ok(Typed { wrapping: only_one(wrappings)?, ..typed })
     }
+}
+
+/// `group ID [before|after MEMBER]`.
+fn read_group(words: &[String]) -> Result<Wrapping> {
+    let beside = match words {
+        [_] => None,
+        [_, side, member] if side == "before" || side == "after" => {
+            Some(Beside { member: member.clone(), before: side == "before" })
+        }
+        _ => {
+            return Err(
+                "'group' takes one group id, and optionally 'before' or 'after' with one resource".into()
+            );
+        }
+    };
+    Ok(Wrapping::Group { id: words[0].clone(), beside })
 }
 
 fn explain_master(failure: Failure) -> Failure {
@@ -156,7 +183,8 @@ fn make(
     if is_taken(id) || of_group.is_some_and(|group| group == id) {
         return Err(format!("'{id}' already exists").into());
     }
-    if let Some(taken) = own_ids.into_iter().find(|own| is_taken(own) || *own == id) {
+    let mut new_ids = std::collections::BTreeSet::from([id]);
+    if let Some(taken) = own_ids.into_iter().find(|own| is_taken(own) || !new_ids.insert(own)) {
         return Err(format!("'{taken}' already exists").into());
     }
     check_id(id, &format!("{} name", family.name()))?;

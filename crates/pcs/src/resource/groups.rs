@@ -278,12 +278,18 @@ pub fn group_remove(configuration: &mut Configuration, words: &[String]) -> Resu
     }
     let members = configuration.children(group);
     let all = members.iter().filter(|child| configuration.name(**child) == "primitive").count();
-    if leaving.len() == all && configuration.container(group).is_some() {
-        return Err("Cannot remove all resources from a cloned group".into());
-    }
     let before = configuration.clone();
     let mut removed: Vec<String> =
-        leaving.into_iter().flat_map(|member| leave_group(configuration, member)).collect();
+        match (configuration.container(group).filter(|_| leaving.len() == all), &leaving[..]) {
+            (None, _) => leaving.into_iter().flat_map(|member| leave_group(configuration, member)).collect(),
+            // the only member stays cloned
+            (Some(clone), [only]) => {
+                configuration.document.move_to(*only, clone, None);
+                configuration.document.remove(group);
+                remove_references(configuration, group_id)
+            }
+            _ => return Err("Cannot remove all resources from a cloned group".into()),
+        };
     // constraints of one kind after the other
     removed.sort_by_key(|id| before.by_id(id).map(|it| before.name(it)));
     let mut told = Told::default();

@@ -10,9 +10,9 @@ mod operations;
 mod parameters;
 mod update;
 
-pub use agent::{agent_named, agent_of, without_metadata};
+pub use agent::{agent_named, agent_of, with_tracing, without_metadata};
 pub use clones::{clone, unclone};
-pub use create::{create, create_connection, names_of_remote_nodes};
+pub use create::{Typed, create, create_connection, names_of_remote_nodes};
 pub use family::{ACCEPTS_DEVICE, Family};
 pub use groups::{group_add, group_list, group_remove};
 pub use op::operation;

@@ -66,6 +66,11 @@ pub(super) fn read(words: &[String]) -> Result<Vec<Operation>> {
     }
     let read = |(name, options): (String, Vec<String>)| {
         let mut options: BTreeMap<String, String> = pairs(&options)?.into_iter().collect();
+        if let Some(other) = options.remove("name").filter(|other| *other != name) {
+            return Err(
+                format!("duplicate option 'name' with different values '{name}' and '{other}'").into()
+            );
+        }
         if let Some(role) = options.get_mut("role") {
             *role = in_full(role);
         }

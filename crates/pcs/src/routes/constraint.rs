@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 use crate::listing::{Detail, Expired};
+use crate::recreate::Part;
 use crate::words::{Failure, Result};
 use crate::{Context, constraint, listing, print_lines, strs};
 
@@ -40,11 +41,13 @@ impl Context<'_> {
     fn list_constraints(&self, only: Option<listing::Family>, names: &[&str]) -> Result<ExitCode> {
         let detail =
             Detail { ids: self.options.flag("--full"), expired: Expired::asked(self.options.flag("--all")) };
-        let configuration = self.configuration()?;
         match names {
-            [] => print_lines(&listing::constraints(&configuration, only, detail)),
+            [] => self.list(Part::Constraints(only), |it| Ok(listing::constraints(it, only, detail))),
+            _ if self.options.output_format.as_deref().is_some_and(|format| format != "text") => {
+                Err("only the text format can be grouped by resources or nodes".into())
+            }
             [by, names @ ..] if only == Some(listing::Family::Location) => {
-                print_lines(&listing::locations(&configuration, *by == "nodes", names, detail))
+                print_lines(&listing::locations(&self.configuration()?, *by == "nodes", names, detail))
             }
             _ => Err(Failure::words()),
         }
@@ -54,7 +57,7 @@ impl Context<'_> {
         let force = self.options.force;
         let live = self.options.file.is_none();
         match strs(words).as_slice() {
-            ["add", _, _, _, _, ..] => {
+            ["add", _, _, _, ..] => {
                 self.change(|configuration| constraint::location_add(configuration, &words[1..], force, live))
             }
             ["add", ..] => Err(Failure::words()),

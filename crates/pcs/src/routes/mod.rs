@@ -10,11 +10,12 @@ use std::process::ExitCode;
 
 use change::Configuration;
 
+use super::recreate::Part;
 use super::resource::{self as resources, Family};
 use super::words::Result;
 use super::{Context, live, print_lines, print_told, recreate, show};
 
-/// What both kinds of resources have.
+/// What several groups of commands share.
 impl Context<'_> {
     pub(crate) fn delete_resources(&self, ids: &[String], family: Family) -> Result<ExitCode> {
         self.keep_means(ids)?;
@@ -28,6 +29,24 @@ impl Context<'_> {
             .edit("pcs", |configuration: &mut Configuration| resources::delete(configuration, ids, family))?;
         print_told(&told);
         Ok(ExitCode::SUCCESS)
+    }
+
+    /// Prints a part of the configuration in the format that is asked for.
+    fn list(
+        &self,
+        part: Part<'_>,
+        text: impl FnOnce(&Configuration) -> Result<Vec<String>>,
+    ) -> Result<ExitCode> {
+        let configuration = self.configuration()?;
+        // also for other formats: it refuses names that are not there
+        let text = text(&configuration)?;
+        let with_expired = self.options.flag("--all") || self.options.flag("--no-expire-check");
+        let elements = part.elements(&configuration, with_expired);
+        print_lines(&match self.options.output_format.as_deref() {
+            Some("cmd") => recreate::some(&configuration, &elements),
+            Some("json") => vec![part.object(&configuration, &elements).to_string()],
+            _ => text,
+        })
     }
 
     fn show_resources(&self, ids: &[String], fence_devices: bool) -> Result<ExitCode> {

@@ -6,12 +6,13 @@ use std::process::ExitCode;
 use change::Configuration;
 use change::catalog::{AgentName, Catalog};
 
+use crate::recreate::Part;
 use crate::resource::{self, Family};
 use crate::wording::Told;
 use crate::words::{Failure, Result};
 use crate::{
-    Context, bundle, defaults, describe, disable, live, machine, moves, print_lines, print_told, property,
-    relations, relocate, stonith, strs,
+    Context, bundle, by_hand, defaults, describe, disable, failures, live, machine, moves, print_lines,
+    print_told, property, relations, relocate, stonith, strs,
 };
 
 impl Context<'_> {
@@ -24,7 +25,7 @@ impl Context<'_> {
             ["op", "defaults", ..] => self.defaults("op_defaults", &words[2..]),
             ["op", verb, ..] => self.operation(verb, &words[2..], Family::Resource),
             ["defaults", ..] => self.defaults("rsc_defaults", &words[1..]),
-            ["delete" | "remove", _] => self.delete_resources(&words[1..], Family::Resource),
+            ["delete" | "remove", _, ..] => self.delete_resources(&words[1..], Family::Resource),
             ["enable", ids @ ..] => self.change_running(ids, Some(true), |configuration| {
                 resource::set_enabled(configuration, &words[1..], true, Family::Resource)
             }),
@@ -51,15 +52,16 @@ impl Context<'_> {
             ["status", filter @ ..] if !filter.is_empty() || options.flag("--hide-inactive") => {
                 live::print_some_resources(&mut self.session()?, options, filter, false)
             }
+            [] if options.flag("--hide-inactive") => {
+                live::print_some_resources(&mut self.session()?, options, &[], false)
+            }
             [] | ["status"] => live::print_resource_status(&mut self.session()?, false),
             ["move", rest @ ..] => moves::move_resource(self, rest),
             ["move-with-constraint", rest @ ..] => moves::move_with_constraint(self, rest),
             ["ban", rest @ ..] => moves::ban(self, rest),
             ["clear", rest @ ..] => moves::clear(self, rest),
-            ["cleanup" | "refresh", ..] => {
-                live::cleanup(&mut self.session()?, options, &words[0], &words[1..])
-            }
-            ["failcount", rest @ ..] => live::failcount(self, rest),
+            [verb @ ("cleanup" | "refresh"), rest @ ..] => failures::clear(self, verb, rest),
+            ["failcount", rest @ ..] => failures::show(self, rest),
             ["relations", id] => {
                 let configuration = self.configuration()?;
                 let mut told = Told::default();
@@ -70,10 +72,10 @@ impl Context<'_> {
                 print_told(&told);
                 Ok(ExitCode::SUCCESS)
             }
-            ["relocate", rest @ ..] => relocate::run(&mut self.session()?, rest),
+            ["relocate", ..] => relocate::run(self, &words[1..]),
             ["utilization", ..] => self.utilization(&words[1..]),
-            ["restart", rest @ ..] => live::restart(self, rest),
-            [verb, rest @ ..] if verb.starts_with("debug-") => live::debug(self, verb, rest),
+            ["restart", rest @ ..] => by_hand::restart(self, rest),
+            [verb, rest @ ..] if verb.starts_with("debug-") => by_hand::debug(self, verb, rest),
             ["list"] => self.list_agents(None, false),
             ["list", filter] => self.list_agents(Some(filter), false),
             ["describe", agent] => {
@@ -227,7 +229,9 @@ impl Context<'_> {
     pub(super) fn defaults(&self, section: &str, words: &[String]) -> Result<ExitCode> {
         let options = self.options;
         match strs(words).as_slice() {
-            [] | ["config"] => print_lines(&defaults::listed(&self.configuration()?, section, options)),
+            [] | ["config"] => {
+                self.list(Part::Defaults(section), |it| Ok(defaults::listed(it, section, options)))
+            }
             ["update", ..] => {
                 self.change(|configuration| defaults::update_only(configuration, section, &words[1..]))
             }

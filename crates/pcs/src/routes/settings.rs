@@ -6,12 +6,14 @@ use change::Configuration;
 use commands::Problem;
 
 use super::constraint::outdated;
+use crate::recreate::Part;
 use crate::words::{Failure, Result};
 use crate::{Context, alert, listing, machine, print_lines, property, sbd, strs, tag};
 
 impl Context<'_> {
     pub(crate) fn property(&self, words: &[String]) -> Result<ExitCode> {
         let force = self.options.force;
+        let known = |names: &[&str]| listing::known_properties(names, self.options.flag("--full"));
         match strs(words).as_slice() {
             ["set", rest @ ..] if !rest.is_empty() => {
                 sbd::check_property(&mut self.session()?, rest, force)?;
@@ -20,8 +22,12 @@ impl Context<'_> {
             ["unset", _, ..] => {
                 self.change(|configuration| property::unset(configuration, &words[1..], force))
             }
-            ["defaults", names @ ..] => print_lines(&listing::property_defaults(names)),
-            ["describe", names @ ..] => print_lines(&listing::described(names)?),
+            ["defaults", names @ ..] => print_lines(&listing::property_defaults(&known(names)?)),
+            ["describe", names @ ..] => match self.options.output_format.as_deref() {
+                Some("json") if names.is_empty() => machine::property_metadata(),
+                None | Some("text") => print_lines(&listing::described(&known(names)?)),
+                Some(_) => Err("properties are described as 'text', or all of them as 'json'".into()),
+            },
             ["get_cluster_properties_definition"] => machine::properties(),
             [] | ["config"] => self.list_properties(None),
             ["config", name] => self.list_properties(Some(name)),
@@ -44,13 +50,15 @@ impl Context<'_> {
         if (all || defaults) && name.is_some() {
             return Err("you cannot specify a property when using --all or --defaults".into());
         }
-        let configuration = self.configuration()?;
+        if self.options.output_format.is_some() && (all || defaults || name.is_some()) {
+            return Err("'--output-format' cannot be used with a property, '--all' or '--defaults'".into());
+        }
         let wanted = match (all, defaults) {
             (true, _) => listing::Properties::All,
             (_, true) => listing::Properties::Defaults,
             _ => name.map_or(listing::Properties::Set, listing::Properties::One),
         };
-        print_lines(&listing::properties(&configuration, wanted))
+        self.list(Part::Properties, |it| Ok(listing::properties(it, wanted)))
     }
 
     pub(crate) fn node(&self, words: &[String]) -> Result<ExitCode> {
@@ -64,9 +72,9 @@ impl Context<'_> {
                 let tag = if *what == "attribute" { "instance_attributes" } else { "utilization" };
                 print_lines(&listing::nodes(&self.configuration()?, tag, rest.first().copied(), name)?)
             }
-            ["attribute", ..] => {
-                self.change(|configuration| property::node_attribute(configuration, &words[1..]))
-            }
+            ["attribute", ..] => self.change(|configuration| {
+                property::node_attribute(configuration, &words[1..], self.options.force)
+            }),
             ["utilization", ..] => {
                 self.change(|configuration| property::node_utilization(configuration, &words[1..]))
             }
@@ -118,11 +126,13 @@ impl Context<'_> {
     }
 
     fn list_tags(&self, names: &[&str]) -> Result<ExitCode> {
-        let lines = tag::list(&self.configuration()?, names)?;
-        if lines.is_empty() {
-            eprintln!(" No tags defined");
-        }
-        print_lines(&lines)
+        self.list(Part::Tags(names), |configuration| {
+            let lines = tag::list(configuration, names)?;
+            if lines.is_empty() && self.options.output_format.is_none() {
+                eprintln!(" No tags defined");
+            }
+            Ok(lines)
+        })
     }
 
     pub(crate) fn alert(&self, words: &[String]) -> Result<ExitCode> {
@@ -143,7 +153,7 @@ impl Context<'_> {
                 self.change(|configuration| alert::recipient_delete(configuration, &words[2..]))
             }
             ["get_all_alerts"] => machine::alerts(&self.configuration()?),
-            [] | ["config"] => print_lines(&listing::alerts(&self.configuration()?)),
+            [] | ["config"] => self.list(Part::Alerts, |it| Ok(listing::alerts(it))),
             ["show"] => {
                 outdated("alert config");
                 print_lines(&listing::alerts(&self.configuration()?))

@@ -3,9 +3,10 @@
 use std::process::ExitCode;
 
 use super::resource::replaced;
+use crate::recreate::Part;
 use crate::resource::{self, Family};
 use crate::words::{Failure, Result};
-use crate::{Context, describe, levels, live, machine, print_lines, sbd, show, stonith, strs};
+use crate::{Context, describe, failures, levels, live, machine, print_lines, sbd, show, stonith, strs};
 
 impl Context<'_> {
     pub(crate) fn stonith(&self, words: &[String]) -> Result<ExitCode> {
@@ -17,7 +18,7 @@ impl Context<'_> {
             ["op", "defaults", ..] => self.defaults("op_defaults", &words[2..]),
             ["op", verb, ..] => self.operation(verb, &words[2..], Family::Stonith),
             ["defaults", ..] => self.defaults("rsc_defaults", &words[1..]),
-            ["delete" | "remove", _] => self.delete_resources(&words[1..], Family::Stonith),
+            ["delete" | "remove", _, ..] => self.delete_resources(&words[1..], Family::Stonith),
             ["enable", ids @ ..] => self.change_running(ids, Some(true), |configuration| {
                 resource::set_enabled(configuration, &words[1..], true, Family::Stonith)
             }),
@@ -27,7 +28,7 @@ impl Context<'_> {
                     resource::set_enabled(configuration, &words[1..], false, Family::Stonith)
                 })
             }
-            ["failcount", rest @ ..] => live::failcount(self, rest),
+            ["failcount", rest @ ..] => failures::show(self, rest),
             ["history", rest @ ..] => stonith::history(&mut self.session()?, rest),
             ["sbd", rest @ ..] => sbd::run(rest, options),
             ["level", ..] => self.levels(&words[1..]),
@@ -48,9 +49,7 @@ impl Context<'_> {
                 };
                 live::confirm_fenced(&mut self.session()?, options, node)
             }
-            ["cleanup" | "refresh", ..] => {
-                live::cleanup(&mut self.session()?, options, &words[0], &words[1..])
-            }
+            [verb @ ("cleanup" | "refresh"), rest @ ..] => failures::clear(self, verb, rest),
             ["get_fence_agent_info", names @ ..] => machine::agent(&self.catalog(), names, true),
             ["list"] => self.list_agents(None, true),
             ["list", filter] => self.list_agents(Some(filter), true),
@@ -77,7 +76,7 @@ impl Context<'_> {
 
     fn levels(&self, words: &[String]) -> Result<ExitCode> {
         match strs(words).as_slice() {
-            [] | ["config"] => print_lines(&show::levels(&self.configuration()?)),
+            [] | ["config"] => self.list(Part::Levels, |it| Ok(show::levels(it))),
             ["verify"] => levels::verify(&self.configuration()?),
             ["add", _, _, _, ..] => {
                 self.change(|configuration| levels::add(configuration, &words[1..], self.options.force))

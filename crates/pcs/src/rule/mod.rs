@@ -53,23 +53,34 @@ type Pairs = Vec<(String, String)>;
 
 /// Reads the words of a location rule. A whole rule in quotes is one word.
 pub fn typed(words: &[String]) -> Result<Rule> {
+    check_length(words.iter().map(String::as_str))?;
     let apart: Vec<String> = match words {
         [one] if !one.contains(['(', ')']) => one.split_whitespace().map(str::to_owned).collect(),
         words => words.to_vec(),
     };
-    typed::read(&apart).map_err(|wrong| {
-        let failure: Failure =
-            format!("'{}' is not a valid rule expression: {wrong}", words.join(" ")).into();
-        match words {
-            [one] if one.contains(' ') && commands::hint::is_read() => failure
-                .with_hint("Write each word of the rule as one of the command, and quote only parentheses."),
-            _ => failure,
-        }
+    typed::read(&apart).or_else(|wrong| {
+        // as pcs 0.12 takes it: one text, with parentheses and quotes in it
+        let whole = if let [one] = words { parse(one).ok() } else { None };
+        let whole = whole.filter(|rule| rule.problems(&[Keyword::Attribute]).is_empty());
+        whole.ok_or_else(|| {
+            Failure::from(format!("'{}' is not a valid rule expression: {wrong}", words.join(" ")))
+        })
     })
+}
+
+/// Words and parentheses of one rule; the parsers recurse at most once for each.
+const LONGEST: usize = 1000;
+
+fn check_length<'t>(texts: impl Iterator<Item = &'t str>) -> Result<()> {
+    match texts.flat_map(|text| text.split(|it: char| it == '(' || it.is_whitespace())).nth(LONGEST) {
+        Some(_) => Err(format!("a rule has at most {LONGEST} words and parentheses").into()),
+        None => Ok(()),
+    }
 }
 
 /// Reads an expression. The error shows where it is not understood.
 pub fn parse(text: &str) -> Result<Rule> {
+    check_length(std::iter::once(text))?;
     let tokens = tokens(text);
     let mut reader = Reader { tokens: &tokens, at: 0, end: text.chars().count() + 1 };
     match reader.joined() {

@@ -51,6 +51,16 @@ pub fn asked(group: &str, words: &[&str]) -> String {
     text_of(group).map_or_else(main, |text| of_route(text, words))
 }
 
+/// The first words of all commands.
+pub fn groups() -> impl Iterator<Item = &'static str> {
+    GROUPS.iter().map(|(name, _)| *name)
+}
+
+/// How the commands of a group are written.
+pub fn entries(group: &str) -> impl Iterator<Item = &'static str> {
+    text_of(group).into_iter().flat_map(str::lines).filter(|line| is_entry(line)).map(str::trim)
+}
+
 fn text_of(group: &str) -> Option<&'static str> {
     GROUPS.iter().find(|(name, _)| *name == group).map(|(_, text)| *text)
 }

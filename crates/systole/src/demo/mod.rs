@@ -35,14 +35,19 @@ pub struct Arguments {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// End a node's daemon with SIGKILL, as a crash would
+    #[command(after_help = "Examples:\n  systole demo kill node2")]
     Kill { node: String },
     /// Start a node that is down
+    #[command(after_help = "Examples:\n  systole demo start node2")]
     Start { node: String },
     /// Cut a node off from the others
+    #[command(after_help = "Examples:\n  systole demo cut node2")]
     Cut { node: String },
     /// Connect a node that was cut off; if it was fenced meanwhile, 'start' brings it back
+    #[command(after_help = "Examples:\n  systole demo heal node2")]
     Heal { node: String },
     /// End all nodes and everything that they started
+    #[command(after_help = "Examples:\n  systole demo stop")]
     Stop,
 }
 

@@ -20,7 +20,8 @@ pub enum Command {
     /// Prove that a node can be fenced, and write down when
     Test(test::Arguments),
     /// Show how each node can be fenced, when that was last proven, and what is missing
-    Status,
+    #[command(after_help = "Examples:\n  systole fence status --json")]
+    Status(crate::format::Format),
 }
 
 /// `systole fence …`.
@@ -28,7 +29,7 @@ pub fn run(command: &Command) -> ExitCode {
     let outcome = match command {
         Command::Setup(arguments) => setup::run(arguments),
         Command::Test(arguments) => test::run(arguments),
-        Command::Status => status(),
+        Command::Status(format) => status(format.is_json()),
     };
     match outcome {
         Ok(code) => code,
@@ -39,14 +40,15 @@ pub fn run(command: &Command) -> ExitCode {
     }
 }
 
-fn status() -> Result<ExitCode, Problem> {
+fn status(as_json: bool) -> Result<ExitCode, Problem> {
     let mut session = Session::open(None)?;
     let configuration = Configuration::new(session.cib()?);
     let (cib, _) = cib::Cib::from_document(&configuration.document);
     let overview = Overview::of(&configuration, &cib);
     let history = if session.is_live() { session.client()?.status()?.fencing } else { Vec::new() };
-    for line in overview.lines(&Outlook::of_cib(&cib).status, &history) {
-        println!("{line}");
+    match as_json {
+        true => println!("{:#}", overview.json(&history)),
+        false => println!("{}", overview.lines(&Outlook::of_cib(&cib).status, &history).join("\n")),
     }
     Ok(ExitCode::from(if overview.warnings().is_empty() { 0 } else { exit::ERROR }))
 }

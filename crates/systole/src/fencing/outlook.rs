@@ -63,6 +63,18 @@ impl<'a> Overview<'a> {
         gaps(&self.fences.devices, &self.nodes, self.watchdog, self.has_watchdog)
     }
 
+    /// For programs; `proven` is in seconds since 1970.
+    pub fn json(&self, history: &[Fencing]) -> serde_json::Value {
+        let node = |one: NodeOutlook| {
+            let levels: Vec<_> = one.ways.iter().map(|way| &way.devices).collect();
+            let proven = record::proven(self.configuration, &one.node, history).map(|proof| proof.at);
+            serde_json::json!({"node": one.node, "levels": levels, "proven": proven, "missing": one.missing})
+        };
+        let nodes: Vec<_> =
+            outlook(&self.fences.devices, &self.nodes, self.watchdog).into_iter().map(node).collect();
+        serde_json::json!({"enabled": self.enabled, "nodes": nodes, "warnings": self.warnings()})
+    }
+
     /// The lines of the section "Fencing"; `status` tells which devices are monitored, `history` what was done
     /// as far as the cluster knows.
     pub fn lines(&self, status: &Status, history: &[Fencing]) -> Vec<String> {

@@ -99,3 +99,94 @@ fn maintenance_has_a_reason_and_an_end() {
     );
     says(&run(&host, "systole doctor"), 2, "fencing is turned off");
 }
+
+#[test]
+fn the_cluster_ends_a_move_whose_command_is_gone() {
+    let host = Host::start(CONFIGURATION);
+    // all that such a command leaves
+    says(&run(&host, "pcs constraint location add cli-moving-A-to-node1 A node1"), 0, "");
+    crate::host::wait("the constraint to go", || (!host.cib().contains("cli-moving")).then_some(()));
+    says(&run(&host, "systole history"), 0, "cli-moving-A-to-node1 removed");
+    says(
+        &run(&host, "pcs resource ban A node1 lifetime=PT1H && systole status"),
+        0,
+        "A is banned from node1 until 2",
+    );
+}
+
+#[test]
+fn a_service_is_not_stopped_or_forgotten_in_vain() {
+    let host = Host::start(&CONFIGURATION.replace("stop-all-resources", "symmetric-cluster"));
+    let before = host.cib();
+    says(&run(&host, "pcs resource move A"), 1, "Unable to move resource 'A'");
+    assert_eq!(host.cib(), before);
+    says(&run(&host, "pcs resource restart A"), 0, "A successfully restarted");
+    // without a fence device nothing can be stopped
+    says(
+        &run(&host, "pcs property set stonith-enabled=true && systole status"),
+        0,
+        "1 problem: no fence device",
+    );
+    says(&run(&host, "pcs resource restart A"), 1, "Could not complete shutdown of A");
+    assert!(!host.cib().contains("target-role"));
+    says(&run(&host, "pcs resource delete A"), 1, "Unable to stop: A");
+}
+
+/// Version, configuration, attributes and events stay the same, whichever way a command would change them.
+#[test]
+fn a_dry_run_leaves_a_live_cluster_as_it_is() {
+    let host = Host::start(&CONFIGURATION.replace("stop-all-resources", "symmetric-cluster"));
+    // events of what anybody asked for name the user
+    let state = || (host.cib(), run(&host, "systole events | grep -c ' by '; attrd_updater -n a -Q").out);
+    let before = state();
+    for line in [
+        "pcs resource delete A",
+        "pcs resource restart A",
+        "pcs resource refresh A",
+        "pcs node standby node1",
+        "pcs stonith fence node1",
+        "systole crm resource stop A",
+        "systole crm node standby node1 reboot",
+        "systole crm configure property batch-limit=1",
+        "attrd_updater -n a -U 1",
+        "crm_attribute -N node1 -n a -v 1 -l reboot",
+        "crm_resource --fail -r A -N node1",
+        "crm_ticket -t T --grant --force",
+        "cibadmin --erase --force",
+        "systole maintenance on A --reason x",
+    ] {
+        says(&run(&host, &format!("{line} --dry-run")), 0, "Nothing was done");
+        assert_eq!(state(), before, "{line}");
+    }
+    for line in [
+        "systole crm resource sec A set a b",
+        "systole crm configure cib new x",
+        "pcs resource --full debug-stop A",
+    ] {
+        let answer = run(&host, &format!("{line} --dry-run"));
+        assert!(answer.code != 0 && answer.err.contains("cannot be tried"), "{line}: {answer:?}");
+    }
+}
+
+#[test]
+fn bash_completes_words_ids_agents_and_parameters() {
+    let host = Host::start(CONFIGURATION);
+    for (line, word, offered) in [
+        ("pcs resource relo", "relo", "relocate"),
+        ("pcs resource move A ", "", "node1"),
+        ("pcs resource create B ocf:pacemaker:Du", "Du", "Dummy"),
+        ("pcs resource update A fak", "fak", "fake="),
+        ("pcs resource cleanup node=n", "n", "node1"),
+        ("crm_resource -r ", "", "A"),
+        ("systole maintenance on ", "", "A node1"),
+        ("systole crm resource stop ", "", "A"),
+    ] {
+        let program = env!("CARGO_BIN_EXE_systole");
+        let script = format!(
+            "systole() {{ {program} \"$@\"; }}; eval \"$(systole completion)\"\n\
+             COMP_LINE='{line}' COMP_POINT=99 _systole x '{word}'; echo ${{COMPREPLY[@]}}"
+        );
+        host.tools.write("script", &script);
+        assert_eq!(host.run("bash script").out.trim(), offered, "{line}");
+    }
+}

@@ -203,10 +203,12 @@ fn wait_for(
 ) -> Result<bool, Problem> {
     let begun = Instant::now();
     loop {
-        if done(&Outlook::of(&session.cib()?)?) {
+        let outlook = Outlook::of(&session.cib()?)?;
+        if done(&outlook) {
             return Ok(true);
         }
-        if begun.elapsed() >= limit {
+        // with nothing planned it will not happen any more
+        if begun.elapsed() >= limit || outlook.unsettled().is_empty() {
             return Ok(false);
         }
         commands::clock::pause(PERIOD);

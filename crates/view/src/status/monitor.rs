@@ -425,6 +425,7 @@ fn attributes(status: &Status, sections: &Sections, items: &mut Items) {
                 } else {
                     plain
                 };
+                let (name, value) = (crate::plain::plain(name), crate::plain::plain(value));
                 items.with_markup(&format!("{name:<32}\t: {value:<10}{words}"), markup);
             }
         });

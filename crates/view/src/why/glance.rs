@@ -50,6 +50,10 @@ pub fn glance(cib: &Cib, now: Clock, facts: &Facts) -> Glance {
     for cause in nodes().filter_map(|node| of_node(&run.model, node).filter(|cause| by_itself(cause, node))) {
         causes.entry(cause).or_default();
     }
+    // also what runs is neither stopped nor recovered then
+    if run.model.options.fencing_enabled && !run.model.have_fencing && !run.model.top.is_empty() {
+        causes.entry(Cause::NoFenceDevice { option: run.fencing_option() }).or_default();
+    }
     let found =
         causes.into_iter().map(|(cause, names)| Finding { cause, resources: names.into_iter().collect() });
     let (wished, problems) = found.partition(|finding| is_wished(&finding.cause));

@@ -10,12 +10,17 @@ use crate::shell::{Done, Given, Shell, Trouble};
 
 /// `graph [dot [FILE [FORMAT]]]`: to the screen, to a file, or as a picture that Graphviz makes.
 pub fn graph(shell: &mut Shell, given: &Given<'_>) -> Done {
-    if let Some(kind) = given.word(0).filter(|kind| *kind != "dot") {
+    with_work(shell, |work, _| drawing(&work.edited, &given.texts()))
+}
+
+/// `[dot [FILE [FORMAT]]]` of a configuration.
+pub fn drawing(cib: &Document, words: &[&str]) -> Done {
+    if let Some(kind) = words.first().copied().filter(|kind| *kind != "dot") {
         return Err(Trouble::new(format!("graph type {kind} is not supported")));
     }
-    let drawing = with_work(shell, |work, _| Ok(draw(&work.edited)))?;
+    let drawing = draw(cib);
     let failed = |error: std::io::Error, what: &str| Trouble::new(format!("{what}: {error}"));
-    match (given.word(1), given.word(2)) {
+    match (words.get(1).copied(), words.get(2).copied()) {
         (None, _) => print!("{drawing}"),
         (Some(path), None | Some("dot")) => {
             std::fs::write(path, drawing).map_err(|error| failed(error, path))?;

@@ -7,7 +7,7 @@ use xml::Document;
 use super::change::is_running;
 use super::with_work;
 use crate::shell::{Done, Given, Shell, Trouble};
-use crate::work::{Work, replace_configuration};
+use crate::work::Work;
 use language::{Existing, Listed, Object, statements};
 
 pub fn load(shell: &mut Shell, given: &Given<'_>) -> Done {
@@ -18,13 +18,22 @@ pub fn load(shell: &mut Shell, given: &Given<'_>) -> Done {
         [method, _] => return Err(Trouble::new(format!("Unknown method {method}: replace, update or push"))),
         _ => return Err(Trouble::new("[xml] replace|update|push FILE is expected")),
     };
+    file(shell, method, path, as_xml)
+}
+
+/// `method` is `replace`, `update` or `push`.
+pub fn file(shell: &mut Shell, method: &str, path: &str, as_xml: bool) -> Done {
     let text = commands::text_file::read(path.as_ref());
     let text = text.map_err(|error| Trouble::new(format!("could not open {path}: {error}")))?;
     with_work(shell, |work, shell| {
         let before = work.edited.clone();
-        let all: Vec<Listed> = language::objects(&before);
+        let mut all: Vec<Listed> = language::objects(&before);
+        all.retain(|object| object.kind != "node");
         let outcome = if as_xml || text.trim_start().starts_with('<') {
-            from_xml(work, &text)
+            if method == "replace" {
+                language::erase(&mut work.edited);
+            }
+            from_xml(work, shell, if method == "push" { &all } else { &[] }, &text)
         } else {
             let own = objects(&text, shell)?;
             match method {
@@ -33,10 +42,7 @@ pub fn load(shell: &mut Shell, given: &Given<'_>) -> Done {
                     language::erase(&mut work.edited);
                     work.put_objects(own, Existing::Replace, shell).map_err(Trouble::from)
                 }
-                _ => {
-                    let kept = all.iter().filter(|object| object.kind != "node").cloned().collect::<Vec<_>>();
-                    exchange(work, shell, &kept, own, Existing::Merge)
-                }
+                _ => exchange(work, shell, &all, own, Existing::Merge),
             }
         };
         outcome.map_err(|trouble| {
@@ -46,9 +52,50 @@ pub fn load(shell: &mut Shell, given: &Given<'_>) -> Done {
     })
 }
 
-fn from_xml(work: &mut Work, text: &str) -> Done {
-    let new = Document::parse(text).map_err(|error| Trouble::new(error.to_string()))?;
-    replace_configuration(&mut work.edited, &new);
+/// The objects of a CIB or of its `configuration` are taken; those of `old` that it does not have go.
+fn from_xml(work: &mut Work, shell: &Shell, old: &[Listed], text: &str) -> Done {
+    let mut new = Document::parse(text.trim_start()).map_err(|error| Trouble::new(error.to_string()))?;
+    if new.name(new.root()) == "configuration" {
+        let part = std::mem::replace(&mut new, Document::new("cib"));
+        new.import(new.root(), None, &part, part.root());
+    }
+    let configuration = new.child(new.root(), "configuration");
+    let configuration = configuration.ok_or_else(|| Trouble::new("<cib> or <configuration> is expected"))?;
+    let staying = language::objects(&new);
+    let is_among = |all: &[Listed], it: &Listed| {
+        all.iter().any(|one| one.id == it.id && (one.kind == "node") == (it.kind == "node"))
+    };
+    language::merge(&mut work.edited, &new, configuration);
+    let now = language::objects(&work.edited);
+    let gone: Vec<&Listed> = now.iter().filter(|it| is_among(old, it) && !is_among(&staying, it)).collect();
+    refuse_running(work, &gone)?;
+    work.delete(&gone, shell)
+}
+
+fn refuse_running(work: &Work, gone: &[&Listed]) -> Done {
+    let running: Vec<&str> =
+        gone.iter().map(|object| object.id.as_str()).filter(|id| is_running(&work.edited, id)).collect();
+    match running.is_empty() {
+        true => Ok(()),
+        false => Err(Trouble::new(format!("Cannot delete running resources: {}", running.join(", ")))),
+    }
+}
+
+/// Refuses new constraints on resources that are not there.
+fn refuse_dangling(before: &Document, after: &Document) -> Done {
+    let all = language::objects(after);
+    for constraint in language::select(after, before, &["changed"]).unwrap_or_default() {
+        let element = after.element(constraint.element);
+        let plain = ["rsc", "with-rsc", "first", "then"].into_iter().filter_map(|name| element.attr(name));
+        let in_sets =
+            element.descendants().filter(|it| it.name() == "resource_ref").filter_map(|it| it.attr("id"));
+        if let Some(id) = plain.chain(in_sets).find(|id| !all.iter().any(|object| object.id == *id)) {
+            return Err(Trouble::general(format!(
+                "constraint {} references a resource {id} which doesn't exist",
+                constraint.id
+            )));
+        }
+    }
     Ok(())
 }
 
@@ -72,7 +119,7 @@ fn objects(text: &str, shell: &Shell) -> Result<Vec<Object>, Trouble> {
 pub fn instead(work: &mut Work, shell: &Shell, chosen: &[Listed], text: &str) -> Done {
     let before = work.edited.clone();
     let outcome = if text.trim_start().starts_with('<') {
-        from_xml(work, text)
+        from_xml(work, shell, chosen, text)
     } else {
         let new = objects(text, shell)?;
         let locked: Vec<String> = language::objects(&before)
@@ -82,10 +129,13 @@ pub fn instead(work: &mut Work, shell: &Shell, chosen: &[Listed], text: &str) ->
             .map(|object| object.id)
             .collect();
         if !locked.is_empty() {
-            return Err(Trouble::new(format!("Elements {} already exist", locked.join(", "))));
+            return Err(Trouble::general(format!("Elements {} already exist", locked.join(", "))));
         }
+        // what follows is about no line of the script
+        shell.say.at_line(None);
         exchange(work, shell, chosen, new, Existing::Replace)
     };
+    let outcome = outcome.and_then(|()| refuse_dangling(&before, &work.edited));
     if outcome.is_err() {
         work.edited = before;
     }
@@ -95,18 +145,11 @@ pub fn instead(work: &mut Work, shell: &Shell, chosen: &[Listed], text: &str) ->
 fn exchange(work: &mut Work, shell: &Shell, old: &[Listed], new: Vec<Object>, existing: Existing) -> Done {
     let stays = |object: &Listed| new.iter().any(|new| new.names(object));
     let gone: Vec<&Listed> = old.iter().filter(|object| !stays(object)).collect();
-    let running: Vec<&str> = gone
-        .iter()
-        .filter(|object| is_running(&work.edited, &object.id))
-        .map(|object| object.id.as_str())
-        .collect();
-    if !running.is_empty() {
-        return Err(Trouble::new(format!("Cannot delete running resources: {}", running.join(", "))));
-    }
+    refuse_running(work, &gone)?;
     // what holds others goes first, so that they are free for other places
     let (holders, others): (Vec<&Listed>, Vec<&Listed>) =
         gone.into_iter().partition(|object| !matches!(object.kind.as_str(), "primitive" | "rsc_template"));
     work.delete(&holders, shell)?;
-    work.put_objects(new, existing, shell)?;
+    work.put_objects(new, existing, shell).map_err(|fault| Trouble::general(fault.message))?;
     work.delete(&others, shell)
 }

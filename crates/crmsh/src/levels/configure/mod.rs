@@ -14,7 +14,10 @@ use crate::work::Work;
 use language::{Fault, Place};
 
 pub use assist::COMMANDS as ASSIST;
+pub use graph::drawing;
+pub use load::file as load_file;
 pub use timeouts::run as validated;
+pub use view::run_editor;
 
 const fn object(name: &'static str, words: &'static str, about: &'static str) -> Command {
     Command { name, other: &[], words, least: 0, about, run: put, is_object: true }
@@ -128,7 +131,14 @@ pub const COMMANDS: &[Command] = &[
         state::simulate,
     ),
     command("graph", &[], "[dot [FILE [FORMAT]]]", 0, "a drawing of it, for Graphviz", graph::graph),
-    command("template", &[], "…", 0, "not there: 'script' has wizards instead", absent),
+    command(
+        "_test",
+        &[],
+        "",
+        0,
+        "check that containers have members and ids are unique",
+        state::check_structure,
+    ),
     command("rsctest", &[], "RSC…", 1, "not there: it needs a login on other hosts", absent),
     command("schema", &[], "[SCHEMA]", 0, "the schema of the configuration", state::schema),
     command("upgrade", &[], "[force]", 0, "to the newest schema", state::upgrade),
@@ -143,13 +153,10 @@ pub const COMMANDS: &[Command] = &[
 ];
 
 /// What the field's shell has and this one has not.
-fn absent(_: &mut Shell, given: &Given<'_>) -> Done {
-    Err(Trouble::new(match given.name() {
-        "template" => "templates are no part of Systole; 'crm script list' has wizards for the same services",
-        _ => {
-            "this needs a login on other hosts, which Systole has not; 'crm_resource --force-check' tests here"
-        }
-    }))
+fn absent(_: &mut Shell, _: &Given<'_>) -> Done {
+    Err(Trouble::new(
+        "this needs a login on other hosts, which Systole has not; 'crm_resource --force-check' tests here",
+    ))
 }
 
 /// The copy that is being edited, for as long as `change` works on it.

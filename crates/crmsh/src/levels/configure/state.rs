@@ -4,6 +4,7 @@ use cib::options::{CLUSTER_OPTIONS, OptionKind, find};
 use cib::value::parse_boolean;
 
 use super::with_work;
+use crate::scratch::Scratch;
 use crate::shell::{Done, Given, Shell, Trouble};
 use crate::work::{Committed, Work};
 use crate::{columns, own};
@@ -32,6 +33,25 @@ pub fn verify(shell: &mut Shell, _: &Given<'_>) -> Done {
     with_work(shell, |work, shell| if work.verify(shell) { Ok(()) } else { Err(Trouble::told()) })
 }
 
+/// Whether each container has members, and each object its own id.
+pub fn check_structure(shell: &mut Shell, _: &Given<'_>) -> Done {
+    with_work(shell, |work, _| {
+        let mut ids = std::collections::BTreeSet::new();
+        for object in language::objects(&work.edited) {
+            let is_container = matches!(object.kind.as_str(), "group" | "clone" | "ms");
+            if is_container
+                && !work.edited.element(object.element).descendants().any(|it| it.name() == "primitive")
+            {
+                return Err(Trouble::general(format!("{} {} is empty", object.kind, object.id)));
+            }
+            if !ids.insert((matches!(object.kind.as_str(), "node" | "acl_target"), object.id.clone())) {
+                return Err(Trouble::general(format!("{} is there twice", object.id)));
+            }
+        }
+        Ok(())
+    })
+}
+
 pub fn refresh(shell: &mut Shell, _: &Given<'_>) -> Done {
     let changed = shell.work.as_ref().is_some_and(Work::is_changed);
     if !changed || !shell.interactive || shell.ask("All changes will be dropped. Do you want to proceed") {
@@ -51,23 +71,15 @@ pub fn simulate(shell: &mut Shell, given: &Given<'_>) -> Done {
             "nograph, scores, utilization, actions or v… is expected, not '{word}'"
         )));
     }
-    with_work(shell, |work, shell| {
-        let failed = |error: std::io::Error| Trouble::new(error.to_string());
-        let file = tempfile::Builder::new().suffix(".xml").tempfile().map_err(failed)?;
-        std::fs::write(file.path(), work.edited.to_string()).map_err(failed)?;
-        let path = file.path().to_string_lossy().into_owned();
-        let mut options = vec!["-S", "-x", &path];
-        options.extend(words.contains(&"scores").then_some("-s"));
-        options.extend(words.contains(&"utilization").then_some("-U"));
-        if words.contains(&"actions") {
-            actions(shell, &own::ask("crm_simulate", &options).stdout);
-            return Ok(());
-        }
-        match own::run("crm_simulate", &options) {
-            0 => Ok(()),
-            _ => Err(Trouble::told()),
-        }
-    })
+    let file = Scratch::of(&crate::levels::cibstatus::supposed(shell)?)?;
+    let mut options = vec!["-S", "-x", file.path()];
+    options.extend(words.contains(&"scores").then_some("-s"));
+    options.extend(words.contains(&"utilization").then_some("-U"));
+    if words.contains(&"actions") {
+        actions(shell, &own::ask("crm_simulate", &options).stdout);
+        return Ok(());
+    }
+    crate::levels::ended(own::run("crm_simulate", &options))
 }
 
 /// Only what would be done, from the summary of the transition.

@@ -3,6 +3,7 @@
 use std::io::Write;
 use std::process::{Command, Stdio};
 
+use change::configuration::RESOURCE_TAGS;
 use xml::{Document, NodeId};
 
 use super::{load, with_work};
@@ -16,6 +17,23 @@ struct Chosen {
     objects: Vec<Listed>,
     /// Names of values that are shown as stars.
     hidden: Vec<String>,
+}
+
+impl Chosen {
+    /// XML shows a member inside its container, so the whole container is edited.
+    fn for_editing(mut self, work: &Work) -> Chosen {
+        let cib = &work.edited;
+        let top = |it: &Listed| {
+            let containers =
+                cib.ancestors(it.element).take_while(|it| RESOURCE_TAGS.contains(&cib.name(*it)));
+            containers.last().unwrap_or(it.element)
+        };
+        if self.as_xml {
+            let tops: Vec<NodeId> = self.objects.iter().map(top).collect();
+            self.objects = language::objects(cib).into_iter().filter(|it| tops.contains(&top(it))).collect();
+        }
+        self
+    }
 }
 
 fn chosen(work: &Work, shell: &Shell, words: &[&str]) -> Result<Chosen, Trouble> {
@@ -107,7 +125,7 @@ pub fn save(shell: &mut Shell, given: &Given<'_>) -> Done {
 pub fn filter(shell: &mut Shell, given: &Given<'_>) -> Done {
     let words = given.texts();
     with_work(shell, |work, shell| {
-        let chosen = chosen(work, shell, &words[1..])?;
+        let chosen = chosen(work, shell, &words[1..])?.for_editing(work);
         let mut before = text(work, shell, &chosen, &[]);
         if !chosen.as_xml {
             before = before.replace(" \\\n\t", " ").replace(" \\\n", " ");
@@ -142,21 +160,26 @@ fn through(program: &str, text: &str) -> Result<String, Trouble> {
     String::from_utf8(output.stdout).map_err(|_| Trouble::new(format!("'{program}' gave no UTF-8 text")))
 }
 
+pub fn run_editor(shell: &Shell, file: &std::path::Path) -> Done {
+    let words = format!("{} \"$1\"", shell.settings.editor());
+    Command::new("sh").args(["-c", &words, "crm"]).arg(file).status()?;
+    Ok(())
+}
+
 pub fn edit(shell: &mut Shell, given: &Given<'_>) -> Done {
     if !std::io::IsTerminal::is_terminal(&std::io::stdin()) {
         shell.say.info("edit not allowed in batch mode");
         return Err(Trouble::told());
     }
     with_work(shell, |work, shell| {
-        let chosen = chosen(work, shell, &given.texts())?;
+        let chosen = chosen(work, shell, &given.texts())?.for_editing(work);
         let shown = text(work, shell, &chosen, &[]);
         let failed = |error: std::io::Error| Trouble::new(format!("the editor: {error}"));
         let suffix = if chosen.as_xml { ".xml" } else { ".crm" };
         let file = tempfile::Builder::new().suffix(suffix).tempfile().map_err(failed)?;
         std::fs::write(file.path(), &shown).map_err(failed)?;
         loop {
-            let words = format!("{} \"$1\"", shell.settings.editor());
-            Command::new("sh").args(["-c", &words, "crm"]).arg(file.path()).status().map_err(failed)?;
+            run_editor(shell, file.path())?;
             let text = std::fs::read_to_string(file.path()).map_err(failed)?;
             if text == shown {
                 return Ok(());

@@ -71,10 +71,12 @@ pub fn trace(shell: &mut Shell, given: &Given<'_>) -> Done {
     let is_probe = wanted.interval.is_none_or(|interval| cib::value::parse_interval(interval) == Some(0));
     match wanted.operation {
         None => {
+            let mut added = 0;
             for name in ["start", "stop"] {
                 let is_there = found.iter().any(|one| work.edited.attribute(*one, "name") == Some(name));
                 if !is_there {
-                    found.push(add(&mut work.edited, element, id, name));
+                    found.insert(added, add(&mut work.edited, element, id, name));
+                    added += 1;
                 }
             }
         }
@@ -89,6 +91,10 @@ pub fn trace(shell: &mut Shell, given: &Given<'_>) -> Done {
         Some(_) => {}
     }
     for operation in found {
+        // the crm shell lists what it has changed last
+        if let Some(list) = work.edited.parent(operation) {
+            work.edited.move_to(operation, list, None);
+        }
         set(&mut work.edited, operation, "trace_ra", "1");
         if let Some(folder) = wanted.folder {
             set(&mut work.edited, operation, "trace_dir", folder);

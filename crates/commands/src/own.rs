@@ -1,8 +1,8 @@
-//! The classic tools of this program, as commands of the shell use them.
+//! The classic tools of this program, as the dialects use them.
 
 use std::process::{Command, Stdio};
 
-use commands::{itself, trial};
+use crate::{itself, trial};
 
 /// How a tool ended.
 pub struct Ended {
@@ -18,7 +18,7 @@ fn command(name: &str, words: &[&str]) -> std::io::Result<Command> {
     Ok(command)
 }
 
-/// Runs a tool whose answer is the shell's answer; its exit code.
+/// Runs a tool whose answer is the command's answer; its exit code.
 pub fn run(name: &str, words: &[&str]) -> u8 {
     let status = command(name, words).and_then(|mut command| command.status());
     trial::take_back();
@@ -28,6 +28,7 @@ pub fn run(name: &str, words: &[&str]) -> u8 {
 /// Runs a tool and keeps its answer.
 pub fn ask(name: &str, words: &[&str]) -> Ended {
     let output = command(name, words).and_then(|mut command| command.stdin(Stdio::null()).output());
+    trial::take_back();
     match output {
         Ok(output) => Ended {
             code: output.status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(1),
