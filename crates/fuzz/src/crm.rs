@@ -6,7 +6,7 @@ use xml::Document;
 use crate::random::Random;
 use crate::target::{Features, template};
 
-struct Nobody;
+pub(crate) struct Nobody;
 
 impl Agents for Nobody {
     fn find(&self, _: &str) -> Option<(String, Option<String>)> {

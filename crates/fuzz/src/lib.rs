@@ -11,6 +11,7 @@ pub mod corpus;
 pub mod cpu;
 pub mod crm;
 pub mod large;
+pub mod lines;
 pub mod memory;
 pub mod minimize;
 pub mod mutate;

@@ -4,7 +4,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use fuzz::run::{Bounds, Length, feed_once, run, run_nets, save};
-use fuzz::{Target, corpus, cpu, large, memory, minimize, target};
+use fuzz::{Target, corpus, cpu, large, lines, memory, minimize, target};
 
 #[global_allocator]
 static ALLOCATOR: memory::Counting = memory::Counting;
@@ -12,6 +12,7 @@ static ALLOCATOR: memory::Counting = memory::Counting;
 const HELP: &str = "\
 fuzz TARGET [--seconds N] [--seed N] [--cuts]   feed mutated inputs (60 s; seed 1)
 fuzz plan --nets N [--seed N]                   feed clusters with dense constraints and scores at all bounds
+fuzz pcs|crm --lines N [--seed N]               feed single lines to the parsers of that language
 fuzz TARGET --minimize FILE                     make an input smaller that makes the target panic
 fuzz TARGET FILE...                             feed these files
 fuzz TARGET --large MIB                         feed documents of this size in the shapes hardest to read
@@ -30,6 +31,7 @@ struct Arguments {
     minimize: bool,
     /// How many.
     nets: Option<usize>,
+    lines: Option<u64>,
     /// MiB.
     large: Option<usize>,
     files: Vec<String>,
@@ -40,6 +42,12 @@ fn main() -> ExitCode {
     if words.iter().any(|word| word == "--help" || word == "-h") {
         print!("{HELP}");
         return ExitCode::SUCCESS;
+    }
+    if let Some((name, rest)) = words.split_first()
+        && let Some(dialect) = lines::Dialect::parse(name)
+        && let Some(Arguments { lines: Some(count), seed, .. }) = parse(rest)
+    {
+        return feed_lines(dialect, seed, count);
     }
     let parsed = words.split_first().and_then(|(name, rest)| Some((Target::parse(name)?, parse(rest)?)));
     let Some((target, arguments)) = parsed else {
@@ -67,6 +75,7 @@ fn parse(words: &[String]) -> Option<Arguments> {
             "--seed" => arguments.seed = words.next()?.parse().ok()?,
             "--cuts" => arguments.cuts = true,
             "--minimize" => arguments.minimize = true,
+            "--lines" => arguments.lines = Some(words.next()?.parse().ok()?),
             "--nets" => arguments.nets = Some(words.next()?.parse().ok()?),
             "--large" => arguments.large = Some(words.next()?.parse().ok()?),
             option if option.starts_with('-') => return None,
@@ -94,6 +103,18 @@ fn search(target: Target, arguments: &Arguments) -> bool {
         report.most_memory >> 20
     );
     found == 0 && (!arguments.cuts || cuts(arguments))
+}
+
+fn feed_lines(dialect: lines::Dialect, seed: u64, count: u64) -> ExitCode {
+    let stopwatch = cpu::Stopwatch::begin();
+    let report = lines::run(dialect, seed, count);
+    report.panics.iter().for_each(|line| println!("panics: {line}"));
+    if !report.panics.is_empty() {
+        return ExitCode::FAILURE;
+    }
+    let seconds = stopwatch.computed().as_secs_f64();
+    println!("{count} lines, {} accepted, none panicked; {seconds:.0} s of computing", report.accepted);
+    ExitCode::SUCCESS
 }
 
 fn search_nets(count: usize, seed: u64) -> bool {
