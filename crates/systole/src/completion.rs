@@ -11,6 +11,8 @@ use commands::{Session, own};
     after_help = "Examples:\n  . <(systole completion)      commands, options, ids, nodes and agents by Tab; the package does this"
 )]
 pub struct Arguments {
+    /// Only for this name of the program, such as pcs
+    name: Option<String>,
     /// Print what can stand at the end of this command line
     #[arg(long, value_name = "TEXT")]
     line: Option<String>,
@@ -29,7 +31,8 @@ _systole() {
 /// `own` describes Systole's commands, `classic` are the other names of the program.
 pub fn run(arguments: &Arguments, own: clap::Command, classic: &[&str]) -> ExitCode {
     let Some(line) = &arguments.line else {
-        println!("{SCRIPT}\ncomplete -o default -F _systole systole {}", classic.join(" "));
+        let names = arguments.name.clone().unwrap_or_else(|| format!("systole {}", classic.join(" ")));
+        println!("{SCRIPT}\ncomplete -o default -F _systole {names}");
         return ExitCode::SUCCESS;
     };
     let (typed, begun) = line.rsplit_once(' ').unwrap_or((line, ""));

@@ -45,6 +45,8 @@ cargo xtask COMMAND
                               'lab --help' lists the scenarios
   bench live [--runs N] [--idle SECONDS] [--only PART] [--reference]
                               three daemons on this machine: start, load, reaction, commands, rates, idle
+  bench dialects [--this PROGRAM]
+                              pcs and crm on a live cluster, beside Debian's on Pacemaker (root)
   bench tools [--runs N]      crm_mon, cibadmin, crm_attribute, crm_resource, side by side with the reference
   golden [--reference]        the recorded cases of the tools; --reference: record them anew from the
                               reference's tools on this machine, and this program's where they differ
@@ -91,6 +93,9 @@ fn main() -> ExitCode {
             Ok(options) => lab::run(&test::workspace_root(), &options),
             Err(message) => usage(&message),
         },
+        Some((&"bench", ["dialects", this @ ..])) if matches!(this, [] | ["--this", _]) => {
+            report::exit(lab::dialects::run(&test::workspace_root(), this.last().copied()))
+        }
         Some((&"bench", ["cases", options @ ..])) => match bench::cases::Options::parse(options) {
             Ok(options) => bench::cases::run(&test::workspace_root(), &options),
             Err(message) => usage(&message),

@@ -1,20 +1,16 @@
 //! Manual pages and shell completion, made from what each command says of itself.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use super::run_program;
 use super::tree::Tree;
 
-/// What may follow, by the words of a command line so far.
-type Completions = BTreeMap<String, BTreeSet<String>>;
-
 /// Writes a page and a completion for each name, and a page for each command of `systole` and `pcs`.
 pub fn write(tree: &Tree, binary: &Path, names: &[String]) -> Result<(), String> {
     for name in names {
-        let (mut completions, mut pages) = (Completions::new(), BTreeMap::<String, String>::new());
+        let mut pages = BTreeMap::<String, String>::new();
         for (line, help) in helps(binary, name)? {
-            complete(&mut completions, &line, &help);
             let text = pages.entry(line.split(' ').take(2).collect::<Vec<_>>().join("-")).or_default();
             match text.is_empty() {
                 true => text.push_str(help.trim_start()),
@@ -28,7 +24,7 @@ pub fn write(tree: &Tree, binary: &Path, names: &[String]) -> Result<(), String>
         }
         tree.write(
             &format!("usr/share/bash-completion/completions/{name}"),
-            &script(name, &completions),
+            &run_program(&binary.to_string_lossy(), &["completion", name])?,
             0o644,
         )?;
     }
@@ -90,46 +86,6 @@ fn commands(help: &str) -> Vec<Vec<&str>> {
         .collect()
 }
 
-fn complete(completions: &mut Completions, line: &str, help: &str) {
-    for words in commands(help) {
-        for (at, word) in words.iter().enumerate() {
-            completions
-                .entry([&[line], &words[..at]].concat().join(" "))
-                .or_default()
-                .insert((*word).to_owned());
-        }
-    }
-    let listed = help.lines().filter(|line| line.trim_start().starts_with('-'));
-    let options =
-        listed.filter_map(|line| line.split([' ', ',', '=', '[']).find(|word| word.starts_with("--")));
-    completions
-        .entry(line.to_owned())
-        .or_default()
-        .extend(options.filter(|word| is_word(word)).map(str::to_owned));
-}
-
-fn script(name: &str, completions: &Completions) -> String {
-    let case = |(line, words): (&String, &BTreeSet<String>)| {
-        format!("            '{line}') words='{}' ;;\n", words.iter().cloned().collect::<Vec<_>>().join(" "))
-    };
-    SCRIPT.replace("@CASES@", &completions.iter().map(case).collect::<String>()).replace("@NAME@", name)
-}
-
-const SCRIPT: &str = r#"# Completion of @NAME@ for bash.
-_systole_@NAME@() {
-    local line='' words='' word
-    for word in @NAME@ "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
-        [[ $word != -* ]] || continue
-        line=${line:+$line }$word
-        case $line in
-@CASES@            *) [[ $2 == -* ]] || words='' ;;
-        esac
-    done
-    COMPREPLY=($(compgen -W "$words" -- "$2"))
-}
-complete -o default -F _systole_@NAME@ @NAME@
-"#;
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -137,9 +93,6 @@ mod tests {
     #[test]
     fn a_help_gives_its_words_and_a_page() {
         let help = "x - does things\n\nCommands:\n  start  Begin\n\nOptions:\n  -a, --all=WHO  All\n      --quiet    Less\n";
-        let mut completions = Completions::new();
-        complete(&mut completions, "x", help);
-        assert!(script("x", &completions).contains("'x') words='--all --quiet start'"));
         let pcs = "Commands:\n    node add <name>\n        Adds one.\n\n    [status]\n";
         assert_eq!(commands(pcs), [vec!["node", "add"], vec!["status"]]);
         assert!(page("x", help).contains(".SH NAME\nx \\- does things\n"));

@@ -2,6 +2,7 @@
 
 mod agents;
 mod cluster;
+pub mod dialects;
 mod scenarios;
 mod watcher;
 mod witness;
