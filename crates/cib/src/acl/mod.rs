@@ -66,6 +66,12 @@ impl Rights {
         innermost.map(|node| modes.of(node)).min().unwrap_or(Mode::Denied)
     }
 
+    /// Whether any of the user's roles allows a change.
+    #[must_use]
+    pub fn writes_some(&self) -> bool {
+        self.permissions.granted.iter().any(|(mark, _)| mark & WRITE != 0)
+    }
+
     /// Whether the user may read whatever a CIB may hold.
     #[must_use]
     pub fn reads_all(&self) -> bool {
@@ -430,7 +436,9 @@ impl Check<'_> {
         let below_acls = || {
             std::iter::once(node).chain(self.new.ancestors(node)).any(|above| self.new.name(above) == "acls")
         };
-        self.new.attributes(node).all(|(name, _)| name == "id") && !below_acls()
+        // the id of a reference is its meaning: it puts a resource into a tag or a constraint
+        let is_reference = ["obj_ref", "resource_ref"].contains(&self.new.name(node));
+        self.new.attributes(node).all(|(name, _)| name == "id") && !is_reference && !below_acls()
     }
 }
 

@@ -158,6 +158,9 @@ fn a_new_element_may_bring_its_permission() {
         Ok("0.9.0".into())
     );
     assert_eq!(change(&mut cib, &modify(r#"<acl_role id="R2"/>"#)), Err(RefusalCode::Denied));
+    // nor is a reference scaffolding
+    let tag = r#"<configuration><tags><tag id="t"><obj_ref id="b"/></tag></tags></configuration>"#;
+    assert_eq!(change(&mut cib, &modify(tag)), Err(RefusalCode::Denied));
 }
 
 #[test]
