@@ -522,10 +522,14 @@ impl Node {
     ) -> crate::EventId {
         let causes = Vec::from_iter(self.journal.operation_ended(key));
         let entry = &result.entry;
+        // the history records a reload as a start (rule 4.3.10); the journal says what was run
+        let reload = ["reload", "reload-agent"]
+            .into_iter()
+            .find(|it| entry.key.strip_suffix("_0").is_some_and(|key| key.ends_with(it)));
         let kind = EventKind::OperationDone {
             node: self.name_of_any(&result.node),
             resource: result.resource.clone(),
-            action: entry.operation.clone(),
+            action: reload.unwrap_or(&entry.operation).to_owned(),
             interval: entry.interval,
             status: entry.status.text().to_owned(),
             exit_code: entry.exit_code,
