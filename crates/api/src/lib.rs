@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 
 pub use change::{Change, ChangesQuery, Difference, DifferenceKind, Patches, Undo, encoded, plain};
 pub use secret::sounds_secret;
-pub use session::{SESSION_HEADER, Session, SignIn};
+pub use session::{Rights, SESSION_HEADER, Session, SignIn};
 
 /// Path prefix of this version of the interface.
 pub const PREFIX: &str = "/v1";
@@ -241,9 +241,24 @@ pub struct Status {
     pub registered: Vec<FenceDevice>,
     /// Sequence number of the newest event of the journal.
     pub last_event: u64,
+    /// How long plans took since this daemon started.
+    #[serde(default)]
+    pub plans: PlanTimes,
     /// Open problems of this daemon: a damaged configuration file that was replaced, a full disk, …
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<String>,
+}
+
+/// Plans with actions, each timed until the cluster was settled or another plan took over.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct PlanTimes {
+    /// How many have ended.
+    pub count: u64,
+    /// Milliseconds of all of them.
+    pub total_ms: u64,
+    /// Milliseconds of the last one.
+    pub last_ms: u64,
 }
 
 /// How quorum comes about.

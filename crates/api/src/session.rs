@@ -41,3 +41,15 @@ impl fmt::Debug for Session {
         write!(f, "Session({:?})", self.user)
     }
 }
+
+/// `GET /v1/rights`: a summary of what access control allows the caller. Each request is still checked by itself.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Rights {
+    /// No part of the CIB is hidden.
+    pub read_all: bool,
+    /// Some part of it may be changed.
+    pub write_some: bool,
+    /// The right to write `/cib`.
+    pub write_all: bool,
+}

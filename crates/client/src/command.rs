@@ -19,7 +19,11 @@ pub(crate) fn line() -> Option<String> {
     let mut words = std::env::args_os().map(|word| word.to_string_lossy().into_owned());
     let program = words.next()?;
     let program = program.rsplit('/').next().unwrap_or(&program).to_owned();
-    let line = told(program, &words.collect::<Vec<_>>());
+    header(&told(program, &words.collect::<Vec<_>>()))
+}
+
+/// A command as a header can carry it.
+pub(crate) fn header(line: &str) -> Option<String> {
     let mut end = line.len().min(LONGEST);
     while !line.is_char_boundary(end) {
         end -= 1;

@@ -26,6 +26,8 @@ pub(crate) struct Connection {
     path: PathBuf,
     /// Key of the session whose user asks.
     pub(crate) session: Option<String>,
+    /// What the history records instead of the command line, encoded.
+    pub(crate) command: Option<String>,
 }
 
 impl Connection {
@@ -33,7 +35,7 @@ impl Connection {
         let stream = UnixStream::connect(path).await.map_err(|error| refused(path, &error))?;
         let (sender, driver) = handshake(TokioIo::new(stream)).await.map_err(|error| broken(path, error))?;
         tokio::spawn(driver);
-        Ok(Connection { sender, path: path.to_path_buf(), session: None })
+        Ok(Connection { sender, path: path.to_path_buf(), session: None, command: None })
     }
 
     /// One exchange; the whole answer, or the problem that the node sent.
@@ -45,7 +47,7 @@ impl Connection {
     ) -> Result<Vec<u8>> {
         if self.sender.ready().await.is_err() {
             let anew = Connection::open(&self.path).await?;
-            *self = Connection { session: self.session.take(), ..anew };
+            *self = Connection { session: self.session.take(), command: self.command.take(), ..anew };
         }
         let answer = self.exchange(method, target, body).await?;
         let status = answer.status();
@@ -75,7 +77,7 @@ impl Connection {
         if let Some(program) = program() {
             request = request.header("user-agent", program);
         }
-        if let Some(command) = crate::command::line() {
+        if let Some(command) = self.command.clone().or_else(crate::command::line) {
             request = request.header(api::COMMAND_HEADER, command);
         }
         if let Some(login) = crate::command::login() {

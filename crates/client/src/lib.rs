@@ -114,6 +114,28 @@ impl Client {
         self.connection.session = Some(key.to_owned());
     }
 
+    /// What the history records for the following changes, instead of this process's command line.
+    pub fn set_command(&mut self, command: &str) {
+        self.connection.command = command::header(command);
+    }
+
+    /// A summary of what this user may do.
+    pub fn rights(&mut self) -> Result<api::Rights> {
+        self.get("/rights", &[])
+    }
+
+    /// Notable events that the node has on disk, oldest first.
+    pub fn stored_events(&mut self) -> Result<Vec<api::Event>> {
+        self.get("/events/stored", &[])
+    }
+
+    /// The saved input of a plan, such as `pe-input-7.bz2`, as XML text.
+    pub fn plan_input(&mut self, file: &str) -> Result<String> {
+        let mut path = "/plans/".to_owned();
+        escape(file, &mut path);
+        self.get_text(&path, &[])
+    }
+
     /// Signs a user in.
     pub fn sign_in(&mut self, who: &api::SignIn) -> Result<api::Session> {
         self.post("/sessions", who)

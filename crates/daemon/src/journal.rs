@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::SystemTime;
 
-use api::{Event, Severity};
+use api::{Event, PlanTimes, Severity};
 use cluster::{Asker, EventKind, Sight};
 use tokio::sync::watch;
 use view::plain::plain;
@@ -17,6 +17,29 @@ pub(crate) struct Journal {
     node: String,
     entries: Mutex<VecDeque<Arc<Entry>>>,
     newest: watch::Sender<u64>,
+    plans: Mutex<PlanClock>,
+}
+
+/// Measures plans from their announcement until the cluster is settled or the next plan takes over.
+#[derive(Default)]
+struct PlanClock {
+    begun_ms: Option<u64>,
+    times: PlanTimes,
+}
+
+impl PlanClock {
+    fn note(&mut self, kind: &EventKind, at_ms: u64) {
+        let next = match kind {
+            EventKind::Planned { actions, .. } => (*actions > 0).then_some(at_ms),
+            EventKind::Settled => None,
+            _ => return,
+        };
+        if let Some(begun) = std::mem::replace(&mut self.begun_ms, next) {
+            let last_ms = at_ms.saturating_sub(begun);
+            self.times =
+                PlanTimes { count: self.times.count + 1, total_ms: self.times.total_ms + last_ms, last_ms };
+        }
+    }
 }
 
 /// An entry as it is kept. What only readers want is made when one comes.
@@ -31,6 +54,10 @@ pub(crate) struct Entry {
 enum Content {
     /// Of the daemon itself.
     Text(String),
+    PlanInput {
+        transition: u64,
+        file: String,
+    },
     Event {
         kind: EventKind,
         why: Option<String>,
@@ -41,12 +68,17 @@ impl Content {
     fn message(&self) -> String {
         match self {
             Content::Text(text) => text.clone(),
+            Content::PlanInput { transition, file } => format!("the input of plan {transition} is {file}"),
             Content::Event { kind, why: Some(why) } => format!("{} ({why})", words(kind)),
             Content::Event { kind, why: None } => words(kind),
         }
     }
 
     fn fields(&self) -> BTreeMap<String, String> {
+        if let Content::PlanInput { transition, file } = self {
+            return [("transition".to_owned(), transition.to_string()), ("file".to_owned(), file.clone())]
+                .into();
+        }
         let Content::Event { kind, why } = self else { return BTreeMap::new() };
         let mut fields = fields(kind);
         fields.extend(why.clone().map(|why| ("why".to_owned(), why)));
@@ -55,6 +87,17 @@ impl Content {
 }
 
 impl Entry {
+    /// Successful probes and monitors, and attributes that agents set, are too many to store.
+    fn is_notable(&self) -> bool {
+        let Content::Event { kind, .. } = &self.content else { return true };
+        match kind {
+            EventKind::ActionStarted { operation, .. } => operation != "monitor",
+            EventKind::OperationDone { action, failed, .. } => *failed || action != "monitor",
+            EventKind::AttributeChanged { .. } => false,
+            _ => self.severity > Severity::Debug,
+        }
+    }
+
     /// Whether readers may be allowed to know other things after it than before.
     pub(crate) fn may_change_rights(&self) -> bool {
         let Content::Event { kind, .. } = &self.content else { return false };
@@ -76,7 +119,12 @@ impl Entry {
 
 impl Journal {
     pub(crate) fn new(node: &str) -> Journal {
-        Journal { node: node.to_owned(), entries: Mutex::default(), newest: watch::Sender::new(0) }
+        Journal {
+            node: node.to_owned(),
+            entries: Mutex::default(),
+            newest: watch::Sender::new(0),
+            plans: Mutex::default(),
+        }
     }
 
     fn lock(&self) -> MutexGuard<'_, VecDeque<Arc<Entry>>> {
@@ -109,14 +157,41 @@ impl Journal {
 
     /// Adds an entry of the daemon itself.
     pub(crate) fn daemon(&self, severity: Severity, message: impl Into<String>) {
-        let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-        let now = u64::try_from(now.as_millis()).unwrap_or(u64::MAX);
-        self.add(severity, severity, "daemon", Content::Text(message.into()), now);
+        self.add(severity, severity, "daemon", Content::Text(message.into()), now_ms());
+    }
+
+    /// Notes the file in which the input of a plan is saved.
+    pub(crate) fn plan_input(&self, transition: u64, path: &std::path::Path) {
+        let file = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        self.add(
+            Severity::Debug,
+            Severity::Debug,
+            "plan-input",
+            Content::PlanInput { transition, file },
+            now_ms(),
+        );
+    }
+
+    /// The events after a number that are worth storing, and the number of the last entry that was looked at.
+    pub(crate) fn notable_after(&self, mut last: u64) -> (Vec<Event>, u64) {
+        let (mut events, newest) = (Vec::new(), self.newest());
+        while last < newest {
+            for entry in self.after(last) {
+                last = entry.sequence;
+                events.extend(entry.is_notable().then(|| entry.event(&self.node, &entry.content)));
+            }
+        }
+        (events, last)
+    }
+
+    pub(crate) fn plan_times(&self) -> PlanTimes {
+        self.plans.lock().unwrap_or_else(std::sync::PoisonError::into_inner).times
     }
 
     /// Adds an entry of the node.
     pub(crate) fn node(&self, event: cluster::Event) {
         let at = u64::try_from(event.at).unwrap_or(0);
+        self.plans.lock().unwrap_or_else(std::sync::PoisonError::into_inner).note(&event.kind, at);
         let (severity, kind) = class(&event.kind);
         let logged =
             if self.is_routine_elsewhere(&event.kind, severity) { Severity::Debug } else { severity };
@@ -150,6 +225,11 @@ impl Journal {
         drop(entries);
         self.newest.send_replace(sequence);
     }
+}
+
+fn now_ms() -> u64 {
+    let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    u64::try_from(now.as_millis()).unwrap_or(u64::MAX)
 }
 
 /// How much an event matters, and what sort it is.

@@ -232,13 +232,15 @@ async fn serve(
         tokio::spawn(shutdown::watch(commands_in.clone()));
     }
     tokio::spawn(executor.serve(orders));
-    let storage = start_storage(paths, saves, results_in)?;
+    let storage = start_storage(paths, saves, results_in, journal.clone())?;
+    tokio::spawn(crate::event_log::keep(journal.clone(), paths.state.clone()));
 
     let pacemaker = crate::pacemaker::Guard::start(engine.clone(), journal.clone(), commands_in.clone());
     let context = api::Context {
         commands: commands_in.clone(),
         journal: journal.clone(),
         agents,
+        paths: Arc::new(paths.clone()),
         start,
         problems,
         evicted: pacemaker.evicted(),
@@ -427,10 +429,11 @@ fn start_storage(
     paths: &Paths,
     saves: blocking::Receiver<Save>,
     results: mpsc::Sender<Input>,
+    journal: Arc<Journal>,
 ) -> Result<std::thread::JoinHandle<()>, DaemonError> {
     let mut storage = Storage::new(&paths.cib);
     let fail = |source| DaemonError::File { path: paths.state.clone(), source };
-    let (plans_in, plans) = start_plan_inputs(paths).map_err(fail)?;
+    let (plans_in, plans) = start_plan_inputs(paths, journal).map_err(fail)?;
     let state = paths.state.clone();
     let work = move || {
         for save in saves {
@@ -481,6 +484,7 @@ const MOST_UNCOMPRESSED: usize = 8 << 20;
 /// Compressing takes a while; the configuration must not wait for it.
 fn start_plan_inputs(
     paths: &Paths,
+    journal: Arc<Journal>,
 ) -> io::Result<(blocking::SyncSender<PlanInput>, std::thread::JoinHandle<()>)> {
     let mut plans = PlanInputs::new(&paths.plans);
     let (plans_in, waiting) = blocking::sync_channel::<PlanInput>(WAITING_PLANS);
@@ -490,11 +494,11 @@ fn start_plan_inputs(
         }
         while let Ok(first) = waiting.recv() {
             let until = Instant::now() + BEFORE_COMPRESSING;
-            take_plan(&mut plans, first);
+            take_plan(&mut plans, first, &journal);
             while plans.unwritten() < MOST_UNCOMPRESSED
                 && let Ok(next) = waiting.recv_timeout(until.saturating_duration_since(Instant::now()))
             {
-                take_plan(&mut plans, next);
+                take_plan(&mut plans, next, &journal);
             }
             for (path, error) in plans.write() {
                 tracing::warn!(%error, "the input of a plan was not saved in {}", path.display());
@@ -505,7 +509,7 @@ fn start_plan_inputs(
 }
 
 /// Says that there is a plan and where its input goes, in the words that support tools look for (rule 4.39.3).
-fn take_plan(plans: &mut PlanInputs, input: PlanInput) {
+fn take_plan(plans: &mut PlanInputs, input: PlanInput, journal: &Journal) {
     let PlanInput { transition, severity, input, most } = input;
     let text = input.map(|input| input.text()).unwrap_or_default();
     let series = match severity {
@@ -514,7 +518,10 @@ fn take_plan(plans: &mut PlanInputs, input: PlanInput) {
         cluster::Severity::Error => "pe-error",
     };
     let saved = match plans.take(series, text, most) {
-        Ok(Some(path)) => format!(", saving inputs in {}", path.display()),
+        Ok(Some(path)) => {
+            journal.plan_input(transition, &path);
+            format!(", saving inputs in {}", path.display())
+        }
         Ok(None) => String::new(),
         Err(error) => {
             tracing::warn!(%error, "the input of transition {transition} was not saved");

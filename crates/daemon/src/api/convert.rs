@@ -121,6 +121,7 @@ pub(super) fn operation(operation: api::Operation, local: &str, program: &str) -
 pub(super) struct Frame {
     pub uptime_ms: u64,
     pub last_event: u64,
+    pub plans: api::PlanTimes,
     pub problems: Vec<String>,
     pub quorum: Option<messaging::QuorumDetails>,
     /// The cluster's name.
@@ -157,6 +158,7 @@ pub(super) fn status(status: NodeStatus, frame: Frame) -> api::Status {
         fencing: status.fencing.into_iter().map(fencing).collect(),
         registered: status.registered.into_iter().map(registered).collect(),
         last_event: frame.last_event,
+        plans: frame.plans,
         problems: frame.problems.into_iter().chain(status.problems).collect(),
     }
 }

@@ -7,14 +7,13 @@ use std::time::Duration;
 use api::{EventQuery, Problem};
 use axum::response::IntoResponse;
 use axum::response::sse::{Event as SseEvent, KeepAlive, Sse};
-use cib::acl::{Rights, User};
-use cluster::{CibQuery, Client, Reply, Request, Sight};
+use cluster::Sight;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 
+use super::Failure;
 use super::caller::Caller;
 use super::routes::{Answer, Asked};
-use super::{ANSWER, Failure};
 use crate::journal::Entry;
 
 /// The journal as server-sent events: `id` is the sequence number, `event` the kind, `data` an `Event`. A user whom
@@ -105,22 +104,7 @@ impl Reader {
 
 /// What a user may read of the journal; nothing for one who may read everything.
 async fn sight(caller: &Caller) -> Result<Option<Sight>, Failure> {
-    let (options, lists) = (section(caller, "crm_config").await?, section(caller, "acls").await?);
-    let text = format!("<cib><configuration>{options}{lists}</configuration></cib>");
-    let document =
-        xml::Document::parse(&text).map_err(|error| Problem::new("failed", 70, error.to_string()))?;
-    let Client { user, groups, .. } = caller.client.clone();
-    let rights = Rights::of(&document, &User { name: user.unwrap_or_default(), groups });
+    let rights = super::rights::of(caller).await?;
     let peers = caller.context.engine.peers();
     Ok(Sight::new(rights, peers.iter().map(|peer| (peer.id.to_string(), peer.name.clone())).collect()))
-}
-
-/// A section of the configuration, whoever may read it; empty if there is none.
-async fn section(caller: &Caller, name: &str) -> Result<String, Failure> {
-    let query = CibQuery { scope: Some(name.to_owned()), ..CibQuery::default() };
-    match caller.context.ask(Client::default(), Request::Query(query), Some(ANSWER)).await {
-        Ok(Reply::Xml(text)) => Ok(text),
-        Err(Failure(problem)) if problem.code != "no-such-object" => Err(problem.into()),
-        _ => Ok(String::new()),
-    }
 }

@@ -9,8 +9,10 @@ mod convert;
 mod events;
 mod peer;
 mod places;
+mod rights;
 mod routes;
 mod sessions;
+mod stored;
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -54,6 +56,7 @@ pub(crate) struct Context {
     pub commands: mpsc::Sender<Command>,
     pub journal: Arc<Journal>,
     pub agents: Arc<agents::Agents>,
+    pub paths: Arc<crate::paths::Paths>,
     pub start: Instant,
     pub problems: Vec<String>,
     pub evicted: crate::pacemaker::Evicted,
@@ -150,6 +153,9 @@ fn router() -> OpenApiRouter<Locked> {
         .routes(routes!(changes::changes))
         .routes(routes!(changes::undo))
         .routes(routes!(events::events))
+        .routes(routes!(stored::stored_events))
+        .routes(routes!(stored::plan_input))
+        .routes(routes!(rights::rights))
         .routes(routes!(routes::attributes, routes::change_attribute))
         .routes(routes!(routes::operate))
         .routes(routes!(routes::list_agents))

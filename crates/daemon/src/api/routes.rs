@@ -17,9 +17,9 @@ use super::{ANSWER, Failure, PATIENCE, Unreadable, convert, unreadable};
 pub(super) type Answer<T> = Result<T, Failure>;
 
 /// XML text as an answer.
-type Xml = ([(&'static str, &'static str); 1], String);
+pub(super) type Xml = ([(&'static str, &'static str); 1], String);
 
-fn xml(text: String) -> Xml {
+pub(super) fn xml(text: String) -> Xml {
     ([("content-type", "application/xml")], text)
 }
 
@@ -124,6 +124,7 @@ pub(super) async fn status(caller: Caller) -> Answer<Json<Status>> {
         uptime_ms: u64::try_from(context.start.elapsed().as_millis()).unwrap_or(u64::MAX),
         last_event: context.journal.newest(),
         problems: context.problems.iter().cloned().chain(context.evicted.problems()).collect(),
+        plans: context.journal.plan_times(),
         quorum: context.engine.quorum(),
         cluster: context.engine.cluster_name().map(str::to_owned),
     };

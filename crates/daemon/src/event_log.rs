@@ -1,0 +1,114 @@
+//! The journal's notable events on disk, so that an incident can be looked at after the daemon was restarted.
+//!
+//! A file starts with a line that names its format; every other line is an [`Event`] as JSON. Nothing is synced: after a
+//! loss of power the last lines may be missing or cut, and the other nodes have them.
+
+use std::fs::{self, File};
+use std::io::{self, Read, Write};
+use std::os::unix::fs::OpenOptionsExt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use api::Event;
+
+use crate::journal::Journal;
+
+const CURRENT: &str = "events.jsonl";
+const PREVIOUS: &str = "events.1.jsonl";
+const FORMAT: &str = "{\"format\":1}";
+
+/// Size at which the current file replaces the previous one.
+const MAX_BYTES: u64 = 2 << 20;
+
+/// Events are collected for this long and written together.
+const BATCH: Duration = Duration::from_millis(500);
+
+/// Writes new events to the state directory until the runtime ends.
+pub(crate) async fn keep(journal: Arc<Journal>, state: PathBuf) {
+    let (mut newest, mut last, mut is_failing) = (journal.watch(), 0, false);
+    while newest.wait_for(|newest| *newest > last).await.is_ok() {
+        tokio::time::sleep(BATCH).await;
+        let (journal, state) = (journal.clone(), state.clone());
+        let written = tokio::task::spawn_blocking(move || {
+            let (events, last) = journal.notable_after(last);
+            (append(&state, &events), last)
+        });
+        let Ok((outcome, reached)) = written.await else { return };
+        if let (Err(error), false) = (&outcome, is_failing) {
+            tracing::warn!(%error, "events are not stored");
+        }
+        (last, is_failing) = (reached, outcome.is_err());
+    }
+}
+
+fn append(state: &Path, events: &[Event]) -> io::Result<()> {
+    if events.is_empty() {
+        return Ok(());
+    }
+    let path = state.join(CURRENT);
+    if File::open(&path).is_ok_and(|file| !takes_more(file)) {
+        fs::rename(&path, state.join(PREVIOUS))?;
+    }
+    let mut text = if path.exists() { Vec::new() } else { FORMAT.as_bytes().to_vec() };
+    for event in events {
+        // the break comes first, so that a line that was cut spoils no other
+        text.push(b'\n');
+        serde_json::to_writer(&mut text, event)?;
+    }
+    File::options().create(true).append(true).mode(0o600).open(&path)?.write_all(&text)
+}
+
+fn takes_more(mut file: File) -> bool {
+    let mut mark = [0; FORMAT.len()];
+    let is_known = file.read_exact(&mut mark).is_ok() && mark == FORMAT.as_bytes();
+    is_known && file.metadata().is_ok_and(|about| about.len() < MAX_BYTES)
+}
+
+/// All stored events, oldest first. Damaged lines and files of another format are skipped.
+pub(crate) fn read(state: &Path) -> Vec<Event> {
+    let mut events = Vec::new();
+    for name in [PREVIOUS, CURRENT] {
+        let bytes = fs::read(state.join(name)).unwrap_or_default();
+        let lines = bytes.strip_prefix(FORMAT.as_bytes()).unwrap_or_default().split(|byte| *byte == b'\n');
+        events.extend(lines.filter_map(|line| serde_json::from_slice::<Event>(line).ok()));
+    }
+    events
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// As a host left it that lost its power while writing.
+    const FORMAT_1: &str = r#"{"format":1}
+{"sequence":7,"time_ms":1700000000000,"node":"node1","severity":"warning","kind":"membership","message":"lost: node2","fields":{"lost":"node2","what":"view"}}
+{"sequence":8,"time_"#;
+
+    fn stored(text: &str) -> tempfile::TempDir {
+        let state = tempfile::tempdir().unwrap();
+        fs::write(state.path().join(CURRENT), text).unwrap();
+        state
+    }
+
+    #[test]
+    fn format_1_is_read_and_continued_after_a_cut_line() {
+        let state = stored(FORMAT_1);
+        let events = read(state.path());
+        assert_eq!(events[0].fields["lost"], "node2");
+        append(state.path(), &events).unwrap();
+        assert_eq!(read(state.path()), [events[0].clone(), events[0].clone()]);
+    }
+
+    #[test]
+    fn two_files_are_kept_and_another_format_is_not_continued() {
+        let event = read(stored(FORMAT_1).path()).remove(0);
+        let state = stored(&FORMAT_1.replace("\"format\":1", "\"format\":2"));
+        let sequences = |sequence| {
+            let message = "x".repeat(MAX_BYTES as usize);
+            append(state.path(), &[Event { sequence, message, ..event.clone() }]).unwrap();
+            read(state.path()).iter().map(|event| event.sequence).collect::<Vec<_>>()
+        };
+        assert_eq!([1, 2, 3].map(sequences), [vec![1], vec![1, 2], vec![2, 3]]);
+    }
+}
