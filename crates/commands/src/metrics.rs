@@ -30,8 +30,9 @@ struct Page(String);
 
 impl Page {
     fn metric(&mut self, name: &str, help: &str) {
+        let kind = if name.ends_with("_total") { "counter" } else { "gauge" };
         // writing to a text cannot fail
-        let _ = writeln!(self.0, "# HELP systole_{name} {help}\n# TYPE systole_{name} gauge");
+        let _ = writeln!(self.0, "# HELP systole_{name} {help}\n# TYPE systole_{name} {kind}");
     }
 
     fn sample(&mut self, name: &str, labels: Labels<'_>, value: impl std::fmt::Display) {
@@ -183,8 +184,11 @@ fn operations(page: &mut Page, configuration: &Configuration, history: &[NodeHis
         of_run(page, "operation_seconds", *run, *time);
     }
     page.metric("operation_limit_seconds", "How long an operation may take.");
-    for run in runs.into_keys() {
-        let limit = time_limit(configuration, run.1, run.2, run.3.into());
+    let mut limits = BTreeMap::new();
+    for run @ (_, resource, task, interval) in runs.into_keys() {
+        let limit = *limits
+            .entry((resource, task, interval))
+            .or_insert_with(|| time_limit(configuration, resource, task, interval.into()));
         if let Some(limit) = limit.and_then(|limit| i64::try_from(limit).ok()) {
             of_run(page, "operation_limit_seconds", run, limit);
         }
@@ -223,6 +227,10 @@ fn of_node(page: &mut Page, live: &api::Status) {
     }
     let actions = live.transition.as_ref().map_or(0, |plan| plan.total - plan.done.min(plan.total));
     page.single("actions_open", "Actions of the plan under way that are not done yet, on the DC.", actions);
+    let plans = live.plans;
+    page.single("plans_total", "Plans with actions that have ended.", plans.count);
+    page.single("plan_seconds_total", "Time spent carrying them out.", seconds(plans.total_ms.cast_signed()));
+    page.single("plan_last_seconds", "How long the last of them took.", seconds(plans.last_ms.cast_signed()));
     page.single("monitors", "Recurring monitors of this node.", live.recurring);
     page.single(
         "manager_uptime_seconds",

@@ -90,6 +90,10 @@ impl Tree {
         for page in ["README.md", "CHANGELOG.md"] {
             self.copy(&self.root.join(page), &format!("usr/share/doc/systole/{page}"), 0o644)?;
         }
+        for name in ["grafana-dashboard.json", "prometheus-alerts.yml"] {
+            let source = self.root.join("packaging/monitoring").join(name);
+            self.copy(&source, &format!("usr/share/doc/systole/{name}"), 0o644)?;
+        }
         let pages = fs::read_dir(self.root.join("docs")).map_err(|error| format!("docs: {error}"))?;
         for page in pages.flatten().map(|entry| entry.path()) {
             let name = page.file_name().and_then(|name| name.to_str()).unwrap_or_default();
