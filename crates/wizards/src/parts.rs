@@ -143,7 +143,7 @@ pub(crate) fn promotable(answers: &Answers, service: Draft, meta: &[(&str, &str)
 }
 
 /// A resource runs where the promoted instance of a clone is, after its promotion.
-fn with_promoted(follower: &str, clone: &str) -> [Change; 2] {
+pub(crate) fn with_promoted(follower: &str, clone: &str) -> [Change; 2] {
     [
         Change::AddColocation(Colocation {
             id: Some(format!("{follower}-with-{clone}")),

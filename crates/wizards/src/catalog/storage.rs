@@ -1,6 +1,8 @@
 //! Block devices and file systems.
 
-use crate::parts::{FSTYPE, ID, filesystem, optional, primitive, promotable, required, usual};
+use crate::parts::{
+    DIRECTORY, FSTYPE, ID, filesystem, optional, primitive, promotable, required, usual, with_promoted,
+};
 use crate::{Category, Kind, Wizard};
 
 pub(super) const FILESYSTEM: Wizard = Wizard {
@@ -57,13 +59,22 @@ pub(super) const DRBD: Wizard = Wizard {
     parameters: &[
         ID,
         required("drbd_resource", Kind::Text, "name of the resource in DRBD's own configuration"),
+        optional("device", Kind::Path, "DRBD device to mount on the promoted node, such as /dev/drbd0"),
+        DIRECTORY,
+        FSTYPE,
     ],
-    example: &[("id", "disk"), ("drbd_resource", "r0")],
+    example: &[("id", "disk"), ("drbd_resource", "r0"), ("device", "/dev/drbd0")],
     make: |answers| {
         let device = primitive(answers.get("id"), "ocf:linbit:drbd")
             .answers(answers, &["drbd_resource"])
             .role_times("240s", ["29s", "31s"], "20s");
         let numbers = [("promoted-max", "1"), ("clone-max", "2"), ("clone-node-max", "1")];
-        promotable(answers, device, &numbers)
+        let mut changes = promotable(answers, device, &numbers);
+        if answers.has("device") {
+            let [files, clone] = ["files", "clone"].map(|part| format!("{}-{part}", answers.get("id")));
+            changes.push(filesystem(&files, answers).change());
+            changes.extend(with_promoted(&files, &clone));
+        }
+        changes
     },
 };
