@@ -44,6 +44,11 @@ impl Session {
         Ok(Session { source: Source::Live(Box::new(client)) })
     }
 
+    /// The live cluster, over a connection that is open already.
+    pub fn of(client: Client) -> Session {
+        Session { source: Source::Live(Box::new(client)) }
+    }
+
     pub fn is_live(&self) -> bool {
         matches!(self.source, Source::Live(_))
     }

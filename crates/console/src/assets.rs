@@ -1,33 +1,71 @@
 //! The built pages, which are part of the program. `cargo xtask assets` makes them from `ui/`.
 
-/// One file: path, type, content.
+use std::io::Read;
+use std::sync::OnceLock;
+
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use base64::prelude::{BASE64_STANDARD, Engine};
+
 pub struct Asset {
     pub path: &'static str,
-    pub kind: &'static str,
-    pub content: &'static [u8],
+    kind: &'static str,
+    content: &'static [u8],
+    compressed: OnceLock<Vec<u8>>,
 }
 
-pub const ASSETS: [Asset; 4] = [
-    Asset { path: "/", kind: "text/html; charset=utf-8", content: include_bytes!("../assets/index.html") },
-    Asset {
-        path: "/console.js",
-        kind: "text/javascript; charset=utf-8",
-        content: include_bytes!("../assets/console.js"),
-    },
-    Asset {
-        path: "/console.css",
-        kind: "text/css; charset=utf-8",
-        content: include_bytes!("../assets/console.css"),
-    },
-    Asset { path: "/icon.svg", kind: "image/svg+xml", content: include_bytes!("../assets/icon.svg") },
+pub static ASSETS: [Asset; 4] = [
+    Asset::new("/", "text/html; charset=utf-8", include_bytes!("../assets/index.html")),
+    Asset::new("/console.js", "text/javascript; charset=utf-8", include_bytes!("../assets/console.js")),
+    Asset::new("/console.css", "text/css; charset=utf-8", include_bytes!("../assets/console.css")),
+    Asset::new("/icon.svg", "image/svg+xml", include_bytes!("../assets/icon.svg")),
 ];
 
 impl Asset {
-    /// Changes with the content, so that browsers fetch a new release's pages.
-    pub fn tag(&self) -> String {
-        use std::hash::{DefaultHasher, Hash, Hasher};
-        let mut hasher = DefaultHasher::new();
-        self.content.hash(&mut hasher);
-        format!("\"{:016x}\"", hasher.finish())
+    const fn new(path: &'static str, kind: &'static str, content: &'static [u8]) -> Asset {
+        Asset { path, kind, content, compressed: OnceLock::new() }
+    }
+
+    /// Browsers keep it until its digest changes.
+    pub fn response(&'static self, request: &HeaderMap) -> Response {
+        let sent = |name| request.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
+        let tag = format!(
+            "W/\"{}\"",
+            BASE64_STANDARD.encode(ring::digest::digest(&ring::digest::SHA256, self.content))
+        );
+        let about = [
+            (header::CONTENT_TYPE, self.kind),
+            (header::ETAG, &tag),
+            (header::CACHE_CONTROL, "no-cache"),
+            (header::VARY, "accept-encoding"),
+        ];
+        if sent(header::IF_NONE_MATCH) == tag {
+            (StatusCode::NOT_MODIFIED, about).into_response()
+        } else if sent(header::ACCEPT_ENCODING).contains("gzip") {
+            (about, [(header::CONTENT_ENCODING, "gzip")], self.compressed()).into_response()
+        } else {
+            (about, self.content).into_response()
+        }
+    }
+
+    fn compressed(&self) -> &[u8] {
+        self.compressed.get_or_init(|| {
+            let mut bytes = Vec::new();
+            let mut encoder = flate2::read::GzEncoder::new(self.content, flate2::Compression::default());
+            encoder.read_to_end(&mut bytes).expect("reading from memory cannot fail");
+            bytes
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_pages_stay_within_their_budget() {
+        let plain: usize = ASSETS.iter().map(|it| it.content.len()).sum();
+        let compressed: usize = ASSETS.iter().map(|it| it.compressed().len()).sum();
+        assert!(plain < 250_000 && compressed < 80_000, "{plain} bytes, {compressed} compressed");
     }
 }

@@ -79,10 +79,49 @@ impl Pair {
         Ok(pairs.join(":"))
     }
 
+    /// A sentence if the certificate expires within thirty days.
+    pub(crate) fn warning(&self) -> Option<String> {
+        self.warning_at(commands::clock::now().timestamp())
+    }
+
+    fn warning_at(&self, now: i64) -> Option<String> {
+        let end = last_day(&CertificateDer::from_pem_file(&self.certificate).ok()?)?;
+        let is_near = end <= commands::clock::universal_time(now + 30 * 24 * 3600);
+        is_near.then(|| format!("The certificate of this console is valid only until {end}"))
+    }
+
     fn changed(&self) -> Option<[SystemTime; 2]> {
         let time = |path: &Path| std::fs::metadata(path).and_then(|about| about.modified()).ok();
         Some([time(&self.certificate)?, time(&self.key)?])
     }
+}
+
+/// `notAfter` of an X.509 certificate as `YYYY-MM-DD`.
+fn last_day(certificate: &[u8]) -> Option<String> {
+    const SEQUENCE: u8 = 0x30;
+    const UTC_TIME: u8 = 0x17;
+    let (_, signed) = der_values(der_values(certificate).next()?.1).next()?;
+    // after the signature's algorithm and the issuer
+    let (_, validity) = der_values(signed).filter(|(tag, _)| *tag == SEQUENCE).nth(2)?;
+    let (tag, time) = der_values(validity).nth(1)?;
+    let time = format!("{}{}", if tag == UTC_TIME { "20" } else { "" }, std::str::from_utf8(time).ok()?);
+    Some(format!("{}-{}-{}", time.get(..4)?, time.get(4..6)?, time.get(6..8)?))
+}
+
+/// Tags and contents of consecutive DER values, as far as they are well-formed.
+fn der_values(mut rest: &[u8]) -> impl Iterator<Item = (u8, &[u8])> {
+    std::iter::from_fn(move || {
+        let (tag, length, after) = match rest {
+            [tag, length @ ..=0x7f, after @ ..] | [tag, 0x81, length, after @ ..] => {
+                (tag, u16::from(*length), after)
+            }
+            [tag, 0x82, high, low, after @ ..] => (tag, u16::from_be_bytes([*high, *low]), after),
+            _ => return None,
+        };
+        let content;
+        (content, rest) = after.split_at_checked(length.into())?;
+        Some((*tag, content))
+    })
 }
 
 /// How connections are secured. The files are read again when they have changed.
@@ -142,6 +181,24 @@ mod tests {
         security(pair.clone()).unwrap();
         pair.make(&["node1".to_owned()]).unwrap();
         assert_eq!(pair.fingerprint().unwrap(), fingerprint);
+    }
+
+    #[test]
+    fn the_end_is_announced_thirty_days_before_and_damage_does_no_harm() {
+        let folder = tempfile::tempdir().unwrap();
+        let pair = Pair::own(folder.path());
+        pair.make(&["node1".to_owned()]).unwrap();
+        let after =
+            |days: i64| pair.warning_at(commands::clock::now().timestamp() + days * 24 * 3600).is_some();
+        assert_eq!([0, 768, 771, 900].map(after), [false, false, true, true]);
+        let whole = CertificateDer::from_pem_file(&pair.certificate).unwrap().to_vec();
+        for at in 0..whole.len() {
+            assert_eq!(last_day(&whole[..at]), None);
+            for byte in [0, 0x7f, 0x81, 0x82, 0xff] {
+                let damaged = [&whole[..at], &[byte], &whole[at + 1..]].concat();
+                assert!(last_day(&damaged).is_none_or(|day| day.len() == 10));
+            }
+        }
     }
 
     #[test]

@@ -1,20 +1,16 @@
-//! Where the console's cluster is, and the picture of it that all pages are made from.
+//! Where the console's cluster is, and how the newest picture of it is fetched.
 
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use change::Configuration;
-use cib::Cib;
-use cib::iso8601::Clock;
 use client::Client;
 use commands::Problem;
-use commands::authors::Authors;
-use commands::fencing::Fences;
-use view::status::Status;
-use view::status::history::NodeHistory;
-use view::status::monitor::FailCount;
-use view::why::{Facts, Glance};
+use commands::files::{parse, read_file};
+
+use crate::journal::Journal;
+use crate::picture::{Picture, Scene};
+use crate::{lock, secrets};
 
 /// Longest time that a node may take to answer a page.
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -28,110 +24,151 @@ pub enum Source {
     File(PathBuf),
 }
 
-/// The cluster at one moment. All pages of that moment are made from it.
-pub struct Picture {
-    pub configuration: Configuration,
-    pub cib: Cib,
-    pub status: Status,
-    pub glance: Glance,
-    pub facts: Facts,
-    pub fail_counts: Vec<FailCount>,
-    pub history: Vec<NodeHistory>,
-    /// What the asked node says; none for a file.
-    pub live: Option<api::Status>,
-    /// The moment at which rules and failure timeouts are looked at.
-    pub now: Clock,
-    /// What changes with the picture.
-    stamp: Stamp,
+/// The cluster as one user sees it.
+pub struct Cluster {
+    way: Way,
+    saved: Option<Arc<Picture>>,
+    /// Used while access control hides something from this user.
+    own: Mutex<Cache>,
+    common: Arc<Common>,
+}
+
+/// Users who may read everything share one copy, so that twenty of them cost the node as much as one.
+#[derive(Default)]
+pub struct Common {
+    readers: Mutex<Cache>,
+    /// They also see who changed the configuration.
+    writers: Mutex<Cache>,
+}
+
+#[derive(Default)]
+struct Cache {
+    picture: Option<(Stamp, Arc<Picture>)>,
+    journal: Journal,
 }
 
 /// What the picture of a live cluster depends on.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(PartialEq, Eq)]
 struct Stamp {
     version: api::Version,
-    settled: bool,
+    pid: u32,
     quorate: bool,
-}
-
-/// A cluster and the newest picture of it.
-pub struct Cluster {
-    source: Source,
-    /// Key of the session whose user asks; without one it is whoever runs this process.
-    session: Option<String>,
-    picture: Mutex<Option<Arc<Picture>>>,
+    members: Vec<api::Member>,
+    problems: Vec<String>,
 }
 
 impl Cluster {
-    pub fn new(source: Source, session: Option<String>) -> Cluster {
-        Cluster { source, session, picture: Mutex::new(None) }
-    }
-
-    pub fn is_live(&self) -> bool {
-        matches!(self.source, Source::Live(_))
-    }
-
-    /// How its nodes are reached.
-    pub fn way(&self) -> Way {
-        let sockets = match &self.source {
-            Source::Live(sockets) => sockets.clone(),
-            Source::File(_) => Vec::new(),
-        };
-        Way { sockets, session: self.session.clone() }
-    }
-
-    /// A connection to the node.
+    /// With the rights of whoever runs this process.
     ///
     /// # Errors
-    /// Nobody answers there, or the console shows a file.
-    pub fn client(&self) -> Result<Client, Problem> {
-        if !self.is_live() {
-            return Err(Problem::new(1, "This is a saved configuration: it can be looked at, not changed."));
-        }
-        self.way().client()
-    }
-
-    /// The newest picture. It is made anew only if the cluster has changed since the last one.
-    ///
-    /// # Errors
-    /// The node does not answer, or the file cannot be read.
-    pub fn picture(&self) -> Result<Arc<Picture>, Problem> {
-        match &self.source {
-            Source::File(path) => self.kept(|| read_file(path)),
-            Source::Live(_) => {
-                let mut client = self.client()?;
-                let live = client.status()?;
-                let stamp = Stamp::of(&live);
-                // one browser makes it, the others wait for it instead of making it too
-                let mut newest = self.lock();
-                if let Some(picture) = newest.as_ref().filter(|picture| picture.stamp == stamp) {
-                    return Ok(picture.clone());
-                }
-                let document = parse(client.cib(&api::CibQuery::default())?)?;
-                let authors = authors(&mut client);
-                let picture = Arc::new(Picture::new(document, Some(live), authors, stamp));
-                *newest = Some(picture.clone());
-                Ok(picture)
+    /// The file cannot be read.
+    pub fn open(source: Source) -> Result<Cluster, Problem> {
+        Ok(match source {
+            Source::Live(sockets) => Cluster::live(sockets, None, Arc::default()),
+            Source::File(path) => {
+                Cluster { saved: Some(read(&path)?), ..Cluster::live(Vec::new(), None, Arc::default()) }
             }
-        }
+        })
     }
 
-    fn kept(&self, make: impl FnOnce() -> Result<Picture, Problem>) -> Result<Arc<Picture>, Problem> {
-        let mut newest = self.lock();
-        if let Some(picture) = newest.as_ref() {
-            return Ok(picture.clone());
-        }
-        let picture = Arc::new(make()?);
-        *newest = Some(picture.clone());
-        Ok(picture)
+    /// With the rights of the user whose session has this key.
+    pub fn live(sockets: Vec<PathBuf>, session: Option<String>, common: Arc<Common>) -> Cluster {
+        Cluster { way: Way { sockets, session }, saved: None, own: Mutex::default(), common }
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, Option<Arc<Picture>>> {
-        // what a page that panicked left behind is an older picture, or none
-        self.picture.lock().unwrap_or_else(PoisonError::into_inner)
+    pub fn way(&self) -> &Way {
+        &self.way
+    }
+
+    /// # Errors
+    /// No node answers, or the console shows a file.
+    pub fn client(&self) -> Result<Client, Problem> {
+        if self.saved.is_some() {
+            return Err(Problem::new(1, "This is a saved configuration, and that needs a running cluster."));
+        }
+        self.way.client()
+    }
+
+    /// The cluster now. The CIB is fetched only if it has changed.
+    ///
+    /// # Errors
+    /// The node does not answer, or refuses this user.
+    pub fn scene(&self) -> Result<Scene, Problem> {
+        if let Some(saved) = &self.saved {
+            return Ok(Scene::saved(saved.clone()));
+        }
+        let mut client = self.client()?;
+        let rights = client.rights()?;
+        // one request makes the picture, the others wait for it
+        let mut cache = lock(match (rights.read_all, rights.write_all) {
+            (false, _) => &self.own,
+            (true, false) => &self.common.readers,
+            (true, true) => &self.common.writers,
+        });
+        let live = client.status()?;
+        let picture = cache.picture(&mut client, &live)?;
+        let events = cache.journal.update(client, &live)?;
+        Ok(Scene { picture, live: Some(live), rights, events })
+    }
+
+    /// The cluster at the moment of a saved plan.
+    ///
+    /// # Errors
+    /// The node has no such file, or refuses this user.
+    pub fn scene_of_plan(&self, file: &str) -> Result<Scene, Problem> {
+        let mut client = self.client()?;
+        let document = parse(client.plan_input(file)?)?;
+        let mask = secrets::mask(&[&document], Some(&mut client));
+        Ok(Scene::saved(Arc::new(Picture::new(document, None, Arc::default(), mask))))
+    }
+
+    /// A mask for CIBs other than the newest.
+    pub fn mask(&self, documents: &[&xml::Document]) -> cib::mask::Mask {
+        secrets::mask(documents, self.client().ok().as_mut())
+    }
+
+    /// The changes from this number on, with their patches.
+    ///
+    /// # Errors
+    /// The node does not answer, or refuses this user.
+    pub fn changes_from(&self, number: u64) -> Result<Vec<api::Change>, Problem> {
+        let query = api::ChangesQuery { after: Some(number.saturating_sub(1)), patches: true };
+        Ok(self.client()?.changes(&query)?)
     }
 }
 
+impl Cache {
+    fn picture(&mut self, client: &mut Client, live: &api::Status) -> Result<Arc<Picture>, Problem> {
+        let stamp = Stamp {
+            version: live.version,
+            pid: live.pid,
+            quorate: live.quorate,
+            members: live.members.clone(),
+            problems: live.problems.clone(),
+        };
+        let changes = match &self.picture {
+            Some((known, picture)) if *known == stamp => return Ok(picture.clone()),
+            Some((known, picture)) if known.version.epoch == stamp.version.epoch => picture.changes.clone(),
+            // refused for users who may not change everything
+            _ => Arc::new(client.changes(&api::ChangesQuery::default()).unwrap_or_default()),
+        };
+        let document = parse(client.cib(&api::CibQuery::default())?)?;
+        let mask = secrets::mask(&[&document], Some(client));
+        let picture = Arc::new(Picture::new(document, Some(live), changes, mask));
+        self.picture = Some((stamp, picture.clone()));
+        Ok(picture)
+    }
+}
+
+fn read(path: &Path) -> Result<Arc<Picture>, Problem> {
+    let mut document = parse(read_file(path)?)?;
+    // one that cannot be upgraded is shown as far as it is understood
+    let _ = cib::upgrade::upgrade(&mut document);
+    Ok(Arc::new(Picture::new(document, None, Arc::default(), secrets::mask(&[], None))))
+}
+
 /// The nodes that can be asked, none for a file, and as whom.
+#[derive(Clone)]
 pub struct Way {
     pub sockets: Vec<PathBuf>,
     session: Option<String>,
@@ -139,21 +176,25 @@ pub struct Way {
 
 impl Way {
     /// # Errors
-    /// Nobody answers.
+    /// No node answers.
     pub fn client(&self) -> Result<Client, Problem> {
-        let mut client = connect(&self.sockets)?;
+        self.client_of(&self.sockets)
+    }
+
+    /// A connection that outlives the fencing of this node, if there is one.
+    pub fn client_apart_from(&self, node: &str) -> Option<Client> {
+        let mut clients = self.sockets.chunks(1).filter_map(|socket| self.client_of(socket).ok());
+        clients.find_map(|mut client| client.status().is_ok_and(|it| it.node != node).then_some(client))
+    }
+
+    fn client_of(&self, sockets: &[PathBuf]) -> Result<Client, Problem> {
+        let mut client = connect(sockets)?;
         client.set_timeout(PATIENCE);
         if let Some(session) = &self.session {
             client.set_session(session);
         }
         Ok(client)
     }
-}
-
-/// Who wanted it so; who may not see the history gets nobody.
-fn authors(client: &mut Client) -> Authors {
-    let query = api::ChangesQuery { after: Some(0), patches: false };
-    commands::authors::authors(&client.changes(&query).unwrap_or_default())
 }
 
 /// A connection to the first node that answers.
@@ -166,65 +207,4 @@ pub fn connect(sockets: &[PathBuf]) -> Result<Client, Problem> {
         }
     }
     Err(refusal)
-}
-
-fn parse(text: String) -> Result<xml::Document, Problem> {
-    commands::files::parse(text)
-}
-
-fn read_file(path: &Path) -> Result<Picture, Problem> {
-    let document = parse(commands::files::read_file(path)?)?;
-    let stamp = Stamp { version: api::Version::default(), settled: true, quorate: true };
-    Ok(Picture::new(document, None, Authors::new(), stamp))
-}
-
-impl Stamp {
-    fn of(live: &api::Status) -> Stamp {
-        Stamp { version: live.version, settled: live.settled, quorate: live.quorate }
-    }
-}
-
-impl Picture {
-    fn new(document: xml::Document, live: Option<api::Status>, authors: Authors, stamp: Stamp) -> Picture {
-        let configuration = Configuration::new(document);
-        let (cib, _) = Cib::from_document(&configuration.document);
-        let now: Clock = commands::clock::now().into();
-        let facts = Facts { authors, ..facts(&configuration, &cib, live.as_ref()) };
-        let mut model = scheduler::state::build(&cib, now, scheduler::model::PlanOptions::default());
-        let mut status = Status::of(&model);
-        let history = view::status::history::of(&model);
-        let fail_counts = view::status::monitor::fail_counts(&mut model);
-        drop(model);
-        let glance = view::why::glance(&cib, now, &facts);
-        status.annotate(&glance.notes());
-        Picture { configuration, cib, status, glance, facts, fail_counts, history, live, now, stamp }
-    }
-}
-
-impl Picture {
-    /// The same as numbers.
-    pub fn metrics(&self) -> String {
-        commands::metrics::text(&commands::metrics::Sources {
-            configuration: &self.configuration,
-            status: &self.status,
-            history: &self.history,
-            fail_counts: &self.fail_counts,
-            problems: self.glance.problems.len(),
-            live: self.live.as_ref(),
-        })
-    }
-
-    /// The version of the configuration that this is a picture of.
-    pub fn version(&self) -> api::Version {
-        self.stamp.version
-    }
-}
-
-/// What only the running cluster and its fence devices tell.
-fn facts(configuration: &Configuration, cib: &Cib, live: Option<&api::Status>) -> Facts {
-    let devices = Fences::of_cib(cib).devices;
-    let ways = cluster::fencing::outlook::outlook(&devices, &configuration.node_names(), false);
-    let devices =
-        ways.into_iter().map(|one| (one.node, one.ways.into_iter().flat_map(|way| way.devices).collect()));
-    commands::fencing::facts(devices.collect(), live)
 }

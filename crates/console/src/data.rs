@@ -1,4 +1,4 @@
-//! What pages ask for: data made from the newest picture, previews and changes.
+//! The routes that pages use: data made from the newest scene, previews and changes.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -6,183 +6,246 @@ use std::time::Duration;
 use axum::extract::Query;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
-use axum::routing::{get, post};
+use axum::routing::{MethodRouter, get, post};
 use axum::{Extension, Json, Router};
+use cib::options;
 use commands::Problem;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use tokio::sync::Semaphore;
 use tokio_stream::StreamExt;
 use tokio_stream::wrappers::WatchStream;
 
+use crate::account::Account;
 use crate::actions::{self, Wish};
-use crate::cluster::Picture;
-use crate::door::Account;
-use crate::pages;
+use crate::certificate::Pair;
+use crate::network::Sender;
+use crate::pages::attention::{self, Attention};
+use crate::pages::{self, constraints, form, incidents, nodes, notices, plans, settings, versions};
+use crate::picture::Scene;
+use crate::secrets;
 use crate::server::{ask_who, refuse};
 
-/// Who asks: each page is made with his rights.
-type Visitor = Extension<Arc<Account>>;
+/// Pages that are made at a time. Each holds a connection to the node, which allows 64 for this process.
+static READERS: Semaphore = Semaphore::const_new(8);
 
-/// All paths of data, for those who were let in.
-pub fn routes<S: Clone + Send + Sync + 'static>() -> Router<S> {
+/// Changes that are made at a time. They have their own turn, since fencing may take minutes.
+static WRITERS: Semaphore = Semaphore::const_new(8);
+
+/// Shortest time between two announcements of a change to one page.
+const PACE: Duration = Duration::from_millis(50);
+
+type Visitor = Extension<Arc<Account>>;
+type Answer<T> = Result<T, Problem>;
+
+/// The query of every route.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Asked {
+    /// The resource, node, agent, change or search text that is meant.
+    id: String,
+    /// The saved input of a plan, to be looked at instead of the present.
+    plan: Option<String>,
+}
+
+/// One request for data.
+struct Request<'a> {
+    account: &'a Account,
+    asked: Asked,
+}
+
+impl Request<'_> {
+    fn scene(&self) -> Answer<Scene> {
+        let cluster = &self.account.cluster;
+        self.asked.plan.as_ref().map_or_else(|| cluster.scene(), |file| cluster.scene_of_plan(file))
+    }
+
+    fn found<T>(&self, what: &str, page: Option<T>) -> Answer<T> {
+        page.ok_or_else(|| Problem::new(105, format!("There is no {what} '{}'.", self.asked.id)))
+    }
+}
+
+/// All routes for those who were let in. The overview warns before the `certificate` ends.
+pub fn routes<S: Clone + Send + Sync + 'static>(certificate: Option<Pair>) -> Router<S> {
     Router::new()
-        .route("/data/overview", get(overview))
-        .route("/data/resource", get(resource))
-        .route("/data/nodes", get(nodes))
-        .route("/data/constraints", get(constraints))
-        .route("/data/settings", get(settings))
-        .route("/data/history", get(history))
-        .route("/data/past", get(past))
-        .route("/data/agents", get(agents))
-        .route("/data/agent", get(agent))
-        .route("/data/wizards", get(wizards))
-        .route("/data/xml", get(xml))
+        .route("/data/overview", page(move |it| overview(it, certificate.as_ref())))
+        .route(
+            "/data/resource",
+            page(|it| it.found("resource", pages::resource::resource(&it.scene()?, &it.asked.id))),
+        )
+        .route("/data/nodes", page(|it| Ok(nodes::nodes(&it.scene()?))))
+        .route("/data/node", page(|it| it.found("node", nodes::node(&it.scene()?, &it.asked.id))))
+        .route("/data/loss", page(|it| actions::loss(&it.scene()?, &it.asked.id)))
+        .route("/data/constraints", page(|it| Ok(constraints::sentences(&it.scene()?.picture))))
+        .route("/data/advice", page(|it| Ok(attention::advice(&it.scene()?))))
+        .route("/data/settings", page(|it| Ok(settings::settings(&it.scene()?.picture))))
+        .route(
+            "/data/incidents",
+            page(|it| it.scene().map(|it| incidents::incidents(&it.events, &it.changes, &it.mask))),
+        )
+        .route("/data/events", page(|it| Ok(notices::search(&it.scene()?, &it.asked.id))))
+        .route("/data/versions", page(all_versions))
+        .route("/data/version", page(version))
+        .route("/data/plans", page(|it| Ok(plans::plans(&it.scene()?))))
+        .route("/data/replay", page(|it| Ok(plans::replay(&it.scene()?, &it.account.cluster.scene()?))))
+        .route("/data/agents", page(agents))
+        .route("/data/agent", page(agent))
+        .route("/data/fields", page(fields))
+        .route("/data/wizards", page(|_| Ok(pages::wizards::all())))
+        .route("/data/text", page(text))
+        .route("/data/xml", page(|it| Ok(it.scene()?.shown.document.to_pretty())))
+        .route("/data/cib", page(cib))
         .route("/data/changes", get(changes))
         .route("/data/preview", post(preview))
         .route("/data/apply", post(apply))
 }
 
-/// Answers from the newest picture, beside the threads that serve others.
-async fn answer<T: Serialize + Send + 'static>(
-    account: Arc<Account>,
-    make: impl FnOnce(&Picture) -> Result<T, Problem> + Send + 'static,
-) -> Response {
-    work(account, move |account| make(&*account.cluster.picture()?)).await
+fn page<T: Serialize, S: Clone + Send + Sync + 'static>(
+    make: impl Fn(&Request<'_>) -> Answer<T> + Clone + Send + Sync + 'static,
+) -> MethodRouter<S> {
+    get(move |Extension(account): Visitor, Query(asked): Query<Asked>| {
+        work(&READERS, account, move |account| Ok(Json(make(&Request { account, asked })?).into_response()))
+    })
 }
 
-async fn work<T: Serialize + Send + 'static>(
+/// Does blocking work on a thread of its own. It is finished even if the browser goes away.
+async fn work(
+    turns: &'static Semaphore,
     account: Arc<Account>,
-    work: impl FnOnce(&Account) -> Result<T, Problem> + Send + 'static,
+    work: impl FnOnce(&Arc<Account>) -> Answer<Response> + Send + 'static,
 ) -> Response {
-    let made = tokio::task::spawn_blocking(move || match work(&account) {
-        Ok(data) => Json(data).into_response(),
-        // the node may have ended the session, which only it knows
-        Err(problem) if problem.code == 4 && account.is_signed_out() => ask_who(),
-        Err(problem) => refuse(status(&problem), &problem.message),
+    let turn = turns.acquire().await;
+    let made = tokio::task::spawn_blocking(move || {
+        let _turn = turn;
+        match work(&account) {
+            Ok(response) => response,
+            Err(problem) if problem.code == 4 && account.is_signed_out() => ask_who(),
+            Err(problem) => refuse(status(&problem), &problem.message),
+        }
     });
     made.await.unwrap_or_else(|_| {
-        refuse(StatusCode::INTERNAL_SERVER_ERROR, "this page could not be made: see the console's log")
+        refuse(StatusCode::INTERNAL_SERVER_ERROR, "This page could not be made: see the console's log.")
     })
 }
 
 fn status(problem: &Problem) -> StatusCode {
     match problem.code {
         4 => StatusCode::FORBIDDEN,
-        102 | 124 => StatusCode::SERVICE_UNAVAILABLE,
+        75 | 76 | 102 | 124 => StatusCode::SERVICE_UNAVAILABLE,
         105 => StatusCode::NOT_FOUND,
+        actions::OUTDATED => StatusCode::PRECONDITION_FAILED,
         _ => StatusCode::CONFLICT,
     }
 }
 
-async fn overview(Extension(account): Visitor) -> Response {
-    let (live, user) = (account.cluster.is_live(), account.user.clone());
-    answer(account, move |picture| {
-        Ok(json!({ "live": live, "user": user, "overview": pages::overview::overview(picture) }))
-    })
-    .await
+fn overview(request: &Request<'_>, certificate: Option<&Pair>) -> Answer<pages::overview::Overview> {
+    let mut overview =
+        pages::overview::overview(&request.scene()?, request.account.user.clone(), crate::now_ms());
+    overview.notices.extend(request.account.failed_jobs());
+    overview.risks.extend(certificate.and_then(Pair::warning).map(Attention::new));
+    Ok(overview)
 }
 
-#[derive(Deserialize)]
-struct Id {
-    id: String,
+fn all_versions(request: &Request<'_>) -> Answer<Vec<versions::Version>> {
+    let scene = request.scene()?;
+    if !scene.rights.write_all {
+        return Err(Problem::new(
+            4,
+            "The history of the configuration is only for users who may change all of it.",
+        ));
+    }
+    Ok(scene.changes.iter().rev().map(|it| versions::version(it, &scene.mask)).collect())
 }
 
-async fn resource(Extension(account): Visitor, Query(of): Query<Id>) -> Response {
-    answer(account, move |picture| {
-        let unknown = || Problem::new(105, format!("there is no resource '{}' any more", of.id));
-        pages::resource::resource(picture, &of.id).ok_or_else(unknown)
-    })
-    .await
+/// An earlier configuration, and what has changed since.
+fn version(request: &Request<'_>) -> Answer<Value> {
+    let (cluster, scene) = (&request.account.cluster, request.scene()?);
+    let number = request.found("change", request.asked.id.parse().ok())?;
+    let then = versions::after(&scene.configuration, &cluster.changes_from(number)?, number)?;
+    let mut mask = cluster.mask(&[&then.document, &scene.configuration.document]);
+    let xml = secrets::masked(&then.document, &mut mask).document.to_pretty();
+    Ok(json!({ "xml": xml, "since": versions::differences(&then, &scene.configuration, &mask) }))
 }
 
-async fn nodes(Extension(account): Visitor) -> Response {
-    answer(account, |picture| Ok(pages::nodes::nodes(picture))).await
-}
-
-async fn constraints(Extension(account): Visitor) -> Response {
-    answer(account, |picture| Ok(pages::constraints::sentences(picture))).await
-}
-
-async fn settings(Extension(account): Visitor) -> Response {
-    answer(account, |picture| Ok(pages::settings::settings(picture))).await
-}
-
-/// Usual services that can be set up from a few answers.
-async fn wizards() -> Response {
-    Json(pages::wizards::all()).into_response()
-}
-
-async fn xml(Extension(account): Visitor) -> Response {
-    answer(account, |picture| Ok(json!({ "xml": pages::secrets::configuration(picture) }))).await
-}
-
-/// The journal of the asked node, the newest first.
-async fn history(Extension(account): Visitor) -> Response {
-    work(account, |account| {
-        let query = api::EventQuery { after: Some(0), no_follow: true };
-        let mut events = account.cluster.client()?.events(&query)?.collect::<Result<Vec<_>, _>>()?;
-        events.reverse();
-        Ok(events)
-    })
-    .await
-}
-
-/// Who changed the configuration, the newest change first.
-async fn past(Extension(account): Visitor) -> Response {
-    work(account, |account| {
-        let query = api::ChangesQuery { after: Some(0), patches: false };
-        let mut changes = account.cluster.client()?.changes(&query)?;
-        changes.reverse();
-        pages::secrets::past(&account.cluster.picture()?.configuration.document, &mut changes);
-        Ok(changes)
-    })
-    .await
-}
-
-/// All agents, as `class:provider:type`.
-async fn agents(Extension(account): Visitor) -> Response {
-    work(account, |account| {
-        let mut client = account.cluster.client()?;
-        let mut all = Vec::new();
-        for class in client.agents(&api::AgentQuery::default())? {
-            let of = |provider: Option<String>| api::AgentQuery { class: Some(class.clone()), provider };
-            if class != "ocf" {
-                all.extend(client.agents(&of(None))?.into_iter().map(|kind| format!("{class}:{kind}")));
-                continue;
-            }
-            for provider in client.agents(&of(None))? {
-                let kinds = client.agents(&of(Some(provider.clone())))?;
-                all.extend(kinds.into_iter().map(|kind| format!("ocf:{provider}:{kind}")));
+/// All agents of the asked node, as `class:provider:type`.
+fn agents(request: &Request<'_>) -> Answer<Vec<String>> {
+    let mut client = request.account.cluster.client()?;
+    let mut all = Vec::new();
+    for class in client.agents(&api::AgentQuery::default())? {
+        let mut list = |provider| client.agents(&api::AgentQuery { class: Some(class.clone()), provider });
+        for name in list(None)? {
+            match class.as_str() {
+                "ocf" => {
+                    all.extend(list(Some(name.clone()))?.iter().map(|kind| format!("ocf:{name}:{kind}")))
+                }
+                _ => all.push(format!("{class}:{name}")),
             }
         }
-        Ok(all)
-    })
-    .await
+    }
+    Ok(all)
 }
 
-async fn agent(Extension(account): Visitor, Query(of): Query<Id>) -> Response {
-    work(account, move |account| {
-        let text = account.cluster.client()?.agent_metadata(&of.id)?;
-        let metadata =
-            commands::local_agents::read_metadata(&text, of.id.starts_with("stonith:")).map_err(|error| {
-                Problem::new(1, format!("the description of {} cannot be read: {error}", of.id))
-            })?;
-        Ok(pages::form::form(&of.id, metadata))
-    })
-    .await
+fn agent(request: &Request<'_>) -> Answer<form::Form> {
+    let metadata = request.account.cluster.client()?.agent_metadata(&request.asked.id)?;
+    form::agent(&request.scene()?.picture, &request.asked.id, &metadata)
 }
 
-/// A line each time that the cluster has changed: its number. It ends with the session.
+fn fields(request: &Request<'_>) -> Answer<Value> {
+    let table = match request.asked.id.as_str() {
+        "cluster" => Some(options::CLUSTER_OPTIONS),
+        "resource" => Some(options::RESOURCE_META_ATTRIBUTES),
+        "operation" => Some(options::OPERATION_ATTRIBUTES),
+        _ => None,
+    };
+    Ok(json!({ "fields": form::of_options(request.found("table of options", table)?) }))
+}
+
+/// One object, or all, in the language of `crm configure`.
+fn text(request: &Request<'_>) -> Answer<String> {
+    let scene = request.scene()?;
+    let document = &scene.shown.document;
+    let objects = match request.asked.id.as_str() {
+        "" => language::objects(document),
+        id => vec![actions::text::find(document, id)?],
+    };
+    Ok(actions::text::show(document, &objects))
+}
+
+/// The whole CIB without secrets, as a file for `systole console --cib` or `crm_simulate`.
+fn cib(request: &Request<'_>) -> Answer<String> {
+    let mut document = request.scene()?.configuration.document.clone();
+    let mut mask = request.account.cluster.mask(&[&document]);
+    mask.configuration(&mut document);
+    for element in Vec::from_iter(document.subtree(document.root())) {
+        if let Some(reason) = document.attribute(element, "exit-reason").map(|reason| mask.text(reason)) {
+            document.set_attribute(element, "exit-reason", &reason);
+        }
+    }
+    Ok(document.to_pretty())
+}
+
+/// A line each time that the cluster has changed, and an empty one as a sign of life. It ends with the session.
 async fn changes(Extension(account): Visitor) -> Response {
-    let paced = WatchStream::new(account.changes.subscribe()).throttle(Duration::from_millis(100));
-    let lines = paced.map_while(|change| Some(Ok::<_, std::convert::Infallible>(format!("{}\n", change?))));
-    axum::body::Body::from_stream(lines).into_response()
+    let Some(changes) = account.changes.subscribe() else {
+        return refuse(StatusCode::TOO_MANY_REQUESTS, "Too many pages of this session are open. Close some.");
+    };
+    let paced = WatchStream::new(changes)
+        .throttle(PACE)
+        .timeout_repeating(tokio::time::interval(Duration::from_secs(3)));
+    let lines = paced.map_while(|change| {
+        change.map_or(Some("\n".to_owned()), |results| Some(format!("{}\n", json!(results?))))
+    });
+    axum::body::Body::from_stream(lines.map(Ok::<_, std::convert::Infallible>)).into_response()
 }
 
-async fn preview(Extension(account): Visitor, Json(wishes): Json<Vec<Wish>>) -> Response {
-    work(account, move |account| {
-        let past = actions::past(&wishes, || account.cluster.client())?;
-        actions::preview(&*account.cluster.picture()?, &wishes, &past)
+async fn preview(
+    Extension(account): Visitor,
+    Query(asked): Query<Asked>,
+    Json(wishes): Json<Vec<Wish>>,
+) -> Response {
+    work(&READERS, account, move |account| {
+        let scene = Request { account, asked }.scene()?;
+        Ok(Json(actions::preview(&account.cluster, &scene, &wishes)?).into_response())
     })
     .await
 }
@@ -190,16 +253,18 @@ async fn preview(Extension(account): Visitor, Json(wishes): Json<Vec<Wish>>) -> 
 #[derive(Deserialize)]
 struct Order {
     wishes: Vec<Wish>,
-    /// What the preview was made for.
-    version: api::Version,
+    /// Of the preview that the user accepted.
+    promise: String,
 }
 
-async fn apply(Extension(account): Visitor, Json(order): Json<Order>) -> Response {
-    work(account, move |account| {
-        let picture = account.cluster.picture()?;
-        let past = actions::past(&order.wishes, || account.cluster.client())?;
-        actions::apply(&picture, &order.wishes, &past, order.version, &mut account.cluster.client()?)
-            .map(Value::from)
+async fn apply(
+    Extension(account): Visitor,
+    Extension(Sender(from)): Extension<Sender>,
+    Json(order): Json<Order>,
+) -> Response {
+    work(&WRITERS, account, move |account| {
+        actions::apply(account, &order.wishes, &order.promise, from.to_canonical())?;
+        Ok(Json(json!({})).into_response())
     })
     .await
 }

@@ -1,7 +1,7 @@
 //! Who may come in: whoever has the link of the user that started the console, or who signs in with a password.
 
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use axum::http::{HeaderMap, header};
@@ -9,9 +9,10 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use commands::Problem;
 
-use crate::cluster::{Cluster, Source};
-use crate::follow::Changes;
+use crate::account::Account;
+use crate::cluster::{Cluster, Common};
 use crate::key::{self, HEADER, Halves};
+use crate::lock;
 
 /// Header of requests that somebody's hand has caused; pages also ask by themselves.
 pub const PRESENT: &str = "x-systole-present";
@@ -21,41 +22,6 @@ const ABSENCE: Duration = Duration::from_secs(3600);
 
 /// Programs that are kept signed in; readers of metrics are few.
 const MAX_PROGRAMS: usize = 8;
-
-/// What one visitor sees: the cluster with his rights.
-pub struct Account {
-    pub cluster: Cluster,
-    pub changes: Changes,
-    /// Who signed in; with the link of another it is whoever started the console.
-    pub user: Option<String>,
-}
-
-impl Account {
-    pub fn new(source: Source, session: Option<api::Session>) -> Arc<Account> {
-        let (user, key) = session.map(|session| (session.user, session.key)).unzip();
-        let cluster = Cluster::new(source, key);
-        let changes = Changes::of(&cluster);
-        Arc::new(Account { cluster, changes, user })
-    }
-
-    /// Whether the node does not know the session any more: its time is over, or the node's manager has started anew.
-    pub fn is_signed_out(&self) -> bool {
-        let ask = || self.cluster.client().map(|mut client| client.status());
-        let is_over = self.user.is_some() && matches!(ask(), Ok(Err(error)) if error.is_signed_out());
-        if is_over {
-            self.changes.end();
-        }
-        is_over
-    }
-
-    fn leave(&self) {
-        if self.user.is_some() {
-            self.changes.end();
-            // a node that does not answer has forgotten the session, or will
-            let _ = self.cluster.client().map(|mut client| client.sign_out());
-        }
-    }
-}
 
 /// A browser that was let in.
 struct Visitor {
@@ -82,16 +48,13 @@ pub struct Door {
     /// Programs that were let in, by the digest of what they send each time: no password is kept.
     programs: Mutex<Vec<(Vec<u8>, Arc<Account>)>>,
     cookie: String,
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    common: Arc<Common>,
 }
 
 impl Door {
     /// Opened once by this key.
-    pub fn with_link(source: Source, key: String, port: u16) -> Door {
-        let way = Way::Link { key: Mutex::new(Some(key)), account: Account::new(source, None) };
+    pub fn with_link(cluster: Cluster, key: String, port: u16) -> Door {
+        let way = Way::Link { key: Mutex::new(Some(key)), account: Account::new(cluster, None) };
         Door::new(way, format!("systole-{port}"))
     }
 
@@ -102,7 +65,7 @@ impl Door {
     }
 
     fn new(way: Way, cookie: String) -> Door {
-        Door { way, visitors: Mutex::default(), programs: Mutex::default(), cookie }
+        Door { way, visitors: Mutex::default(), programs: Mutex::default(), cookie, common: Arc::default() }
     }
 
     /// Whether names and passwords are asked for.
@@ -128,8 +91,15 @@ impl Door {
         let Way::Password { sockets } = &self.way else {
             return Err(Problem::new(4, "this console is opened by its link"));
         };
+        self.let_in(self.new_account(sockets, who)?)
+    }
+
+    fn new_account(&self, sockets: &[PathBuf], who: &api::SignIn) -> Result<Arc<Account>, Problem> {
         let session = crate::cluster::connect(sockets)?.sign_in(who)?;
-        self.let_in(Account::new(Source::Live(sockets.clone()), Some(session)))
+        Ok(Account::new(
+            Cluster::live(sockets.to_vec(), Some(session.key), self.common.clone()),
+            Some(session.user),
+        ))
     }
 
     /// What somebody sees who sends name and password with each request, as programs do. He is signed in once.
@@ -149,8 +119,7 @@ impl Door {
             return Err(refused());
         };
         let who = api::SignIn { user, password, from: Some(from) };
-        let session = crate::cluster::connect(sockets)?.sign_in(&who)?;
-        let account = Account::new(Source::Live(sockets.clone()), Some(session));
+        let account = self.new_account(sockets, &who)?;
         let mut programs = lock(&self.programs);
         // the node has forgotten its session
         programs.retain(|(known, _)| *known != digest);
@@ -158,7 +127,7 @@ impl Door {
         programs.push((digest, account.clone()));
         drop(programs);
         if let Some(oldest) = oldest {
-            oldest.leave();
+            oldest.sign_out();
         }
         Ok(account)
     }
@@ -180,9 +149,7 @@ impl Door {
             let is_over =
                 |one: &mut Visitor| one.seen.elapsed() > ABSENCE || one.account.changes.have_ended();
             let gone = visitors.extract_if(.., is_over);
-            gone.for_each(|visitor| {
-                std::thread::spawn(move || visitor.account.leave());
-            });
+            gone.for_each(|visitor| visitor.account.sign_out());
         }
         let visitor = visitors.iter_mut().find(|visitor| visitor.is_sender(headers, &self.cookie))?;
         if headers.contains_key(PRESENT) {
@@ -197,7 +164,7 @@ impl Door {
         let left: Vec<Visitor> =
             visitors.extract_if(.., |visitor| visitor.is_sender(headers, &self.cookie)).collect();
         drop(visitors);
-        left.iter().for_each(|visitor| visitor.account.leave());
+        left.into_iter().for_each(|visitor| visitor.account.sign_out());
     }
 }
 
@@ -218,8 +185,9 @@ fn basic(sent: &str) -> Option<(String, String)> {
 }
 
 fn cookie<'h>(headers: &'h HeaderMap, name: &str) -> Option<&'h str> {
-    let all = headers.get(header::COOKIE)?.to_str().ok()?;
-    all.split(';').find_map(|pair| pair.trim().strip_prefix(name)?.strip_prefix('='))
+    // HTTP/2 sends each cookie in a header of its own
+    let all = headers.get_all(header::COOKIE).iter().filter_map(|value| value.to_str().ok());
+    all.flat_map(|value| value.split(';')).find_map(|pair| pair.trim().strip_prefix(name)?.strip_prefix('='))
 }
 
 #[cfg(test)]
@@ -235,14 +203,14 @@ mod tests {
     #[test]
     fn who_was_signed_out_by_the_node_is_asked_again() {
         let door = Door::with_passwords(Vec::new(), 7630);
-        let session = api::Session { key: "k".to_owned(), user: "alice".to_owned(), lifetime: 1 };
-        let account = Account::new(Source::Live(Vec::new()), Some(session));
+        let account = Account::new(Cluster::live(Vec::new(), None, Arc::default()), Some("alice".to_owned()));
         let (cookie, page) = door.let_in(account.clone()).unwrap();
         let mut headers = HeaderMap::new();
-        headers.insert(header::COOKIE, cookie.split(';').next().unwrap().parse().unwrap());
+        headers.append(header::COOKIE, "of-the-website=1".parse().unwrap());
+        headers.append(header::COOKIE, cookie.split(';').next().unwrap().parse().unwrap());
         headers.insert(HEADER, page.parse().unwrap());
         assert!(door.account(&headers).is_some());
-        let heard = account.changes.subscribe();
+        let heard = account.changes.subscribe().unwrap();
         account.changes.end();
         assert!(heard.borrow().is_none(), "an open page hears of it");
         assert!(door.account(&headers).is_none());

@@ -1,12 +1,14 @@
 //! Tells pages that the cluster has changed. One subscription at the node for each account, however many pages are open,
 //! and none while no page is: a node has only so many places for connections.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use serde::Serialize;
 use tokio::sync::watch;
 
 use crate::cluster::{Cluster, Way};
+use crate::journal::Fields;
 
 /// Pause before a node that does not answer is asked again.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -14,8 +16,39 @@ const PAUSE: Duration = Duration::from_secs(1);
 /// Time after which a follower of a quiet cluster looks whether anybody still listens.
 const LOOK: Duration = Duration::from_secs(30);
 
-/// A number that grows each time that something happens; of a file nothing does. None: the session is over.
-pub type Change = Option<u64>;
+/// Open pages of one session.
+const MAX_PAGES: usize = 64;
+
+/// Results that one announcement carries.
+const MAX_RESULTS: usize = 16;
+
+/// An announcement that the cluster has changed, with the newest results. None: the session is over.
+pub type Change = Option<Vec<Outcome>>;
+
+/// The result of a start, a stop, or an operation that failed. Pages show it at once; a large CIB takes longer to fetch and analyse.
+#[derive(Clone, Debug, Serialize)]
+pub struct Outcome {
+    /// The node whose journal it is from, and its number there.
+    journal: String,
+    sequence: u64,
+    resource: String,
+    node: String,
+    /// `started`, `stopped` or `failed`.
+    state: &'static str,
+}
+
+impl Outcome {
+    fn of(event: &api::Event) -> Option<Outcome> {
+        let state = match (event.what(), event.field("action")) {
+            ("operation_done", _) if event.has_failed() => "failed",
+            ("operation_done", "start") => "started",
+            ("operation_done", "stop") => "stopped",
+            _ => return None,
+        };
+        let [resource, node] = [event.resource(), event.field("node")].map(str::to_owned);
+        Some(Outcome { journal: event.node.clone(), sequence: event.sequence, resource, node, state })
+    }
+}
 
 pub struct Changes(Arc<Shared>);
 
@@ -28,19 +61,28 @@ struct Shared {
 
 impl Changes {
     pub fn of(cluster: &Cluster) -> Changes {
-        let (newest, _) = watch::channel(Some(1));
-        Changes(Arc::new(Shared { way: cluster.way(), newest, is_followed: Mutex::new(false) }))
+        let (newest, _) = watch::channel(Some(Vec::new()));
+        Changes(Arc::new(Shared { way: cluster.way().clone(), newest, is_followed: Mutex::new(false) }))
     }
 
-    pub fn subscribe(&self) -> watch::Receiver<Change> {
+    /// None if too many pages listen already.
+    pub fn subscribe(&self) -> Option<watch::Receiver<Change>> {
         let mut is_followed = self.0.lock();
+        if self.0.newest.receiver_count() >= MAX_PAGES {
+            return None;
+        }
         let receiver = self.0.newest.subscribe();
         if !*is_followed && !self.0.way.sockets.is_empty() {
             *is_followed = true;
             let shared = self.0.clone();
             std::thread::spawn(move || shared.follow());
         }
-        receiver
+        Some(receiver)
+    }
+
+    /// Makes all pages ask again.
+    pub fn announce(&self) {
+        self.0.step();
     }
 
     /// Tells all pages that the session is over.
@@ -55,7 +97,7 @@ impl Changes {
 
 impl Shared {
     fn lock(&self) -> std::sync::MutexGuard<'_, bool> {
-        self.is_followed.lock().unwrap_or_else(PoisonError::into_inner)
+        crate::lock(&self.is_followed)
     }
 
     fn is_wanted(&self) -> bool {
@@ -74,7 +116,16 @@ impl Shared {
     }
 
     fn step(&self) {
-        self.newest.send_modify(|newest| *newest = newest.map(|number| number + 1));
+        self.newest.send_modify(|newest| newest.iter_mut().for_each(Vec::clear));
+    }
+
+    fn note(&self, event: &api::Event) {
+        self.newest.send_modify(|newest| {
+            if let Some(results) = newest {
+                results.extend(Outcome::of(event));
+                results.drain(..results.len().saturating_sub(MAX_RESULTS));
+            }
+        });
     }
 
     fn follow(&self) {
@@ -94,9 +145,11 @@ impl Shared {
     fn tell(&self, mut events: client::Events) {
         self.step();
         while self.is_wanted() {
+            let asked = std::time::Instant::now();
             match events.next_within(LOOK) {
-                Ok(Some(_)) => self.step(),
-                Ok(None) if !events.ended() => {}
+                Ok(Some(event)) => self.note(&event),
+                // nothing before the time is over: the stream has ended
+                Ok(None) if asked.elapsed() >= LOOK => {}
                 _ => return,
             }
         }

@@ -4,6 +4,7 @@
 //! cluster uses, so that browsers cost the cluster's manager next to nothing; what they change goes to the node's
 //! interface, where the rights of the user count. It also opens a saved CIB, read-only.
 
+mod account;
 mod actions;
 mod assets;
 mod certificate;
@@ -11,9 +12,12 @@ mod cluster;
 mod data;
 mod door;
 mod follow;
+mod journal;
 mod key;
 mod network;
 mod pages;
+mod picture;
+mod secrets;
 mod server;
 
 pub use certificate::Pair;
@@ -22,3 +26,13 @@ pub use server::{Settings, serve};
 
 /// Port of the console unless told otherwise: the one that the field's consoles have always had.
 pub const PORT: u16 = 7630;
+
+/// A request that panicked leaves at worst an older picture behind, so a poisoned lock is used on.
+fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
+}
+
+/// Milliseconds since 1970.
+fn now_ms() -> u64 {
+    std::time::UNIX_EPOCH.elapsed().map_or(0, |time| u64::try_from(time.as_millis()).unwrap_or(u64::MAX))
+}

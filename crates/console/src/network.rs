@@ -18,6 +18,9 @@ use tokio_rustls::TlsAcceptor;
 /// Connections at a time, of all browsers together. One address has a share of them.
 const CONNECTIONS: usize = 512;
 
+/// Requests at a time on one HTTP/2 connection.
+const STREAMS: u32 = 128;
+
 /// How long a connection may take to say what it wants.
 const GREETING: Duration = Duration::from_secs(10);
 
@@ -78,7 +81,11 @@ async fn answer(
     let builder = Builder::new(TokioExecutor::new());
     let mut builder = if is_http2 { builder.http2_only() } else { builder.http1_only() };
     builder.http1().timer(TokioTimer::new()).header_read_timeout(GREETING);
-    builder.http2().timer(TokioTimer::new()).keep_alive_interval(Duration::from_secs(30));
+    builder
+        .http2()
+        .timer(TokioTimer::new())
+        .max_concurrent_streams(STREAMS)
+        .keep_alive_interval(Duration::from_secs(30));
     if let Err(error) = builder.serve_connection(TokioIo::new(stream), TowerToHyperService::new(router)).await
     {
         tracing::debug!(error, "a connection was closed");

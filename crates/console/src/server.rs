@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use axum::extract::{DefaultBodyLimit, Request, State};
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, Version, header};
-use axum::middleware::{Next, from_fn, from_fn_with_state};
+use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use axum::{Extension, Json, Router};
@@ -17,9 +17,9 @@ use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 use tokio_rustls::TlsAcceptor;
 
-use crate::assets::{ASSETS, Asset};
+use crate::assets::ASSETS;
 use crate::certificate::{self, Pair};
-use crate::cluster::Source;
+use crate::cluster::{Cluster, Source};
 use crate::door::Door;
 use crate::network::{self, Sender};
 use crate::{data, key};
@@ -40,8 +40,8 @@ const AT_THE_DOOR: usize = 8;
 pub enum Settings {
     /// Browsers of this machine that have its link; they see and do what its starter may.
     Link { port: u16, source: Source },
-    /// Everybody who signs in, over TLS.
-    Network { listen: SocketAddr, sockets: Vec<PathBuf>, pair: Pair },
+    /// Everybody who signs in, over TLS. `hsts` makes browsers refuse plain HTTP on all ports of this host.
+    Network { listen: SocketAddr, sockets: Vec<PathBuf>, pair: Pair, hsts: bool },
 }
 
 /// All that the layers around pages work with.
@@ -49,6 +49,8 @@ struct Console {
     door: Door,
     at_the_door: Arc<Semaphore>,
     address: SocketAddr,
+    certificate: Option<Pair>,
+    hsts: bool,
 }
 
 type Shared = Arc<Console>;
@@ -59,9 +61,9 @@ type Shared = Arc<Console>;
 /// The address is in use, or the certificate cannot be read.
 pub async fn serve(settings: Settings, ready: impl FnOnce(&str)) -> Result<(), Problem> {
     let cannot = |text: String| Problem::new(1, text);
-    let asked = match &settings {
-        Settings::Link { port, .. } => SocketAddr::from(([127, 0, 0, 1], *port)),
-        Settings::Network { listen, .. } => *listen,
+    let (asked, certificate, hsts) = match &settings {
+        Settings::Link { port, .. } => (SocketAddr::from(([127, 0, 0, 1], *port)), None, false),
+        Settings::Network { listen, pair, hsts, .. } => (*listen, Some(pair.clone()), *hsts),
     };
     let listener = TcpListener::bind(asked)
         .await
@@ -71,7 +73,7 @@ pub async fn serve(settings: Settings, ready: impl FnOnce(&str)) -> Result<(), P
         Settings::Link { source, .. } => {
             let key = key::random().map_err(|error| cannot(format!("no random key: {error}")))?;
             let link = format!("http://{address}/#key={key}");
-            (Door::with_link(source, key, address.port()), None, link)
+            (Door::with_link(Cluster::open(source)?, key, address.port()), None, link)
         }
         Settings::Network { sockets, pair, .. } => {
             let config = certificate::security(pair).map_err(cannot)?;
@@ -81,39 +83,35 @@ pub async fn serve(settings: Settings, ready: impl FnOnce(&str)) -> Result<(), P
     };
     ready(&link);
     let at_the_door = Arc::new(Semaphore::new(AT_THE_DOOR));
-    network::serve(listener, acceptor, router(Arc::new(Console { door, at_the_door, address }))).await;
+    network::serve(
+        listener,
+        acceptor,
+        router(Arc::new(Console { door, at_the_door, address, certificate, hsts })),
+    )
+    .await;
     Ok(())
 }
 
 fn router(console: Shared) -> Router {
-    let data = data::routes().layer(from_fn_with_state(console.clone(), only_visitors));
+    let data =
+        data::routes(console.certificate.clone()).layer(from_fn_with_state(console.clone(), only_visitors));
     let mut pages = Router::new()
         .route("/session", post(open))
         .route("/session/user", post(sign_in))
         .route("/session/end", post(leave))
         .route("/metrics", get(metrics));
     for asset in &ASSETS {
-        let tag = asset.tag();
-        let answer = move |headers: HeaderMap| async move { file(asset, &tag, &headers) };
+        let answer = move |headers: HeaderMap| async move { asset.response(&headers) };
         pages = pages.route(asset.path, get(answer));
     }
     data.merge(pages)
         .layer(from_fn_with_state(console.clone(), only_own_pages))
-        .layer(from_fn(with_policy))
+        .layer(from_fn_with_state(console.clone(), with_policy))
         .layer(DefaultBodyLimit::max(MAX_BODY))
         .with_state(console)
 }
 
-fn file(asset: &'static Asset, tag: &str, headers: &HeaderMap) -> Response {
-    if headers.get(header::IF_NONE_MATCH).is_some_and(|known| known.as_bytes() == tag.as_bytes()) {
-        return StatusCode::NOT_MODIFIED.into_response();
-    }
-    let about =
-        [(header::CONTENT_TYPE, asset.kind), (header::ETAG, tag), (header::CACHE_CONTROL, "no-cache")];
-    (about.map(|(name, value)| (name, value.to_owned())), asset.content).into_response()
-}
-
-async fn with_policy(request: Request, next: Next) -> Response {
+async fn with_policy(State(console): State<Shared>, request: Request, next: Next) -> Response {
     let mut response = next.run(request).await;
     let headers = response.headers_mut();
     let fixed = [
@@ -123,6 +121,9 @@ async fn with_policy(request: Request, next: Next) -> Response {
     ];
     for (name, value) in fixed {
         headers.insert(name, HeaderValue::from_static(value));
+    }
+    if console.hsts {
+        headers.insert(header::STRICT_TRANSPORT_SECURITY, HeaderValue::from_static("max-age=31536000"));
     }
     headers.entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
     response
@@ -232,7 +233,7 @@ async fn sign_in(
 }
 
 async fn leave(State(console): State<Shared>, headers: HeaderMap) -> Response {
-    drop(tokio::task::spawn_blocking(move || console.door.leave(&headers)).await);
+    console.door.leave(&headers);
     Json(json!({})).into_response()
 }
 
@@ -246,7 +247,7 @@ async fn metrics(
     let made = tokio::task::spawn_blocking(move || {
         let _turn = turn;
         let account = console.door.program(&headers, address.to_string())?;
-        Ok(account.cluster.picture().map_or_else(|_| commands::metrics::unreachable(), |it| it.metrics()))
+        Ok(account.cluster.scene().map_or_else(|_| commands::metrics::unreachable(), |it| it.metrics()))
     });
     match made
         .await

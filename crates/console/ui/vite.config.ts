@@ -9,6 +9,8 @@ export default defineConfig({
     outDir: '../assets',
     emptyOutDir: true,
     modulePreload: false,
+    // the first browsers with light-dark(), which is not to be rewritten
+    cssTarget: ['chrome123', 'firefox128', 'safari17.5'],
     cssCodeSplit: false,
     rolldownOptions: {
       output: {

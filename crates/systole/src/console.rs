@@ -1,6 +1,6 @@
 //! `systole console`: the cluster in a browser.
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -47,6 +47,9 @@ enum Command {
         /// Its key (PEM)
         #[arg(long, value_name = "FILE", requires = "certificate")]
         key: Option<PathBuf>,
+        /// Send Strict-Transport-Security; browsers then refuse plain HTTP on every port of this host name
+        #[arg(long, requires = "certificate")]
+        hsts: bool,
     },
     /// Print the SHA-256 fingerprint of the certificate that the console has made, to compare with what a browser shows
     Fingerprint,
@@ -55,9 +58,9 @@ enum Command {
 pub fn run(arguments: Arguments) -> ExitCode {
     let done = match arguments.command {
         None => link(arguments.cib, arguments.port),
-        Some(Command::Serve { address, port, certificate, key }) => {
+        Some(Command::Serve { address, port, certificate, key, hsts }) => {
             let given = certificate.zip(key).map(|(certificate, key)| Pair { certificate, key });
-            network(SocketAddr::new(address, port), given)
+            network(SocketAddr::new(address, port), given, hsts)
         }
         Some(Command::Fingerprint) => fingerprint(),
     };
@@ -98,24 +101,32 @@ pub fn serve(source: Source, port: u16, ready: impl FnOnce(&str)) -> Result<(), 
 }
 
 /// Serves everybody who can sign in, with this certificate or one of its own.
-fn network(listen: SocketAddr, given: Option<Pair>) -> Result<(), Problem> {
+fn network(listen: SocketAddr, given: Option<Pair>, hsts: bool) -> Result<(), Problem> {
     host::service::log_to_stderr();
     let pair = match given {
         Some(pair) => pair,
         None => {
             let state =
                 std::env::var_os("STATE_DIRECTORY").map_or_else(|| PathBuf::from(STATE), PathBuf::from);
-            let names = [host::identity::host_name(), "localhost".to_owned()];
             let own = Pair::own(&state);
             let cannot = |error| Problem::new(1, format!("no certificate in {}: {error}", state.display()));
-            own.make(&names).map_err(cannot)?;
+            own.make(&own_names(listen.ip())).map_err(cannot)?;
             own
         }
     };
     let sockets = vec![Client::default_socket()];
-    run_server(Settings::Network { listen, sockets, pair }, |address| {
+    run_server(Settings::Network { listen, sockets, pair, hsts }, |address| {
         println!("Members of group haclient sign in at {address}")
     })
+}
+
+/// The names and addresses by which browsers may ask for this host.
+fn own_names(listen: IpAddr) -> Vec<String> {
+    let name = host::identity::host_name();
+    let resolved = (name.as_str(), 0).to_socket_addrs().into_iter().flatten().map(|address| address.ip());
+    let addresses: std::collections::BTreeSet<IpAddr> =
+        resolved.chain([listen]).filter(|it| !it.is_unspecified()).collect();
+    [name, "localhost".to_owned()].into_iter().chain(addresses.iter().map(IpAddr::to_string)).collect()
 }
 
 fn run_server(settings: Settings, ready: impl FnOnce(&str)) -> Result<(), Problem> {

@@ -9,6 +9,9 @@ use crate::report::Report;
 /// Where the pages' sources are.
 const SOURCES: &str = "crates/console/ui";
 
+/// The script with all journeys.
+const JOURNEYS: &str = "tests/journeys.mjs";
+
 /// Files that the build makes, in `crates/console/assets`.
 const BUILT: [&str; 4] = ["index.html", "console.js", "console.css", "icon.svg"];
 
@@ -17,7 +20,7 @@ const BUILT: [&str; 4] = ["index.html", "console.js", "console.css", "icon.svg"]
 /// # Errors
 /// npm is missing, or a step of it failed.
 pub fn build(root: &Path) -> Result<(), String> {
-    npm(root, &["ci", "--ignore-scripts", "--no-audit", "--no-fund"])?;
+    install_packages(root)?;
     npm(root, &["run", "build"])
 }
 
@@ -27,10 +30,8 @@ pub fn test(root: &Path, report: &mut Report) {
     if !is_there("npm") {
         return report.skip(WHAT, "npm is not installed: it comes with Node.js 20 or newer");
     }
-    if !is_there("chromium") {
-        if let Err(why) = live::install(&["chromium"]) {
-            return report.skip(WHAT, format!("chromium is missing: {why}"));
-        }
+    if let Err(why) = install_browser() {
+        return report.skip(WHAT, why);
     }
     let before = assets(root);
     if let Err(why) = build(root).and_then(|()| npm(root, &["run", "check"])) {
@@ -43,19 +44,64 @@ pub fn test(root: &Path, report: &mut Report) {
             1,
         ),
     }
-    match browse(root) {
+    match in_sandbox(root, JOURNEYS).and_then(|mut quick| succeed(&mut quick)) {
         Ok(()) => report.pass(1),
         Err(why) => report.fail(format!("{WHAT}: {why}"), 1),
     }
 }
 
-/// Journeys through the pages, with the program as users get it.
-fn browse(root: &Path) -> Result<(), String> {
-    let program = live::release_binary(root)?;
-    let mut tests = Command::new("node");
-    tests.args(["--test", "tests/"]).current_dir(root.join(SOURCES));
-    tests.env("SYSTOLE", program).env("CHROMIUM", "/usr/bin/chromium");
-    succeed(&mut tests)
+/// The journeys whose names match a regular expression.
+///
+/// # Errors
+/// A tool is missing, or a journey fails.
+pub fn journeys(root: &Path, pattern: &str) -> Result<(), String> {
+    install_browser()?;
+    install_packages(root)?;
+    succeed(in_sandbox(root, JOURNEYS)?.env("JOURNEYS", pattern))
+}
+
+/// Prints the console's figures.
+///
+/// # Errors
+/// A tool is missing, or the cluster does not come up.
+pub fn bench(root: &Path) -> Result<(), String> {
+    install_browser()?;
+    install_packages(root)?;
+    succeed(in_sandbox(root, "tests/figures.mjs")?.env("PATIENCE", "900"))
+}
+
+/// Sources of pages that would turn text into markup.
+pub fn raw_markup(root: &Path) -> Vec<String> {
+    let (mut found, mut next) = (Vec::new(), vec![root.join(SOURCES).join("src")]);
+    while let Some(path) = next.pop() {
+        next.extend(std::fs::read_dir(&path).into_iter().flatten().flatten().map(|entry| entry.path()));
+        let text = std::fs::read_to_string(&path).unwrap_or_default();
+        let used = ["{@html", "innerHTML"].into_iter().filter(|word| text.contains(word));
+        found.extend(used.map(|word| format!("{} uses {word}", path.display())));
+    }
+    found
+}
+
+/// A script that drives the browser, with the program as users get it.
+fn in_sandbox(root: &Path, script: &str) -> Result<Command, String> {
+    let program = std::path::absolute(live::release_binary(root)?).map_err(|error| error.to_string())?;
+    let mut command = Command::new(root.join(SOURCES).join("tests/sandbox.sh"));
+    command
+        .args(["node", "--test-reporter=spec", script])
+        .current_dir(root.join(SOURCES))
+        .env("SYSTOLE", program);
+    Ok(command)
+}
+
+fn install_browser() -> Result<(), String> {
+    if is_there("chromium") && ["/bin/ip", "/sbin/ip"].iter().any(|path| Path::new(path).exists()) {
+        return Ok(());
+    }
+    live::install(&["chromium", "iproute2"]).map_err(|why| format!("chromium or iproute2 is missing: {why}"))
+}
+
+fn install_packages(root: &Path) -> Result<(), String> {
+    npm(root, &["ci", "--ignore-scripts", "--no-audit", "--no-fund"])
 }
 
 fn assets(root: &Path) -> Vec<Option<Vec<u8>>> {

@@ -52,6 +52,8 @@ cargo xtask COMMAND
                               reference's tools on this machine, and this program's where they differ
   dist [--out DIR]            packages of this build (target/dist): .deb, and .rpm where rpmbuild is
   assets                      build the web console's pages into the program (needs npm)
+  console [PATTERN]           all journeys through the web console in a browser, or those that match
+  bench console               the web console on a live cluster; NODES and RESOURCES set its size
   tidy                        only the checks of the architecture's invariants
   help                        this text
 
@@ -84,6 +86,10 @@ fn main() -> ExitCode {
         },
         Some((&"fuzz", options)) => test::fuzz(options),
         Some((&"assets", [])) => report::exit(console::build(&test::workspace_root()).map(|()| true)),
+        Some((&"console", pattern @ ([] | [_]))) => report::exit(
+            console::journeys(&test::workspace_root(), pattern.first().unwrap_or(&".")).map(|()| true),
+        ),
+        Some((&"bench", ["console"])) => report::exit(console::bench(&test::workspace_root()).map(|()| true)),
         Some((&"dist", options)) => dist::run(&test::workspace_root(), options),
         Some((&"soak", options)) => match soak::Options::parse(options) {
             Ok(options) => soak::run(&test::workspace_root(), &options),

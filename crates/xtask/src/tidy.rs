@@ -56,6 +56,7 @@ pub fn check(root: &Path, report: &mut Report) {
         settle(report, &format!("no circle of modules in {name}"), circles::find(&sources(root, name)));
     }
     settle(report, "nothing unfinished is left silent", no_unfinished(root));
+    settle(report, "text stays text in the web console", crate::console::raw_markup(root));
     settle(report, "pages that users read are there", pages(root));
     settle(report, "cited rules stand in spec/", crate::rules::unknown(root));
 }

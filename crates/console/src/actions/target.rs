@@ -1,6 +1,7 @@
 //! What wishes are carried out on: the cluster, or a copy of it.
 
-use api::{CibChange, CibChanged, CibQuery, Done, Operation};
+use api::{CibChange, CibChanged, CibOperation, CibQuery, Operation};
+use cib::patchset::{Options, Patchset};
 use client::Client;
 use commands::Problem;
 use commands::trial::Copy;
@@ -9,7 +10,16 @@ use xml::Document;
 pub trait Target {
     fn document(&mut self) -> Result<Document, Problem>;
     fn change(&mut self, change: &CibChange) -> Result<CibChanged, Problem>;
-    fn operate(&mut self, operation: &Operation) -> Result<Done, Problem>;
+    fn operate(&mut self, operation: &Operation) -> Result<(), Problem>;
+
+    /// Sends the difference of two documents as one change, and gives its warnings.
+    fn patch(&mut self, before: &Document, after: &Document) -> Result<Vec<String>, Problem> {
+        let Some(patch) = Patchset::compare(before, after, Options::default()) else { return Ok(Vec::new()) };
+        let xml = Some(patch.to_document().to_string());
+        let change =
+            CibChange { xml, client: super::CLIENT.to_owned(), ..CibChange::new(CibOperation::Patch) };
+        Ok(self.change(&change)?.warnings)
+    }
 }
 
 impl Target for Copy {
@@ -21,8 +31,8 @@ impl Target for Copy {
         self.change_cib(change)
     }
 
-    fn operate(&mut self, operation: &Operation) -> Result<Done, Problem> {
-        Copy::operate(self, operation)
+    fn operate(&mut self, operation: &Operation) -> Result<(), Problem> {
+        Copy::operate(self, operation).map(drop)
     }
 }
 
@@ -35,7 +45,7 @@ impl Target for Client {
         Ok(self.change_cib(change)?)
     }
 
-    fn operate(&mut self, operation: &Operation) -> Result<Done, Problem> {
-        Ok(Client::operate(self, operation)?)
+    fn operate(&mut self, operation: &Operation) -> Result<(), Problem> {
+        Ok(Client::operate(self, operation).map(drop)?)
     }
 }

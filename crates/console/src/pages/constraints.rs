@@ -1,15 +1,13 @@
-//! Constraints as sentences, and as arrows between resources.
+//! Constraints as sentences and as stages. Orders and colocations both read in the order in which things start.
 
-use std::fmt::Write;
-
-use cib::config::{Constraint, ResourceSet};
-use cib::value::ScoreText;
 use serde::Serialize;
+use xml::Element;
 
-use crate::cluster::Picture;
+use super::{rules, section, text};
+use crate::picture::Picture;
 
 /// One constraint.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Default, Serialize)]
 pub struct Sentence {
     pub id: String,
     /// `location`, `together`, `order` or `ticket`.
@@ -17,164 +15,182 @@ pub struct Sentence {
     pub text: String,
     /// All resources that it is about.
     pub resources: Vec<String>,
-    /// For the picture of a resource's neighbourhood: from, to.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub arrow: Option<(String, String)>,
-    /// A score beyond all others, or an order that is always kept.
-    pub must: bool,
+    /// Each stage depends on the one before it.
+    pub stages: Vec<Vec<String>>,
+    pub node: Option<String>,
+    /// A score, or the kind of an order.
+    pub strength: String,
+    /// The form can express all of it; others are edited as text.
+    pub simple: bool,
 }
 
 pub fn sentences(picture: &Picture) -> Vec<Sentence> {
-    picture.cib.configuration.constraints.iter().map(sentence).collect()
+    section(&picture.shown, "constraints").map(sentence).collect()
 }
 
-fn sentence(constraint: &Constraint) -> Sentence {
-    match constraint {
-        Constraint::Location(it) => location(it),
-        Constraint::Colocation(it) => colocation(it),
-        Constraint::Order(it) => order(it),
-        Constraint::Ticket(it) => ticket(it),
-    }
-}
-
-fn text(value: Option<&cib::text::Text>) -> String {
-    value.map(ToString::to_string).unwrap_or_default()
-}
-
-fn score(value: Option<&ScoreText>) -> String {
-    match value {
-        None => String::new(),
-        Some(ScoreText::Number(score)) => score.to_string(),
-        Some(ScoreText::Red) => "red".to_owned(),
-        Some(ScoreText::Yellow) => "yellow".to_owned(),
-        Some(ScoreText::Green) => "green".to_owned(),
-        Some(ScoreText::Invalid(text)) => text.to_string(),
-    }
-}
-
-fn is_infinite(score: &str) -> bool {
-    matches!(score.trim_start_matches(['-', '+']), "INFINITY" | "infinity" | "1000000")
-}
-
-fn location(it: &cib::config::LocationConstraint) -> Sentence {
-    let members = it.sets.iter().flat_map(|set| &set.members).map(ToString::to_string);
-    let resources: Vec<String> = it.rsc.iter().map(ToString::to_string).chain(members).collect();
-    let who = match (&it.rsc_pattern, resources.as_slice()) {
-        (Some(pattern), _) => format!("Each resource whose name matches {pattern}"),
-        (None, names) => names.join(" and "),
+pub fn sentence(it: Element<'_>) -> Sentence {
+    let stages = stages(it);
+    let names: Vec<Vec<String>> = stages.iter().map(|stage| stage.members.clone()).collect();
+    let resources = names.concat();
+    let who = it
+        .attr("rsc-pattern")
+        .map_or_else(|| resources.join(" and "), |it| format!("Each resource that matches {it}"));
+    let who = qualified(&who, it.attr("role").or(it.attr("rsc-role")));
+    let score = it.attr("score").or_else(|| it.child("resource_set")?.attr("score")).unwrap_or("0");
+    let order_kind =
+        it.attr("kind").unwrap_or(if it.attr("score") == Some("0") { "Optional" } else { "Mandatory" });
+    let (kind, sentence, strength) = match it.name() {
+        "rsc_location" => ("location", location(it, &who), score),
+        "rsc_colocation" => ("together", colocation(&stages, score), score),
+        "rsc_order" => ("order", order(&stages, order_kind), order_kind),
+        _ => {
+            let policy = it.attr("loss-policy").unwrap_or("stop");
+            ("ticket", format!("{who} needs ticket {}; if that is lost: {policy}", text(it, "ticket")), "")
+        }
     };
-    let score = score(it.score.as_ref());
-    let role = it.role.as_ref().map(|role| format!(" (as {})", role.to_lowercase())).unwrap_or_default();
-    let text = match (&it.node, &it.rule) {
-        (Some(node), _) => match (score.starts_with('-'), is_infinite(&score)) {
-            (true, true) => format!("{who}{role} never runs on {node}."),
-            (true, false) => format!("{who}{role} avoids {node} ({score})."),
-            (false, true) => format!("{who}{role} runs on {node} whenever that is possible."),
-            (false, false) => format!("{who}{role} prefers {node} ({score})."),
-        },
-        (None, Some(_)) => format!("A rule says where {who}{role} runs."),
-        (None, None) => format!("{who}{role}: this constraint names neither a node nor a rule."),
-    };
+    let fits_form = if kind == "location" { it.children().next().is_none() } else { names.len() > 1 };
     Sentence {
-        id: it.id.to_string(),
-        kind: "location",
-        text,
+        id: text(it, "id"),
+        kind,
+        text: format!("{sentence}."),
         resources,
-        arrow: None,
-        must: is_infinite(&score),
+        stages: names,
+        node: it.attr("node").map(str::to_owned),
+        strength: strength.to_owned(),
+        // members of a set that avoid each other all do, not only neighbours
+        simple: fits_form
+            && is_plain(it)
+            && it
+                .children()
+                .all(|set| is_plain(set) && !score.starts_with('-') && set.attr("score").is_none()),
     }
 }
 
-fn colocation(it: &cib::config::ColocationConstraint) -> Sentence {
-    let score = score(it.score.as_ref());
-    let must = is_infinite(&score) || score.is_empty();
-    let with_role = |name: String, role: Option<&cib::text::Text>| match role {
-        Some(role) => format!("{name} (as {})", role.to_lowercase()),
-        None => name,
-    };
-    if !it.sets.is_empty() {
-        let text = format!("On one node: {}.", sets(&it.sets));
-        return Sentence {
-            id: it.id.to_string(),
-            kind: "together",
-            text,
-            resources: members(&it.sets),
-            arrow: None,
-            must,
-        };
-    }
-    let (who, other) = (text(it.rsc.as_ref()), text(it.with_rsc.as_ref()));
-    let (first, second) =
-        (with_role(who.clone(), it.rsc_role.as_ref()), with_role(other.clone(), it.with_rsc_role.as_ref()));
-    let text = match (score.starts_with('-'), must) {
-        (true, true) => format!("{first} never runs where {second} runs."),
-        (true, false) => format!("{first} avoids the node of {second} ({score})."),
-        (false, true) => format!("{first} runs only where {second} runs."),
-        (false, false) => format!("{first} prefers the node of {second} ({score})."),
-    };
-    let arrow = Some((who.clone(), other.clone()));
-    Sentence { id: it.id.to_string(), kind: "together", text, resources: vec![who, other], arrow, must }
+fn is_plain(it: Element<'_>) -> bool {
+    let known = ["id", "rsc", "with-rsc", "first", "then", "node", "score", "kind", "sequential"];
+    it.attributes().all(|(name, value)| known.contains(&name) || name.ends_with("action") && value == "start")
 }
 
-fn order(it: &cib::config::OrderConstraint) -> Sentence {
-    let kind = text(it.kind.as_ref());
-    let must = kind.is_empty() || kind.eq_ignore_ascii_case("mandatory");
-    let always = match kind.to_lowercase().as_str() {
-        "optional" => ", if both change at the same time",
-        "serialize" => ", never both at the same time",
-        _ => "",
-    };
-    if !it.sets.is_empty() {
-        let text = format!("Start in this order: {}{always}.", sets(&it.sets));
-        return Sentence {
-            id: it.id.to_string(),
-            kind: "order",
-            text,
-            resources: members(&it.sets),
-            arrow: None,
-            must,
-        };
-    }
-    let verb = |action: Option<&cib::text::Text>| match action.map(|it| it.to_string()).as_deref() {
-        None | Some("start") => "starts".to_owned(),
-        Some("stop") => "stops".to_owned(),
-        Some("promote") => "is promoted".to_owned(),
-        Some("demote") => "is demoted".to_owned(),
-        Some(other) => format!("does '{other}'"),
-    };
-    let (first, then) = (text(it.first.as_ref()), text(it.then.as_ref()));
-    let second = it.then_action.as_ref().or(it.first_action.as_ref());
-    let text = format!("{first} {} before {then} {}{always}.", verb(it.first_action.as_ref()), verb(second));
-    let arrow = Some((first.clone(), then.clone()));
-    Sentence { id: it.id.to_string(), kind: "order", text, resources: vec![first, then], arrow, must }
+/// Resources that do not depend on each other.
+struct Stage<'d> {
+    members: Vec<String>,
+    /// A role or an action.
+    qualifier: Option<&'d str>,
+    /// One of them is enough.
+    any: bool,
 }
 
-fn ticket(it: &cib::config::TicketConstraint) -> Sentence {
-    let mut resources: Vec<String> = it.rsc.iter().map(ToString::to_string).collect();
-    resources.extend(members(&it.sets));
-    let mut text = format!("{} runs only with ticket {}", resources.join(" and "), text(it.ticket.as_ref()));
-    if let Some(policy) = &it.loss_policy {
-        // writing to a text cannot fail
-        let _ = write!(text, "; if it is lost: {policy}");
+fn stages(it: Element<'_>) -> Vec<Stage<'_>> {
+    let is_false = |value: Option<&str>| value.and_then(cib::value::parse_boolean) == Some(false);
+    let mut sets: Vec<Element<'_>> = it.children_named("resource_set").collect();
+    // a set of a colocation depends on the next set, a member on the previous member
+    if it.name() == "rsc_colocation" {
+        sets.reverse();
     }
-    text.push('.');
-    Sentence { id: it.id.to_string(), kind: "ticket", text, resources, arrow: None, must: true }
+    let mut stages = Vec::new();
+    for set in sets {
+        let mut members: Vec<String> = set.children().map(|member| text(member, "id")).collect();
+        if set.attr("ordering") == Some("listed") {
+            members.reverse();
+        }
+        let (qualifier, any) = (set.attr("role").or(set.attr("action")), is_false(set.attr("require-all")));
+        let size = if is_false(set.attr("sequential")) { members.len().max(1) } else { 1 };
+        stages.extend(members.chunks(size).map(|members| Stage {
+            members: members.to_vec(),
+            qualifier,
+            any,
+        }));
+    }
+    let pair = [
+        ("with-rsc", it.attr("with-rsc-role")),
+        ("rsc", it.attr("rsc-role")),
+        ("first", it.attr("first-action")),
+        ("then", it.attr("then-action").or(it.attr("first-action"))),
+    ];
+    let named = pair.into_iter().filter_map(|(name, qualifier)| Some((it.attr(name)?, qualifier)));
+    stages.extend(named.map(|(name, qualifier)| Stage {
+        members: vec![name.to_owned()],
+        qualifier,
+        any: false,
+    }));
+    stages
 }
 
-fn members(sets: &[ResourceSet]) -> Vec<String> {
-    sets.iter().flat_map(|set| &set.members).map(ToString::to_string).collect()
+fn qualified(name: &str, qualifier: Option<&str>) -> String {
+    match qualifier.map(str::to_lowercase).filter(|it| !it.starts_with("start")) {
+        Some(qualifier) => format!("{name} ({qualifier})"),
+        None => name.to_owned(),
+    }
 }
 
 /// `VIP, then (Website and Mail in any order), then Backup`.
-fn sets(sets: &[ResourceSet]) -> String {
-    let one = |set: &ResourceSet| {
-        let names: Vec<String> = set.members.iter().map(ToString::to_string).collect();
-        let in_order = set.sequential.as_ref().is_none_or(|value| value.as_ref() != "false");
-        match names.len() {
-            1 => names.join(""),
-            _ if in_order => names.join(", then "),
-            _ => format!("({} in any order)", names.join(" and ")),
-        }
+fn line(stages: &[Stage<'_>]) -> String {
+    let words = |stage: &Stage<'_>| match &stage.members[..] {
+        [only] => qualified(only, stage.qualifier),
+        all if stage.any => qualified(&format!("({})", all.join(" or ")), stage.qualifier),
+        all => qualified(&format!("({} in any order)", all.join(" and ")), stage.qualifier),
     };
-    sets.iter().map(one).collect::<Vec<_>>().join(", then ")
+    stages.iter().map(words).collect::<Vec<_>>().join(", then ")
+}
+
+/// Whether a score is negative, and whether it is infinite.
+fn weight(score: &str) -> (bool, bool) {
+    let size = score.trim_start_matches(['-', '+']);
+    (
+        score.starts_with('-'),
+        size.eq_ignore_ascii_case("infinity") || size.parse().is_ok_and(|it: u64| it >= 1_000_000),
+    )
+}
+
+fn location(it: Element<'_>, who: &str) -> String {
+    let preference = |place: &str, score: &str| match weight(score) {
+        (true, true) => format!("never runs {place}"),
+        (true, false) => format!("avoids running {place} ({score})"),
+        (false, true) => format!("runs {place} whenever possible"),
+        (false, false) => format!("prefers to run {place} ({score})"),
+    };
+    let by_node = it.attr("node").map(|node| preference(&format!("on {node}"), &text(it, "score")));
+    let by_rules = it.children_named("rule").map(|rule| {
+        let score = rule
+            .attr("score-attribute")
+            .map_or_else(|| text(rule, "score"), |name| format!("by the value of {name}"));
+        qualified(&preference(&format!("where {}", rules::condition(rule)), &score), rule.attr("role"))
+    });
+    format!("{who} {}", by_node.into_iter().chain(by_rules).collect::<Vec<_>>().join(", and "))
+}
+
+fn is_pair(stages: &[Stage<'_>]) -> bool {
+    stages.len() == 2 && stages.iter().all(|stage| stage.members.len() == 1)
+}
+
+fn colocation(stages: &[Stage<'_>], score: &str) -> String {
+    let (is_apart, is_mandatory) = weight(score);
+    if !is_pair(stages) {
+        let nodes = if is_apart { "On different nodes" } else { "On the same node" };
+        let degree = if is_mandatory { String::new() } else { format!(" if possible ({score})") };
+        return format!("{nodes}{degree}: {}", line(stages));
+    }
+    let (primary, dependent) = (line(&stages[..1]), line(&stages[1..]));
+    match (is_apart, is_mandatory) {
+        (true, true) => format!("{dependent} never runs where {primary} runs"),
+        (true, false) => format!("{dependent} avoids the node of {primary} ({score})"),
+        (false, true) => format!("{dependent} runs only where {primary} runs"),
+        (false, false) => format!("{dependent} prefers the node of {primary} ({score})"),
+    }
+}
+
+fn order(stages: &[Stage<'_>], kind: &str) -> String {
+    let condition = match kind {
+        "Optional" => ", if that happens in the same plan",
+        "Serialize" => ", one at a time",
+        _ => "",
+    };
+    if !is_pair(stages) {
+        return format!("In this order: {}{condition}", line(stages));
+    }
+    let [first, then] = [&stages[0], &stages[1]].map(|stage| match stage.qualifier.unwrap_or("start") {
+        action @ ("promote" | "demote") => format!("{} is {action}d", stage.members[0]),
+        action => format!("{} {action}s", stage.members[0]),
+    });
+    format!("{first} before {then}{condition}")
 }

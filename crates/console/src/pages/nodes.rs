@@ -1,99 +1,208 @@
-//! Nodes: their state, how they can be fenced, what they have for resources.
+//! Nodes: their state, how they can be fenced, what they offer to resources.
 
 use std::collections::BTreeMap;
 
-use commands::fencing::{Fences, record};
+use change::Pair;
+use commands::fencing::record;
 use scheduler::model::NodeKind;
+use scheduler::state::base_name;
 use serde::Serialize;
 use view::status::NodeStatus;
 
-use super::overview::node_state;
-use super::resource::Setting;
-use super::rows::Tone;
-use super::secrets::shown;
-use crate::cluster::Picture;
+use super::notices::{Line, timeline};
+use super::resource::{Budget, Run, budgets, runs};
+use super::{overview, pairs, section, text};
+use crate::journal::Fields;
+use crate::picture::{Picture, Scene};
+
+/// A row of the list of nodes.
+#[derive(Debug, Serialize)]
+pub struct NodeRow {
+    #[serde(flatten)]
+    node: overview::Node,
+    /// `member`, `remote` or `guest`.
+    kind: &'static str,
+    standby: bool,
+    maintenance: bool,
+    online: bool,
+    running: Vec<String>,
+    fenced_by: Vec<Vec<String>>,
+    fencing_gaps: Vec<String>,
+    proof: Option<Proof>,
+    /// The last attempt to fence it, if that failed or left it running.
+    fencing_failure: Option<String>,
+}
+
+/// The last time that a node went down by its devices.
+#[derive(Debug, Serialize)]
+pub struct Proof {
+    /// Epoch seconds.
+    at: i64,
+    how: String,
+    /// Known while the journal has the operation.
+    took_ms: Option<u64>,
+}
 
 #[derive(Debug, Serialize)]
 pub struct NodePage {
-    pub name: String,
-    /// `member`, `remote` or `guest`.
-    pub kind: &'static str,
-    pub state: &'static str,
-    pub tone: Tone,
-    pub dc: bool,
-    pub standby: bool,
-    pub maintenance: bool,
-    pub online: bool,
-    /// Ids of what runs there.
-    pub running: Vec<String>,
-    /// Devices in the order in which they would be tried; those of one entry are needed together.
-    pub fenced_by: Vec<Vec<String>>,
-    /// What keeps it from being fenced, with what to do.
-    pub fencing_gaps: Vec<String>,
-    /// When it last went down by its devices, in epoch seconds, and how.
-    pub proven: Option<(i64, String)>,
-    pub attributes: Vec<Setting>,
-    pub utilization: Vec<Setting>,
+    #[serde(flatten)]
+    row: NodeRow,
+    /// The state of its cluster services.
+    services: Vec<(&'static str, String)>,
+    /// The fencing levels that name it.
+    levels: Vec<Vec<String>>,
+    attributes: Vec<Pair>,
+    /// Attributes that end with its daemon.
+    transient: Vec<Pair>,
+    utilization: Vec<Pair>,
+    /// How much of it the running resources take.
+    used: BTreeMap<String, i64>,
+    budgets: Vec<Budget>,
+    runs: Vec<Run>,
+    timeline: Vec<Line>,
 }
 
-pub fn nodes(picture: &Picture) -> Vec<NodePage> {
-    let names = picture.configuration.node_names();
-    let watchdog = picture.status.options.fencing_watchdog_timeout != 0;
-    let devices = Fences::of_cib(&picture.cib).devices;
-    let ways = cluster::fencing::outlook::outlook(&devices, &names, watchdog);
-    let mut ways: BTreeMap<String, _> = ways.into_iter().map(|one| (one.node.clone(), one)).collect();
-    let page = |node: &NodeStatus| {
-        let way = ways.remove(&node.name);
-        let (fenced_by, gaps) = match way {
-            Some(way) => (way.ways.into_iter().map(|way| way.devices).collect(), way.missing),
-            None => (Vec::new(), Vec::new()),
-        };
-        one(picture, node, fenced_by, gaps)
-    };
-    picture.status.nodes.iter().map(page).collect()
+pub fn nodes(scene: &Scene) -> Vec<NodeRow> {
+    scene.status.nodes.iter().map(|node| row(scene, node)).collect()
 }
 
-fn one(
-    picture: &Picture,
-    node: &NodeStatus,
-    fenced_by: Vec<Vec<String>>,
-    fencing_gaps: Vec<String>,
-) -> NodePage {
-    let (tone, state) = node_state(node);
-    let fencing = picture.live.as_ref().map(|live| live.fencing.as_slice()).unwrap_or_default();
-    let proven = record::proven(&picture.configuration, &node.name, fencing);
-    // what rules may ask for, such as #uname, nobody has set
-    let own = node.attributes.iter().filter(|(name, _)| !name.starts_with('#'));
-    let attributes = own.map(|(name, value)| setting(name, value));
-    NodePage {
-        name: node.name.clone(),
+fn row(scene: &Scene, node: &NodeStatus) -> NodeRow {
+    let ways = scene.fencing.get(&node.name).cloned().unwrap_or_default();
+    let attempts = fence_history(scene).iter().filter(|it| it.target == node.name && it.state != "pending");
+    let failure = attempts.max_by_key(|it| it.at_ms).and_then(|it| match it.survived {
+        true => Some("it kept running although the device reported success".to_owned()),
+        false => (it.state == "failed").then(|| scene.mask.text(&it.reason)),
+    });
+    NodeRow {
+        node: overview::node(node),
         kind: match node.kind {
             NodeKind::Remote => "remote",
             NodeKind::Guest => "guest",
-            _ => "member",
+            NodeKind::Cluster => "member",
         },
-        state,
-        tone,
-        dc: node.is_dc,
         standby: node.standby,
         maintenance: node.maintenance,
         online: node.online,
         running: node.running.clone(),
-        fenced_by,
-        fencing_gaps,
-        proven: proven.map(|proof| (proof.at, proof.how)),
-        attributes: attributes.collect(),
-        utilization: utilization(picture, &node.name),
+        fenced_by: ways.devices,
+        fencing_gaps: ways.gaps,
+        proof: proof(scene, &node.name).map(|it| Proof {
+            took_ms: fence_time(scene, &node.name, it.at),
+            at: it.at,
+            how: it.how,
+        }),
+        fencing_failure: failure,
     }
 }
 
-fn setting(name: &str, value: &str) -> Setting {
-    Setting { name: name.to_owned(), value: shown(name, value) }
+fn fence_history(scene: &Scene) -> &[api::Fencing] {
+    scene.live.as_ref().map(|live| &live.fencing[..]).unwrap_or_default()
 }
 
-fn utilization(picture: &Picture, name: &str) -> Vec<Setting> {
-    let configuration = &picture.configuration;
-    let Some(node) = configuration.node(name) else { return Vec::new() };
-    let sets = configuration.children(node).into_iter().filter(|it| configuration.name(*it) == "utilization");
-    sets.flat_map(|set| configuration.pairs(set)).map(|(name, value)| setting(&name, &value)).collect()
+pub fn proof(scene: &Scene, node: &str) -> Option<record::Proof> {
+    record::proven(&scene.shown, node, fence_history(scene))
+}
+
+/// How long the fencing took that ended at this second.
+fn fence_time(scene: &Scene, node: &str, at: i64) -> Option<u64> {
+    let mut events = scene.events.iter().rev().filter(|it| it.kind == "fence" && it.field("target") == node);
+    let done = events.find(|it| it.what() == "fence_done" && it.number("at") / 1000 == at.cast_unsigned())?;
+    let begun = events.find(|it| it.what() == "fence_started" && it.field("id") == done.field("id"))?;
+    done.time_ms.checked_sub(begun.time_ms)
+}
+
+pub fn node(scene: &Scene, name: &str) -> Option<NodePage> {
+    let node = scene.status.nodes.iter().find(|node| node.name == name)?;
+    let attributes = configured(scene, name, "instance_attributes");
+    let is_internal =
+        |name: &str| ["#", "fail-count-", "last-failure-"].iter().any(|start| name.starts_with(start));
+    let is_shown =
+        |it: &&Pair| !is_internal(&it.0) && !scene.mask.is_secret(&it.0) && !attributes.contains(it);
+    let levels = section(&scene.shown, "fencing-topology").filter(|it| it.attr("target") == Some(name));
+    let levels: BTreeMap<String, String> =
+        levels.map(|it| (text(it, "index"), text(it, "devices"))).collect();
+    Some(NodePage {
+        row: row(scene, node),
+        services: services(scene, name),
+        levels: levels.values().map(|devices| devices.split(',').map(str::to_owned).collect()).collect(),
+        transient: node.attributes.iter().filter(is_shown).cloned().collect(),
+        attributes,
+        utilization: configured(scene, name, "utilization"),
+        used: used(&needs(scene), node),
+        budgets: budgets(scene).into_iter().filter(|it| it.node == name).collect(),
+        runs: runs(scene, |_, node| node == name),
+        timeline: timeline(scene, |event| [event.field("node"), event.field("target")].contains(&name)),
+    })
+}
+
+fn services(scene: &Scene, name: &str) -> Vec<(&'static str, String)> {
+    let mut services = Vec::new();
+    if let Some(member) = scene.live.iter().flat_map(|live| &live.members).find(|it| it.name == name) {
+        let manager = match (member.online, member.joined) {
+            (true, true) => "running",
+            (true, false) => "joining",
+            (false, _) if member.member => "not running",
+            (false, _) => "unknown",
+        };
+        services.push(("Membership", if member.member { "member" } else { "not a member" }.to_owned()));
+        services.push(("Cluster manager", member.problem.clone().unwrap_or_else(|| manager.to_owned())));
+    }
+    services.push(("SBD and watchdog", watchdog(scene)));
+    services
+}
+
+/// Self-fencing, as the cluster's options and devices tell.
+fn watchdog(picture: &Picture) -> String {
+    let (shown, options) = (&picture.shown, &picture.status.options);
+    let mut parts = vec![
+        if options.have_watchdog { "the cluster has a watchdog" } else { "no watchdog in use" }.to_owned(),
+    ];
+    if let Ok(time @ 1..) = u64::try_from(options.fencing_watchdog_timeout) {
+        parts.push(format!("a lost node counts as self-fenced after {}", view::preview::duration(time)));
+    }
+    let disks = shown
+        .resources()
+        .into_iter()
+        .filter(|it| ["fence_sbd", "external/sbd"].contains(&shown.attribute(*it, "type")));
+    parts.extend(disks.map(|it| format!("fencing by shared disk with {}", shown.id(it))));
+    parts.join("; ")
+}
+
+fn configured(picture: &Picture, node: &str, tag: &str) -> Vec<Pair> {
+    picture.shown.node(node).map(|it| pairs(picture.shown.document.element(it), tag)).unwrap_or_default()
+}
+
+/// Utilization by resource.
+fn needs(picture: &Picture) -> BTreeMap<&str, Vec<Pair>> {
+    let shown = &picture.shown;
+    shown
+        .resources()
+        .into_iter()
+        .map(|it| (shown.id(it), pairs(shown.document.element(it), "utilization")))
+        .collect()
+}
+
+fn amount(text: &str) -> i64 {
+    text.parse::<i32>().map_or(0, i64::from)
+}
+
+fn used(needs: &BTreeMap<&str, Vec<Pair>>, node: &NodeStatus) -> BTreeMap<String, i64> {
+    let mut used = BTreeMap::new();
+    for (name, value) in node.running.iter().filter_map(|id| needs.get(base_name(id))).flatten() {
+        *used.entry(name.clone()).or_default() += amount(value);
+    }
+    used
+}
+
+/// The nodes whose capacity covers a resource's needs beside what else runs there.
+pub fn with_room_for(picture: &Picture, resource: &str, wanted: &[Pair]) -> Vec<String> {
+    let mut others = needs(picture);
+    others.remove(resource);
+    let has_room = |node: &&NodeStatus| {
+        let (used, offered) =
+            (used(&others, node), BTreeMap::from_iter(configured(picture, &node.name, "utilization")));
+        let free = |name| offered.get(name).map_or(0, |it| amount(it)) - used.get(name).unwrap_or(&0);
+        wanted.iter().all(|(name, value)| amount(value) <= free(name))
+    };
+    picture.status.nodes.iter().filter(has_room).map(|node| node.name.clone()).collect()
 }

@@ -1,245 +1,234 @@
 //! The page of one resource: what, where, why, then everything else.
 
+use std::collections::BTreeMap;
+
+use change::Pair;
+use change::configuration::RESOURCE_TAGS;
+use scheduler::state::base_name;
 use serde::Serialize;
-use serde_json::Value;
 use view::status::words;
-use xml::NodeId;
+use xml::Element;
 
 use super::constraints::{Sentence, sentences};
-use super::rows::{Row, rows};
-use super::secrets::shown;
-use crate::cluster::Picture;
+use super::notices::{Line, timeline};
+use super::objects::{Object, object};
+use super::why::{Why, why};
+use super::{nodes, pairs, rules, text};
+use crate::journal::Fields;
+use crate::picture::{Picture, Scene};
+
+/// Last runs of operations that are listed.
+const MAX_RUNS: usize = 20;
 
 #[derive(Debug, Serialize)]
 pub struct ResourcePage {
-    pub id: String,
-    pub kind: String,
-    /// `ocf:heartbeat:IPaddr2`; none for what holds other resources.
-    pub agent: Option<String>,
-    pub description: Option<String>,
-    /// It and its parts, as in the overview.
-    pub rows: Vec<Row>,
-    /// Names of the nodes, as the marks of the rows count them.
-    pub nodes: Vec<String>,
-    /// The answer of `systole why --json`.
-    pub why: Value,
-    /// What it is a part of, the outermost last.
-    pub inside: Vec<String>,
-    pub members: Vec<String>,
-    pub parameters: Vec<Setting>,
-    pub meta: Vec<Setting>,
-    pub utilization: Vec<Setting>,
-    pub operations: Vec<Operation>,
-    pub constraints: Vec<Sentence>,
-    pub failures: Vec<Failure>,
-    pub budget: Vec<Budget>,
-    pub history: Vec<Done>,
-}
-
-#[derive(Debug, Serialize)]
-pub struct Setting {
-    pub name: String,
-    pub value: String,
+    #[serde(flatten)]
+    object: Object,
+    description: String,
+    template: Option<String>,
+    /// Epoch seconds of its last start.
+    since: Option<i64>,
+    why: Vec<Why>,
+    parameters: Vec<Pair>,
+    meta: Vec<Pair>,
+    utilization: Vec<Pair>,
+    /// Nodes that have the capacity that it needs.
+    fits_on: Vec<String>,
+    /// Sets of values that the forms do not show, or that depend on a rule.
+    other_sets: Vec<String>,
+    /// What the cluster does when it fails.
+    policy: Option<String>,
+    operations: Vec<Operation>,
+    constraints: Vec<Sentence>,
+    failures: Vec<Run>,
+    budgets: Vec<Budget>,
+    runs: Vec<Run>,
+    timeline: Vec<Line>,
 }
 
 /// A configured operation.
 #[derive(Debug, Serialize)]
-pub struct Operation {
-    pub name: String,
-    pub settings: Vec<Setting>,
+struct Operation {
+    id: String,
+    name: String,
+    values: Vec<Pair>,
 }
 
-/// A failure on record.
-#[derive(Debug, Serialize)]
-pub struct Failure {
-    pub node: String,
-    pub operation: String,
-    pub result: String,
-    /// Epoch seconds.
-    pub at: Option<i64>,
-}
-
-/// How much of what `migration-threshold` allows is used up on a node.
+/// How much of `migration-threshold` is used up on a node.
 #[derive(Debug, Serialize)]
 pub struct Budget {
+    pub resource: String,
     pub node: String,
-    pub used: i32,
+    /// `2 of 3 failures used on node2`.
+    pub text: String,
+    used: i32,
     /// None: any number.
-    pub allowed: Option<i32>,
-    /// The count says that it may not run there, whatever is allowed.
-    pub exhausted: bool,
+    allowed: Option<i32>,
+    /// When `failure-timeout` has passed, in epoch seconds.
+    forgotten_at: Option<i64>,
 }
 
 /// The last run of an operation on a node.
 #[derive(Debug, Serialize)]
-pub struct Done {
-    pub node: String,
-    pub operation: String,
+pub struct Run {
+    resource: String,
+    node: String,
+    operation: String,
     /// Epoch seconds.
-    pub at: Option<i64>,
-    /// Milliseconds.
-    pub took: Option<i64>,
-    pub result: String,
+    at: Option<i64>,
+    took_ms: Option<i64>,
+    limit_ms: Option<u64>,
+    result: String,
 }
 
-/// The page of a resource, or none if there is no such resource.
-pub fn resource(picture: &Picture, id: &str) -> Option<ResourcePage> {
-    let configuration = &picture.configuration;
-    let element = configuration.resource(id)?;
-    let attribute = |name: &str| Some(configuration.attribute(element, name)).filter(|it| !it.is_empty());
-    let why = view::why::why_live(&picture.cib, picture.now, id, None, &picture.facts);
-    let family = family(picture, element);
-    let is_own = |name: &str| family.iter().any(|own| own == name);
-    let about = |it: &Sentence| it.resources.iter().any(|name| is_own(name));
+/// None if there is no such resource.
+pub fn resource(scene: &Scene, id: &str) -> Option<ResourcePage> {
+    let element = scene.shown.document.element(scene.shown.resource(id)?);
+    let object = object(scene, element);
+    let parts =
+        element.descendants().filter(|it| RESOURCE_TAGS.contains(&it.name())).filter_map(|it| it.attr("id"));
+    let parts: Vec<&str> = parts.chain([id]).collect();
+    let is_own = |name: &str| parts.contains(&base_name(name));
+    let is_about =
+        |it: &Sentence| it.resources.iter().any(|name| is_own(name) || object.inside.contains(name));
+    let (runs, utilization) = (runs(scene, |resource, _| is_own(resource)), pairs(element, "utilization"));
     Some(ResourcePage {
-        id: id.to_owned(),
-        kind: configuration.name(element).to_owned(),
-        agent: agent(picture, element),
-        description: attribute("description").map(str::to_owned),
-        rows: own_rows(rows(&picture.status), id),
-        nodes: picture.status.nodes.iter().map(|node| node.name.clone()).collect(),
-        why: why.map(|why| view::why::json(&why)).unwrap_or_default(),
-        inside: containers(picture, element),
-        members: members(picture, element),
-        parameters: settings(picture, element, "instance_attributes"),
-        meta: settings(picture, element, "meta_attributes"),
-        utilization: settings(picture, element, "utilization"),
-        operations: operations(picture, element),
-        constraints: sentences(picture).into_iter().filter(about).collect(),
-        failures: failures(picture, &is_own),
-        budget: budget(picture, &is_own),
-        history: history(picture, &is_own),
+        description: text(element, "description"),
+        template: element.attr("template").map(str::to_owned),
+        since: runs.iter().find(|it| it.operation == "start").and_then(|it| it.at),
+        why: why(scene, id),
+        parameters: pairs(element, "instance_attributes"),
+        meta: pairs(element, "meta_attributes"),
+        fits_on: nodes::with_room_for(scene, id, &utilization),
+        utilization,
+        other_sets: other_sets(element),
+        policy: scene.policies.get(id).map(policy),
+        operations: element
+            .child("operations")
+            .into_iter()
+            .flat_map(Element::children)
+            .map(operation)
+            .collect(),
+        constraints: sentences(scene).into_iter().filter(is_about).collect(),
+        failures: failures(scene, is_own),
+        budgets: budgets(scene).into_iter().filter(|it| is_own(&it.resource)).collect(),
+        runs,
+        timeline: timeline(scene, |event| is_own(event.resource())),
+        object,
     })
 }
 
-/// A resource's row and those of its parts; a part alone where the resource is inside another.
-fn own_rows(rows: Vec<Row>, id: &str) -> Vec<Row> {
-    let Some(start) = rows.iter().position(|row| row.id == id) else { return Vec::new() };
-    let depth = rows[start].depth;
-    let after = rows[start + 1..].iter().take_while(|row| row.depth > depth).count();
-    rows.into_iter().skip(start).take(after + 1).collect()
-}
-
-fn agent(picture: &Picture, element: NodeId) -> Option<String> {
-    let configuration = &picture.configuration;
-    let parts = ["class", "provider", "type"].map(|name| configuration.attribute(element, name));
-    let parts: Vec<&str> = parts.into_iter().filter(|part| !part.is_empty()).collect();
-    (!parts.is_empty()).then(|| parts.join(":"))
-}
-
-fn containers(picture: &Picture, element: NodeId) -> Vec<String> {
-    let configuration = &picture.configuration;
-    let above = std::iter::successors(configuration.container(element), |it| configuration.container(*it));
-    above.map(|it| configuration.id(it).to_owned()).collect()
-}
-
-/// The resources directly inside.
-fn members(picture: &Picture, element: NodeId) -> Vec<String> {
-    let configuration = &picture.configuration;
-    let all = configuration.children(element).into_iter();
-    let tags = change::configuration::RESOURCE_TAGS;
-    all.filter(|it| tags.contains(&configuration.name(*it)))
-        .map(|it| configuration.id(it).to_owned())
-        .collect()
-}
-
-/// The names under which the resource, its parts and what it is in are known to constraints and histories.
-fn family(picture: &Picture, element: NodeId) -> Vec<String> {
-    let configuration = &picture.configuration;
-    let inside = configuration.descendants(element).into_iter();
-    let tags = change::configuration::RESOURCE_TAGS;
-    let mut names: Vec<String> = inside
-        .filter(|it| tags.contains(&configuration.name(*it)))
-        .map(|it| configuration.id(it).to_owned())
-        .collect();
-    names.extend(containers(picture, element));
-    names
-}
-
-fn settings(picture: &Picture, element: NodeId, tag: &str) -> Vec<Setting> {
-    let configuration = &picture.configuration;
-    let sets = configuration.children(element).into_iter().filter(|it| configuration.name(*it) == tag);
-    let pairs = sets.flat_map(|set| configuration.pairs(set));
-    pairs.map(|(name, value)| Setting { value: shown(&name, &value), name }).collect()
-}
-
-fn operations(picture: &Picture, element: NodeId) -> Vec<Operation> {
-    let configuration = &picture.configuration;
-    let Some(list) = configuration.child(element, "operations") else { return Vec::new() };
-    let one = |it: NodeId| {
-        let attributes =
-            configuration.document.attributes(it).filter(|(name, _)| !["id", "name"].contains(name));
-        let mut settings: Vec<Setting> = attributes
-            .map(|(name, value)| Setting { name: name.to_owned(), value: value.to_owned() })
-            .collect();
-        for tag in ["meta_attributes", "instance_attributes"] {
-            settings.extend(self::settings(picture, it, tag));
-        }
-        Operation { name: configuration.attribute(it, "name").to_owned(), settings }
+fn policy(it: &crate::picture::Policy) -> String {
+    let moves = match limit(it.threshold) {
+        Some(1) => "It leaves a node at its first failure there".to_owned(),
+        Some(count) => format!("It leaves a node after {count} failures there"),
+        None => "Failed monitors do not make it leave a node".to_owned(),
     };
-    configuration.children(list).into_iter().map(one).collect()
-}
-
-/// The id without the number of an instance.
-fn plain(id: &str) -> &str {
-    id.split(':').next().unwrap_or(id)
-}
-
-fn failures(picture: &Picture, is_own: &dyn Fn(&str) -> bool) -> Vec<Failure> {
-    let all = picture.status.failures.iter().filter(|failure| !failure.masked_probe);
-    let own = all.filter(|failure| failure.resource.as_deref().is_some_and(|it| is_own(plain(it))));
-    let one = |failure: &view::status::Failure| {
-        let result = match failure.status {
-            status if status > 0 => words::execution(status),
-            _ => words::result(failure.rc),
-        };
-        let reason = failure.exit_reason.as_deref().filter(|reason| !reason.is_empty());
-        Failure {
-            node: failure.node.clone(),
-            operation: operation(&failure.task, failure.interval),
-            result: match reason {
-                Some(reason) => format!("{} ({reason})", result.to_lowercase()),
-                None => result.to_lowercase(),
-            },
-            at: failure.last_rc_change,
-        }
+    let forgets = match it.failure_timeout_ms {
+        0 => "failures count until you forget them".to_owned(),
+        time => format!("failures are forgotten after {}", view::preview::duration(time)),
     };
-    own.map(one).collect()
+    let stays = match it.stickiness.value() {
+        ..=0 => "It moves as soon as another node scores higher".to_owned(),
+        _ => format!("It stays where it runs with stickiness {}", it.stickiness),
+    };
+    format!("{moves}; {forgets}. {stays}.")
+}
+
+fn other_sets(resource: Element<'_>) -> Vec<String> {
+    let tags = ["instance_attributes", "meta_attributes", "utilization"].into_iter();
+    let sets = tags.flat_map(|tag| resource.children_named(tag).enumerate());
+    let others =
+        sets.filter(|(index, set)| *index > 0 || set.child("rule").is_some() || set.attr("id-ref").is_some());
+    let line = |(_, set): (usize, Element<'_>)| {
+        let values =
+            set.children_named("nvpair").map(|it| format!("{}={}", text(it, "name"), text(it, "value")));
+        let shared = set.attr("id-ref").map(|id| format!("the values of {id}"));
+        let rule = set.child("rule").map(|rule| format!("if {}", rules::condition(rule)));
+        values.chain(shared).chain(rule).collect::<Vec<_>>().join(" ")
+    };
+    others.map(line).collect()
+}
+
+fn operation(it: Element<'_>) -> Operation {
+    let values = it.attributes().filter(|(name, _)| !["id", "name"].contains(name));
+    let values = values.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+    Operation { id: text(it, "id"), name: text(it, "name"), values }
+}
+
+fn failures(picture: &Picture, is_own: impl Fn(&str) -> bool) -> Vec<Run> {
+    let failure = |it: &view::status::Failure| {
+        let resource = it.resource.clone().filter(|resource| is_own(resource) && !it.masked_probe)?;
+        let result =
+            if it.status > 0 { words::execution(it.status) } else { words::result(it.rc) }.to_lowercase();
+        let reason = it.exit_reason.iter().filter(|reason| !reason.is_empty());
+        Some(Run {
+            resource,
+            node: it.node.clone(),
+            operation: operation_name(&it.task, it.interval),
+            at: it.last_rc_change,
+            took_ms: it.exec_time,
+            limit_ms: None,
+            result: reason.fold(result, |result, reason| format!("{result}: {}", picture.mask.text(reason))),
+        })
+    };
+    picture.status.failures.iter().filter_map(failure).collect()
 }
 
 /// `monitor every 10 s`, `start`.
-fn operation(task: &str, interval: u32) -> String {
-    match interval {
+fn operation_name(task: &str, interval_ms: u32) -> String {
+    match interval_ms {
         0 => task.to_owned(),
         interval => format!("{task} every {} s", f64::from(interval) / 1000.0),
     }
 }
 
-fn budget(picture: &Picture, is_own: &dyn Fn(&str) -> bool) -> Vec<Budget> {
-    let infinite = cib::value::Score::INFINITY.value();
-    let own = picture.fail_counts.iter().filter(|count| is_own(plain(&count.resource)));
-    let one = |count: &view::status::monitor::FailCount| Budget {
-        node: count.node.clone(),
-        used: count.count,
-        allowed: Some(count.threshold).filter(|allowed| *allowed > 0 && *allowed < infinite),
-        exhausted: count.count >= infinite || (count.threshold > 0 && count.count >= count.threshold),
-    };
-    own.map(one).collect()
+/// A count that is neither zero nor infinite.
+fn limit(count: i32) -> Option<i32> {
+    (1..cib::value::Score::INFINITY.value()).contains(&count).then_some(count)
 }
 
-fn history(picture: &Picture, is_own: &dyn Fn(&str) -> bool) -> Vec<Done> {
-    let mut all = Vec::new();
-    for node in &picture.history {
-        for resource in node.resources.iter().filter(|it| is_own(plain(&it.id))) {
-            all.extend(resource.operations.iter().map(|it| Done {
-                node: node.name.clone(),
-                operation: operation(&it.task, it.interval),
-                at: it.last_rc_change,
-                took: it.exec_time,
-                result: words::result(it.rc).to_lowercase(),
-            }));
+pub fn budgets(picture: &Picture) -> Vec<Budget> {
+    // instances of a clone share their count
+    let counts: BTreeMap<_, _> =
+        picture.fail_counts.iter().map(|it| ((base_name(&it.resource), &it.node), it)).collect();
+    let budgets = counts.into_iter().map(|((resource, node), it)| {
+        let timeout =
+            picture.policies.get(resource).map(|it| it.failure_timeout_ms / 1000).filter(|time| *time > 0);
+        let text = match (limit(it.count), limit(it.threshold)) {
+            (None, _) => format!("may not run on {node} until its failures are forgotten"),
+            (Some(used), Some(allowed)) => format!("{used} of {allowed} failures used on {node}"),
+            (Some(1), None) => format!("failed once on {node}"),
+            (Some(used), None) => format!("failed {used} times on {node}"),
+        };
+        Budget {
+            resource: resource.to_owned(),
+            node: node.clone(),
+            text,
+            used: it.count,
+            allowed: limit(it.threshold),
+            forgotten_at: it.last_failure.zip(timeout).map(|(at, time)| at.saturating_add_unsigned(time)),
         }
-    }
-    all.sort_by_key(|done| std::cmp::Reverse(done.at));
-    all
+    });
+    budgets.collect()
+}
+
+/// Of the resources and nodes that are wanted, newest first.
+pub fn runs(picture: &Picture, is_wanted: impl Fn(&str, &str) -> bool) -> Vec<Run> {
+    let resources =
+        picture.history.iter().flat_map(|node| node.resources.iter().map(move |it| (&node.name, it)));
+    let resources = resources.filter(|(node, it)| is_wanted(&it.id, node));
+    let mut all: Vec<_> =
+        resources.flat_map(|(node, it)| it.operations.iter().map(move |run| (node, &it.id, run))).collect();
+    all.sort_by_key(|(.., run)| std::cmp::Reverse(run.last_rc_change));
+    let runs = all.into_iter().take(MAX_RUNS).map(|(node, id, run)| Run {
+        resource: base_name(id).to_owned(),
+        node: node.clone(),
+        operation: operation_name(&run.task, run.interval),
+        at: run.last_rc_change,
+        took_ms: run.exec_time,
+        limit_ms: change::checkup::time_limit(&picture.shown, base_name(id), &run.task, run.interval.into()),
+        result: words::result(run.rc).to_lowercase(),
+    });
+    runs.collect()
 }

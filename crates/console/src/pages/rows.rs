@@ -37,7 +37,6 @@ pub enum Mark {
 pub struct Row {
     /// The id in the configuration.
     pub id: String,
-    pub name: String,
     pub kind: &'static str,
     /// 0 for what stands by itself.
     pub depth: usize,
@@ -118,16 +117,17 @@ impl Table<'_> {
         it.instances.iter().for_each(|instance| self.add(&instance.resource, depth + 1, &mut parts));
         let active = it.instances.iter().filter(|instance| instance.role > Role::Stopped).count();
         let promoted = it.instances.iter().filter(|instance| instance.role == Role::Promoted).count();
-        let bad = it.common.failed || it.common.note.is_some();
         let tone = match it.common.target_role {
             _ if it.common.failed => Tone::Bad,
             Some(_) => Tone::Notable,
-            None if bad => Tone::Bad,
+            None if it.common.maintenance || !it.common.managed => Tone::Notable,
+            None if active == 0 || it.promotable && promoted == 0 => Tone::Bad,
+            None if it.common.note.is_some() => Tone::Notable,
             None => Tone::Good,
         };
         let state = match (active, it.promotable) {
             (0, _) => "stopped".to_owned(),
-            (_, true) => format!("{promoted} promoted, {} not", active - promoted),
+            (_, true) => format!("{promoted} promoted, {} unpromoted", active - promoted),
             (_, false) => format!("{active} started"),
         };
         let kind = if it.promotable { "promotable clone" } else { "clone" };
@@ -170,7 +170,6 @@ impl Table<'_> {
 fn row(common: &Common, kind: &'static str, depth: usize) -> Row {
     Row {
         id: common.name.clone(),
-        name: common.name.clone(),
         kind,
         depth,
         tone: Tone::Good,

@@ -1,17 +1,16 @@
-//! Options of the cluster, each with its default, what it means, and what is set.
+//! Options of the cluster, defaults, and access control.
 
-use cib::options::{CLUSTER_OPTIONS, OptionInfo};
+use change::Pair;
 use serde::Serialize;
 
-use crate::cluster::Picture;
+use crate::picture::Picture;
 
 #[derive(Debug, Serialize)]
 pub struct Settings {
-    pub options: Vec<Choice>,
-    /// What is set and known to nobody.
-    pub unknown: Vec<(String, String)>,
-    pub access: Access,
-    pub tickets: Vec<Ticket>,
+    options: Vec<Pair>,
+    resource_defaults: Vec<Pair>,
+    operation_defaults: Vec<Pair>,
+    access: Access,
 }
 
 /// Who may do what.
@@ -31,58 +30,21 @@ pub struct Holder {
     pub roles: Vec<String>,
 }
 
-/// What lets services run at this site.
-#[derive(Debug, Serialize)]
-pub struct Ticket {
-    pub id: String,
-    pub granted: bool,
-}
-
-/// One option.
-#[derive(Debug, Serialize)]
-pub struct Choice {
-    pub name: &'static str,
-    pub kind: &'static str,
-    /// The values there are, if it takes only some.
-    pub words: &'static [&'static str],
-    pub default: Option<&'static str>,
-    pub value: Option<String>,
-    pub description: &'static str,
-    pub details: &'static str,
-    pub advanced: bool,
-}
-
 pub fn settings(picture: &Picture) -> Settings {
-    let set = change::properties::configured(&picture.configuration);
-    let value_of = |option: &OptionInfo| {
-        let names = std::iter::once(option.name).chain(option.legacy.iter().copied());
-        let mut values = names.filter_map(|name| set.iter().find(|(known, _)| known == name));
-        values.next().map(|(_, value)| value.clone())
+    let shown = &picture.shown;
+    let defaults = |section| {
+        shown
+            .section(section)
+            .map(|it| super::pairs(shown.document.element(it), "meta_attributes"))
+            .unwrap_or_default()
     };
-    let for_users = CLUSTER_OPTIONS.iter().filter(|option| !option.generated && !option.deprecated);
-    let choices = for_users.map(|option| Choice {
-        name: option.name,
-        kind: option.kind.name(),
-        words: option.kind.words(),
-        default: option.default,
-        value: value_of(option),
-        description: option.description,
-        details: option.details,
-        advanced: option.advanced,
-    });
-    let is_known = |name: &str| {
-        CLUSTER_OPTIONS.iter().any(|option| option.name == name || option.legacy.contains(&name))
-    };
+    let mut options = change::properties::configured(shown);
+    options.retain(|(name, _)| !change::properties::is_of_cluster(name));
     Settings {
-        options: choices.collect(),
-        unknown: set.iter().filter(|(name, _)| !is_known(name)).cloned().collect(),
-        access: access(picture, &set),
-        tickets: picture
-            .status
-            .tickets
-            .iter()
-            .map(|it| Ticket { id: it.id.clone(), granted: it.granted })
-            .collect(),
+        access: access(picture, &options),
+        options,
+        resource_defaults: defaults("rsc_defaults"),
+        operation_defaults: defaults("op_defaults"),
     }
 }
 

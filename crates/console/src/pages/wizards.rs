@@ -3,6 +3,8 @@
 use serde::Serialize;
 use wizards::{ALL, Kind, Need, Parameter};
 
+use super::form::Field;
+
 #[derive(Serialize)]
 pub struct Wizard {
     name: &'static str,
@@ -10,52 +12,38 @@ pub struct Wizard {
     title: &'static str,
     about: &'static str,
     fields: Vec<Field>,
-}
-
-#[derive(Serialize)]
-struct Field {
-    name: &'static str,
-    about: &'static str,
-    required: bool,
-    default: Option<&'static str>,
-    /// What a browser can check while it is typed.
-    input: Input,
-}
-
-#[derive(Serialize)]
-#[serde(tag = "kind", rename_all = "kebab-case")]
-enum Input {
-    Id,
-    Text,
-    Path,
-    Number { least: u32, most: u32 },
-    Choice { words: Vec<&'static str> },
+    example: &'static [(&'static str, &'static str)],
 }
 
 pub fn all() -> Vec<Wizard> {
-    let wizard = |wizard: &&wizards::Wizard| Wizard {
-        name: wizard.name,
-        category: wizard.category.name(),
-        title: wizard.title,
-        about: wizard.about,
-        fields: wizard.parameters.iter().map(field).collect(),
+    let wizard = |it: &wizards::Wizard| Wizard {
+        name: it.name,
+        category: it.category.name(),
+        title: it.title,
+        about: it.about,
+        fields: it.parameters.iter().map(field).collect(),
+        example: it.example,
     };
-    ALL.iter().map(|it| wizard(&it)).collect()
+    ALL.iter().map(wizard).collect()
 }
 
 fn field(parameter: &Parameter) -> Field {
-    let input = match parameter.kind {
-        Kind::Id => Input::Id,
-        Kind::Path => Input::Path,
-        Kind::Number(least, most) => Input::Number { least, most },
-        Kind::YesNo => Input::Choice { words: vec!["yes", "no"] },
-        Kind::Choice(words) => Input::Choice { words: words.to_vec() },
-        Kind::Text | Kind::Address | Kind::Names => Input::Text,
+    let (kind, words): (&str, &[&str]) = match parameter.kind {
+        Kind::Id => ("id", &[]),
+        Kind::Path => ("path", &[]),
+        Kind::Number(..) => ("integer", &[]),
+        Kind::YesNo => ("select", &["yes", "no"]),
+        Kind::Choice(words) => ("select", words),
+        Kind::Text | Kind::Address | Kind::Names => ("string", &[]),
     };
-    let default = match parameter.need {
-        Need::Default(value) => Some(value),
-        _ => None,
-    };
-    let required = parameter.need == Need::Required;
-    Field { name: parameter.name, about: parameter.about, required, default, input }
+    Field {
+        name: parameter.name.to_owned(),
+        kind: kind.to_owned(),
+        words: words.iter().map(|word| (*word).to_owned()).collect(),
+        default: if let Need::Default(value) = parameter.need { Some(value.to_owned()) } else { None },
+        short: parameter.about.to_owned(),
+        required: parameter.need == Need::Required,
+        secret: api::sounds_secret(parameter.name),
+        ..Field::default()
+    }
 }

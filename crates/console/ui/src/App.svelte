@@ -1,111 +1,88 @@
 <script lang="ts">
-  import Find from './parts/Find.svelte';
-  import Preview from './parts/Preview.svelte';
-  import SignIn from './parts/SignIn.svelte';
+  import { address, linkTo } from './lib/address.svelte';
+  import { signOut } from './lib/server';
+  import { begin, shared } from './lib/state.svelte';
   import Add from './pages/Add.svelte';
   import Constraints from './pages/Constraints.svelte';
   import History from './pages/History.svelte';
+  import NewResource from './pages/NewResource.svelte';
   import Node from './pages/Node.svelte';
   import Nodes from './pages/Nodes.svelte';
   import Overview from './pages/Overview.svelte';
   import Resource from './pages/Resource.svelte';
+  import Resources from './pages/Resources.svelte';
   import Settings from './pages/Settings.svelte';
   import Wizard from './pages/Wizard.svelte';
-  import { begin, linkTo, look, shared, wishAll } from './lib/state.svelte';
-  import { signOut } from './lib/server';
+  import Banners from './parts/Banners.svelte';
+  import Foot from './parts/Foot.svelte';
+  import Keys from './parts/Keys.svelte';
+  import Preview from './parts/Preview.svelte';
+  import SignIn from './parts/SignIn.svelte';
 
-  const places = [
-    ['', 'Overview', 'o'],
-    ['nodes', 'Nodes', 'n'],
-    ['constraints', 'Constraints', 'c'],
-    ['history', 'History', 'h'],
-    ['settings', 'Settings', 's'],
-  ] as const;
-  let finding = $state(false);
-  let leader = false;
+  const cluster = $derived(shared.overview);
+  const places = $derived(['Overview', 'Resources', 'Nodes', 'Constraints', ...(cluster?.node ? ['History'] : []), 'Settings']);
+  const [place, id = '', part = ''] = $derived(address.place);
+  const here = $derived({ '': 'overview', resource: 'resources', node: 'nodes' }[place] ?? place);
+  let main: HTMLElement;
 
   void begin();
 
-  function typed(event: KeyboardEvent) {
-    const target = event.target as HTMLElement;
-    if (event.ctrlKey || event.metaKey || event.altKey || target.matches('input, select, textarea, dialog *')) return;
-    if (event.key === '/') {
-      event.preventDefault();
-      finding = true;
-    } else if (leader) {
-      const place = places.find((it) => it[2] === event.key);
-      if (place) location.hash = linkTo(place[0]);
-    }
-    leader = event.key === 'g' && !leader;
-  }
-
   async function leave() {
     await signOut();
-    await look();
+    // nothing of the cluster stays on the screen
+    location.reload();
   }
 
-  const here = $derived({ resource: '', node: 'nodes', add: '', wizard: '' }[shared.place[0]] ?? shared.place[0]);
-  const tone = $derived(
-    !shared.overview ? '' : !shared.overview.quorate || !shared.overview.well ? 'bad' : shared.overview.wished.length ? 'notable' : 'good',
-  );
+  function arrive() {
+    main.focus({ preventScroll: true });
+    scrollTo(0, 0);
+  }
+
+  function review() {
+    shared.asked = { title: 'Apply the change set', proposals: shared.changeSet, kind: 'change set' };
+  }
 </script>
 
-<svelte:window onkeydown={typed} />
-<svelte:head>
-  <title>{shared.overview ? (shared.overview.well ? '' : '! ') + (shared.overview.cluster ?? 'Systole') : 'Systole'}</title>
-</svelte:head>
+<svelte:window onhashchange={arrive} onbeforeunload={(event) => shared.changeSet.length && event.preventDefault()} />
+<svelte:head><title>{cluster?.tone === 'bad' ? '! ' : ''}{id || here} · {cluster?.cluster ?? 'Systole'}</title></svelte:head>
 
-{#if shared.door}<SignIn />{/if}
-{#if shared.closed}
-  <main class="closed">
-    <h1>Systole</h1>
-    <p>{shared.closed}</p>
-    <p class="quiet">On a node of the cluster: <code>systole console</code></p>
-  </main>
-{:else if shared.overview}
-  <header>
-    <a class="brand" href="#/"><img src="/icon.svg" alt="" width="22" height="22" />{shared.overview.cluster ?? 'Systole'}</a>
+<header>
+  <a class="brand" href="#/"><img src="/icon.svg" alt="" width="26" height="26" />{cluster?.cluster ?? 'Systole'}</a>
+  {#if cluster}
     <nav aria-label="Places">
-      {#each places.filter((it) => shared.live || it[0] !== 'history') as [place, name] (place)}
-        <a href={linkTo(place)} aria-current={here === place ? 'page' : undefined}>{name}</a>
+      {#each places as name (name)}
+        <a href={linkTo(name.toLowerCase())} aria-current={here === name.toLowerCase() ? 'page' : undefined}>{name}</a>
       {/each}
     </nav>
-    <span class="room"></span>
-    {#if shared.live}
-      <a class="button" href="#/add">Add…</a>
-      {#if shared.put_aside.length}
-        <button onclick={wishAll}>Change set {shared.put_aside.length}</button>
-      {/if}
-    {:else}
-      <span class="badge">saved configuration, read-only</span>
-    {/if}
-    <button class="find" onclick={() => (finding = true)}>Find <kbd>/</kbd></button>
-    {#if shared.user}<button class="find" onclick={leave}>{shared.user}: sign out</button>{/if}
-  </header>
-  <p class="verdict {tone}" role="status">{shared.overview.verdict}</p>
-  {#if shared.asOf}
-    <p class="lost" role="alert">
-      No connection to this node's manager: this is the picture of {shared.asOf.toLocaleTimeString()}. Trying again.
-    </p>
+    <div class="tools">
+      <Keys {places} />
+      {#if shared.changeSet.length}<button onclick={review}>Change set <b>{shared.changeSet.length}</b></button>{/if}
+      {#if cluster.rights.write_all}<a class="button" href="#/add">Add</a>{/if}
+      {#if !cluster.rights.write_some}<span>{cluster.node ? '' : 'saved CIB, '}read-only</span>{/if}
+      {#if cluster.user}<button onclick={leave}>Sign out {cluster.user}</button>{/if}
+    </div>
   {/if}
-  <main class={{ old: shared.asOf !== null }}>
-    {#if shared.place[0] === 'resource'}<Resource id={shared.place[1]} />
-    {:else if shared.place[0] === 'nodes'}<Nodes />
-    {:else if shared.place[0] === 'node'}<Node name={shared.place[1]} />
-    {:else if shared.place[0] === 'constraints'}<Constraints around={shared.place[1]} />
-    {:else if shared.place[0] === 'history'}<History what={shared.place[1]} />
-    {:else if shared.place[0] === 'settings'}<Settings />
-    {:else if shared.place[0] === 'add'}<Add />
-    {:else if shared.place[0] === 'wizard'}<Wizard name={shared.place[1]} />
-    {:else}<Overview />{/if}
-  </main>
-  {#if shared.overview.now}
-    <footer role="status">
-      now: plan {shared.overview.now.number}, {shared.overview.now.done} of {shared.overview.now.total} done{#if shared.overview.now.waiting_for.length}, waiting for
-        {shared.overview.now.waiting_for.join(', ')}{/if}
-    </footer>
+</header>
+<Banners />
+<main bind:this={main} tabindex="-1" class={{ stale: shared.trouble || shared.door }}>
+  {#if cluster}
+    {#key address.place.join('/')}
+      {#if place === 'resources'}<Resources />
+      {:else if place === 'resource'}<Resource {id} />
+      {:else if place === 'nodes'}<Nodes />
+      {:else if place === 'node'}<Node name={id} />
+      {:else if place === 'constraints'}<Constraints around={id} />
+      {:else if place === 'history'}<History tab={id || 'incidents'} item={Number(part)} />
+      {:else if place === 'settings'}<Settings tab={id || 'options'} />
+      {:else if place === 'add' && id}<NewResource kind={id} copyOf={part} />
+      {:else if place === 'add'}<Add />
+      {:else if place === 'wizard'}<Wizard name={id} />
+      {:else}<Overview />{/if}
+    {/key}
+  {:else if !shared.door && !shared.trouble}
+    <div class="loading" aria-busy="true"></div>
   {/if}
-  <Preview />
-  {#if finding}<Find close={() => (finding = false)} />{/if}
-  <div class="unseen" aria-live="polite">{shared.said}</div>
-{/if}
+</main>
+<Foot />
+{#if shared.asked}{#key shared.asked}<Preview asked={shared.asked} />{/key}{/if}
+{#if shared.door}<SignIn />{/if}

@@ -35,6 +35,10 @@ impl Measured {
         Measured(measured)
     }
 
+    pub fn add(&mut self, resource: &str, operation: &str, milliseconds: u64) {
+        self.0.entry((resource.to_owned(), operation.to_owned())).or_insert(milliseconds);
+    }
+
     /// Milliseconds by `RESOURCE:OPERATION`.
     pub fn by_name(self) -> BTreeMap<String, u64> {
         self.0

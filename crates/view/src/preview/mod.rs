@@ -15,7 +15,7 @@ mod text;
 
 pub use course::{Moment, Step, Task};
 pub use json::json;
-pub use text::{duration, text};
+pub use text::{change, duration, text};
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -114,6 +114,11 @@ impl Trial {
         let original = parse(saved.original)?;
         let measured = Measured::of(&original);
         Ok(Trial { original, document: parse(saved.document)?, now, measured, course: saved.course })
+    }
+
+    /// Adds how long an operation took, unless that is known: the status keeps only the later of a start and a stop.
+    pub fn add_measured(&mut self, resource: &str, operation: &str, milliseconds: u64) {
+        self.measured.add(scheduler::state::base_name(resource), operation, milliseconds);
     }
 
     pub fn save(&self) -> Saved {

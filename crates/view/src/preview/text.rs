@@ -57,8 +57,8 @@ fn service(it: &Service, preview: &Preview) -> String {
     line
 }
 
-/// What happens to it, in one clause.
-fn change(it: &Service, preview: &Preview) -> String {
+/// What happens to a resource, in one clause that begins with its name.
+pub fn change(it: &Service, preview: &Preview) -> String {
     let name = &it.resource;
     let gone = only_in(&it.before, &it.after);
     let come = only_in(&it.after, &it.before);

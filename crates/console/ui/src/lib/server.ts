@@ -1,7 +1,8 @@
 // Requests to the console. Each carries the half of the session that only this page has.
 
+import type { Outcome } from './types';
+
 const STORED = 'systole-key';
-const SIGNED_IN = 'systole-signed-in';
 
 export class Refusal extends Error {
   status: number;
@@ -14,7 +15,7 @@ export class Refusal extends Error {
   }
 }
 
-// whoever leaves his desk is signed out after a while, though pages go on asking
+// only requests that follow a click or a key keep the session alive
 let present = true;
 for (const sign of ['pointerdown', 'keydown', 'wheel']) addEventListener(sign, () => (present = true), { passive: true });
 
@@ -31,7 +32,6 @@ export async function openSession(): Promise<void> {
 export async function signIn(user: string, password: string): Promise<void> {
   const answer = await ask<{ key: string }>('/session/user', { user, password });
   localStorage.setItem(STORED, answer.key);
-  dispatchEvent(new Event(SIGNED_IN));
 }
 
 export async function signOut(): Promise<void> {
@@ -66,22 +66,52 @@ async function send(path: string, body?: unknown, signal?: AbortSignal): Promise
   throw new Refusal(response.status, problem.message, problem.host);
 }
 
-/** Calls back each time that the cluster has changed, and tells whether there is a connection. */
-export async function follow(changed: () => void, connected: (is: boolean) => void): Promise<never> {
+/** The console sends a line every three seconds; a host that lost its power sends nothing, and closes nothing. */
+const SILENCE_MS = 10_000;
+
+/** Calls `changed` each time that the cluster has changed, and `lost` while there is no connection. */
+export async function follow(changed: (results?: Outcome[]) => void, lost: () => void): Promise<never> {
   for (;;) {
+    const stream = new AbortController();
+    const watch = () => setTimeout(() => stream.abort(), SILENCE_MS);
+    let silence = watch();
     try {
-      const response = await send('/data/changes');
-      connected(true);
-      const reader = response.body!.getReader();
-      for (let part = await reader.read(); !part.done; part = await reader.read()) changed();
-    } catch (problem) {
-      if (problem instanceof Refusal && problem.status === 401) {
-        changed();
-        await new Promise((resolve) => addEventListener(SIGNED_IN, resolve, { once: true }));
-        continue;
+      const reader = (await send('/data/changes', undefined, stream.signal)).body!.pipeThrough(new TextDecoderStream()).getReader();
+      let rest = '';
+      for (let part = await reader.read(); !part.done; part = await reader.read()) {
+        clearTimeout(silence);
+        silence = watch();
+        const lines = (rest + part.value).split('\n');
+        rest = lines.pop()!;
+        for (const line of lines) if (line) changed(JSON.parse(line));
       }
+      changed();
+    } catch (problem) {
+      if (problem instanceof Refusal && problem.status === 401) changed();
+      else lost();
     }
-    connected(false);
     await new Promise((resolve) => setTimeout(resolve, 1000));
   }
+}
+
+/** The address of a route of `src/data.rs`. */
+export const route = (name: string, id = '', plan?: string | null) => `/data/${name}?${new URLSearchParams(plan ? { id, plan } : { id })}`;
+
+/** Runs `work` once at a time; calls that come meanwhile cause one more run. */
+export function oneAtATime(work: () => Promise<void>): () => Promise<void> {
+  let waiting = 0;
+  return async () => {
+    if (waiting++) return;
+    while (waiting) {
+      waiting = 1;
+      await work();
+      waiting -= 1;
+    }
+  };
+}
+
+export function download(name: string, text: string) {
+  const href = URL.createObjectURL(new Blob([text]));
+  Object.assign(document.createElement('a'), { href, download: name }).click();
+  URL.revokeObjectURL(href);
 }

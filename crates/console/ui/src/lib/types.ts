@@ -2,42 +2,91 @@
 
 export type Tone = 'good' | 'notable' | 'bad';
 export type Mark = 'failed-before' | 'started' | 'unpromoted' | 'promoted' | 'pending' | 'failed';
+export type Pair = [name: string, value: string];
+
+/** The words are those of src/actions/wish.rs. */
+export type Wish = { do: string } & Record<string, unknown>;
+
+/** A wish, and what the button that carries it out says. */
+export interface Proposal {
+  title: string;
+  wish: Wish;
+}
 
 export interface Row {
   id: string;
-  name: string;
   kind: string;
   depth: number;
   tone: Tone;
   state: string;
   note?: string;
+  /** By the node's index. */
   marks: Record<string, Mark>;
+}
+
+export interface Node {
+  name: string;
+  state: string;
+  tone: Tone;
+  dc: boolean;
+}
+
+export interface ConfiguredObject {
+  id: string;
+  kind: string;
+  agent: string | null;
+  inside: string[];
+  members: string[];
 }
 
 export interface Attention {
   text: string;
   resources: string[];
-  command: string;
+  nodes: string[];
+  author: [user: string, seconds: number] | null;
+  offer: (Proposal & { label: string }) | null;
+  command: string | null;
+  needs_device: boolean;
+}
+
+export interface Line {
+  time_ms: number;
+  severity: string;
+  kind: string;
+  text: string;
 }
 
 export interface Overview {
-  verdict: string;
-  well: boolean;
   cluster: string | null;
+  node: string | null;
+  user: string | null;
+  rights: { read_all: boolean; write_some: boolean; write_all: boolean };
+  time_ms: number;
+  last_event: number;
+  verdict: string;
+  tone: Tone;
   quorate: boolean;
-  maintenance: boolean;
+  votes: string | null;
+  takes_changes: boolean;
   fencing_enabled: boolean;
   problems: Attention[];
-  wished: Attention[];
-  nodes: { name: string; state: string; tone: Tone; dc: boolean }[];
+  risks: Attention[];
+  leftovers: Attention[];
+  notices: { time_ms: number; text: string }[];
+  nodes: Node[];
   rows: Row[];
-  now: { number: number; done: number; total: number; waiting_for: string[] } | null;
-  warnings: string[];
+  objects: ConfiguredObject[];
+  tickets: [id: string, granted: boolean][];
+  progress: { plan: number; done: number; total: number; waiting: { what: string; since_ms: number; limit_ms: number | null }[] } | null;
+  last_lines: Line[];
 }
 
-export interface Setting {
-  name: string;
-  value: string;
+export interface Outcome {
+  journal: string;
+  sequence: number;
+  resource: string;
+  node: string;
+  state: 'started' | 'stopped' | 'failed';
 }
 
 export interface Sentence {
@@ -45,155 +94,191 @@ export interface Sentence {
   kind: 'location' | 'together' | 'order' | 'ticket';
   text: string;
   resources: string[];
-  arrow?: [string, string];
-  must: boolean;
-}
-
-export interface Obstacle {
-  text: string;
-  command: string;
+  stages: string[][];
+  node: string | null;
+  strength: string;
+  simple: boolean;
 }
 
 export interface Why {
-  resource: string;
   id: string;
-  role: string;
   active_on: string[];
-  next_role: string;
-  planned_on: string | null;
-  shortfall: string | null;
-  obstacles: Obstacle[];
+  obstacles: Attention[];
   remarks: string[];
-  actions: { action: string; because: string[]; after: string[] }[];
-  nodes: {
-    name: string;
-    score: string;
-    chosen: boolean;
-    unavailable: string | null;
-    parts: { change: string; cause: string }[];
-    promotion: { change: string; cause: string }[];
-  }[];
-  outlook?: string;
+  nodes: { name: string; score: string; chosen: boolean; unavailable: string | null; parts: Pair[]; promotion: Pair[] }[];
+  outlook: string;
 }
 
-export interface ResourcePage {
-  id: string;
-  kind: string;
-  agent: string | null;
-  description: string | null;
-  rows: Row[];
-  nodes: string[];
-  why: Why[];
-  inside: string[];
-  members: string[];
-  parameters: Setting[];
-  meta: Setting[];
-  utilization: Setting[];
-  operations: { name: string; settings: Setting[] }[];
-  constraints: Sentence[];
-  failures: { node: string; operation: string; result: string; at: number | null }[];
-  budget: { node: string; used: number; allowed: number | null; exhausted: boolean }[];
-  history: { node: string; operation: string; at: number | null; took: number | null; result: string }[];
-}
-
-export interface NodePage {
+export interface Operation {
+  id?: string;
   name: string;
+  values: Pair[];
+}
+
+export interface Budget {
+  resource: string;
+  node: string;
+  text: string;
+  used: number;
+  allowed: number | null;
+  forgotten_at: number | null;
+}
+
+export interface Run {
+  resource: string;
+  node: string;
+  operation: string;
+  at: number | null;
+  took_ms: number | null;
+  limit_ms: number | null;
+  result: string;
+}
+
+export interface ResourcePage extends ConfiguredObject {
+  description: string;
+  template: string | null;
+  since: number | null;
+  why: Why[];
+  parameters: Pair[];
+  meta: Pair[];
+  utilization: Pair[];
+  fits_on: string[];
+  other_sets: string[];
+  policy: string | null;
+  operations: Operation[];
+  constraints: Sentence[];
+  failures: Run[];
+  budgets: Budget[];
+  runs: Run[];
+  timeline: Line[];
+}
+
+export interface NodeRow extends Node {
   kind: string;
-  state: string;
-  tone: Tone;
-  dc: boolean;
   standby: boolean;
   maintenance: boolean;
   online: boolean;
   running: string[];
   fenced_by: string[][];
   fencing_gaps: string[];
-  proven: [number, string] | null;
-  attributes: Setting[];
-  utilization: Setting[];
+  proof: { at: number; how: string; took_ms: number | null } | null;
+  fencing_failure: string | null;
 }
 
-export interface Choice {
+export interface NodePage extends NodeRow {
+  services: Pair[];
+  levels: string[][];
+  attributes: Pair[];
+  transient: Pair[];
+  utilization: Pair[];
+  used: Record<string, number>;
+  budgets: Budget[];
+  runs: Run[];
+  timeline: Line[];
+}
+
+export interface Field {
   name: string;
-  kind: string;
-  words: string[];
-  default: string | null;
-  value: string | null;
-  description: string;
-  details: string;
-  advanced: boolean;
+  aliases?: string[];
+  kind?: string;
+  words?: string[];
+  default?: string | null;
+  short?: string;
+  long?: string;
+  required?: boolean;
+  advanced?: boolean;
+  secret?: boolean;
+  restarts?: boolean | null;
+  taken?: [resource: string, value: string][];
 }
 
-export interface Form {
-  agent: string;
+export interface AgentForm {
   short: string;
   long: string;
-  fields: {
-    name: string;
-    required: boolean;
-    unique: boolean;
-    secret: boolean;
-    short: string;
-    long: string;
-    kind: string;
-    default: string | null;
-  }[];
-  operations: { name: string; interval: string | null; timeout: string | null; role: string | null }[];
+  fields: Field[];
+  operations: Operation[];
 }
 
-export interface Event {
-  sequence: number;
-  time_ms: number;
-  node: string;
-  severity: 'debug' | 'info' | 'notice' | 'warning' | 'error';
-  kind: string;
-  message: string;
-  fields?: Record<string, string>;
+export interface Effects {
+  services: { resource: string; kind: 'down' | 'interrupted' | 'starts' | 'unnoticed' | 'anyway'; text: string; detail: string | null }[];
+  untouched: number;
+  fenced: string[];
+  at_risk: string[];
+  steps: string[];
+  endless: boolean;
 }
 
-export interface Change {
-  number: number;
-  at: number;
-  user?: string;
-  program: string;
-  command?: string;
-  node: string;
-  differences: { text: string }[];
+export interface Action {
+  id: number;
+  label: string;
+  after: number[];
 }
-
-/** One thing that somebody wants; the words are those of src/actions.rs. */
-export type Wish = { do: string } & Record<string, unknown>;
 
 export interface Preview {
-  version: unknown;
-  title: string;
-  summary: string[];
-  interrupts: boolean;
-  quiet: boolean;
-  steps: { task: string; resource: string | null; node: string }[];
+  promise: string;
+  effects: Effects;
+  later: Effects | null;
+  graph: Action[];
   notes: string[];
+  differences: string[];
+  xml: string[];
   commands: string[];
-  difference: string;
+  obstacle: string | null;
+  last_change: Version | null;
 }
 
-/** A usual service that a few answers set up. */
+export interface Incident {
+  time_ms: number;
+  cause: string;
+  failure: boolean;
+  open: boolean;
+  steps: { time_ms: number; text: string; failure: boolean; down_ms: number | null }[];
+  more: number;
+  stayed_down: string[];
+  gaps: Record<string, number>;
+  plan: number | null;
+}
+
+export interface Version {
+  number: number;
+  at: number;
+  user: string | null;
+  program: string;
+  node: string;
+  command: string | null;
+  differences: string[];
+}
+
+export interface Plan {
+  time_ms: number;
+  number: number;
+  dc: string;
+  reason: string;
+  summary: string[];
+  file: string | null;
+}
+
+export interface Replay {
+  nodes: Node[];
+  rows: Row[];
+  steps: string[];
+  graph: Action[];
+  differences: string[];
+  today: string[];
+}
+
 export interface Wizard {
   name: string;
   category: string;
   title: string;
   about: string;
-  fields: {
-    name: string;
-    about: string;
-    required: boolean;
-    default: string | null;
-    input: { kind: 'id' | 'text' | 'path' } | { kind: 'number'; least: number; most: number } | { kind: 'choice'; words: string[] };
-  }[];
+  fields: Field[];
+  example: Pair[];
 }
 
 export interface Settings {
-  options: Choice[];
-  unknown: [string, string][];
-  access: { enabled: boolean; roles: [string, string][]; holders: { name: string; group: boolean; roles: string[] }[] };
-  tickets: { id: string; granted: boolean }[];
+  options: Pair[];
+  resource_defaults: Pair[];
+  operation_defaults: Pair[];
+  access: { enabled: boolean; roles: Pair[]; holders: { name: string; group: boolean; roles: string[] }[] };
 }

@@ -1,66 +1,100 @@
 <script lang="ts">
+  import Form from '../forms/Form.svelte';
+  import Stages from '../forms/Stages.svelte';
+  import Values from '../forms/Values.svelte';
+  import { route } from '../lib/server';
+  import { resourceNames, shared, simulate } from '../lib/state.svelte';
+  import type { Effects as Loss, NodePage } from '../lib/types';
+  import Act from '../parts/Act.svelte';
+  import Budgets from '../parts/Budgets.svelte';
+  import Card from '../parts/Card.svelte';
   import Data from '../parts/Data.svelte';
-  import Table from '../parts/Table.svelte';
-  import { ask } from '../lib/server';
-  import { linkTo, shared, when, wish } from '../lib/state.svelte';
-  import type { NodePage, Preview } from '../lib/types';
+  import Effects from '../parts/Effects.svelte';
+  import Fencing from '../parts/Fencing.svelte';
+  import Lines from '../parts/Lines.svelte';
+  import Names from '../parts/Names.svelte';
+  import Pairs from '../parts/Pairs.svelte';
+  import Runs from '../parts/Runs.svelte';
 
-  const { name }: { name: string } = $props();
-  let lost = $state<{ of: string; preview: Preview } | null>(null);
-  let problem = $state('');
-
-  async function lose() {
-    const of = name;
-    try {
-      lost = { of, preview: await ask<Preview>('/data/preview', [{ do: 'lose', node: of }]) };
-    } catch (error) {
-      problem = (error as Error).message;
-    }
-  }
+  const { name: node }: { name: string } = $props();
+  let levels = $state<string[][]>([]);
+  let off = $state(false);
 </script>
 
-<Data path="/data/nodes">
-  {#snippet children(nodes: NodePage[])}
-    {@render one(nodes.find((it) => it.name === name))}
+{#snippet toggle(label: string, isOn: boolean)}
+  {const state = $derived(label.toLowerCase())}
+  <Act label={isOn ? `End ${state}` : label} title={isOn ? `End ${state} of ${node}` : `Put ${node} in ${state}`} wish={{ do: state, node, on: !isOn }} />
+{/snippet}
+
+<Data path={route('node', node)}>
+  {#snippet children(page: NodePage)}
+    <div class="bar">
+      <div class="grow">
+        <small class="crumbs"><a href="#/nodes">Nodes</a></small>
+        <div class="bar">
+          <h1>{node}</h1>
+          <span class="pill {page.tone}">{page.state}</span>
+          {#if page.dc || page.kind !== 'member'}<span class="pill plain">{page.dc ? 'DC' : `${page.kind} node`}</span>{/if}
+        </div>
+      </div>
+      {@render toggle('Standby', page.standby)}
+      {@render toggle('Maintenance', page.maintenance)}
+      <Act label="Look again" hint="refresh" title="Look again at all resources on {node}" wish={{ do: 'look-again', node }} />
+      <Form label="Fence" danger title="Fence {node}" proposal={() => ({ title: `${off ? 'Power off' : 'Reset'} ${node}`, wish: { do: 'fence', node, off } })}>
+        <label class="check"><input type="checkbox" bind:checked={off} /> Leave it powered off</label>
+      </Form>
+      {#if !page.online}<Act label="Confirm it is off" danger title="Confirm that {node} is off" wish={{ do: 'confirm-fenced', node }} />{/if}
+    </div>
+    <div class="columns">
+      <div>
+        {#if page.online}
+          <Card title="If it is lost">
+            {#snippet tools()}
+              {const what = $derived(page.standby ? 'leaves standby' : 'goes into standby')}
+              <button onclick={() => simulate({ title: `What if ${node} ${what}`, wish: { do: 'standby', node, on: !page.standby } })}>What if it {what}</button>
+            {/snippet}
+            <Data path={route('loss', node)}>{#snippet children(effects: Loss)}<Effects {effects} />{/snippet}</Data>
+          </Card>
+        {/if}
+        <Card title="Runs here">{#if page.running.length}<Names names={page.running} most={200} />{:else}<p class="quiet">Nothing.</p>{/if}</Card>
+        {#if page.budgets.length}<Card title="Failures"><Budgets budgets={page.budgets} /></Card>{/if}
+        {#if page.runs.length}<Card title="Last operations"><Runs runs={page.runs} by={(it) => `of ${it.resource}`} /></Card>{/if}
+        {#if page.timeline.length}<Card title="What happened"><Lines lines={page.timeline} /></Card>{/if}
+      </div>
+      <div>
+        <Card title="Fencing">
+          {#snippet tools()}
+            <Form
+              label="Levels"
+              configures
+              title="Fencing levels of {node}"
+              prepare={() => (levels = structuredClone(page.levels))}
+              proposal={() => ({ title: `Change the fencing levels of ${node}`, wish: { do: 'set-levels', node, levels } })}
+            >
+              <p class="quiet">Levels are tried in order until one works. All devices of a level must succeed, as with two power supplies.</p>
+              <Stages bind:stages={levels} names={resourceNames((it) => it.kind === 'fence device')} noun="level" several repeats />
+            </Form>
+            {#if page.online && page.fenced_by.length}<Act label="Test" title="Reset {node} as a test" wish={{ do: 'test-fencing', node }} />{/if}
+          {/snippet}
+          <Fencing node={page} />
+          {#each page.fencing_gaps as text}<p class="notable">{text}</p>{/each}
+        </Card>
+        <Card title="Cluster services">
+          <Pairs pairs={[...page.services, ['Quorum', shared.cluster.votes ?? (shared.cluster.quorate ? 'yes' : 'no')]]} />
+        </Card>
+        <Card title="Capacity">
+          {#snippet tools()}<Values what="utilization" of="node-utilization" id={node} set={page.utilization} />{/snippet}
+          {#each page.utilization as [name, offered]}
+            {const used = $derived(page.used[name] ?? 0)}
+            <p class="bar"><progress aria-label={name} value={used} max={Number(offered) || 1}></progress> {name}: {used} of {offered}</p>
+          {:else}<p class="quiet">Not declared.</p>{/each}
+        </Card>
+        <Card title="Attributes">
+          {#snippet tools()}<Values what="attributes" of="node-attributes" id={node} set={page.attributes} />{/snippet}
+          <Pairs pairs={page.attributes} none="No permanent attribute." />
+          {#if page.transient.length}<h3>Until it restarts</h3><Pairs pairs={page.transient} />{/if}
+        </Card>
+      </div>
+    </div>
   {/snippet}
 </Data>
-
-{#snippet one(node?: NodePage)}
-    {#if !node}
-      <p class="refusal">There is no node '{name}' any more.</p>
-    {:else}
-      <div class="title"><h1>{node.name}</h1><span class={node.tone}>{node.state}{node.dc ? ', DC' : ''}</span>{#if node.kind !== 'member'}<span class="quiet">{node.kind} node</span>{/if}</div>
-      {#if shared.live}
-        <div class="buttons">
-          <button onclick={() => wish(node.standby ? `Bring ${name} back from standby` : `Put ${name} in standby`, { do: 'standby', node: name, on: !node.standby })}>{node.standby ? 'End standby…' : 'Standby…'}</button>
-          <button onclick={() => wish(node.maintenance ? `End maintenance of ${name}` : `Put ${name} in maintenance`, { do: 'maintenance', node: name, on: !node.maintenance })}>{node.maintenance ? 'End maintenance…' : 'Maintenance…'}</button>
-          <button class="danger" onclick={() => wish(`Fence ${name}`, { do: 'fence', node: name, operation: 'reboot' })}>Fence…</button>
-          {#if !node.online}<button class="danger" onclick={() => wish(`I have made sure that ${name} is powered off`, { do: 'confirm-fenced', node: name })}>It is off…</button>{/if}
-        </div>
-      {/if}
-      <section>
-        <h2>If it is lost</h2>
-        {#if lost?.of === name}
-          <ul>{#each lost.preview.summary as line, at (at)}<li>{line.trim()}</li>{:else}<li>Nothing is interrupted.</li>{/each}</ul>
-        {:else}<button onclick={lose}>What would happen?</button>{/if}
-        {#if problem}<p class="refusal">{problem}</p>{/if}
-      </section>
-      <section>
-        <h2>Fencing</h2>
-        {#if node.fenced_by.length}
-          <p>By {node.fenced_by.map((way) => way.join(' and ')).join(', else by ')}.
-            {#if node.proven}Proven {when(node.proven[0])}: {node.proven[1]}.{:else}<span class="notable">Nobody has ever proven that it works: <code>systole fence test {name}</code></span>{/if}</p>
-        {/if}
-        {#each node.fencing_gaps as text (text)}<p class="bad">{text}</p>{/each}
-      </section>
-      <section>
-        <h2>Runs here</h2>
-        {#if node.running.length}<p>{#each node.running as id, at (id)}{at ? ', ' : ''}<a href={linkTo('resource', id.split(':')[0])}>{id}</a>{/each}</p>
-        {:else}<p class="quiet">nothing</p>{/if}
-      </section>
-      <div class="columns">
-        <section><h2>Attributes</h2><Table settings={node.attributes} none="none" /></section>
-        {#if node.utilization.length}<section><h2>Has</h2><Table settings={node.utilization} /></section>{/if}
-      </div>
-    {/if}
-{/snippet}

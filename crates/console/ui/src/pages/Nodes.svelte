@@ -1,31 +1,72 @@
 <script lang="ts">
+  // The survival table: what each node runs, and what would happen if it were lost now.
+  import { onDestroy, untrack } from 'svelte';
+  import { SvelteMap } from 'svelte/reactivity';
+  import { linkTo } from '../lib/address.svelte';
+  import { ask, oneAtATime, route, type Refusal } from '../lib/server';
+  import { nodeNames, shared } from '../lib/state.svelte';
+  import type { Effects, NodeRow } from '../lib/types';
+  import { count } from '../lib/words';
   import Data from '../parts/Data.svelte';
-  import { linkTo, when } from '../lib/state.svelte';
-  import type { NodePage } from '../lib/types';
+  import Fencing from '../parts/Fencing.svelte';
+  import Names from '../parts/Names.svelte';
+
+  type Loss = { tone: string; badge: string; lines: string[] };
+  const losses = new SvelteMap<string, Loss>();
+  let isShown = true;
+  onDestroy(() => (isShown = false));
+
+  function summary({ services }: Effects): Loss {
+    const [down, interrupted] = ['down', 'interrupted'].map((kind) => services.filter((it) => it.kind === kind));
+    const lines = [...down.map((it) => `${it.resource} stays down`), ...interrupted.map((it) => `${it.resource} ${it.text} (${it.detail})`)];
+    if (down.length) return { tone: 'bad', badge: count(down.length, 'stays down', 'stay down'), lines };
+    return { tone: 'good', badge: interrupted.length ? `survived, ${interrupted.length} interrupted` : 'no service is interrupted', lines };
+  }
+
+  // each is a plan of the whole cluster, so one after the other
+  const assess = oneAtATime(async () => {
+    for (const name of nodeNames()) {
+      if (!isShown) return;
+      await ask<Effects>(route('loss', name)).then(
+        (effects) => losses.set(name, summary(effects)),
+        (error: Refusal) => error.status === 409 && losses.set(name, { tone: 'bad', badge: 'no recovery', lines: [error.message] }),
+      );
+    }
+  });
+
+  $effect(() => {
+    void shared.overview;
+    void untrack(assess);
+  });
 </script>
 
-<h1>Nodes</h1>
-<Data path="/data/nodes">
-  {#snippet children(nodes: NodePage[])}
-    <div class="scroll">
-      <table>
-        <thead><tr><th>Node</th><th>State</th><th>Runs</th><th>Fencing</th></tr></thead>
+<div class="bar"><h1 class="grow">Nodes</h1><span class="quiet">{shared.cluster.votes}</span></div>
+<Data path={route('nodes')}>
+  {#snippet children(nodes: NodeRow[])}
+    <div class="card">
+      <table class="stacked">
+        <thead><tr><th>Node</th><th>State</th><th>Runs</th><th>If it is lost</th><th>Fencing</th></tr></thead>
         <tbody>
-          {#each nodes as node (node.name)}
+          {#each nodes as node}
+            {const loss = $derived(losses.get(node.name))}
             <tr>
-              <th scope="row"><a href={linkTo('node', node.name)}>{node.name}</a></th>
-              <td class={node.tone}>{node.state}{node.dc ? ', DC' : ''}</td>
-              <td>{node.running.length}</td>
-              <td>
-                {#if node.fenced_by.length}
-                  by {node.fenced_by.map((way) => way.join(' and ')).join(', else by ')};
-                  {#if node.proven}proven {when(node.proven[0])}{:else}<span class="notable">never proven</span>{/if}
-                {:else if node.kind === 'member'}<span class="bad">cannot be fenced</span>{/if}
+              <th scope="row"><a href={linkTo('node', node.name)}>{node.name}</a> <small>{node.dc ? 'DC' : node.kind === 'member' ? '' : node.kind}</small></th>
+              <td data-title="State"><span class="pill {node.tone}">{node.state}</span></td>
+              <td data-title="Runs"><Names names={node.running} most={3} /></td>
+              <td data-title="If it is lost">
+                {#if !node.online}<small>not online</small>
+                {:else if loss}
+                  <span class="pill {loss.tone}">{loss.badge}</span>
+                  {#each loss.lines.slice(0, 3) as line}<small class="block">{line}</small>{/each}
+                  {#if loss.lines.length > 3}<small>and {loss.lines.length - 3} more</small>{/if}
+                {:else}<small aria-busy="true">planning</small>{/if}
               </td>
+              <td data-title="Fencing"><Fencing {node} /></td>
             </tr>
           {/each}
         </tbody>
       </table>
+      <p><small>Times count from when the loss is noticed, and assume that fencing works. <code>systole survive</code> also tries networks, devices and two failures at once.</small></p>
     </div>
   {/snippet}
 </Data>

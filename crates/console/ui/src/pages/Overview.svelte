@@ -1,63 +1,118 @@
 <script lang="ts">
-  import Rows from '../parts/Rows.svelte';
-  import { linkTo, shared } from '../lib/state.svelte';
+  import Choice from '../forms/Choice.svelte';
+  import { linkTo, parameter } from '../lib/address.svelte';
+  import { newestRows, nodeNames, shared, simulate } from '../lib/state.svelte';
+  import type { Row } from '../lib/types';
+  import { count, MARKS, placesOf } from '../lib/words';
+  import Act from '../parts/Act.svelte';
+  import Attentions from '../parts/Attentions.svelte';
+  import Card from '../parts/Card.svelte';
+  import Matrix from '../parts/Matrix.svelte';
 
-  const cluster = $derived(shared.overview!);
-  let filter = $state('');
-  let only = $state<'all' | 'attention'>('all');
-  // a part is shown with what it belongs to
-  const rows = $derived.by(() => {
-    const words = filter.toLowerCase();
-    const tops: { wanted: boolean; rows: typeof cluster.rows }[] = [];
-    for (const row of cluster.rows) {
-      if (row.depth === 0) tops.push({ wanted: false, rows: [] });
-      const top = tops[tops.length - 1];
-      top.rows.push(row);
-      const named = (row.name + ' ' + row.kind + ' ' + row.state).toLowerCase().includes(words);
-      top.wanted ||= named && (only === 'all' || row.tone !== 'good');
-    }
-    return tops.filter((top) => top.wanted).flatMap((top) => top.rows);
+  /** With more resources, those that are fine are left out at first if any is not. */
+  const FEW = 30;
+  const cluster = $derived(shared.cluster);
+  const nodes = $derived(cluster.nodes);
+  const [filter, show, kind, tag, node] = ['filter', 'show', 'kind', 'tag', 'node'].map(parameter);
+  /** Each top-level resource with its members. */
+  const families = $derived.by(() => {
+    const all: Row[][] = [];
+    for (const row of newestRows()) row.depth ? all.at(-1)!.push(row) : all.push([row]);
+    return all;
   });
-  const bad = $derived(cluster.rows.filter((row) => row.tone !== 'good' && row.depth === 0).length);
+  const troubled = $derived(families.filter(([row]) => row.tone !== 'good' || Object.values(row.marks).includes('failed-before')));
+  const isFiltered = $derived([filter, kind, tag, node].some((it) => it.value));
+  const onlyTroubled = $derived(show.value ? show.value === 'attention' : families.length > FEW && troubled.length > 0 && !isFiltered);
+  const tags = $derived(cluster.objects.filter((it) => it.kind === 'tag'));
+  const tagged = $derived(tags.find((it) => it.id === tag.value)?.members.map((id) => cluster.objects.find((it) => it.id === id)?.inside.at(-1) ?? id));
+  const fits = (family: Row[]) =>
+    family.some((row) => `${row.id} ${row.state}`.toLowerCase().includes(filter.value.toLowerCase())) &&
+    (!kind.value || family[0].kind === kind.value) &&
+    (!tagged || tagged.includes(family[0].id)) &&
+    (!node.value || placesOf(family[0], cluster.nodes).includes(node.value));
+  const shown = $derived((onlyTroubled ? troubled : families).filter(fits));
+
+  const tones = $derived(families.map(([row]) => row.tone));
+  const devices = $derived(cluster.objects.filter((it) => it.kind === 'fence device').length);
+  const isFencing = $derived(cluster.fencing_enabled && !cluster.risks.some((it) => it.needs_device));
+  const ticket = (ticket: string, granted: boolean) => ({ do: 'ticket', ticket, granted });
 </script>
 
+{#snippet share(place: string, title: string, tones: string[], state: string)}
+  <a class="card" href={linkTo(place)}>
+    <small>{title}</small>
+    <strong>{tones.filter((it) => it === 'good').length} <small>of {tones.length} {state}</small></strong>
+    <span class="shares">{#each ['good', 'notable', 'bad'] as tone}<i class={tone} style:flex={tones.filter((it) => it === tone).length}></i>{/each}</span>
+  </a>
+{/snippet}
+
+{#snippet fact(title: string, isGood: boolean, state: string, detail: string)}
+  <a class="card" href={linkTo('nodes')}><small>{title}</small><strong class={{ bad: !isGood }}>{state}</strong><small>{detail}</small></a>
+{/snippet}
+
 <h1 class="unseen">Overview</h1>
-{#if cluster.problems.length || cluster.warnings.length}
-  <section class="attention" aria-label="Needs attention">
-    {#each cluster.problems as it (it.text)}
-      <div class="card bad">
-        <p>{it.text}</p>
-        {#if it.resources.length}
-          <p class="quiet">
-            keeps from running as wished: {#each it.resources as name, at (name)}{at ? ', ' : ''}<a href={linkTo('resource', name)}>{name}</a>{/each}
-          </p>
-        {/if}
-        <p class="quiet">To mend it: <code>{it.command}</code></p>
-      </div>
-    {/each}
-    {#each cluster.warnings as text (text)}<div class="card notable"><p>{text}</p></div>{/each}
-  </section>
+<div class="tiles">
+  {@render share('resources', 'Resources', tones, 'healthy')}
+  {@render share('nodes', 'Nodes', cluster.nodes.map((it) => it.tone), 'in service')}
+  {@render fact('Quorum', cluster.quorate, cluster.quorate ? 'Yes' : 'No', cluster.votes ?? `DC: ${cluster.nodes.find((it) => it.dc)?.name ?? 'none'}`)}
+  {@render fact('Fencing', isFencing, isFencing ? 'On' : cluster.fencing_enabled ? 'Incomplete' : 'Off', count(devices, 'device'))}
+</div>
+
+{#if cluster.problems.length || cluster.risks.length}
+  <Card title="Needs attention"><Attentions items={cluster.problems} tone="bad" /><Attentions items={cluster.risks} tone="notable" /></Card>
 {/if}
 
-{#if cluster.rows.length === 0}
-  <section class="empty">
-    <h2>No resource yet.</h2>
-    <p><a href="#/add">Add a fence device</a>, so that a lost host can be trusted to be off; then a virtual IP.</p>
-  </section>
-{:else}
-  <div class="tools">
-    <label><input type="radio" bind:group={only} value="attention" /> needs attention {bad}</label>
-    <label><input type="radio" bind:group={only} value="all" /> all {cluster.rows.filter((row) => row.depth === 0).length}</label>
-    <input type="search" aria-label="Filter" placeholder="filter" bind:value={filter} spellcheck="false" />
-    <span class="legend quiet" aria-hidden="true">■ started ◆ promoted ◇ not ▨ busy ✖ failed ○ failed before</span>
-  </div>
-  <Rows {rows} nodes={cluster.nodes} />
-  {#if rows.length === 0}<p class="quiet">{filter ? 'Nothing is named so.' : 'Nothing needs attention.'}</p>{/if}
+{#if cluster.rows.every((row) => row.kind === 'fence device')}
+  <Card title={devices ? 'No service yet' : 'No resource yet'}>
+    <div class="offers">
+      <a class="card" href={linkTo('add', 'fencing')}>
+        <b>1. Fencing{isFencing ? ': done' : ''}</b><small>The cluster must be able to switch off a lost node before it starts any service.</small>
+      </a>
+      <a class="card" href={linkTo('wizard', 'virtual-ip')}><b>2. A virtual IP</b><small>An address that moves to a healthy node: the usual first service.</small></a>
+    </div>
+  </Card>
+{/if}
+{#if families.length}
+  <Card title="What runs where">
+    {#snippet tools()}
+      <span class="switch">
+        <button aria-pressed={onlyTroubled} onclick={() => (show.value = 'attention')}>Attention {troubled.length}</button>
+        <button aria-pressed={!onlyTroubled} onclick={() => (show.value = 'all')}>All {families.length}</button>
+      </span>
+      <span class="bar desktop">
+        <Choice label="Kind" none="any" names={[...new Set(families.map(([row]) => row.kind))]} bind:value={kind.value} />
+        {#if tags.length}<Choice label="Tag" none="any" names={tags.map((it) => it.id)} bind:value={tag.value} />{/if}
+        <Choice label="Node" none="any" names={nodeNames()} bind:value={node.value} />
+      </span>
+      <input type="search" aria-label="Filter" placeholder="Filter" bind:value={filter.value} />
+    {/snippet}
+    <Matrix rows={shown.flat()} {nodes}>
+      {#snippet action({ id: resource, marks }: Row)}
+        {const offer = $derived([...cluster.problems, ...cluster.leftovers].find((it) => it.offer?.wish.resource === resource)?.offer)}
+        {#if offer}<Act {...offer} />{:else if Object.keys(marks).length}<Act label="Stop" title="Stop {resource}" wish={{ do: 'disable', resource }} />{/if}
+      {/snippet}
+    </Matrix>
+    <p class="bar">
+      <small class="grow">{#if shown.length < families.length}{families.length - shown.length} more {isFiltered ? 'do not match' : 'are all well'}.{/if}</small>
+      {#each Object.entries(MARKS) as [mark, word]}<small class="desktop"><i class="mark {mark}"></i> {word}</small>{/each}
+    </p>
+  </Card>
 {/if}
 
-{#if cluster.wished.length}
-  <section>
-    <h2>As somebody wants it</h2>
-    <ul>{#each cluster.wished as it (it.text)}<li>{it.text}{#if it.resources.length}: {it.resources.join(', ')}{/if} <code>{it.command}</code></li>{/each}</ul>
-  </section>
+{#if cluster.leftovers.length}<Card title="Leftovers"><Attentions items={cluster.leftovers} tone="plain" /></Card>{/if}
+
+{#if cluster.tickets.length}
+  <Card title="Tickets">
+    <ul class="list">
+      {#each cluster.tickets as [id, granted]}
+        {const [verb, done] = $derived(granted ? ['Revoke', 'revoked'] : ['Grant', 'granted'])}
+        <li>
+          <span class="grow">{id} <span class="pill {granted ? 'good' : 'plain'}">{granted ? 'granted' : 'not granted'}</span></span>
+          <button onclick={() => simulate({ title: `What if ${id} is ${done}`, wish: ticket(id, !granted) })}>What if it is {done}</button>
+          <Act label={verb} configures title="{verb} {id}" wish={ticket(id, !granted)} />
+        </li>
+      {/each}
+    </ul>
+    <small>Only one site may hold a ticket. Where booth runs, grant and revoke with booth.</small>
+  </Card>
 {/if}

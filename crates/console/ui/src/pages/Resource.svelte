@@ -1,110 +1,67 @@
 <script lang="ts">
-  import Data from '../parts/Data.svelte';
-  import Edit from '../parts/Edit.svelte';
-  import Rows from '../parts/Rows.svelte';
-  import Table from '../parts/Table.svelte';
-  import Why from '../parts/Why.svelte';
-  import { linkTo, shared, when, wish } from '../lib/state.svelte';
+  // What, where, why, then everything else.
+  import ResourceActions from '../forms/ResourceActions.svelte';
+  import WhatIf from '../forms/WhatIf.svelte';
+  import { linkTo } from '../lib/address.svelte';
+  import { route } from '../lib/server';
+  import { shared } from '../lib/state.svelte';
   import type { ResourcePage } from '../lib/types';
+  import { placesOf, when } from '../lib/words';
+  import Act from '../parts/Act.svelte';
+  import Budgets from '../parts/Budgets.svelte';
+  import Card from '../parts/Card.svelte';
+  import Data from '../parts/Data.svelte';
+  import Lines from '../parts/Lines.svelte';
+  import Matrix from '../parts/Matrix.svelte';
+  import Names from '../parts/Names.svelte';
+  import Runs from '../parts/Runs.svelte';
+  import Sentences from '../parts/Sentences.svelte';
+  import Why from '../parts/Why.svelte';
+  import ResourceSettings from './ResourceSettings.svelte';
 
   const { id }: { id: string } = $props();
-  let editing = $state('');
-  let target = $state('');
-  const value = (page: ResourcePage, name: string) => page.meta.find((it) => it.name === name)?.value;
-  const isOff = (page: ResourcePage) => value(page, 'target-role')?.toLowerCase() === 'stopped';
-  const isLeft = (page: ResourcePage) => value(page, 'is-managed') === 'false' || value(page, 'maintenance') === 'true';
-
-  function edited(kind: 'parameters' | 'meta', changed: [string, string][]) {
-    editing = '';
-    if (changed.length) wish(`Change ${id}`, { do: `set-${kind}`, resource: id, values: changed });
-  }
+  const { rows, nodes } = $derived(shared.cluster);
 </script>
 
-<Data path="/data/resource?id={encodeURIComponent(id)}">
+<Data path={route('resource', id)}>
   {#snippet children(page: ResourcePage)}
-    <div class="title">
-      <h1>{page.id}</h1>
-      <span class="quiet">{page.agent ?? page.kind}</span>
-      {#each page.inside as around (around)}<span class="quiet">in <a href={linkTo('resource', around)}>{around}</a></span>{/each}
-    </div>
-    {#if page.description}<p>{page.description}</p>{/if}
-    {#if shared.live}
-      <div class="buttons">
-        {#if isOff(page)}
-          <button onclick={() => wish(`Start ${id}`, { do: 'enable', resource: id })}>Start…</button>
-        {:else}
-          <button onclick={() => wish(`Stop ${id}`, { do: 'disable', resource: id })}>Stop…</button>
-        {/if}
-        <select aria-label="Node" bind:value={target}>
-          <option value="">node…</option>
-          {#each page.nodes as node (node)}<option>{node}</option>{/each}
-        </select>
-        <button disabled={!target} title="move" onclick={() => wish(`Move ${id} to ${target}`, { do: 'move', resource: id, node: target })}>Move there…</button>
-        <button disabled={!target} title="ban" onclick={() => wish(`Keep ${id} off ${target}`, { do: 'keep-off', resource: id, node: target })}>Keep off…</button>
-        <button onclick={() => wish(isLeft(page) ? `Take care of ${id} again` : `Hands off ${id}`, { do: 'hands-off', resource: id, on: !isLeft(page) })}>
-          {isLeft(page) ? 'Take care again…' : 'Hands off…'}
-        </button>
-        <button title="cleanup" onclick={() => wish(`Forget the failures of ${id}`, { do: 'forget-failures', resource: id })}>Forget failures…</button>
-        <button class="danger" onclick={() => wish(`Delete ${id}`, { do: 'delete', resource: id })}>Delete…</button>
-      </div>
-    {/if}
-    <Rows rows={page.rows} nodes={page.nodes.map((name) => ({ name }))} />
-    <Why why={page.why} />
-    {#if page.budget.length || page.failures.length}
-      <section>
-        <h2>Failures</h2>
-        <ul>
-          {#each page.budget as it (it.node)}
-            <li class={it.exhausted ? 'bad' : 'notable'}>
-              {it.used >= 1000000 ? `may not run on ${it.node} until its failures are forgotten` : `${it.used}${it.allowed ? ` of ${it.allowed}` : ''} failures used on ${it.node}`}
-            </li>
-          {/each}
-          {#each page.failures as it, at (at)}<li>{it.operation} on {it.node}: {it.result} <small class="quiet">{when(it.at)}</small></li>{/each}
-        </ul>
-      </section>
-    {/if}
-    {#if page.constraints.length}
-      <section>
-        <h2>Together with others</h2>
-        <ul>{#each page.constraints as it (it.id)}<li>{it.text}</li>{/each}</ul>
-        <a href={linkTo('constraints', id)}>as a picture</a>
-      </section>
-    {/if}
-    <div class="columns">
-      {#if page.agent}
-        <section>
-          <h2>Settings {#if shared.live && editing !== 'parameters'}<button class="small" onclick={() => (editing = 'parameters')}>Edit</button>{/if}</h2>
-          {#if editing === 'parameters'}<Edit settings={page.parameters} done={(changed) => edited('parameters', changed)} />
-          {:else}<Table settings={page.parameters} none="the agent's defaults" />{/if}
-        </section>
-      {/if}
-      <section>
-        <h2>Policy {#if shared.live && editing !== 'meta'}<button class="small" onclick={() => (editing = 'meta')}>Edit</button>{/if}</h2>
-        {#if editing === 'meta'}<Edit settings={page.meta} done={(changed) => edited('meta', changed)} />
-        {:else}<Table settings={page.meta} none="the cluster's defaults" />{/if}
-      </section>
-      {#if page.utilization.length}<section><h2>Needs</h2><Table settings={page.utilization} /></section>{/if}
-      {#if page.operations.length}
-        <section>
-          <h2>Operations</h2>
-          <ul>{#each page.operations as it, at (at)}<li>{it.name} {it.settings.map((one) => `${one.name}=${one.value}`).join(' ')}</li>{/each}</ul>
-        </section>
-      {/if}
-    </div>
-    {#if page.history.length}
-      <section>
-        <h2>Last runs</h2>
-        <div class="scroll">
-          <table>
-            <thead><tr><th>When</th><th>Operation</th><th>Node</th><th>Took</th><th>Result</th></tr></thead>
-            <tbody>
-              {#each page.history.slice(0, 30) as it, at (at)}
-                <tr><td>{when(it.at)}</td><td>{it.operation}</td><td>{it.node}</td><td>{it.took === null ? '' : `${it.took / 1000} s`}</td><td class={it.result === 'ok' ? '' : 'notable'}>{it.result}</td></tr>
-              {/each}
-            </tbody>
-          </table>
+    {const row = $derived(rows.find((it) => it.id === id) ?? rows.find((it) => page.inside.includes(it.id)))}
+    {const places = $derived(placesOf(row, nodes))}
+    <div class="bar">
+      <div class="grow">
+        <small class="crumbs"><a href="#/resources">Resources</a>{#each [...page.inside].reverse() as it}<a href={linkTo('resource', it)}>{it}</a>{/each}</small>
+        <div class="bar">
+          <h1>{id}</h1>
+          {#if row}<span class="pill {row.tone}">{row.state}</span>{/if}
+          <Names names={places} place="node" />
+          {#if places.length && page.since}<small>since {when(page.since * 1000)}</small>{/if}
         </div>
-      </section>
-    {/if}
+        <p class="quiet">{page.agent ?? page.kind}{page.template ? `, from the template ${page.template}` : ''}{page.description ? ` · ${page.description}` : ''}</p>
+      </div>
+      <ResourceActions {page} />
+    </div>
+    {#if !page.agent}<div class="card"><Matrix rows={rows.filter((it) => it === row || page.members.includes(it.id))} {nodes} /></div>{/if}
+    <div class="columns">
+      <div>
+        <Card title={places.length ? 'Why here' : 'Why it does not run'}><Why why={page.why} /></Card>
+        {#if page.budgets.length || page.failures.length}
+          <Card title="Failures">
+            {#snippet tools()}
+              <Act label="Forget failures" hint="cleanup" title="Forget the failures of {id}" wish={{ do: 'forget-failures', resource: id }} />
+            {/snippet}
+            <Budgets budgets={page.budgets} />
+            {#each page.failures as it}<p class="callout bad">{it.operation} on {it.node}: {it.result} {#if it.at}<time class="block">{when(it.at * 1000)}</time>{/if}</p>{/each}
+          </Card>
+        {/if}
+        <Card title="Constraints">
+          {#snippet tools()}<a class="button" href={linkTo('constraints', page.inside.at(-1) ?? id)}>Neighbours</a>{/snippet}
+          <Sentences sentences={page.constraints} />
+        </Card>
+        <Card title="What if"><WhatIf {page} /></Card>
+        {#if page.runs.length}<Card title="Last operations"><Runs runs={page.runs} by={(it) => `${page.agent ? '' : `of ${it.resource} `}on ${it.node}`} /></Card>{/if}
+        {#if page.timeline.length}<Card title="What happened"><Lines lines={page.timeline} /></Card>{/if}
+      </div>
+      <div><ResourceSettings {page} /></div>
+    </div>
   {/snippet}
 </Data>

@@ -1,34 +1,45 @@
 <script lang="ts" generics="T">
-  // Fetches a page's data, and again when the cluster changes. What is there stays until the new one has come.
-  import type { Snippet } from 'svelte';
-  import { ask } from '../lib/server';
+  // Fetches data, and again when the cluster changes unless it is `fixed`. What is shown stays until the new answer is there.
+  import { untrack, type Snippet } from 'svelte';
+  import { ask, oneAtATime, type Refusal } from '../lib/server';
   import { shared } from '../lib/state.svelte';
 
-  const { path, children }: { path: string; children: Snippet<[T]> } = $props();
+  const { path, fixed = false, children }: { path: string; fixed?: boolean; children: Snippet<[T]> } = $props();
   let data = $state.raw<T | null>(null);
-  let of = '';
   let problem = $state('');
+  let loaded = '';
+  let wanted = '';
+
+  const load = oneAtATime(async () => {
+    const asked = wanted;
+    try {
+      data = await ask<T>(asked);
+      [loaded, problem] = [asked, ''];
+    } catch (error) {
+      const { status, message } = error as Refusal;
+      if (asked !== loaded || [403, 404, 409].includes(status)) [data, loaded] = [null, ''];
+      problem = message;
+    }
+  });
 
   $effect(() => {
-    void shared.change;
-    const asked = path;
-    ask<T>(asked).then(
-      (answer) => {
-        if (asked !== path) return;
-        [data, of, problem] = [answer, asked, ''];
-      },
-      (error: Error) => {
-        if (asked !== of) data = null;
-        problem = error.message;
-      },
-    );
+    void shared.overview;
+    wanted = path;
+    if (!fixed || loaded !== path) void untrack(load);
+  });
+
+  // no change of the cluster may come to ask again, and the input of a plan is written a moment after the plan
+  $effect(() => {
+    if (!fixed || !problem) return;
+    const timer = setInterval(load, 1000);
+    return () => clearInterval(timer);
   });
 </script>
 
-{#if problem && !data}
-  <p class="refusal" role="alert">{problem}</p>
-{:else if data}
+{#if data !== null}
   {@render children(data)}
+{:else if problem}
+  <p class="callout notable">{problem}</p>
 {:else}
-  <p class="quiet waiting">Loading…</p>
+  <div class="loading" aria-busy="true"></div>
 {/if}

@@ -1,33 +1,47 @@
 <script lang="ts">
-  import { linkTo, shared } from '../lib/state.svelte';
+  import { linkTo } from '../lib/address.svelte';
+  import { ask, route } from '../lib/server';
+  import { nodeNames, shared } from '../lib/state.svelte';
+  import type { Field, Sentence } from '../lib/types';
+  import Dialog from './Dialog.svelte';
 
   const { close }: { close: () => void } = $props();
+  const entry = (name: string, kind: string, link: string) => ({ name, kind, link });
+  const filtered = (place: string, name: string) => `#/${place}?filter=${encodeURIComponent(name)}`;
   let text = $state('');
-  let dialog: HTMLDialogElement;
-  const all = $derived([
-    ...shared.overview!.rows.map((row) => ({ name: row.name, kind: row.kind, link: linkTo('resource', row.id) })),
-    ...shared.overview!.nodes.map((node) => ({ name: node.name, kind: 'node', link: linkTo('node', node.name) })),
+  let all = $state.raw([
+    ...shared.cluster.objects.map(({ id, kind }) => entry(id, kind, ['tag', 'template'].includes(kind) ? filtered('resources', id) : linkTo('resource', id))),
+    ...nodeNames().map((name) => entry(name, 'node', linkTo('node', name))),
   ]);
-  const found = $derived(all.filter((it) => it.name.toLowerCase().includes(text.toLowerCase())).slice(0, 12));
+  const matching = $derived(all.filter((it) => it.name.toLowerCase().includes(text.toLowerCase())));
+  const found = $derived((text ? [...matching].sort((a, b) => a.name.length - b.name.length) : matching).slice(0, 10));
 
-  $effect(() => dialog.showModal());
+  async function addMore() {
+    const constraints = (await ask<Sentence[]>(route('constraints'))).map((it) => entry(it.id, 'constraint', filtered('constraints', it.id)));
+    const { fields } = await ask<{ fields: Field[] }>(route('fields', 'cluster'));
+    all = [...all, ...constraints, ...fields.map((it) => entry(it.name, 'option', filtered('settings', it.name)))];
+  }
+  // without a connection, resources and nodes are still found
+  addMore().catch(() => {});
 
-  function go(event: SubmitEvent) {
+  function open(event: SubmitEvent) {
     event.preventDefault();
-    if (found.length) location.hash = found[0].link;
-    dialog.close();
+    if (!found.length) return;
+    location.hash = found[0].link;
+    close();
   }
 </script>
 
-<dialog class="finder" bind:this={dialog} onclose={close} aria-label="Find">
-  <form onsubmit={go}>
-    <input aria-label="Name of a resource or node" placeholder="resource or node" bind:value={text} spellcheck="false" autocomplete="off" />
+<Dialog title="Find" {close}>
+  <form onsubmit={open}>
+    <input class="wide" aria-label="Name" placeholder="resource, node, constraint or option" bind:value={text} autocomplete="off" />
   </form>
-  <ul>
-    {#each found as it (it.link)}
-      <li><a href={it.link} onclick={() => dialog.close()}>{it.name}</a> <small class="quiet">{it.kind}</small></li>
+  <ul class="list">
+    {#each found as it}
+      <li><a class="grow" href={it.link} onclick={close}>{it.name}</a> <small>{it.kind}</small></li>
     {:else}
-      <li class="quiet">nothing has such a name</li>
+      <li class="quiet">Nothing has such a name.</li>
     {/each}
   </ul>
-</dialog>
+  <small>Enter opens the first. Press <kbd>?</kbd> on any page for all keys.</small>
+</Dialog>

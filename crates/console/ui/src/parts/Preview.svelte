@@ -1,95 +1,151 @@
 <script lang="ts">
   // The one dialog before every change: what it does to services, then the button that does it.
-  import { ask } from '../lib/server';
-  import { shared } from '../lib/state.svelte';
-  import type { Preview } from '../lib/types';
+  import { untrack } from 'svelte';
+  import { ask, route, type Refusal } from '../lib/server';
+  import { refresh, shared, type Asked } from '../lib/state.svelte';
+  import type { Preview, Proposal } from '../lib/types';
+  import { count } from '../lib/words';
+  import Dialog from './Dialog.svelte';
+  import Effects from './Effects.svelte';
+  import Fold from './Fold.svelte';
+  import Graph from './Graph.svelte';
 
-  let dialog: HTMLDialogElement;
-  let preview = $state<Preview | null>(null);
+  const props: { asked: Asked } = $props();
+  // a change goes on after its dialog is closed
+  const asked = untrack(() => props.asked);
+  const wishes = asked.proposals.map((it) => it.wish);
+  const fencing = wishes.find((it) => ['fence', 'test-fencing', 'confirm-fenced'].includes(it.do));
+  let preview = $state.raw<Preview | null>(null);
   let problem = $state('');
+  /** How the preview differs from the one that was accepted too late. */
+  let news = $state.raw<string[] | null>(null);
   let busy = $state(false);
   let typed = $state('');
-  let from: Element | null = null;
-  const asked = $derived(shared.wishes);
-  // what takes a machine down wants its name
-  const target = $derived(asked?.wishes.find((it) => it.do === 'fence' || it.do === 'confirm-fenced')?.node as string | undefined);
+  const isReady = $derived(preview && !preview.obstacle && !busy && !shared.trouble && (!fencing || typed === fencing.node));
+  const sentences = (effects: Preview['effects']) => effects.services.map((it) => `${it.resource} ${it.text}`);
 
-  $effect(() => {
-    if (!asked) return;
-    from = document.activeElement;
-    typed = '';
-    dialog.showModal();
-    void look();
-  });
-
-  async function look() {
-    preview = null;
-    problem = '';
+  async function plan() {
     try {
-      preview = await ask<Preview>('/data/preview', asked!.wishes);
+      preview = await ask<Preview>(route('preview', '', asked.plan), wishes);
     } catch (error) {
-      problem = (error as Error).message;
+      [preview, problem] = [null, (error as Error).message];
     }
   }
+  void plan();
 
   async function apply() {
-    busy = true;
+    const accepted = preview!;
+    [busy, problem] = [true, ''];
     try {
-      const messages = await ask<string[]>('/data/apply', { wishes: asked!.wishes, version: preview!.version });
-      shared.said = `${asked!.title}: done. ${messages.join(' ')}`;
-      if (asked!.whole) shared.put_aside = [];
-      dialog.close();
+      await ask('/data/apply', { wishes, promise: accepted.promise });
+      if (asked.kind === 'change set') shared.changeSet = [];
+      finish('accepted by the cluster');
+      void refresh();
     } catch (error) {
-      const text = (error as Error).message;
-      await look();
-      problem = text;
+      const { status, message } = error as Refusal;
+      if (shared.asked !== asked) shared.said = { text: `${asked.title}: ${message}`, failed: true };
+      else if (status === 412) await planAgain(accepted);
+      else problem = status ? message : `${message} Check in the history whether the change was made.`;
     }
     busy = false;
   }
 
-  function aside() {
-    shared.put_aside.push(...asked!.wishes.map((wish) => ({ title: asked!.title, wish })));
-    dialog.close();
+  async function planAgain(old: Preview) {
+    await plan();
+    if (!preview) return;
+    const [before, after, last] = [sentences(old.effects), sentences(preview.effects), preview.last_change];
+    news = [
+      ...(last && last.number !== old.last_change?.number ? last.differences.map((text) => `${last.user ?? last.program}: ${text}`) : []),
+      ...after.filter((it) => !before.includes(it)).map((it) => `Now: ${it}`),
+      ...before.filter((it) => !after.includes(it)).map((it) => `No longer: ${it}`),
+    ];
   }
 
-  function closed() {
-    shared.wishes = null;
-    (from as HTMLElement | null)?.focus?.();
+  function close() {
+    if (shared.asked === asked) shared.asked = null;
+  }
+
+  function finish(outcome: string) {
+    shared.said = { text: `${asked.title}: ${outcome}.`, failed: false };
+    if (shared.asked === asked) asked.done?.();
+    close();
+  }
+
+  function collect() {
+    shared.changeSet = [...shared.changeSet, ...asked.proposals];
+    finish('added to the change set');
+  }
+
+  function keepOnly(proposals: Proposal[]) {
+    shared.changeSet = proposals;
+    shared.asked = proposals.length ? { ...asked, proposals } : null;
   }
 </script>
 
-<dialog bind:this={dialog} onclose={closed} aria-labelledby="preview-title">
-  {#if asked}
-    <h2 id="preview-title">{asked.title}?</h2>
-    {#if problem}<p class="refusal" role="alert">{problem}</p>{/if}
+<Dialog title="{asked.title}?" {close}>
+  <!-- svelte-ignore a11y_autofocus -->
+  <div tabindex="-1" autofocus>
+    {#if asked.kind === 'change set'}
+      <ol class="list">
+        {#each asked.proposals as it, index}
+          <li>
+            <span class="grow">{index + 1}. {it.title}</span>
+            <button aria-label="Drop change {index + 1}" onclick={() => keepOnly(asked.proposals.filter((other) => other !== it))}>Drop</button>
+          </li>
+        {/each}
+      </ol>
+    {/if}
+    {#if problem}<p class="callout bad" role="alert">{problem}</p>{/if}
+    {#if news}
+      <div class="callout notable" role="alert">
+        <b>The cluster has changed meanwhile. Nothing was done; this is the new preview.</b>
+        <ul>{#each news as text}<li>{text}</li>{/each}</ul>
+      </div>
+    {/if}
     {#if preview}
-      {#if preview.quiet}<p class="good">No service is interrupted.</p>{/if}
-      {#if preview.summary.length}<ul>{#each preview.summary as line, at (at)}<li>{line.trim()}</li>{/each}</ul>{/if}
-      {#each preview.notes as note (note)}<p class="notable">{note}</p>{/each}
-      {#if preview.steps.length}
-        <details>
-          <summary>{preview.steps.length === 1 ? '1 step' : `${preview.steps.length} steps in order`}</summary>
-          <ol>{#each preview.steps as step, at (at)}<li>{step.task} {step.resource ?? ''} on {step.node}</li>{/each}</ol>
+      {const { effects, later, notes, graph, differences, xml, commands, obstacle } = $derived(preview)}
+      {#if obstacle && asked.kind !== 'simulation'}<p class="callout bad" role="alert">{obstacle}</p>{/if}
+      <Effects {effects} />
+      {#if later}<p><b>When this ends:</b> {sentences(later).join('; ') || 'nothing moves back'}.</p>{/if}
+      {#each notes as note}<p class="notable">{note}</p>{/each}
+      {#if !shared.cluster.rights.read_all}<p class="notable">Your rights hide a part of the cluster: this may be incomplete.</p>{/if}
+      {#if effects.steps.length}
+        <Fold title="{count(effects.steps.length, 'step')} in order">
+          <ol aria-label="Steps">{#each effects.steps as step}<li>{step}</li>{/each}</ol>
+          {#if graph.length > 1}<Graph actions={graph} />{/if}
+        </Fold>
+      {/if}
+      {#if differences.length || xml.length}
+        <details open={!effects.steps.length || wishes.some((it) => ['delete', 'remove', 'undo'].includes(it.do))}>
+          <summary>Change in the configuration</summary>
+          <ul>{#each differences as text}<li>{text}</li>{/each}</ul>
         </details>
       {/if}
-      {#if preview.difference}
-        <details><summary>change in the configuration</summary><pre>{preview.difference}</pre></details>
-      {/if}
-      {#if preview.commands.length}
-        <details><summary>as a command</summary><pre>{preview.commands.join('\n')}</pre></details>
-      {/if}
+      {#if xml.length}<Fold title="As XML"><pre>{#each xml as line}<span class="block {line[0] === '+' ? 'good' : 'bad'}">{line}</span>{/each}</pre></Fold>{/if}
+      {#if commands.length}<Fold title="As a command"><pre>{commands.join('\n')}</pre></Fold>{/if}
     {:else if !problem}
-      <p class="quiet">Planning…</p>
+      <div class="loading" aria-busy="true"></div>
     {/if}
-    {#if target}
-      <label>To do this, type the node's name: <input bind:value={typed} spellcheck="false" autocomplete="off" /></label>
-    {/if}
-    <div class="buttons">
-      <button class={['main', { danger: preview?.interrupts }]} disabled={!preview || busy || (target !== undefined && typed !== target)} onclick={apply}>
-        {busy ? 'Being done…' : asked.title}
-      </button>
-      {#if !target && !asked.whole}<button onclick={aside} disabled={busy}>Put aside</button>{/if}
-      <button onclick={() => dialog.close()}>Cancel</button>
-    </div>
+  </div>
+  {#if fencing && preview}
+    <p class="callout bad">
+      {#if fencing.do === 'confirm-fenced'}
+        You vouch that {fencing.node} is powered off. If it is still running, its services will run twice and data may be destroyed.
+      {:else}This really cuts the power of {fencing.node}. Nothing is stopped there first.{/if}
+    </p>
+    <label class="bar">Type the node's name <input bind:value={typed} autocomplete="off" autocapitalize="none" /></label>
   {/if}
-</dialog>
+  <div class="bar buttons">
+    {#if asked.kind === 'simulation'}
+      <span class="quiet">This is a simulation. Nothing is changed.</span>
+    {:else}
+      <button class={['main', { danger: fencing }]} disabled={!isReady} onclick={apply}>{asked.title}</button>
+      {#if busy}<span class="quiet">Waiting for the cluster. It goes on if you close this.</span>
+      {:else}
+        {#if asked.kind === 'change set'}<button class="danger" onclick={() => keepOnly([])}>Discard all</button>
+        {:else if !fencing}<button onclick={collect}>Add to change set</button>{/if}
+        <button onclick={close}>Cancel</button>
+      {/if}
+    {/if}
+  </div>
+</Dialog>

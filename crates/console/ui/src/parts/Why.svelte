@@ -1,34 +1,42 @@
 <script lang="ts">
-  // Why a resource is where it is: obstacles with what mends them, then each node's sum.
+  // Why a resource is where it is: obstacles with their fixes, then each node's score and what it is made of.
   import type { Why } from '../lib/types';
+  import Attentions from './Attentions.svelte';
+  import Fold from './Fold.svelte';
 
-  const { why }: { why: Why[] } = $props();
+  const { why, past = false }: { why: Why[]; past?: boolean } = $props();
+  const FIRST = 5;
+  const lead = $derived(why.find((it) => it.obstacles.length) ?? why[0]);
+  const title = (it: Why) => `${it.id}: ${it.active_on.length ? `on ${it.active_on.join(', ')}` : 'not running'}`;
 </script>
 
-<section>
-  <h2>Why here</h2>
-  {#each why as part (part.id)}
-    {#if why.length > 1}<h3>{part.resource}{part.id !== part.resource ? ` (${part.id})` : ''}</h3>{/if}
-    {#each part.obstacles as it (it.text)}
-      <div class="card bad"><p>{it.text}</p><p class="quiet">To mend it: <code>{it.command}</code></p></div>
-    {/each}
-    {#each part.remarks as text (text)}<p class="notable">{text}</p>{/each}
-    <table class="sums">
-      <tbody>
-        {#each part.nodes as node (node.name)}
-          <tr class={{ chosen: node.chosen }}>
-            <th scope="row">{node.name}{#if node.chosen}<span class="unseen"> (chosen)</span>{/if}</th>
-            <td class="number">{node.score}</td>
-            <td>
-              {#if node.unavailable}<span class="notable">cannot: {node.unavailable}</span>
-              {:else}{node.parts.map((it) => `${it.change} ${it.cause}`).join('; ') || 'nothing speaks for or against it'}{/if}
-            </td>
-          </tr>
-        {/each}
-      </tbody>
-    </table>
-    {#if part.actions.length}
-      <ul>{#each part.actions as it (it.action)}<li>next: {it.action}{#if it.because.length}, because {it.because.join(', ')}{/if}</li>{/each}</ul>
-    {/if}
-  {/each}
-</section>
+{#snippet sums(nodes: Why['nodes'])}
+  <table class="sums">
+    <tbody>
+      {#each nodes as node}
+        <tr class={{ chosen: node.chosen }}>
+          <th scope="row">{node.name}{#if node.chosen}<small class="block good">chosen</small>{/if}</th>
+          <td class="number">{node.score.replace('INFINITY', '∞')}</td>
+          <td>
+            {#if node.unavailable}<div class="notable">cannot: {node.unavailable}</div>{/if}
+            {#each node.parts as [amount, cause]}<div><code>{amount}</code> {cause}</div>
+            {:else}{#if !node.unavailable}<span class="quiet">no preference</span>{/if}{/each}
+            {#each node.promotion as [amount, cause]}<div><code>{amount}</code> for promotion: {cause}</div>{/each}
+          </td>
+        </tr>
+      {/each}
+    </tbody>
+  </table>
+{/snippet}
+
+{#snippet part(it: Why)}
+  <Attentions items={it.obstacles} tone="bad" {past} />
+  {@render sums(it.nodes.slice(0, FIRST))}
+  {#if it.nodes.length > FIRST}<Fold title="{it.nodes.length - FIRST} more nodes">{@render sums(it.nodes.slice(FIRST))}</Fold>{/if}
+  {#each it.remarks as text}<p class="notable">{text}</p>{/each}
+  {#if it.outlook}<p class="quiet sentence">{it.outlook}</p>{/if}
+{/snippet}
+
+{#if why.length > 1}<h3>{title(lead)}</h3>{/if}
+{#if lead}{@render part(lead)}{/if}
+{#each why.filter((it) => it !== lead) as it}<Fold title={title(it)}>{@render part(it)}</Fold>{/each}

@@ -1,0 +1,126 @@
+//! Wishes as commands, for the preview and for the history of the configuration.
+
+use change::{Configuration, Pair};
+use cib::mask::{MASKED, Mask};
+use client::shell_word;
+
+use super::{Owner, Wish, text};
+
+/// Commands that do the same. `before` and `after` are masked configurations.
+pub fn commands(wishes: &[Wish], before: &Configuration, after: &Configuration, mask: &Mask) -> Vec<String> {
+    let commands: Option<Vec<String>> = wishes.iter().map(|wish| command(wish, mask)).collect();
+    commands.unwrap_or_else(|| {
+        let is_verb = |wish: &&Wish| {
+            matches!(
+                wish,
+                Wish::ForgetFailures { .. }
+                    | Wish::LookAgain { .. }
+                    | Wish::Ticket { .. }
+                    | Wish::Move { stay: false, .. }
+            )
+        };
+        let verbs = wishes.iter().filter(is_verb).filter_map(|wish| command(wish, mask));
+        statements(before, after).into_iter().chain(verbs).collect()
+    })
+}
+
+/// Any change of the configuration, as the objects that are different.
+fn statements(before: &Configuration, after: &Configuration) -> Vec<String> {
+    let (before, after) = (&before.document, &after.document);
+    let (old, mut new) = (language::objects(before), language::objects(after));
+    let gone = old.iter().filter(|it| !new.iter().any(|other| other.id == it.id));
+    let mut commands: Vec<String> = gone.map(|it| format!("crm configure delete {}", it.id)).collect();
+    new.retain(|it| {
+        !old.iter().any(|other| other.id == it.id && before.same(other.element, after, it.element))
+    });
+    if !new.is_empty() {
+        let text = text::show(after, &new).replace(" \\\n\t", " ");
+        commands.push(format!("echo {} | crm configure load update -", shell_word(text.trim_end())));
+    }
+    commands
+}
+
+fn command(wish: &Wish, mask: &Mask) -> Option<String> {
+    let pairs = |values: &[Pair]| {
+        let pair = |(name, value): &Pair| {
+            let value = if mask.is_secret(name) && !value.is_empty() { MASKED } else { value };
+            shell_word(&format!("{name}={value}"))
+        };
+        values.iter().map(pair).collect::<Vec<_>>().join(" ")
+    };
+    let only = |resource: &Option<String>, node: &Option<String>| {
+        let node = node.iter().map(|node| format!(" node={}", shell_word(node)));
+        resource.iter().map(|id| format!(" {id}")).chain(node).collect::<String>()
+    };
+    let word = |is: bool, word: &'static str| if is { word } else { "" };
+    Some(match wish {
+        Wish::Enable { resource } => format!("pcs resource enable {resource}"),
+        Wish::Disable { resource } => format!("pcs resource disable {resource}"),
+        Wish::HandsOff { resource, on: true } => format!("pcs resource meta {resource} maintenance=true"),
+        Wish::HandsOff { resource, on: false } => {
+            format!("pcs resource meta {resource} maintenance= is-managed=")
+        }
+        Wish::Move { resource, node, promoted, stay } => {
+            let (how, role) = (word(*stay, "-with-constraint"), word(*promoted, " --promoted"));
+            format!("pcs resource move{how} {resource} {}{role}", shell_word(node))
+        }
+        Wish::KeepOff { resource, node, promoted, minutes } => {
+            let lifetime = minutes.map(|minutes| format!(" lifetime=PT{minutes}M")).unwrap_or_default();
+            format!(
+                "pcs resource ban {resource} {}{}{lifetime}",
+                shell_word(node),
+                word(*promoted, " --promoted")
+            )
+        }
+        Wish::ForgetFailures { resource, node } => format!("pcs resource cleanup{}", only(resource, node)),
+        Wish::LookAgain { resource, node } => format!("pcs resource refresh{}", only(resource, node)),
+        Wish::Delete { resource } => format!("pcs resource delete {resource}"),
+        Wish::Remove { id } => format!("crm configure delete {id}"),
+        Wish::Set { of, id, values } => format!("pcs {} {}", setter(*of, &shell_word(id)), pairs(values)),
+        Wish::Wizard { name, answers } => format!("crm script run {name} {}", pairs(answers)),
+        Wish::Ticket { ticket, granted } => {
+            format!(
+                "crm_ticket --ticket {} --{} --force",
+                shell_word(ticket),
+                if *granted { "grant" } else { "revoke" }
+            )
+        }
+        Wish::Standby { node, on } => format!("pcs node {}standby {}", word(!on, "un"), shell_word(node)),
+        Wish::Maintenance { node, on } => {
+            format!("pcs node {}maintenance {}", word(!on, "un"), shell_word(node))
+        }
+        Wish::Fence { node, off } => {
+            format!("pcs stonith fence {}{}", shell_word(node), word(*off, " --off"))
+        }
+        Wish::TestFencing { node } => format!("systole fence test {}", shell_word(node)),
+        Wish::ConfirmFenced { node } => format!("pcs stonith confirm {}", shell_word(node)),
+        Wish::Undo { number } => format!("systole undo {number}"),
+        Wish::Lose { node } => {
+            format!("crm_simulate --live-check --simulate --node-fail {}", shell_word(node))
+        }
+        Wish::Fail { resource, node } => {
+            format!("crm_resource --fail --resource {resource} --node {} --dry-run", shell_word(node))
+        }
+        Wish::Add(_)
+        | Wish::Chain(_)
+        | Wish::Location { .. }
+        | Wish::Write { .. }
+        | Wish::GiveRole { .. }
+        | Wish::SetOperations { .. }
+        | Wish::SetMembers { .. }
+        | Wish::SetLevels { .. } => return None,
+    })
+}
+
+fn setter(of: Owner, id: &str) -> String {
+    match of {
+        Owner::Parameters => format!("resource update {id}"),
+        Owner::Meta => format!("resource meta {id}"),
+        Owner::Utilization => format!("resource utilization {id}"),
+        Owner::NodeAttributes => format!("node attribute {id}"),
+        Owner::NodeUtilization => format!("node utilization {id}"),
+        Owner::Options => "property set".to_owned(),
+        Owner::ResourceDefaults => "resource defaults update".to_owned(),
+        Owner::OperationDefaults => "resource op defaults update".to_owned(),
+    }
+}

@@ -1,0 +1,171 @@
+//! Changes that users ask for. Each is tried on a copy of the cluster first and then carried out by the same code, and
+//! only if the preview that the user accepted is still true.
+
+mod command;
+mod constraints;
+mod edit;
+mod moves;
+mod preview;
+mod resources;
+mod target;
+#[cfg(test)]
+mod tests;
+pub mod text;
+mod wish;
+
+use std::net::IpAddr;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use api::Operation;
+use commands::{Problem, Session};
+
+pub use preview::{loss, preview};
+pub use wish::{Owner, Wish};
+
+use crate::account::Account;
+use crate::cluster::Cluster;
+use crate::picture::Scene;
+use target::Target;
+
+/// The name under which the cluster records changes.
+const CLIENT: &str = "console";
+
+/// Code of the refusal of a preview that is no longer true: that of an old version in the classic tools.
+pub const OUTDATED: u8 = 103;
+
+/// Longest wait for a move or for fencing.
+const LONGEST_JOB: Duration = Duration::from_secs(3600);
+
+/// How long a fenced host may stay in the membership.
+const VANISHES_WITHIN: Duration = Duration::from_secs(60);
+
+/// Held from the check of a preview until its change is made.
+static TURN: Mutex<()> = Mutex::new(());
+
+fn refusal(text: impl Into<String>) -> Problem {
+    Problem::new(1, text)
+}
+
+/// Carries out wishes whose preview had this `promise`.
+///
+/// # Errors
+/// The preview would be different now, or the cluster refuses.
+pub fn apply(account: &Arc<Account>, wishes: &[Wish], promise: &str, from: IpAddr) -> Result<(), Problem> {
+    let cluster = &account.cluster;
+    let mut client = client_for(cluster, wishes)?;
+    let turn = crate::lock(&TURN);
+    let scene = cluster.scene()?;
+    if let Some(reason) = obstacle(&scene, wishes) {
+        return Err(refusal(reason));
+    }
+    let preview = preview(cluster, &scene, wishes)?;
+    if preview.promise != promise {
+        return Err(Problem::new(OUTDATED, "The cluster has changed since this preview. Nothing was done."));
+    }
+    let has_job =
+        wishes.iter().any(|wish| matches!(wish, Wish::Move { stay: false, .. } | Wish::TestFencing { .. }));
+    if has_job && !account.has_room_for_job() {
+        return Err(refusal("Too many of your moves are still under way. Try again when they are done."));
+    }
+    let command = format!("{} # console at {from}, preview accepted", preview.commands.join("; "));
+    tracing::info!(user = account.user, command, "a change is requested");
+    client.set_command(&command);
+    configure(cluster, &scene, wishes, &mut client)?;
+    drop(turn);
+    client.set_timeout(LONGEST_JOB);
+    let operated = operate(&scene, wishes, &mut client);
+    if has_job {
+        let (wishes, is_fenced) = (wishes.to_vec(), operated.is_ok());
+        account.start_job(move || match &wishes[..] {
+            [Wish::TestFencing { node }] if is_fenced => {
+                commands::fencing::record::keep_proof(&mut Session::of(client), node, VANISHES_WITHIN)
+                    .map(drop)
+            }
+            _ => moves::finish(&wishes, &mut client),
+        });
+    }
+    operated
+}
+
+fn client_for(cluster: &Cluster, wishes: &[Wish]) -> Result<client::Client, Problem> {
+    match wishes {
+        [Wish::Fence { node, .. } | Wish::TestFencing { node }] => {
+            cluster.way().client_apart_from(node).map_or_else(|| cluster.client(), Ok)
+        }
+        _ => cluster.client(),
+    }
+}
+
+/// Why these wishes can be previewed but not carried out. Rights are not looked at: the daemon decides on them.
+fn obstacle(scene: &Scene, wishes: &[Wish]) -> Option<&'static str> {
+    if wishes.iter().any(|wish| matches!(wish, Wish::Lose { .. } | Wish::Fail { .. })) {
+        return Some("This is a simulation. Nothing is changed.");
+    }
+    let is_allowed = scene.takes_changes() || matches!(wishes, [Wish::ConfirmFenced { .. }]);
+    (!is_allowed).then_some(
+        "This node has no quorum: a change here could be lost, or overwrite one on the other nodes. Use the console of a \
+         node that has quorum.",
+    )
+}
+
+/// Makes all changes of the configuration as one, and gives the notes about them.
+fn configure(
+    cluster: &Cluster,
+    scene: &Scene,
+    wishes: &[Wish],
+    target: &mut dyn Target,
+) -> Result<Vec<String>, Problem> {
+    let before = &scene.configuration.document;
+    let mut after = change::Configuration::new(before.clone());
+    let mut notes = Vec::new();
+    for wish in wishes {
+        notes.extend(edit::edit(&mut after, wish, cluster)?);
+    }
+    notes.extend(cib::fit::fit(before, &mut after.document));
+    notes.extend(target.patch(before, &after.document)?);
+    Ok(notes)
+}
+
+fn operate(scene: &Scene, wishes: &[Wish], target: &mut dyn Target) -> Result<(), Problem> {
+    wishes
+        .iter()
+        .filter_map(|wish| operation(scene, wish))
+        .try_for_each(|operation| target.operate(&operation))
+}
+
+/// The part of a wish that is not a change of the configuration.
+fn operation(scene: &Scene, wish: &Wish) -> Option<Operation> {
+    let fence = |node, action: &str| Operation::Fence {
+        node,
+        action: action.to_owned(),
+        timeout_ms: None,
+        delay_ms: None,
+        tolerance_s: 0,
+        client: CLIENT.to_owned(),
+    };
+    Some(match wish.clone() {
+        Wish::ForgetFailures { resource, node } => {
+            Operation::Cleanup { resource, node, action: None, interval_ms: None }
+        }
+        Wish::LookAgain { resource, node } => Operation::Refresh { resource, node },
+        Wish::Standby { node, on: false } if has_transient_standby(scene, &node) => {
+            Operation::Standby { node: Some(node), on: false, until_restart: true }
+        }
+        Wish::Fence { node, off } => fence(node, if off { "off" } else { "reboot" }),
+        Wish::TestFencing { node } => fence(node, "reboot"),
+        Wish::ConfirmFenced { node } => Operation::ConfirmFenced { node },
+        Wish::Ticket { ticket, granted } => {
+            Operation::Ticket { ticket, granted: Some(granted), standby: None }
+        }
+        Wish::Fail { resource, node } => Operation::Fail { resource, node },
+        _ => return None,
+    })
+}
+
+fn has_transient_standby(scene: &Scene, node: &str) -> bool {
+    let status = scene.configuration.document.root_element().child("status");
+    let state = status.and_then(|status| status.children().find(|it| it.attr("uname") == Some(node)));
+    let attributes = state.and_then(|state| state.child("transient_attributes"));
+    attributes.is_some_and(|all| all.descendants().any(|pair| pair.attr("name") == Some("standby")))
+}

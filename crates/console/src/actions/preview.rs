@@ -1,0 +1,266 @@
+//! Wishes tried on a copy of the cluster.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use base64::prelude::{BASE64_STANDARD, Engine};
+use change::Configuration;
+use commands::Problem;
+use commands::trial::Copy;
+use serde::Serialize;
+use view::preview::{Task, Trial};
+use view::simulation::Injections;
+
+use super::{Wish, command, configure, edit, moves, obstacle, operate, refusal};
+use crate::cluster::Cluster;
+use crate::journal::Fields;
+use crate::pages::effects::Effects;
+use crate::pages::{graph, versions};
+use crate::picture::Scene;
+use crate::secrets;
+
+/// Changes in one change set.
+const MAX_WISHES: usize = 100;
+
+/// The content of the dialog.
+#[derive(Debug, Serialize)]
+pub struct Preview {
+    /// Digest of the wishes, the configuration's version and the announced steps. A change must bring it.
+    pub promise: String,
+    pub effects: Effects,
+    /// What happens when a standby or a ban ends.
+    pub later: Option<Effects>,
+    pub graph: Vec<graph::Action>,
+    pub notes: Vec<String>,
+    pub differences: Vec<String>,
+    /// Lines of XML that go and come.
+    pub xml: Vec<String>,
+    pub commands: Vec<String>,
+    /// Why it cannot be carried out.
+    pub obstacle: Option<&'static str>,
+    /// The newest change of the configuration, to say what made an earlier preview wrong.
+    pub last_change: Option<versions::Version>,
+}
+
+/// # Errors
+/// One of the wishes is refused; then none would be carried out.
+pub fn preview(cluster: &Cluster, scene: &Scene, wishes: &[Wish]) -> Result<Preview, Problem> {
+    let hide = |problem: Problem| Problem::new(problem.code, scene.mask.text(&problem.message));
+    check(cluster, scene, wishes)?;
+    let mut copy = Copy::new(trial(scene));
+    let mut notes =
+        configure(cluster, scene, wishes, &mut copy).map_err(|it| hide(blame(cluster, scene, wishes, it)))?;
+    operate(scene, wishes, &mut copy)?;
+    notes.extend(lose(scene, wishes, &mut copy.trial)?);
+    let graph = graph::of(copy.trial.document(), scene.clock());
+    moves::rehearse(wishes, &mut copy, scene.clock()).map_err(hide)?;
+    let later = later(cluster, scene, wishes, &mut copy.trial);
+
+    let documents = [&scene.configuration.document, copy.trial.document()];
+    let mut mask = cluster.mask(&documents);
+    let [before, after] = documents.map(|document| secrets::masked(document, &mut mask));
+    let outcome = copy.trial.finish();
+    notes.extend(unknowns(&outcome, &after, wishes));
+    Ok(Preview {
+        promise: promise(wishes, &outcome),
+        effects: Effects::of(&outcome, scene),
+        later,
+        graph,
+        notes: notes.iter().map(|note| mask.text(note)).collect(),
+        differences: outcome.differences.iter().map(|it| versions::difference(it, &mask)).collect(),
+        xml: changed_lines(&before, &after),
+        commands: command::commands(wishes, &before, &after, &mask),
+        obstacle: obstacle(scene, wishes).filter(|_| scene.live.is_some()),
+        last_change: scene.changes.last().map(|change| versions::version(change, &mask)),
+    })
+}
+
+/// What happens if a node is lost now.
+///
+/// # Errors
+/// There is no such node, or nothing would be recovered because it cannot be fenced.
+pub fn loss(scene: &Scene, node: &str) -> Result<Effects, Problem> {
+    let mut known = crate::lock(&scene.losses);
+    if !known.contains_key(node) {
+        check_node(scene, node)?;
+        let mut trial = trial(scene);
+        lose(scene, &[Wish::Lose { node: node.to_owned() }], &mut trial)?;
+        known.insert(node.to_owned(), Effects::of(&trial.finish(), scene));
+    }
+    Ok(known[node].clone())
+}
+
+/// What only agents can tell, so that the preview cannot.
+fn unknowns(outcome: &view::preview::Preview, after: &Configuration, wishes: &[Wish]) -> Vec<String> {
+    let is_promotable = |it: &xml::NodeId| {
+        after.name(*it) == "master" || cib::value::is_true(after.meta(*it, "promotable").as_deref())
+    };
+    let starts = |id: &str| {
+        outcome.steps.iter().any(|it| it.task == Task::Start && it.resource.as_deref() == Some(id))
+    };
+    let clones = after.resources().into_iter().filter(is_promotable);
+    let starting =
+        clones.filter(|clone| after.descendants(*clone).into_iter().any(|part| starts(after.id(part))));
+    let promotions = starting.map(|clone| {
+        format!(
+            "The agent of {} sets promotion scores once it runs; a promotion may follow.",
+            after.id(clone)
+        )
+    });
+    let probes = wishes.iter().any(|wish| matches!(wish, Wish::LookAgain { .. }));
+    promotions
+        .chain(
+            probes.then(|| {
+                "If a probe finds another state than is on record, the cluster corrects it.".to_owned()
+            }),
+        )
+        .collect()
+}
+
+fn trial(scene: &Scene) -> Trial {
+    let mut trial = Trial::new(scene.configuration.document.clone(), scene.clock());
+    let done = scene
+        .events
+        .iter()
+        .rev()
+        .filter(|it| it.what() == "operation_done" && !it.has_failed() && !it.is_routine());
+    done.for_each(|it| trial.add_measured(it.resource(), it.field("action"), it.number("executed")));
+    trial
+}
+
+fn check(cluster: &Cluster, scene: &Scene, wishes: &[Wish]) -> Result<(), Problem> {
+    if wishes.len() > MAX_WISHES {
+        return Err(refusal(format!("A change set holds at most {MAX_WISHES} changes.")));
+    }
+    wishes.iter().try_for_each(|wish| match wish {
+        Wish::Fence { .. } | Wish::TestFencing { .. } | Wish::ConfirmFenced { .. } if wishes.len() > 1 => {
+            Err(refusal("Fencing cannot be part of a change set."))
+        }
+        Wish::Fence { node, .. } | Wish::TestFencing { node } if !has_fencing(scene, node) => {
+            Err(refusal(format!("No device can fence {node}. Add a fence device first.")))
+        }
+        Wish::TestFencing { node }
+            if scene.live.is_some() && cluster.way().client_apart_from(node).is_none() =>
+        {
+            Err(refusal(format!(
+                "This console runs on {node} and would not see the result. Use another node's console."
+            )))
+        }
+        Wish::Move { node, .. }
+        | Wish::KeepOff { node, .. }
+        | Wish::Fence { node, .. }
+        | Wish::TestFencing { node }
+        | Wish::ConfirmFenced { node }
+        | Wish::Lose { node }
+        | Wish::Fail { node, .. } => check_node(scene, node),
+        _ => Ok(()),
+    })
+}
+
+fn check_node(scene: &Scene, node: &str) -> Result<(), Problem> {
+    let is_known = scene.status.nodes.iter().any(|known| known.name == node);
+    is_known.then_some(()).ok_or_else(|| Problem::new(105, format!("There is no node '{node}'.")))
+}
+
+fn has_fencing(scene: &Scene, node: &str) -> bool {
+    scene.fencing.get(node).is_none_or(|ways| !ways.devices.is_empty())
+}
+
+/// Names the first change of a change set with which it is refused.
+fn blame(cluster: &Cluster, scene: &Scene, wishes: &[Wish], problem: Problem) -> Problem {
+    if wishes.len() == 1 {
+        return problem;
+    }
+    let refused =
+        |count: usize| configure(cluster, scene, &wishes[..count], &mut Copy::new(trial(scene))).err();
+    let number = Vec::from_iter(1..wishes.len()).partition_point(|count| refused(*count).is_none()) + 1;
+    let problem = refused(number).unwrap_or(problem);
+    Problem::new(
+        problem.code,
+        format!("Change {number} of {} is refused, so none is made: {problem}", wishes.len()),
+    )
+}
+
+/// Takes away the nodes that are lost or fenced, and quorum if they take it with them.
+fn lose(scene: &Scene, wishes: &[Wish], trial: &mut Trial) -> Result<Vec<String>, Problem> {
+    let (mut injections, mut gone, mut notes) = (Injections::default(), BTreeSet::new(), Vec::new());
+    for wish in wishes {
+        let (Wish::Lose { node } | Wish::Fence { node, .. } | Wish::TestFencing { node }) = wish else {
+            continue;
+        };
+        gone.insert(node.as_str());
+        match wish {
+            Wish::Lose { .. } if !scene.status.options.fencing_enabled => {
+                notes.push(format!("Fencing is off: if {node} is only cut off, its services may run twice."));
+                injections.down.push(node.clone());
+            }
+            Wish::Lose { .. } if has_fencing(scene, node) => injections.fail.push(node.clone()),
+            Wish::Lose { .. } => {
+                return Err(refusal(format!(
+                    "{node} cannot be fenced: its services stay down until you confirm that it is off."
+                )));
+            }
+            _ => notes.push(format!("What happens when {node} comes back is not part of this preview.")),
+        }
+    }
+    if gone.is_empty() {
+        return Ok(notes);
+    }
+    if scene.live.as_ref().is_some_and(|live| loses_quorum(live, &gone)) {
+        notes.push("The remaining nodes lose quorum.".to_owned());
+        injections.quorum = Some("false".to_owned());
+        // nobody fences then, and the plan would show the lost services as still running
+        injections.down.append(&mut injections.fail);
+    }
+    trial.inject(&injections).map_err(refusal)?;
+    Ok(notes)
+}
+
+/// Each member is taken to have one vote; a quorum device's votes are part of the total.
+fn loses_quorum(live: &api::Status, gone: &BTreeSet<&str>) -> bool {
+    let members = || live.members.iter().filter(|it| it.member);
+    let (present, needed) = match &live.quorum {
+        Some(quorum) => (quorum.total_votes as usize, quorum.needed_votes as usize),
+        // the embedded bus goes by the majority
+        None => (members().count(), live.members.len() / 2 + 1),
+    };
+    present < needed + members().filter(|it| gone.contains(&*it.name)).count()
+}
+
+fn later(cluster: &Cluster, scene: &Scene, wishes: &[Wish], trial: &mut Trial) -> Option<Effects> {
+    let end = match wishes {
+        [Wish::Standby { node, on: true }] => Wish::Standby { node: node.clone(), on: false },
+        [ban @ Wish::KeepOff { .. }] => Wish::Remove { id: moves::constraint(ban)?.id() },
+        _ => return None,
+    };
+    trial.settle();
+    let mut ended = Configuration::new(trial.document().clone());
+    edit::edit(&mut ended, &end, cluster).ok()?;
+    let mut next = Trial::new(trial.document().clone(), scene.clock());
+    next.replace(ended.document);
+    Some(Effects::of(&next.finish(), scene))
+}
+
+/// What the cluster would do anyway is left out, so that a busy cluster can be changed.
+fn promise(wishes: &[Wish], outcome: &view::preview::Preview) -> String {
+    let caused: BTreeSet<&String> =
+        outcome.services.iter().filter(|it| !it.anyway).map(|it| &it.resource).collect();
+    let steps =
+        outcome.steps.iter().filter(|step| step.resource.as_ref().is_none_or(|id| caused.contains(id)));
+    let steps: BTreeSet<_> = steps.map(|step| (step.task, &step.resource, &step.node)).collect();
+    let text = serde_json::json!([wishes, outcome.version, steps]).to_string();
+    BASE64_STANDARD.encode(ring::digest::digest(&ring::digest::SHA256, text.as_bytes()))
+}
+
+fn changed_lines(before: &Configuration, after: &Configuration) -> Vec<String> {
+    let [before, after] = [before, after].map(|it| it.document.to_pretty());
+    let only_in = |sign: char, text: &str, other: &str| {
+        let mut unmatched: BTreeMap<&str, i32> = BTreeMap::new();
+        other.lines().for_each(|line| *unmatched.entry(line.trim()).or_default() += 1);
+        let mut is_new = |line: &str| {
+            unmatched.get_mut(line).is_none_or(|count| std::mem::replace(count, *count - 1) <= 0)
+        };
+        let lines = text.lines().map(str::trim).filter(|line| !line.starts_with("</") && is_new(line));
+        lines.map(|line| format!("{sign} {line}")).collect::<Vec<_>>()
+    };
+    [only_in('-', &before, &after), only_in('+', &after, &before)].concat()
+}

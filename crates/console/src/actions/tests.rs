@@ -1,0 +1,143 @@
+//! Wishes as pages send them, previewed on a small cluster.
+
+use std::sync::Arc;
+
+use commands::trial::Copy;
+use serde_json::{Value, json};
+use view::preview::Trial;
+
+use super::*;
+use crate::pages::constraints::sentences;
+use crate::picture::Picture;
+
+const CIB: &str = r#"<cib validate-with="pacemaker-3.9" crm_feature_set="3.20.0" have-quorum="1" dc-uuid="1" admin_epoch="0" epoch="1" num_updates="0">
+<configuration><crm_config/><nodes><node id="1" uname="n1"/><node id="2" uname="n2"/></nodes><resources/><constraints/></configuration>
+<status><node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member"/>
+<node_state id="2" uname="n2" in_ccm="true" crmd="online" join="member" expected="member"/></status></cib>"#;
+
+fn cluster() -> Cluster {
+    Cluster::live(Vec::new(), None, Arc::default())
+}
+
+fn scene(document: xml::Document) -> Scene {
+    Scene::saved(Arc::new(Picture::new(document, None, Arc::default(), cib::mask::Mask::default())))
+}
+
+fn wishes(sent: Value) -> Vec<Wish> {
+    serde_json::from_value(sent).unwrap()
+}
+
+/// The settled cluster after some wishes.
+fn after(before: &Scene, sent: Value) -> Scene {
+    let mut copy = Copy::new(Trial::new(before.configuration.document.clone(), before.now));
+    configure(&cluster(), before, &wishes(sent), &mut copy).unwrap();
+    copy.trial.settle();
+    scene(copy.trial.document().clone())
+}
+
+/// Four running resources; `a` prefers n1.
+fn running() -> Scene {
+    let text = "property stonith-enabled=false
+primitive a ocf:pacemaker:Dummy params passwd=hunter2 op monitor interval=10s on-fail=stop
+primitive b ocf:pacemaker:Dummy
+primitive c ocf:pacemaker:Dummy
+primitive d ocf:pacemaker:Dummy
+location near a 50: n1";
+    after(&scene(xml::Document::parse(CIB).unwrap()), json!([{ "do": "write", "text": text }]))
+}
+
+fn tried(scene: &Scene, sent: Value) -> Result<preview::Preview, String> {
+    preview(&cluster(), scene, &wishes(sent)).map_err(|problem| problem.message)
+}
+
+fn statement(scene: &Scene, id: &str) -> String {
+    let document = &scene.configuration.document;
+    text::show(document, &[text::find(document, id).unwrap()]).replace(" \\\n\t", " ").trim().to_owned()
+}
+
+#[test]
+fn later_stages_depend_on_earlier_ones_in_orders_and_colocations_alike() {
+    let stages = json!([["a"], ["b", "c"], ["d"]]);
+    for (together, strength) in [(true, "INFINITY"), (false, "Mandatory")] {
+        let chained = after(
+            &running(),
+            json!([{ "do": "chain", "together": together, "strength": strength, "stages": stages }]),
+        );
+        let read = sentences(&chained).pop().unwrap();
+        assert!(read.simple && read.text.ends_with(": a, then (b and c in any order), then d."), "{read:?}");
+        assert_eq!(json!(read.stages), stages);
+        let effects = tried(&chained, json!([{ "do": "disable", "resource": "b" }])).unwrap().effects;
+        assert_eq!(Vec::from_iter(effects.services.iter().map(|it| &it.resource)), ["b", "d"]);
+    }
+}
+
+#[test]
+fn a_rule_reads_as_a_sentence() {
+    let text = "location net b rule -inf: not_defined ping or ping lte 0";
+    let read = sentences(&after(&running(), json!([{ "do": "write", "text": text }]))).pop().unwrap();
+    assert_eq!(
+        (&*read.text, read.simple),
+        ("b never runs where ping is not defined or ping is at most 0.", false)
+    );
+}
+
+#[test]
+fn a_move_is_refused_unless_it_arrives_and_lasts() {
+    let (loose, wish) = (running(), json!([{ "do": "move", "resource": "a", "node": "n2" }]));
+    assert!(tried(&loose, wish.clone()).unwrap_err().starts_with("a would leave n2 again"));
+    let sticky = after(
+        &loose,
+        json!([{ "do": "set", "of": "resource-defaults", "values": [["resource-stickiness", "100"]] }]),
+    );
+    let moved = tried(&sticky, wish.clone()).unwrap();
+    assert_eq!(moved.effects.steps, ["stop a on n1", "start a on n2"]);
+    assert!(moved.xml.is_empty(), "{:?}", moved.xml);
+    let resting = after(&sticky, json!([{ "do": "standby", "node": "n2", "on": true }]));
+    let refused = tried(&resting, wish).unwrap_err();
+    assert!(refused.starts_with("a cannot move to n2") && refused.contains("standby"), "{refused}");
+}
+
+#[test]
+fn secrets_survive_editing_and_appear_in_no_preview() {
+    let write = |parameters: &str| json!([{ "do": "write", "replace": true, "text": format!("primitive a ocf:pacemaker:Dummy params {parameters}") }]);
+    assert!(statement(&after(&running(), write("passwd=****** fake=1")), "a").contains("passwd=hunter2"));
+    assert!(tried(&running(), write("fake=******")).unwrap_err().contains("type its value"));
+    let set = json!([{ "do": "set", "of": "parameters", "id": "a", "values": [["passwd", "hunter3"]] }]);
+    for sent in [set, write("passwd=hunter3"), json!([{ "do": "delete", "resource": "a" }])] {
+        let told = json!(tried(&running(), sent).unwrap()).to_string();
+        assert!(!told.contains("hunter"), "{told}");
+    }
+}
+
+#[test]
+fn the_change_that_the_schema_refuses_is_named() {
+    let bad = json!({ "do": "chain", "together": true, "strength": "much", "stages": [["a"], ["b"]] });
+    let refused = tried(
+        &running(),
+        json!([{ "do": "disable", "resource": "a" }, bad, { "do": "disable", "resource": "c" }]),
+    );
+    assert!(refused.unwrap_err().starts_with("Change 2 of 3 is refused"));
+}
+
+#[test]
+fn templates_groups_operations_and_levels_are_edited() {
+    let edited = after(
+        &running(),
+        json!([
+            { "do": "add", "id": "t", "agent": "ocf:pacemaker:Dummy", "shape": "template" },
+            { "do": "add", "id": "e", "agent": "@t", "group": "g" },
+            { "do": "set-members", "group": "g", "members": ["c", "e", "b"] },
+            { "do": "set-members", "group": "g", "members": ["b", "c"] },
+            { "do": "add", "id": "f", "agent": "@t", "group": "g", "after": "b" },
+            { "do": "set-operations", "resource": "a", "operations": [{ "id": "a-monitor-10s", "name": "monitor", "values": [["interval", "5s"]] }] },
+            { "do": "add", "id": "pdu", "agent": "stonith:fence_apc" },
+            { "do": "set-levels", "node": "n1", "levels": [["pdu"]] },
+        ]),
+    );
+    assert_eq!(statement(&edited, "g"), "group g b f c");
+    assert_eq!(statement(&edited, "e"), "primitive e @t");
+    assert!(statement(&edited, "a").ends_with("op monitor interval=5s on-fail=stop"));
+    assert_eq!(statement(&edited, "fencing_topology"), "fencing_topology n1: pdu");
+    let dissolved = after(&edited, json!([{ "do": "remove", "id": "g" }]));
+    assert!(dissolved.shown.resource("g").is_none() && dissolved.shown.resource("f").is_some());
+}

@@ -1,0 +1,225 @@
+//! What needs an administrator, each with the change that fixes it: problems, risks, and leftovers of earlier work.
+
+use change::checkup::{self, Advice, Topic};
+use serde::Serialize;
+use view::why::{Cause, Finding, NodeTrouble, Remedy};
+
+use super::{constraints, section};
+use crate::actions::{Owner, Wish};
+use crate::picture::Scene;
+
+#[derive(Debug, Default, Serialize)]
+pub struct Attention {
+    pub text: String,
+    pub resources: Vec<String>,
+    pub nodes: Vec<String>,
+    /// Who made it so, and when in epoch seconds.
+    pub author: Option<(String, i64)>,
+    pub offer: Option<Offer>,
+    /// What to type, where the console has no button for it.
+    pub command: Option<String>,
+    /// The fix is to add a fence device.
+    pub needs_device: bool,
+}
+
+/// A button that opens a preview.
+#[derive(Debug, Serialize)]
+pub struct Offer {
+    label: &'static str,
+    title: String,
+    wish: Wish,
+}
+
+impl Attention {
+    pub fn new(text: impl Into<String>) -> Attention {
+        Attention { text: text.into(), ..Attention::default() }
+    }
+
+    pub fn of(cause: &Cause, scene: &Scene) -> Attention {
+        let remedy = cause.remedy();
+        let (offer, needs_device) = (offer(remedy.clone()), matches!(remedy, Remedy::AddFenceDevice { .. }));
+        Attention {
+            nodes: match cause {
+                Cause::Node { node, .. } | Cause::FencingAwaited { node, .. } => vec![node.clone()],
+                _ => Vec::new(),
+            },
+            author: cause.set_by().and_then(|(id, setting)| author(scene, &id, &setting)),
+            command: (offer.is_none() && !needs_device && remedy != Remedy::Wait).then(|| remedy.command()),
+            offer,
+            needs_device,
+            ..Attention::new(match cause {
+                Cause::TargetRole { on, role } => {
+                    format!("{on} is kept {} by its target-role", role.to_lowercase())
+                }
+                _ => scene.mask.text(&cause.sentence()),
+            })
+        }
+    }
+}
+
+fn finding(it: &Finding, scene: &Scene) -> Attention {
+    Attention { resources: it.resources.clone(), ..Attention::of(&it.cause, scene) }
+}
+
+/// What is wrong now.
+pub fn problems(scene: &Scene) -> Vec<Attention> {
+    let complaints = scene.glance.complaints().iter().map(|text| Attention::new(scene.mask.text(text)));
+    scene.glance.problems.iter().map(|it| finding(it, scene)).chain(complaints).collect()
+}
+
+/// What will hurt at the next failure.
+pub fn risks(scene: &Scene) -> Vec<Attention> {
+    let is_told = |id: &String| scene.glance.problems.iter().any(|it| it.resources.contains(id));
+    let budgets = super::resource::budgets(scene).into_iter().filter(|it| !is_told(&it.resource));
+    let failures = budgets.map(|it| Attention {
+        offer: offer(Remedy::Cleanup { resource: it.resource.clone(), nodes: Vec::new() }),
+        resources: vec![it.resource.clone()],
+        ..Attention::new(format!("{}: {}", it.resource, it.text))
+    });
+    fencing(scene).into_iter().chain(failures).collect()
+}
+
+fn fencing(scene: &Scene) -> Vec<Attention> {
+    let (without, mut with): (Vec<String>, Vec<String>) =
+        scene.fencing.keys().cloned().partition(|node| scene.fencing[node].devices.is_empty());
+    if !scene.status.options.fencing_enabled {
+        let values = change::properties::configured(&scene.shown).into_iter();
+        let values = values.filter(|(name, _)| ["stonith-enabled", "fencing-enabled"].contains(&&**name));
+        let wish = Wish::Set {
+            of: Owner::Options,
+            id: String::new(),
+            values: values.map(|(name, _)| (name, "true".to_owned())).collect(),
+        };
+        let offer = (!with.is_empty()).then(|| Offer {
+            label: "Switch on",
+            title: "Switch fencing on".to_owned(),
+            wish,
+        });
+        let text = "Fencing is off: services may run twice when a node is cut off";
+        return vec![Attention { needs_device: offer.is_none(), offer, ..Attention::new(text) }];
+    }
+    // a watchdog cannot be proven
+    let has_device =
+        |node: &String| scene.fencing[node].devices.concat() != [cluster::fencing::WATCHDOG_DEVICE];
+    with.retain(|node| has_device(node) && super::nodes::proof(scene, node).is_none());
+    let all = [
+        Attention { nodes: without, needs_device: true, ..Attention::new("No device can fence these nodes") },
+        Attention { nodes: with, ..Attention::new("Fencing has never been tested") },
+    ];
+    all.into_iter().filter(|it| !it.nodes.is_empty()).collect()
+}
+
+/// What somebody set for a while, and may have forgotten.
+pub fn leftovers(scene: &Scene) -> Vec<Attention> {
+    let mut all: Vec<Attention> = scene.glance.wished.iter().map(|it| finding(it, scene)).collect();
+    for resource in scene.shown.resources() {
+        for (setting, value) in [("is-managed", false), ("maintenance", true)] {
+            let cause =
+                Cause::Unmanaged { on: scene.shown.id(resource).to_owned(), setting: setting.to_owned() };
+            let is_set = scene.shown.meta(resource, setting).and_then(|it| cib::value::parse_boolean(&it))
+                == Some(value);
+            if is_set && !scene.glance.wished.iter().any(|it| it.cause == cause) {
+                all.push(finding(
+                    &Finding { cause, resources: vec![scene.shown.id(resource).to_owned()] },
+                    scene,
+                ));
+            }
+        }
+    }
+    if scene.status.maintenance_mode
+        && !scene.glance.wished.iter().any(|it| it.cause == Cause::ClusterMaintenance)
+    {
+        all.push(Attention::of(&Cause::ClusterMaintenance, scene));
+    }
+    let moves = section(&scene.shown, "constraints")
+        .filter(|it| it.attr("id").is_some_and(|id| id.starts_with("cli-")));
+    all.extend(moves.map(|element| {
+        let it = constraints::sentence(element);
+        let state = if commands::lifetime::is_over(element) { "Expired" } else { "Left by a move or ban" };
+        Attention {
+            author: author(scene, &it.id, ""),
+            offer: offer(Remedy::RemoveConstraint { constraint: it.id, ban: None }),
+            resources: it.resources,
+            ..Attention::new(format!("{state}: {}", it.text))
+        }
+    }));
+    all
+}
+
+/// What `systole doctor` says about constraints.
+pub fn advice(scene: &Scene) -> Vec<Attention> {
+    let all = checkup::advice(&scene.shown, |_| false).into_iter();
+    let about_placement = all.filter(|it| matches!(it.topic, Topic::ApartThoughOrdered | Topic::MovesBack));
+    about_placement.map(|it| advised(&it)).collect()
+}
+
+fn advised(advice: &Advice) -> Attention {
+    let pair = advice
+        .command
+        .strip_prefix("pcs constraint colocation add ")
+        .and_then(|rest| rest.split_once(" with "));
+    let offer = pair.map(|(then, first)| Offer {
+        label: "Keep together",
+        title: format!("Keep {then} with {first}"),
+        wish: Wish::Write {
+            text: format!("colocation {then}-with-{first} inf: {then} {first}"),
+            replace: false,
+        },
+    });
+    Attention {
+        resources: pair.into_iter().flat_map(|(then, first)| [first, then]).map(str::to_owned).collect(),
+        command: offer.is_none().then(|| advice.command.clone()),
+        offer,
+        ..Attention::new(format!("{}: {}", advice.what, advice.topic.why()))
+    }
+}
+
+fn author(scene: &Scene, id: &str, setting: &str) -> Option<(String, i64)> {
+    let is_it =
+        |it: &api::Difference| it.id == id && it.setting.as_deref().is_none_or(|name| name == setting);
+    let change = scene.changes.iter().rfind(|change| change.differences.iter().any(is_it))?;
+    Some((change.user.clone().unwrap_or_else(|| change.program.clone()), change.at))
+}
+
+fn offer(remedy: Remedy) -> Option<Offer> {
+    let (label, title, wish) = match remedy {
+        Remedy::Option { name, value } => (
+            "Switch off",
+            format!("Switch {name} off"),
+            Wish::Set { of: Owner::Options, id: String::new(), values: vec![(name, value)] },
+        ),
+        Remedy::Enable { resource, .. } => ("Start", format!("Start {resource}"), Wish::Enable { resource }),
+        Remedy::Manage { resource, .. } => {
+            ("Manage again", format!("Manage {resource} again"), Wish::HandsOff { resource, on: false })
+        }
+        Remedy::Node { node, state: NodeTrouble::Standby } => {
+            ("End standby", format!("End standby of {node}"), Wish::Standby { node, on: false })
+        }
+        Remedy::Node { node, state: NodeTrouble::Maintenance } => {
+            ("End maintenance", format!("End maintenance of {node}"), Wish::Maintenance { node, on: false })
+        }
+        Remedy::Node { node, state: NodeTrouble::StandbyOnFail } => (
+            "Forget failures",
+            format!("Forget the failures on {node}"),
+            Wish::ForgetFailures { resource: None, node: Some(node) },
+        ),
+        Remedy::Node { node, state: NodeTrouble::Unclean } | Remedy::ConfirmFenced { node } => {
+            ("Confirm it is off", format!("Confirm that {node} is off"), Wish::ConfirmFenced { node })
+        }
+        Remedy::Cleanup { resource, .. } => (
+            "Forget failures",
+            format!("Forget the failures of {resource}"),
+            Wish::ForgetFailures { resource: Some(resource), node: None },
+        ),
+        Remedy::RemoveConstraint { constraint: id, .. } => {
+            ("Remove constraint", format!("Remove {id}"), Wish::Remove { id })
+        }
+        Remedy::Allow { resource, node, exclusive: false } => (
+            "Allow",
+            format!("Allow {resource} on {node}"),
+            Wish::Location { id: None, resource, node, score: "0".to_owned() },
+        ),
+        _ => return None,
+    };
+    Some(Offer { label, title, wish })
+}

@@ -1,0 +1,56 @@
+//! Lines of the journal, and the failures that a page shows until they are marked as read.
+
+use api::{Event, Severity};
+use serde::Serialize;
+
+use super::incidents::incidents;
+use crate::journal::Fields;
+use crate::picture::Scene;
+
+const MAX_NOTICES: usize = 20;
+
+#[derive(Clone, Debug, Serialize)]
+pub struct Notice {
+    pub time_ms: u64,
+    pub text: String,
+}
+
+#[derive(Debug, Serialize)]
+pub struct Line {
+    time_ms: u64,
+    severity: Severity,
+    kind: String,
+    text: String,
+}
+
+/// Newest first.
+pub fn failures(scene: &Scene) -> Vec<Notice> {
+    let failures = incidents(&scene.events, &[], &scene.mask).into_iter().filter(|it| it.failure);
+    failures.take(MAX_NOTICES).map(|it| Notice { time_ms: it.time_ms, text: it.cause }).collect()
+}
+
+/// The events that are wanted, newest first.
+pub fn lines(scene: &Scene, is_wanted: impl Fn(&Event) -> bool) -> impl Iterator<Item = Line> {
+    let events = scene.events.iter().rev().filter(move |it| it.severity > Severity::Debug && is_wanted(it));
+    events.map(|it| Line {
+        time_ms: it.time_ms,
+        severity: it.severity,
+        kind: it.kind.clone(),
+        text: scene.mask.text(&it.message),
+    })
+}
+
+/// The last results of operations that are not routine.
+pub fn timeline(scene: &Scene, is_wanted: impl Fn(&Event) -> bool) -> Vec<Line> {
+    let is_result = |it: &Event| ["operation_done", "fence_done"].contains(&it.what()) && !it.is_routine();
+    lines(scene, |it| is_result(it) && is_wanted(it)).take(12).collect()
+}
+
+/// The newest lines with these words. The masked text is searched, so that a secret cannot be guessed by searching.
+pub fn search(scene: &Scene, words: &str) -> Vec<Line> {
+    let words = words.to_lowercase();
+    lines(scene, |_| true)
+        .filter(|it| it.kind == words || it.text.to_lowercase().contains(&words))
+        .take(300)
+        .collect()
+}

@@ -1,0 +1,76 @@
+//! The history of the configuration: who changed what, and what the configuration was then.
+
+use change::Configuration;
+use cib::difference::{Difference, What};
+use cib::mask::Mask;
+use cib::patchset::Patchset;
+use commands::Problem;
+use serde::Serialize;
+
+#[derive(Debug, Serialize)]
+pub struct Version {
+    number: u64,
+    /// Epoch seconds.
+    at: i64,
+    user: Option<String>,
+    program: String,
+    node: String,
+    command: Option<String>,
+    differences: Vec<String>,
+}
+
+pub fn version(change: &api::Change, mask: &Mask) -> Version {
+    // commands leave out what sounds secret by themselves, but know nothing of private parameters
+    let is_private = |name: &str| mask.is_secret(name) && !api::sounds_secret(name);
+    let sets_private = change.differences.iter().any(|it| it.setting.as_deref().is_some_and(is_private));
+    Version {
+        number: change.number,
+        at: change.at,
+        user: change.user.clone(),
+        program: change.program.clone(),
+        node: change.node.clone(),
+        command: change.command.as_ref().filter(|_| !sets_private).map(|command| mask.text(command)),
+        differences: change.differences.iter().map(|it| crate::secrets::difference(it, mask)).collect(),
+    }
+}
+
+pub fn difference(it: &Difference, mask: &Mask) -> String {
+    match &it.what {
+        What::Setting { name, .. } if mask.is_secret(name) => format!("{}: {name} changed", it.id),
+        _ => mask.text(&it.to_string()),
+    }
+}
+
+pub fn differences(before: &Configuration, after: &Configuration, mask: &Mask) -> Vec<String> {
+    cib::difference::differences(&before.document, &after.document)
+        .iter()
+        .map(|it| difference(it, mask))
+        .collect()
+}
+
+pub fn numbered(changes: &[api::Change], number: u64) -> Result<&api::Change, Problem> {
+    let change = changes.iter().find(|change| change.number == number);
+    change.ok_or_else(|| Problem::new(105, format!("The history has no change {number}.")))
+}
+
+/// The configuration right after a change: today's without all later ones.
+pub fn after(today: &Configuration, changes: &[api::Change], number: u64) -> Result<Configuration, Problem> {
+    numbered(changes, number)?;
+    let mut configuration = today.clone();
+    let mut later = changes.iter().rev().take_while(|change| change.number > number);
+    later.try_for_each(|change| undo(&mut configuration, change))?;
+    Ok(configuration)
+}
+
+/// Takes a change back, or says what is in the way.
+pub fn undo(configuration: &mut Configuration, change: &api::Change) -> Result<(), Problem> {
+    let refuse =
+        |reason: String| Problem::new(1, format!("Change {} cannot be taken back: {reason}.", change.number));
+    let patches = change.patches.as_ref().ok_or_else(|| refuse("it was too large to be kept".to_owned()))?;
+    let read = |text: &str| {
+        let document = xml::Document::parse(text).map_err(|error| refuse(error.to_string()))?;
+        Patchset::parse(&document).map_err(|error| refuse(error.to_string()))
+    };
+    change::undo::undo(configuration, &read(&patches.forward)?, &read(&patches.backward)?)
+        .map_err(|conflicts| refuse(conflicts.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")))
+}

@@ -1,0 +1,33 @@
+<script lang="ts">
+  // Things that need an administrator, each with the button or command that fixes it.
+  import { linkTo } from '../lib/address.svelte';
+  import { shared } from '../lib/state.svelte';
+  import type { Attention } from '../lib/types';
+  import { ago } from '../lib/words';
+  import Act from './Act.svelte';
+  import Names from './Names.svelte';
+
+  const { items, tone, past = false }: { items: Attention[]; tone: string; past?: boolean } = $props();
+  let most = $state(8);
+</script>
+
+{#if items.length}
+  <ul class="list">
+    {#each items.slice(0, most) as it}
+      <li>
+        <i class="sign {tone}"></i>
+        <div class="grow">
+          <span class="spaced">{it.text}</span>
+          <Names names={it.nodes} place="node" />
+          {#if it.nodes.length && it.resources.length}<small>affects</small>{/if}
+          <Names names={it.resources} />
+          {#if it.author}<small>by {it.author[0]}, {ago(it.author[1] * 1000, shared.now)}</small>{/if}
+          {#if it.command}<small class="block">To fix it: <code>{it.command}</code></small>{/if}
+        </div>
+        {#if it.offer && !past}<Act {...it.offer} />{/if}
+        {#if it.needs_device && shared.cluster.rights.write_all}<a class="button" href={linkTo('add', 'fencing')}>Set up fencing</a>{/if}
+      </li>
+    {/each}
+    {#if items.length > most}<li><button onclick={() => (most = Infinity)}>Show {items.length - most} more</button></li>{/if}
+  </ul>
+{/if}

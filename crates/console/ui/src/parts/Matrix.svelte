@@ -1,0 +1,64 @@
+<script lang="ts">
+  // Resources against nodes. Runs of empty cells are one cell, which keeps 500 rows on 32 nodes fast.
+  import type { Snippet } from 'svelte';
+  import { linkTo } from '../lib/address.svelte';
+  import type { Mark, Node, Row } from '../lib/types';
+  import { MARKS, placesOf } from '../lib/words';
+  import Names from './Names.svelte';
+  import Scroll from './Scroll.svelte';
+
+  // on a phone it is a list, with one action in place of the nodes
+  const { rows, nodes, action }: { rows: Row[]; nodes: Node[]; action?: Snippet<[Row]> } = $props();
+  const phone = matchMedia('(max-width: 700px)');
+  const dense = $derived(nodes.length > 8);
+  let narrow = $state(phone.matches);
+
+  function cells(row: Row) {
+    const all: { mark?: Mark; text?: string; span: number }[] = [];
+    nodes.forEach((node, index) => {
+      const [mark, last] = [row.marks[index], all.at(-1)];
+      if (mark) all.push({ mark, text: `${row.id}, ${MARKS[mark]} on ${node.name}`, span: 1 });
+      else if (last && !last.mark && node.tone === nodes[index - 1].tone) last.span += 1;
+      else all.push({ span: 1 });
+    });
+    return all;
+  }
+</script>
+
+<svelte:window onresize={() => (narrow = phone.matches)} />
+<Scroll label="Resources by node">
+  <table class={['matrix', { dense }]}>
+    {#if !narrow}<colgroup><col span="2" />{#each nodes as node}<col class={node.tone} />{/each}</colgroup>{/if}
+    <thead>
+      <tr>
+        <th>Resource</th>
+        <th>State</th>
+        {#each narrow ? [] : nodes as node}
+          <th class="node">
+            <a href={linkTo('node', node.name)}>{node.name} <small class={node.tone}>{node.state}{node.dc ? ', DC' : ''}</small></a>
+          </th>
+        {/each}
+      </tr>
+    </thead>
+    <tbody>
+      {#each rows as row}
+        <tr>
+          <th scope="row" class={{ member: row.depth }}>
+            <a href={linkTo('resource', row.id)}>{row.id}</a>
+            {#if row.kind !== 'primitive'}<small>{row.kind}</small>{/if}
+          </th>
+          <td>
+            <span class="pill {row.tone}">{row.state}</span>
+            {#if narrow}<Names names={placesOf(row, nodes)} place="node" most={3} />
+            {:else if dense && placesOf(row, nodes).length === 1}<small>{placesOf(row, nodes)[0]}</small>{/if}
+            {#if row.note}<small>{row.note}</small>{/if}
+          </td>
+          {#if narrow && action}<td>{@render action(row)}</td>{/if}
+          {#each narrow ? [] : cells(row) as cell}
+            <td class="cell" colspan={cell.span}>{#if cell.mark}<i class="mark {cell.mark}" role="img" title={cell.text}></i>{/if}</td>
+          {/each}
+        </tr>
+      {/each}
+    </tbody>
+  </table>
+</Scroll>

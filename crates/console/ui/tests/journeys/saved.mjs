@@ -1,0 +1,44 @@
+// Saved CIBs.
+
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { dummy } from '../support/cluster.mjs';
+import { journey, quickJourney } from '../support/journey.mjs';
+import { consoleOf, many, savedCib } from '../support/saved.mjs';
+import { Screen } from '../support/screen.mjs';
+
+quickJourney("a stranger's CIB opens read-only with why and what if; markup in it stays text", async () => {
+  const MARKUP = '<img src=x onerror=alert(1)>';
+  const statements = [dummy('web', 'description=MARKUP params fake=MARKUP passwd=hunter2 op monitor interval=10s'), 'location home web 50: node2', 'node 2: node2 attributes rack=MARKUP'];
+  const file = await savedCib(3, statements, ['--op-inject', 'web_monitor_10000@node2=1']);
+  const text = readFileSync(file, 'utf8').replace(/ exit-reason="[^"]*"/g, '').replaceAll('rc-code="1"', '$& exit-reason="MARKUP hunter2"');
+  writeFileSync(file, text.replace(/MARKUP|node2(?=")/g, MARKUP.replace('<', '&lt;')));
+  const screen = await Screen.open(await consoleOf(file));
+  for (const place of ['', 'resources', 'nodes', `node/${encodeURIComponent(MARKUP)}`, 'constraints/web', 'settings/text', 'resource/web']) {
+    await screen.go(place);
+    await screen.loaded();
+    assert.ok((await screen.find('main').innerText()).includes(MARKUP), place);
+    assert.equal(await screen.page.locator('img[src=x]').count(), 0);
+    assert.doesNotMatch(await screen.page.content(), /hunter2/);
+    assert.equal(await screen.find('button', /…$/).count(), 0);
+  }
+  await screen.sees('home', screen.card('Why here'));
+  await screen.sees(`${MARKUP} ******`, screen.card('Failures'));
+  await screen.check();
+  await screen.press(`${MARKUP} is lost`);
+  await screen.sees(`moves from ${MARKUP} to`, screen.dialog);
+  assert.match((await screen.applyByHand({ do: 'disable', resource: 'web' })).body.message, /saved configuration/);
+});
+
+journey('32 nodes and 500 resources: filter, open, back', async () => {
+  const screen = await Screen.open(await consoleOf(await savedCib(32, many(500), ['--node-fail', 'node12'])));
+  await screen.press(/^All \d+/);
+  assert.equal(await screen.find('rowheader').count(), 526);
+  await screen.fill({ Filter: 'service-41' });
+  await screen.check('large');
+  await screen.find('link', 'service-417', screen.card('What runs where')).click();
+  await screen.sees('27 more nodes');
+  await screen.page.goBack();
+  await screen.runs('service-417', 'node\\d+');
+  assert.equal(await screen.find('rowheader').count(), 13, 'the filter is part of the address');
+});
