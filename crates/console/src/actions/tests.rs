@@ -8,6 +8,7 @@ use view::preview::Trial;
 
 use super::*;
 use crate::pages::constraints::sentences;
+use crate::pages::effects::Kind;
 use crate::picture::Picture;
 
 const CIB: &str = r#"<cib validate-with="pacemaker-3.9" crm_feature_set="3.20.0" have-quorum="1" dc-uuid="1" admin_epoch="0" epoch="1" num_updates="0">
@@ -67,7 +68,8 @@ fn later_stages_depend_on_earlier_ones_in_orders_and_colocations_alike() {
         assert!(read.simple && read.text.ends_with(": a, then (b and c in any order), then d."), "{read:?}");
         assert_eq!(json!(read.stages), stages);
         let effects = tried(&chained, json!([{ "do": "disable", "resource": "b" }])).unwrap().effects;
-        assert_eq!(Vec::from_iter(effects.services.iter().map(|it| &it.resource)), ["b", "d"]);
+        let down = effects.services.iter().filter(|it| it.kind == Kind::Down);
+        assert_eq!(Vec::from_iter(down.map(|it| &it.resource)), ["b", "d"]);
     }
 }
 
@@ -140,4 +142,17 @@ fn templates_groups_operations_and_levels_are_edited() {
     assert_eq!(statement(&edited, "fencing_topology"), "fencing_topology n1: pdu");
     let dissolved = after(&edited, json!([{ "do": "remove", "id": "g" }]));
     assert!(dissolved.shown.resource("g").is_none() && dissolved.shown.resource("f").is_some());
+}
+
+#[test]
+fn what_ran_on_a_lost_node_is_not_shown_as_healthy() {
+    let text = "property stonith-enabled=true\nprimitive pdu stonith:fence_apc";
+    let before = after(&running(), json!([{ "do": "write", "text": text }]));
+    let mut trial = Trial::new(before.configuration.document.clone(), before.now);
+    trial
+        .inject(&view::simulation::Injections { fail: vec!["n1".to_owned()], ..Default::default() })
+        .unwrap();
+    let rows = crate::pages::rows::rows(&scene(trial.document().clone()).status);
+    let row = json!(rows.iter().find(|row| row.id == "a"));
+    assert_eq!([&row["tone"], &row["state"], &row["marks"]["0"]], ["bad", "on a lost node", "failed"]);
 }

@@ -61,7 +61,12 @@ pub fn plans(scene: &Scene) -> Vec<Plan> {
             number: event.number("transition"),
             dc: dc.to_owned(),
             reason: scene.mask.text(event.field("why")),
-            summary: event.field("summary").lines().map(str::to_owned).collect(),
+            summary: event
+                .field("summary")
+                .lines()
+                .filter(|line| !line.starts_with("monitor "))
+                .map(str::to_owned)
+                .collect(),
             file: near
                 .filter(|(apart, _)| is_own && *apart < SAVED_WITHIN_MS)
                 .map(|(_, file)| file.to_owned()),

@@ -100,7 +100,8 @@ impl Table<'_> {
 
     fn add_group(&self, it: &GroupStatus, depth: usize, rows: &mut Vec<Row>) {
         let members: Vec<Row> = it.members.iter().map(|member| self.primitive(member, depth + 1)).collect();
-        let running = it.members.iter().filter(|member| member.role > Role::Stopped).count();
+        let running =
+            it.members.iter().filter(|member| member.role > Role::Stopped && !is_lost(member)).count();
         let all = members.len();
         rows.push(Row {
             tone: members.iter().map(|member| member.tone).max().unwrap_or(Tone::Good),
@@ -118,7 +119,7 @@ impl Table<'_> {
         let active = it.instances.iter().filter(|instance| instance.role > Role::Stopped).count();
         let promoted = it.instances.iter().filter(|instance| instance.role == Role::Promoted).count();
         let tone = match it.common.target_role {
-            _ if it.common.failed => Tone::Bad,
+            _ if it.common.failed || it.instances.iter().any(|instance| instance.location_lost) => Tone::Bad,
             Some(_) => Tone::Notable,
             None if it.common.maintenance || !it.common.managed => Tone::Notable,
             None if active == 0 || it.promotable && promoted == 0 => Tone::Bad,
@@ -154,7 +155,7 @@ impl Table<'_> {
         let mut marks: BTreeMap<usize, Mark> =
             failed.filter_map(|node| Some((column(node)?, Mark::FailedBefore))).collect();
         let now = match it.role {
-            _ if it.common.failed => Mark::Failed,
+            _ if it.common.failed || is_lost(it) => Mark::Failed,
             Role::Promoted => Mark::Promoted,
             Role::Unpromoted => Mark::Unpromoted,
             _ => Mark::Started,
@@ -192,10 +193,16 @@ fn joined<'r>(rows: impl Iterator<Item = &'r Row>) -> BTreeMap<usize, Mark> {
     all
 }
 
+/// The status has it as active until its node is fenced.
+fn is_lost(it: &PrimitiveStatus) -> bool {
+    it.nodes.iter().any(|node| !node.online)
+}
+
 fn state(it: &PrimitiveStatus) -> (Tone, String) {
     let role = it.role.name().to_lowercase();
     match it.pending_task.as_deref().and_then(words::pending) {
         _ if it.nodes.len() > 1 && it.pending_task.is_none() => (Tone::Bad, format!("{role} several times")),
+        _ if is_lost(it) => (Tone::Bad, "on a lost node".to_owned()),
         Some(word) => (Tone::Notable, word.to_lowercase()),
         None if it.blocked => (Tone::Bad, format!("{role}, blocked")),
         None if it.common.failed => (Tone::Bad, format!("{role}, failed")),
