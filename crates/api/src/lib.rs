@@ -7,6 +7,7 @@
 #![warn(clippy::iter_over_hash_type)]
 
 mod change;
+mod failover;
 mod secret;
 mod session;
 
@@ -15,6 +16,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 pub use change::{Change, ChangesQuery, Difference, DifferenceKind, Patches, Undo, encoded, plain};
+pub use failover::{Failover, LossForecast, Recovery, Silence};
 pub use secret::sounds_secret;
 pub use session::{Rights, SESSION_HEADER, Session, SignIn};
 
@@ -239,6 +241,9 @@ pub struct Status {
     /// Fence devices that were registered with this node only.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub registered: Vec<FenceDevice>,
+    /// How soon lost hosts are noticed; none on the embedded bus.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failover: Option<Failover>,
     /// Sequence number of the newest event of the journal.
     pub last_event: u64,
     /// How long plans took since this daemon started.

@@ -85,6 +85,9 @@ pub struct Restored {
     pub changes: crate::changes::Changes,
     /// What the last [`crate::Output::KeepQuorumRound`] of any run here had; 0 if there was none.
     pub quorum_round: u64,
+    /// What the last [`crate::Output::KeepSilences`] had.
+    #[serde(default)]
+    pub silences: crate::silences::Silences,
 }
 
 /// An agent process that outlived the daemon that started it. The driver reports its end as

@@ -25,6 +25,8 @@ pub enum Input {
     Unreadable { from: NodeId, protocol: PeerProtocol },
     /// The messaging configuration names these nodes from now on, this one included.
     Peers(Vec<Peer>),
+    /// The messaging layer observed something about the ring or a host.
+    Ring(crate::ring::RingEvent),
     /// A local client asks.
     Request { id: RequestId, client: Client, request: Request },
     /// An [`Output::Run`] or a leftover ended (also after [`Output::Cancel`], as `Cancelled`).
@@ -87,6 +89,10 @@ pub enum Output {
     KeepQuorumRound(u64),
     /// Keep the history of the configuration over restarts, in place of the one before. Nobody waits for it.
     KeepChanges(crate::changes::Changes),
+    /// Keep the statistics of silences over restarts. Nobody waits for it.
+    KeepSilences(crate::silences::Silences),
+    /// Of the ring of these `hosts`, those in `without` are off: the messaging layer need not wait for them (rule 4.64.6).
+    HurryRing { hosts: Vec<NodeId>, without: Vec<NodeId> },
     /// Answer a client.
     Reply { id: RequestId, reply: Reply },
     /// Tell subscribers.

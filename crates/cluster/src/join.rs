@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::attributes::Attributes;
 use crate::config::{Config, Peer, StartState};
 use crate::fencing::FenceRecord;
+use crate::fencing::power::{FoundOff, PowerCheck};
 use crate::history::History;
 use crate::load::Load;
 use crate::membership::NodeId;
@@ -54,6 +55,12 @@ pub struct Hello {
     pub attributes: Attributes,
     /// Fencing operations it remembers.
     pub fencing: Vec<FenceRecord>,
+    /// Silent hosts whose power devices told it that they are off.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub found_off: Vec<FoundOff>,
+    /// What power devices said about living hosts.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub power_checks: Vec<PowerCheck>,
     /// The latest run of each node's daemon that it knows of.
     pub runs: BTreeMap<NodeId, String>,
     /// The number of the last round with quorum that it took part in, in this run or an earlier one.
@@ -117,6 +124,8 @@ impl Hello {
             history: History::default(),
             attributes: Attributes::default(),
             fencing: Vec::new(),
+            found_off: Vec::new(),
+            power_checks: Vec::new(),
             runs: BTreeMap::new(),
             quorum_round: 0,
             ends: BTreeMap::new(),

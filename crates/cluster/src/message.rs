@@ -85,6 +85,8 @@ pub enum Body {
     FenceDone(FenceRecord),
     /// The sender was announced as fenced, and yet it runs.
     FenceSurvived { operation: String },
+    /// The sender asked the power devices of a living host (rule 4.64.4).
+    PowerChecked(crate::fencing::power::PowerCheck),
     /// The sender is as busy as this from now on (rule 4.32.3).
     Load(Load),
     /// A guest node is down: the DC's plan stops what launches it (rule 4.57.5). `at`: epoch seconds.

@@ -340,6 +340,8 @@ pub struct NodeStatus {
     pub fencing: Vec<FenceRecord>,
     /// Fence devices that were registered with this node (rule 4.50.2).
     pub registered: Vec<RegisteredDevice>,
+    /// None on a messaging layer without a ring.
+    pub failover: Option<crate::failover::FailoverStatus>,
     /// Operations running here: (resource, action, milliseconds since the start).
     pub running: Vec<RunningOperation>,
     /// Recurring monitors scheduled here.

@@ -52,11 +52,16 @@ fn parse(text: &str) -> Result<Changes, String> {
 
 /// Keeps the history in place of the one before: whole or not at all.
 pub fn keep(state: &Path, changes: Changes) -> io::Result<()> {
+    replace_json(state, FILE, &Stored { format: FORMAT, changes })
+}
+
+/// Replaces a file of the state directory, whole or not at all.
+pub(crate) fn replace_json(state: &Path, name: &str, value: &impl Serialize) -> io::Result<()> {
     let mut file = tempfile::NamedTempFile::new_in(state)?;
-    serde_json::to_writer(&mut file, &Stored { format: FORMAT, changes })?;
+    serde_json::to_writer(&mut file, value)?;
     file.flush()?;
     file.as_file().sync_data()?;
-    file.persist(state.join(FILE)).map_err(|error| error.error)?;
+    file.persist(state.join(name)).map_err(|error| error.error)?;
     Ok(())
 }
 

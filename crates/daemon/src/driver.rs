@@ -41,6 +41,7 @@ pub(crate) enum Command {
 pub(crate) enum Save {
     Cib { serial: u64, text: String, digest: String },
     QuorumRound(u64),
+    Silences(cluster::silences::Silences),
     Changes(cluster::Changes),
     PlanInput(PlanInput),
 }
@@ -192,6 +193,7 @@ impl Driver {
                 Some(Input::Unreadable { from, protocol: PeerProtocol::Garbage })
             }
             Some(Event::Peers(peers)) => Some(Input::Peers(peers)),
+            Some(Event::Ring(event)) => Some(Input::Ring(event)),
             Some(Event::Lost { reason }) => Some(Input::MessagingLost { reason }),
             None => Some(Input::MessagingLost { reason: "the messaging engine has ended".to_owned() }),
         }
@@ -289,6 +291,8 @@ impl Driver {
             Output::Remote { link, order } => self.order(Task::Remote { link, order }),
             Output::WriteCib { serial, text, digest } => self.save(Save::Cib { serial, text, digest }),
             Output::KeepQuorumRound(number) => self.save(Save::QuorumRound(number)),
+            Output::KeepSilences(silences) => self.save(Save::Silences(silences)),
+            Output::HurryRing { hosts, without } => self.engine.hurry(hosts, without),
             Output::KeepChanges(changes) => self.save(Save::Changes(changes)),
             Output::SavePlanInput { transition, severity, input, most } => {
                 self.save(Save::PlanInput(PlanInput { transition, severity, input, most }));

@@ -29,6 +29,7 @@ mod records;
 mod remote;
 mod setup;
 mod shutdown;
+mod silences;
 pub mod storage;
 mod supervisor;
 pub mod users;

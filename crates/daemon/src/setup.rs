@@ -217,6 +217,7 @@ async fn serve(
         notices: found.notices,
         leftovers: leftovers.iter().map(|(leftover, _)| leftover.clone()).collect(),
         changes,
+        silences: crate::silences::read(&paths.state),
         quorum_round: crate::storage::quorum_round(&paths.state),
     };
 
@@ -446,6 +447,11 @@ fn start_storage(
                 Save::QuorumRound(number) => {
                     if let Err(error) = crate::storage::keep_quorum_round(&state, number) {
                         tracing::warn!("the number of the last round with quorum was not stored: {error}");
+                    }
+                }
+                Save::Silences(silences) => {
+                    if let Err(error) = crate::silences::keep(&state, silences) {
+                        tracing::warn!("the statistics of silences were not stored: {error}");
                     }
                 }
                 Save::Changes(changes) => {

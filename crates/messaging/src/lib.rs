@@ -38,6 +38,8 @@ pub enum Event {
     },
     /// The configured nodes from here on, this one included, by id: somebody has changed them.
     Peers(Vec<Peer>),
+    /// An observation of the ring or of a host, outside the order of views and messages.
+    Ring(cluster::ring::RingEvent),
     /// The engine is gone for good. A node must not go on alone (rule 4.20.6).
     Lost {
         /// For the log.
@@ -61,6 +63,8 @@ pub trait Engine: Send + Sync {
     fn quorum(&self) -> Option<QuorumDetails> {
         None
     }
+    /// Of the ring of these hosts some are off, and need not be waited for. Never blocks.
+    fn hurry(&self, _hosts: Vec<NodeId>, _without: Vec<NodeId>) {}
     /// Leaves the membership; no event follows.
     fn leave(&self);
 }

@@ -67,6 +67,7 @@ fn member_process() {
                 let names: Vec<&str> = peers.iter().map(|peer| peer.name.as_str()).collect();
                 writeln!(out, "@peers {}", names.join(",")).unwrap();
             }
+            Event::Ring(_) => {}
             Event::Lost { reason } => writeln!(out, "@lost {reason}").unwrap(),
         }
         out.flush().unwrap();

@@ -139,6 +139,12 @@ impl Bus {
         }
     }
 
+    /// Undoes [`Bus::stand_still`] without a new view: what was sent meanwhile is delivered.
+    pub fn turn_again(&mut self, id: NodeId, now: u64, random: &mut Random) {
+        let waiting = self.members.get(&id).and_then(|member| self.still.remove(&member.component));
+        waiting.iter().flatten().for_each(|message| self.broadcast(message, now, random));
+    }
+
     /// Splits the network: hosts with the same number see each other.
     pub fn split(&mut self, parts: BTreeMap<NodeId, u32>, now: u64, random: &mut Random) {
         if parts != self.parts {

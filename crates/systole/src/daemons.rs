@@ -18,7 +18,7 @@ pub const METADATA: [&str; 4] =
 /// Options that clients ask `pacemaker-based` for.
 const BASED: [&str; 2] = ["enable-acl", "cluster-ipc-limit"];
 /// Options that clients ask `pacemaker-controld` for.
-const CONTROLD: [&str; 16] = [
+const CONTROLD: [&str; 18] = [
     "dc-version",
     "cluster-infrastructure",
     "cluster-name",
@@ -33,6 +33,8 @@ const CONTROLD: [&str; 16] = [
     "transition-delay",
     "fencing-watchdog-timeout",
     "fencing-max-attempts",
+    "early-fencing",
+    "early-fencing-hurry",
     "load-threshold",
     "node-action-limit",
 ];

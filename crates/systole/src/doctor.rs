@@ -85,6 +85,7 @@ fn examine() -> Result<Vec<Finding>, Problem> {
     let facts = facts(&fencing, live.as_ref());
     let mut found = fencing_findings(&configuration, &fencing, live.as_ref());
     found.extend(live.iter().flat_map(daemon_findings));
+    found.extend(live.iter().flat_map(|status| timing_findings(status, &cib)));
     found.extend(glance(&cib, clock::now().into(), &facts).problems.into_iter().map(trouble));
     found.extend(commands::outlook::Outlook::of_cib(&cib).fail_counts.iter().map(failures));
     found.extend(maintenance::lines(&configuration).into_iter().map(left_alone));
@@ -153,6 +154,23 @@ fn daemon_findings(status: &api::Status) -> Vec<Finding> {
         });
     }
     found
+}
+
+/// Corosync's timeouts against what was observed.
+fn timing_findings(status: &api::Status, cib: &cib::Cib) -> Vec<Finding> {
+    let Some(failover) = &status.failover else { return Vec::new() };
+    let fences_early = cib.cluster_options(&cib::rule::RuleInput::at(clock::now())).options.early_fencing;
+    let finding = |it: crate::failover::Proposal| Finding {
+        number: it.number,
+        severity: if it.is_warning { Severity::Warning } else { Severity::Note },
+        what: it.what,
+        why: it.why.to_owned(),
+        command: it.command,
+    };
+    crate::failover::proposals(failover, status.members.len(), fences_early)
+        .into_iter()
+        .map(finding)
+        .collect()
 }
 
 /// What keeps services from running as they should.

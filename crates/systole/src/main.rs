@@ -10,6 +10,7 @@ mod daemons;
 mod demo;
 mod doctor;
 mod events;
+mod failover;
 mod fencing;
 mod format;
 mod history;

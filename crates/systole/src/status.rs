@@ -81,8 +81,13 @@ fn show(sections: &Sections, as_json: bool) -> Result<Glance, Problem> {
     let facts = Facts { authors, ..facts(&fencing, live.as_ref()) };
     let glance = glance(&cib, commands::clock::now().into(), &facts);
     let mut outlook = Outlook::of_cib(&cib);
+    let failover = live.as_ref().and_then(|status| status.failover.as_ref());
     if as_json {
-        println!("{:#}", view::status::json::json(&outlook.status, &glance));
+        let mut json = view::status::json::json(&outlook.status, &glance);
+        if let Some(failover) = failover {
+            json["failover"] = serde_json::json!(failover);
+        }
+        println!("{json:#}");
         return Ok(glance);
     }
     outlook.status.annotate(&glance.notes());
@@ -101,6 +106,10 @@ fn show(sections: &Sections, as_json: bool) -> Result<Glance, Problem> {
         left_alone.iter().for_each(|line| println!("  * {}", view::plain::plain(line)));
     }
     show_moves(&configuration, &facts);
+    if let Some(failover) = failover {
+        let has_device = live.iter().flat_map(|status| &status.quorum).any(|quorum| quorum.device.is_some());
+        println!("\n{}", crate::failover::lines(failover, has_device).join("\n"));
+    }
     let history = live.map(|status| status.fencing).unwrap_or_default();
     show_fencing(&fencing, &outlook, &history);
     Ok(glance)

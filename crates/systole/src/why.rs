@@ -67,7 +67,10 @@ fn answer(arguments: &Arguments) -> Result<String, Problem> {
     let facts = Facts { authors, ..facts(&Overview::of(&configuration, &cib), live.as_ref()) };
     let (id, node) = (arguments.resource.as_str(), arguments.node.as_deref());
     let found = view::why::why_live(&cib, commands::clock::now().into(), id, node, &facts);
-    let why = found.ok_or_else(|| unknown(&configuration, id))?;
+    let mut why = found.ok_or_else(|| unknown(&configuration, id))?;
+    if let Some(failover) = live.and_then(|status| status.failover) {
+        crate::failover::explain(&mut why, &failover);
+    }
     Ok(match arguments.format.is_json() {
         true => format!("{:#}\n", view::why::json(&why)),
         false if colour::wanted() => colours(&view::why::text(&why)),

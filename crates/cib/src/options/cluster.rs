@@ -101,6 +101,9 @@ pub struct ClusterOptions {
     pub fencing_reaction_panic: bool,
     pub fencing_watchdog_timeout: i64,
     pub fencing_max_attempts: u32,
+    /// `early-fencing=if-off`.
+    pub early_fencing: bool,
+    pub early_fencing_hurry: bool,
     /// Percent of a processor.
     pub load_threshold: u32,
     pub node_action_limit: u32,
@@ -150,6 +153,8 @@ impl Default for ClusterOptions {
             fencing_reaction_panic: false,
             fencing_watchdog_timeout: 0,
             fencing_max_attempts: 10,
+            early_fencing: false,
+            early_fencing_hurry: false,
             load_threshold: 80,
             node_action_limit: 0,
         }

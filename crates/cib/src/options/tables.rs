@@ -181,6 +181,10 @@ pub const CLUSTER_OPTIONS: &[OptionInfo] = &[
         .legacy(&["stonith-watchdog-timeout"])
         .details("0 turns watchdog fencing off. A negative value means twice the watchdog timeout of the host. With a watchdog daemon running without disks, unseen nodes count as fenced after this time."),
     option("fencing-max-attempts", Positive, "10", "How many times fencing a target may fail before the cluster stops trying at once").legacy(&["stonith-max-attempts"]),
+    option("early-fencing", SelectIgnoringCase(&["no", "if-off"]), "no", "Ask the power switch of a silent host before Corosync gives the host up")
+        .details("if-off: a silent host counts as fenced if its power switch or management board says that it is off, and recovery after a reboot begins as soon as the host is off. Needs 'systole fence test NODE' for each node."),
+    option("early-fencing-hurry", Boolean, "false", "End Corosync's wait for a host that early fencing found off")
+        .details("Makes recovery from a power loss independent of the token. Needs early-fencing=if-off, and has no effect where hosts have watchdogs."),
     option("load-threshold", Percentage, "80%", "Processor load above which a node gets fewer operations at once"),
     option("node-action-limit", Integer, "0", "Most operations at once on a node").details("0 means twice the number of processor cores."),
     option("no-quorum-policy", SelectIgnoringCase(&["stop", "freeze", "ignore", "demote", "fence", "suicide"]), "stop", "What to do in a partition without quorum")
@@ -364,6 +368,9 @@ pub const FENCING_PARAMETERS: &[OptionInfo] = &[
     option("pcmk_delay_max", Duration, "0s", "Upper bound of the delay before a node is fenced").details("The delay is chosen at random between pcmk_delay_base and this."),
     option("pcmk_delay_base", Text, "0s", "Delay before a node is fenced").details("One value, or one for each node: node1:5s;node2:0."),
     option("pcmk_action_limit", Integer, "1", "Most actions at once with the device").details("-1 means no limit."),
+    option("pcmk_early_fencing", Boolean, "", "Whether early fencing believes the device when it says that a host is off")
+        .details("By default only power switches and management boards are believed. Never set it for virtual machines that migrate.")
+        .no_default(),
     action_word("pcmk_reboot_action", "reboot", "Command sent for reboot"),
     action_timeout("pcmk_reboot_timeout", "Time allowed for reboot"),
     action_retries("pcmk_reboot_retries", "Attempts at reboot"),

@@ -85,6 +85,12 @@ impl Devices {
         }
     }
 
+    /// A permanent attribute of a node.
+    pub(super) fn node_attribute(&self, node: &str, name: &str) -> Option<&str> {
+        let all = self.node_attributes.get(&node.to_lowercase())?;
+        all.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
+    }
+
     /// The device with this id.
     #[must_use]
     pub fn get(&self, id: &str) -> Option<&Device> {

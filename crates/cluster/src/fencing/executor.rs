@@ -7,12 +7,15 @@ use super::devices::Devices;
 use super::inquiry::{METADATA_AGE, agent, agent_run};
 use crate::executor::Executor;
 use crate::interface::{Outbox, Output};
+use crate::membership::NodeId;
 use crate::message::Body;
 use crate::operation::{AgentMetadata, ExecutionStatus, OperationId, OperationResult};
 use crate::time::Now;
 
 /// Pause before a failed action is repeated, in milliseconds.
 const PAUSE: u64 = 1000;
+
+const SWITCH_ON: &str = "/on/";
 
 /// Orders under way on this node.
 #[derive(Clone, Debug, Default)]
@@ -33,6 +36,8 @@ struct Job {
     runs: u32,
     /// Its operation is not over.
     is_wanted: bool,
+    /// A reboot that is done once the target is off; another job switches it on (rule 4.64.8).
+    is_split: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,10 +58,11 @@ impl FenceExecutor {
         FenceExecutor { random: seed, ..FenceExecutor::default() }
     }
 
-    /// Takes an order. Returns what is to be told.
+    /// Takes an order. `splits`: a reboot may be done as `off` and `on`. Returns what is to be told.
     pub fn order(
         &mut self,
         order: FenceOrder,
+        splits: bool,
         devices: &Devices,
         agents: &mut Executor,
         now: Now,
@@ -69,17 +75,8 @@ impl FenceExecutor {
                 "the device is not configured any more",
             ));
         };
-        let budget = device.timeout(&order.action, order.timeout);
-        let job = Job {
-            device: device.clone(),
-            state: State::Metadata,
-            until: 0,
-            budget,
-            runs: 0,
-            is_wanted: true,
-            order,
-        };
-        self.jobs.push(job);
+        let is_split = splits && order.action == "reboot" && device.reboots_by_off_and_on();
+        self.jobs.push(Job { is_split, ..Job::new(order, device.clone(), State::Metadata) });
         self.metadata(agents, now, out);
         None
     }
@@ -149,6 +146,12 @@ impl FenceExecutor {
             agents.release_device(&device);
             let mut all = vec![told(&job.order, ExecutionStatus::Done, "")];
             all.extend(self.merge(&job.order));
+            if job.is_split {
+                let FenceOrder { operation, executor, target, timeout, .. } = &job.order;
+                let on = switch_on(operation, *executor, &device, target, *timeout);
+                // before any `off` that waits for the device
+                self.jobs.insert(0, Job::new(on, job.device, State::Waiting));
+            }
             return Some(all);
         }
         let timed_out = result.status == ExecutionStatus::TimedOut || says_timeout(&result.stderr);
@@ -223,6 +226,11 @@ impl FenceExecutor {
 }
 
 impl Job {
+    fn new(order: FenceOrder, device: Device, state: State) -> Job {
+        let budget = device.timeout(&order.action, order.timeout);
+        Job { order, device, state, until: 0, budget, runs: 0, is_wanted: true, is_split: false }
+    }
+
     /// Delays are over: acts as soon as the device is free.
     fn begin(&mut self, agents: &mut Executor, now: Now, out: &mut Outbox) {
         if !agents.take_device(&self.device.id, self.device.action_limit) {
@@ -240,7 +248,8 @@ impl Job {
         let metadata = agents.agent_metadata(&agent(&self.device));
         // without knowledge of a reboot it is switched off (rules 4.8.5, 4.51.3)
         let only_off = self.order.action == "reboot" && !offers(metadata, "reboot");
-        let action = if only_off { "off" } else { self.order.action.as_str() };
+        self.is_split &= ["reboot", "off", "on"].iter().all(|action| offers(metadata, action));
+        let action = if only_off || self.is_split { "off" } else { self.order.action.as_str() };
         if only_off && self.runs == 1 {
             self.budget = self.device.timeout("off", self.order.timeout);
             self.until = now.monotonic + self.budget;
@@ -249,6 +258,29 @@ impl Job {
         let target = Some(self.order.target.as_str());
         out.push(Output::Fence(agent_run(&self.device, metadata, id, action, target, timeout)));
     }
+}
+
+/// The second half of a reboot whose operation is over. It has an id of its own, so that it is not forgotten with that.
+#[must_use]
+pub fn switch_on(operation: &str, executor: NodeId, device: &str, target: &str, timeout: u64) -> FenceOrder {
+    FenceOrder {
+        operation: format!("{operation}{SWITCH_ON}{target}"),
+        attempt: 1,
+        executor,
+        device: device.to_owned(),
+        target: target.to_owned(),
+        target_incarnation: None,
+        action: "on".to_owned(),
+        timeout,
+        delay: None,
+        has_begun: true,
+    }
+}
+
+/// The target, if the id is of a [`switch_on`].
+#[must_use]
+pub fn switched_on(operation: &str) -> Option<&str> {
+    operation.split_once(SWITCH_ON).map(|(_, target)| target)
 }
 
 /// What is told of an order.

@@ -14,6 +14,7 @@ pub mod history;
 pub mod inquiry;
 pub mod outlook;
 pub mod owner;
+pub mod power;
 pub mod registry;
 pub mod walk;
 pub mod watchdog;

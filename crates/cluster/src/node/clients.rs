@@ -214,6 +214,7 @@ impl Node {
         });
         let mut problems = self.repeats.problems(self.now.monotonic, |key| self.name_of_any(&key.node));
         problems.extend(self.cib_file.problem().map(str::to_owned));
+        problems.extend(self.members.ids().filter_map(|id| self.refutation(id)));
         NodeStatus {
             id: self.config.id,
             name: self.config.name.clone(),
@@ -226,6 +227,7 @@ impl Node {
             transition: self.transition_status(),
             settled: self.idle.is_idle(),
             fencing: self.fencing.records().to_vec(),
+            failover: self.failover_status(),
             registered: self.fencing.registered(),
             running: self.executor.running(self.now),
             recurring: self.executor.recurring(),

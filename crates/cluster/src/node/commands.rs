@@ -80,6 +80,7 @@ impl Node {
             }
             Body::FenceWithdrawn { operations } => self.on_fence_withdrawn(&operations, out),
             Body::FenceDone(record) => self.on_fence_done(record, out),
+            Body::PowerChecked(check) => self.on_power_checked(check, out),
             Body::Load(load) => {
                 self.members.set_load(from, load);
             }

@@ -241,7 +241,9 @@ impl Node {
                     | Body::FenceExecute(_)
             )
         };
-        self.dc.as_ref().is_some_and(Dc::may_plan) && self.outgoing.on_their_way().all(harmless)
+        self.dc.as_ref().is_some_and(Dc::may_plan)
+            && !self.awaits_missing()
+            && self.outgoing.on_their_way().all(harmless)
     }
 
     fn plan(&mut self, out: &mut Outbox) {

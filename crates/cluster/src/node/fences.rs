@@ -1,6 +1,7 @@
 //! Fencing operations as the node takes part in them: asking for one, owning it, using a device for it
 //! (rules 4.50 to 4.54, 4.61). What follows from a result is in `fenced`.
 
+mod early;
 mod fenced;
 mod own_devices;
 mod owned;
@@ -12,6 +13,7 @@ use super::Node;
 use super::commands::refused;
 use crate::event::{Asker, EventKind, Severity};
 use crate::fencing::devices::Devices;
+use crate::fencing::executor::switched_on;
 use crate::fencing::owner::Waiting;
 use crate::fencing::{
     DC_CLIENT, FenceHistory, FenceOrder, FenceRecord, FenceState, Offer, RegisteredDevice, RegistryChange,
@@ -22,6 +24,7 @@ use crate::membership::NodeId;
 use crate::message::Body;
 use crate::operation::{ExecutionStatus, OperationResult};
 use crate::request::{FenceRequest, RefusalCode, Reply, RequestId};
+use early::Early;
 use own_devices::OwnDevices;
 use owned::{Owned, Step};
 use scene::{Host, Scene};
@@ -35,6 +38,7 @@ pub(super) struct Fencing {
     devices: OwnDevices,
     history: FenceHistory,
     owned: Owned,
+    early: Early,
     /// Who waits here for operations, whoever owns them.
     waiting: BTreeMap<String, Vec<Waiting>>,
     /// How many operations this node has asked for.
@@ -47,6 +51,7 @@ impl Fencing {
             devices: OwnDevices::new(seed),
             history: FenceHistory::default(),
             owned: Owned::default(),
+            early: Early::default(),
             waiting: BTreeMap::new(),
             count: 0,
         }
@@ -60,6 +65,7 @@ impl Fencing {
     /// Takes over the devices of the configuration.
     pub fn configure(&mut self, configured: Devices) {
         self.devices.configure(configured);
+        self.early.outdate();
     }
 
     /// Configured and registered devices.
@@ -95,7 +101,7 @@ impl Fencing {
     /// `may_fence`: this node takes part in fencing now.
     pub fn next_deadline(&self, may_fence: bool) -> Option<u64> {
         let owned = self.owned.next_deadline().filter(|_| may_fence);
-        owned.into_iter().chain(self.devices.next_deadline()).min()
+        owned.into_iter().chain(self.devices.next_deadline()).chain(self.early.next_deadline()).min()
     }
 
     pub fn check(&self) {
@@ -184,11 +190,17 @@ impl Fencing {
     }
 
     /// Uses a device as ordered, unless nobody wants that any more and none has begun.
-    fn use_device(&mut self, order: FenceOrder, mut host: Host<'_>, out: &mut Outbox) -> Option<Body> {
+    fn use_device(
+        &mut self,
+        order: FenceOrder,
+        splits: bool,
+        mut host: Host<'_>,
+        out: &mut Outbox,
+    ) -> Option<Body> {
         if self.history.is_withdrawn(&order.operation) && !order.has_begun {
             return Some(own_devices::refused(&order, NOT_WANTED));
         }
-        self.devices.order(order, &mut host, out)
+        self.devices.order(order, splits, &mut host, out)
     }
 
     /// Limits and delays of what this node does, and of what it owns if it takes part in fencing now.
@@ -271,6 +283,7 @@ impl Node {
             self.reply(id, refused(RefusalCode::Invalid, problem), out);
             return;
         }
+        self.fencing.early.outdate();
         self.notice(Severity::Info, text, out);
         self.reply(id, Reply::Done, out);
     }
@@ -405,8 +418,9 @@ impl Node {
             }
             return;
         }
+        let splits = self.may_split(&order);
         let (fencing, (_, host)) = self.fencing_parts();
-        let told = fencing.use_device(order, host, out);
+        let told = fencing.use_device(order, splits, host, out);
         told.into_iter().for_each(|body| self.send(body, out));
     }
 
@@ -419,6 +433,9 @@ impl Node {
 
     /// A fence agent's run ended: of a fencing operation, a question to a device, or a monitor of one.
     pub(super) fn on_fence_run_done(&mut self, result: OperationResult, out: &mut Outbox) {
+        if self.take_power(&result) {
+            return;
+        }
         let (fencing, (_, mut host)) = self.fencing_parts();
         if let Some(told) = fencing.devices.take_result(&result, &mut host, out) {
             told.into_iter().for_each(|body| self.send(body, out));
@@ -448,6 +465,10 @@ impl Node {
         reason: &str,
         out: &mut Outbox,
     ) {
+        if let Some(target) = switched_on(id).filter(|_| status != ExecutionStatus::Done) {
+            let text = format!("{target} was fenced and stays off, because switching it on failed: {reason}");
+            self.notice(Severity::Warning, text, out);
+        }
         let (Fencing { owned, devices, .. }, (scene, _)) = self.fencing_parts();
         let steps = owned.take_result(id, attempt, (status, reason), &scene, devices.all());
         self.take_steps(steps, out);

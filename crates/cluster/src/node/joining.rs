@@ -42,6 +42,7 @@ impl Node {
             }
             return;
         }
+        self.before_view(&view);
         if view.id == self.view.id && view.members == self.view.members {
             self.on_quorum(view, out);
             return;
@@ -182,6 +183,8 @@ impl Node {
             history: self.history.known_by(self.config.id),
             attributes: self.attributes.table().clone(),
             fencing: self.fencing.records().to_vec(),
+            found_off: self.found_off(),
+            power_checks: self.power_checks(),
             runs: self.members.runs().clone(),
             quorum_round: self.quorum.round(),
             ends: self.ends(),
@@ -197,7 +200,7 @@ impl Node {
 
     /// Who is expected to be a member has not ended in an orderly way, and was not fenced; and nothing is known of who has
     /// only attributes.
-    fn ends(&self) -> BTreeMap<NodeId, bool> {
+    pub(super) fn ends(&self) -> BTreeMap<NodeId, bool> {
         let is_down = |state: &NodeState| {
             state.member != MemberState::Unknown && state.expected.as_deref() != Some("member")
         };
@@ -326,6 +329,7 @@ impl Node {
         let shown = self.join_histories(&decision);
         self.write_histories(shown.iter().map(|(node, resource)| (node, resource.as_str())));
         self.finish_round(&decision, dc, &hellos, out);
+        self.take_found_off(dc, &hellos, out);
     }
 
     /// The resources of whose histories the CIB has to show something, or to show it no more.

@@ -9,12 +9,14 @@ mod coordination;
 mod fenced_hosts;
 mod fences;
 mod forgetting;
+mod hearing;
 mod host_load;
 mod idle;
 mod incompatible;
 mod joining;
 mod journal;
 mod leaving;
+mod losses;
 mod members;
 mod outgoing;
 mod pretended;
@@ -49,11 +51,13 @@ use cib_file::CibFile;
 use coordination::Dc;
 use fenced_hosts::FencedHosts;
 use fences::Fencing;
+use hearing::Hearing;
 use host_load::HostLoad;
 use idle::Idle;
 use incompatible::Incompatible;
 use journal::Journal;
 use leaving::Leaving;
+use losses::Losses;
 use members::Members;
 use outgoing::{BATCH_DELAY, Outgoing};
 use quorum::Quorum;
@@ -100,6 +104,8 @@ pub struct Node {
 
     executor: Executor,
     fencing: Fencing,
+    hearing: Hearing,
+    losses: Losses,
     remotes: Remotes,
     tools: Tools,
     load: HostLoad,
@@ -124,6 +130,8 @@ impl Node {
         Node {
             executor: Executor::new(&config.name, restored.leftovers),
             fencing: Fencing::new(config.seed),
+            hearing: Hearing::new(restored.silences),
+            losses: Losses::default(),
             config,
             planner,
             now: Now::default(),
@@ -196,6 +204,7 @@ impl Node {
         self.check_deadlines(outbox);
         self.serve_connections(outbox);
         self.use_free_devices(outbox);
+        self.watch_hosts(outbox);
         self.announce_load(outbox);
         self.flush_batched(outbox);
         self.coordinate(outbox);
@@ -240,6 +249,7 @@ impl Node {
             Input::Message(message) => self.on_message(message, outbox),
             Input::Unreadable { from, protocol } => self.on_unreadable(from, protocol, outbox),
             Input::Peers(peers) => self.config.peers = peers,
+            Input::Ring(event) => self.on_ring(event, outbox),
             Input::Request { id, client, request } => self.on_request(id, client, request, outbox),
             Input::OperationDone(result) => {
                 let finished = self.executor.done(result, now, outbox);
@@ -279,6 +289,7 @@ impl Node {
             self.outgoing.next_deadline(),
             self.cib_file.next_deadline(),
             self.executor.next_deadline(),
+            self.hearing.next_deadline(),
             self.remotes.next_deadline(),
             self.fencing.next_deadline(self.may_fence()),
             self.dc.as_ref().and_then(Dc::next_deadline),
@@ -454,6 +465,7 @@ impl Node {
         causes: Vec<EventId>,
         out: &mut Outbox,
     ) -> EventId {
+        self.losses.observe(&kind, self.now.monotonic);
         let id = self.journal.next();
         out.push(Output::Event(Event { id, at: self.now.epoch_ms, kind, why, causes }));
         id

@@ -6,11 +6,10 @@ use std::time::{Duration, Instant};
 use api::Fencing;
 use change::{Change, Configuration};
 use cluster::fencing::WATCHDOG_DEVICE;
+use cluster::fencing::power::EARLY_CLIENT;
+pub use cluster::fencing::power::PROVEN;
 
 use crate::{Problem, Session};
-
-/// A node went down by its fence device.
-pub const PROVEN: &str = "fence-proven";
 
 /// Its fence devices answered and know it.
 pub const CHECKED: &str = "fence-checked";
@@ -31,12 +30,12 @@ impl Proof {
         format!("{at} {}", self.how)
     }
 
-    /// An operation after which the node was not heard again, whoever asked for it. A watchdog that was waited for, and
-    /// a human's word, prove nothing.
+    /// An operation after which the node was not heard again, whoever asked for it. A watchdog that was waited for,
+    /// a human's word, or a host that was off already, prove nothing.
     fn of(one: &Fencing) -> Option<Proof> {
         let by_device = one.devices.iter().any(|device| device != WATCHDOG_DEVICE);
         let took_down = one.state == "done" && one.action != "on" && !one.merged && !one.survived;
-        (took_down && by_device).then(|| Proof::by(one))
+        (took_down && by_device && one.client != EARLY_CLIENT).then(|| Proof::by(one))
     }
 
     fn by(one: &Fencing) -> Proof {

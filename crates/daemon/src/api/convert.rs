@@ -157,6 +157,7 @@ pub(super) fn status(status: NodeStatus, frame: Frame) -> api::Status {
         settled: status.settled,
         fencing: status.fencing.into_iter().map(fencing).collect(),
         registered: status.registered.into_iter().map(registered).collect(),
+        failover: status.failover.map(super::failover::failover),
         last_event: frame.last_event,
         plans: frame.plans,
         problems: frame.problems.into_iter().chain(status.problems).collect(),

@@ -7,6 +7,7 @@ mod caller;
 mod changes;
 mod convert;
 mod events;
+mod failover;
 mod peer;
 mod places;
 mod rights;

@@ -2,15 +2,13 @@
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
-use std::ffi::{CStr, CString, c_char, c_int, c_void};
+use std::ffi::{CStr, c_char, c_int, c_void};
 
 use cluster::{NodeId, Peer};
 
 use super::calls::{Calls, Waker, wait};
 use super::ffi::{self, CmapValue, Code, DISPATCH_ALL, Handle};
-
-/// Longest name of a key, with its end.
-const KEY: usize = 256;
+use super::keys::Keys;
 
 /// How the keys of the node list begin.
 const NODES: &CStr = c"nodelist.node.";
@@ -50,10 +48,8 @@ pub(super) struct Connection {
 impl Connection {
     /// Connects, and has changes of the node list announced from now on; `local` is this node's id.
     pub fn open(cmap: &'static ffi::Cmap, local: u32) -> Result<Connection, Code> {
-        let (mut handle, mut watch, mut descriptor) = (0, 0, -1);
-        // SAFETY: the pointer lives through the call
-        unsafe { (cmap.initialize)(&mut handle) }.result()?;
-        let keys = Keys { cmap, handle };
+        let keys = Keys::open(cmap)?;
+        let (handle, mut watch, mut descriptor) = (keys.handle, 0, -1);
         // SAFETY: all pointers live through the calls; the callback uses no data of its own
         unsafe {
             let (below, data) = (NODES.as_ptr(), std::ptr::null_mut());
@@ -144,64 +140,6 @@ fn assemble(
     });
     peers.sort_by_key(|peer| peer.id);
     Configuration { local: own, peers, cluster_name }
-}
-
-/// An open connection to the keys.
-struct Keys {
-    cmap: &'static ffi::Cmap,
-    handle: Handle,
-}
-
-impl Keys {
-    fn below(&self, prefix: &CStr) -> Result<Vec<String>, Code> {
-        let mut iterator = 0;
-        // SAFETY: all pointers live through the call
-        unsafe { (self.cmap.iter_init)(self.handle, prefix.as_ptr(), &mut iterator) }.result()?;
-        let mut found = Vec::new();
-        loop {
-            let mut name: [c_char; KEY] = [0; KEY];
-            let (mut length, mut kind): (usize, c_int) = (0, 0);
-            // SAFETY: a key's name fits into the buffer by the library's own limit
-            let code = unsafe {
-                (self.cmap.iter_next)(self.handle, iterator, name.as_mut_ptr(), &mut length, &mut kind)
-            };
-            if code.result().is_err() {
-                break;
-            }
-            let bytes = name.iter().take_while(|byte| **byte != 0).map(|byte| byte.cast_unsigned());
-            found.push(String::from_utf8_lossy(&bytes.collect::<Vec<u8>>()).into_owned());
-        }
-        // SAFETY: both handles are open
-        unsafe { (self.cmap.iter_finalize)(self.handle, iterator) };
-        Ok(found)
-    }
-
-    /// A text or a whole number, as text.
-    fn text(&self, key: &str) -> Option<String> {
-        const UNSIGNED_32: c_int = 6;
-        const TEXT: c_int = 11;
-        let key = CString::new(key).ok()?;
-        let (mut buffer, mut length, mut kind) = ([0u8; 1024], 1024usize, 0);
-        let value = buffer.as_mut_ptr().cast();
-        // SAFETY: the buffer has the length that is passed
-        let code = unsafe { (self.cmap.get)(self.handle, key.as_ptr(), value, &mut length, &mut kind) };
-        code.result().ok()?;
-        match kind {
-            TEXT => {
-                let bytes = buffer.iter().copied().take_while(|byte| *byte != 0).collect::<Vec<u8>>();
-                String::from_utf8(bytes).ok()
-            }
-            UNSIGNED_32 => Some(u32::from_ne_bytes(buffer[..4].try_into().ok()?).to_string()),
-            _ => None,
-        }
-    }
-}
-
-impl Drop for Keys {
-    fn drop(&mut self) {
-        // SAFETY: the handle is open
-        unsafe { (self.cmap.finalize)(self.handle) };
-    }
 }
 
 #[cfg(test)]

@@ -143,6 +143,8 @@ library!(
     /// Corosync's configuration as it is in force.
     Cmap, "libcmap.so.4", "libcmap4", {
         initialize = b"cmap_initialize\0"(*mut Handle);
+        initialize_map = b"cmap_initialize_map\0"(*mut Handle, c_int);
+        set_string = b"cmap_set_string\0"(Handle, *const c_char, *const c_char);
         finalize = b"cmap_finalize\0"(Handle);
         fd_get = b"cmap_fd_get\0"(Handle, *mut c_int);
         dispatch = b"cmap_dispatch\0"(Handle, c_uint);
@@ -176,6 +178,10 @@ pub(super) const AGREED: c_uint = 2;
 
 /// `cmap_track_add`: keys that begin so are added, removed or changed.
 pub(super) const CMAP_ALL_BELOW: i32 = 1 | 2 | 4 | 8;
+
+/// The maps of `cmap_initialize_map`.
+pub(super) const CMAP_CONFIGURATION: c_int = 0;
+pub(super) const CMAP_STATISTICS: c_int = 1;
 
 pub(super) const CPG_MODEL_V1: c_uint = 1;
 pub(super) const CPG_DELIVER_INITIAL_RING: c_uint = 1;

@@ -251,7 +251,12 @@ impl Member {
 
     fn take(&mut self, heard: Heard) -> Result<(), End> {
         match heard {
-            Heard::Ring(ring) => self.views.ring(ring),
+            Heard::Ring(ring) => {
+                if self.views.is_near_miss(&ring) {
+                    self.tell(Event::Ring(cluster::ring::RingEvent::NearMiss))?;
+                }
+                self.views.ring(ring);
+            }
             Heard::Group { members, with_ring } => {
                 self.views.group(members, with_ring);
                 self.assembly.void();

@@ -8,7 +8,8 @@
 //!                      the loss of Corosync
 //! ```
 //!
-//! `views` says how Corosync's ring, group and quorum become one view; `fragments` how large messages travel.
+//! `views` says how Corosync's ring, group and quorum become one view; `fragments` how large messages travel;
+//! `ring` how silent hosts are found and the ring is hurried.
 
 mod calls;
 mod configuration;
@@ -16,19 +17,23 @@ mod diagnosis;
 mod ffi;
 mod fragments;
 mod group;
+mod hurry;
+mod keys;
 mod outgoing;
+mod pings;
 mod quorum;
+mod ring;
 mod shutdown;
 mod views;
 
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc as blocking;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use cluster::Peer;
+use cluster::{NodeId, Peer};
 use tokio::sync::mpsc;
 
 pub use diagnosis::process_runs;
@@ -134,6 +139,8 @@ struct Shared {
     wakers: [Arc<Waker>; 4],
     /// All configured nodes, as they are now.
     peers: Mutex<Vec<Peer>>,
+    /// Orders for the thread of `ring`, once it runs.
+    hurry: OnceLock<blocking::Sender<ring::Order>>,
     /// The end was told; nothing may follow it.
     ended: Arc<AtomicBool>,
 }
@@ -147,6 +154,7 @@ impl Shared {
             calls: Default::default(),
             wakers: [waker()?, waker()?, waker()?, waker()?],
             peers: Mutex::default(),
+            hurry: OnceLock::new(),
             ended: Arc::default(),
         })
     }
@@ -271,6 +279,8 @@ fn connect(
         patience.until("quorum", || quorum::Connection::open(libraries.quorum, libraries.votes, local))?;
     listen(libraries.cmap, shared, quorum, cfg, events)?;
     follow_configuration(shared, cmap, configuration.clone(), events)?;
+    let ring = patience.until("cmap", || Ok(ring::RingWatch::open(libraries.cmap, NodeId(local))?))?;
+    watch_ring(shared, ring, events)?;
     patience.until("cpg", || Ok(cpg.join()?))?;
     let member = Member::new(
         cpg,
@@ -318,6 +328,21 @@ fn follow_configuration(
     };
     let inner = shared.clone();
     spawn("corosync-cmap", move || cmap.run(known, &inner.calls[3], &inner.wakers[3], tell))
+}
+
+fn watch_ring(shared: &Arc<Shared>, ring: ring::RingWatch, events: &mpsc::Sender<Event>) -> io::Result<()> {
+    let (orders_in, orders) = blocking::channel();
+    shared.hurry.get_or_init(|| orders_in);
+    // this thread sleeps through the engine's end, and must not keep the channel open
+    let (inner, out) = (shared.clone(), events.downgrade());
+    spawn("corosync-ring", move || {
+        ring.run(&inner, &orders, |event| {
+            if let Some(out) = out.upgrade().filter(|_| !inner.wakers[0].is_closed()) {
+                // the node may be gone already
+                let _ = out.blocking_send(Event::Ring(event));
+            }
+        });
+    })
 }
 
 /// Tells the end of Corosync once, if it is one.
@@ -397,6 +422,13 @@ impl Engine for Corosync {
         self.shared.outgoing.push(payload)?;
         self.shared.wakers[0].wake();
         Ok(())
+    }
+
+    fn hurry(&self, hosts: Vec<NodeId>, without: Vec<NodeId>) {
+        if let Some(orders) = self.shared.hurry.get() {
+            // the thread ends with the engine
+            let _ = orders.send(ring::Order { hosts, without });
+        }
     }
 
     fn quorum(&self) -> Option<QuorumDetails> {

@@ -62,6 +62,16 @@ impl Views {
         }
     }
 
+    /// Whether a new ring has the hosts and the group of the present one: the token was lost, and nobody with it.
+    pub fn is_near_miss(&self, ring: &Ring) -> bool {
+        let is_repeated = |known: &Ring| {
+            known.sequence != ring.sequence
+                && known.hosts.len() == ring.hosts.len()
+                && ring.hosts.iter().all(|host| known.hosts.contains(host))
+        };
+        !self.awaits_ring && ring.hosts.len() > 1 && self.ring.as_ref().is_some_and(is_repeated)
+    }
+
     /// A new ring.
     pub fn ring(&mut self, mut ring: Ring) {
         ring.hosts.sort_unstable();

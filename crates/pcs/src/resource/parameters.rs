@@ -9,7 +9,7 @@ use crate::wording::unknown_names;
 type Pairs = [(String, String)];
 
 /// What a fence device may have besides what its agent names.
-const OF_EVERY_DEVICE: [&str; 3] = ["priority", "stonith-timeout", "provides"];
+const OF_EVERY_DEVICE: [&str; 4] = ["priority", "stonith-timeout", "provides", "pcmk_early_fencing"];
 
 /// Checks what a command sets. `before` is what the resource has already, if it is there already.
 ///
@@ -65,7 +65,8 @@ fn allowed(metadata: &AgentMetadata, is_device: bool) -> Vec<&str> {
     // what only asks the agent about itself is no part of a device
     let of_agent = of_agent.filter(|name| !(is_device && matches!(*name, "help" | "version")));
     let of_every_device = cib::options::FENCING_PARAMETERS.iter().map(|option| option.name);
-    let of_every_device = of_every_device.filter(|name| is_device && name.starts_with("pcmk_"));
+    let of_every_device = of_every_device
+        .filter(|name| is_device && name.starts_with("pcmk_") && !OF_EVERY_DEVICE.contains(name));
     of_agent.chain(of_every_device).collect()
 }
 

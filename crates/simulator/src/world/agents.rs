@@ -171,6 +171,9 @@ impl World {
     }
 
     pub(super) fn end_fence_agent(&mut self, id: NodeId, process: &Process, run: &FenceRun) {
+        if self.use_power_switch(id, process, run) {
+            return;
+        }
         let mut stdout = String::new();
         if run.action == "list" {
             stdout = self.hosts.values().map(|host| host.name.clone() + "\n").collect();

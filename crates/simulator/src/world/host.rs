@@ -153,7 +153,7 @@ impl World {
             planner = planted.planner(planner);
         }
         let (cib, changes, quorum_round) = (host.disk.cib.clone(), host.changes.clone(), host.quorum_round);
-        let restored = Restored { cib, notices: Vec::new(), leftovers, changes, quorum_round };
+        let restored = Restored { cib, leftovers, changes, quorum_round, ..Restored::default() };
         let levels = if self.next_release.contains(&id) { next_release::LEVELS } else { Levels::OWN };
         let node = Node::new(config, restored, planner).speaking(levels);
         host.deadline = node.next_deadline();
@@ -267,7 +267,7 @@ impl World {
     }
 
     /// What was paused goes on as if no time had passed.
-    fn go_on(&mut self, name: &str) {
+    pub(super) fn go_on(&mut self, name: &str) {
         let (id, time) = (self.id(name), self.time);
         let Some(host) = self.hosts.get_mut(&id) else { return };
         let Some(since) = host.paused_at.take() else { return };

@@ -3,6 +3,7 @@
 mod agents;
 mod disk;
 mod host;
+mod ring;
 mod timeline;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,6 +16,7 @@ use cluster::{
 pub use agents::AgentRules;
 pub use disk::{Damage, Disk};
 pub use host::Host;
+pub use ring::Ring;
 
 use crate::bus::{Bus, Delivery};
 use crate::invariants::{self, Watch};
@@ -58,6 +60,8 @@ pub struct World {
     pub losses_noticed_after: u64,
     /// Until then the survivors hear nothing of each other either, as on Corosync.
     pub rings_stand_still: bool,
+    /// Corosync's timers, for [`World::run_ring`].
+    pub ring: Ring,
     /// By how many versions of the protocol a host's daemon is newer than the others.
     pub newer_by: BTreeMap<NodeId, u16>,
     /// Hosts whose daemons are of the next release, which speaks this one's protocol and more.
@@ -113,6 +117,7 @@ impl World {
             action_limit: None,
             losses_noticed_after: 0,
             rings_stand_still: false,
+            ring: Ring::default(),
             newer_by: BTreeMap::new(),
             next_release: BTreeSet::new(),
             recorded: None,
@@ -402,6 +407,8 @@ impl World {
                 self.replies.insert(request, reply);
             }
             Output::Event(event) => self.take_event(id, event),
+            Output::KeepSilences(_) => {}
+            Output::HurryRing { without, .. } => self.hurry_ring(id, without),
             Output::Alert(run) => self.alerts.push((id, run)),
             Output::SavePlanInput { .. } => {}
             Output::Leave { code, reason } => self.take_end(id, code, reason),

@@ -6,6 +6,7 @@ mod alerts;
 mod attributes;
 mod clones;
 mod deaths;
+mod early_fencing;
 mod fencing_aftermath;
 mod fencing_rules;
 mod histories;

@@ -98,6 +98,7 @@ impl Node {
         let target = self.member_id(&record.target).filter(|_| news && down);
         if news && down {
             self.note_node_down(&record.target, record.seconds());
+            self.give_up_missing(&record.target);
             self.cut_connection(&record.target, out);
         }
         if let Some(id) = target {

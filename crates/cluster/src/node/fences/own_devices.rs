@@ -99,8 +99,14 @@ impl OwnDevices {
     }
 
     /// Uses a device.
-    pub fn order(&mut self, order: FenceOrder, host: &mut Host<'_>, out: &mut Outbox) -> Option<Body> {
-        self.executor.order(order, &self.all, host.agents, host.now, out)
+    pub fn order(
+        &mut self,
+        order: FenceOrder,
+        splits: bool,
+        host: &mut Host<'_>,
+        out: &mut Outbox,
+    ) -> Option<Body> {
+        self.executor.order(order, splits, &self.all, host.agents, host.now, out)
     }
 
     /// Has the devices that have not begun leave an operation alone that nobody wants any more.

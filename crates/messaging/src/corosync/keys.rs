@@ -1,0 +1,92 @@
+//! Corosync's maps of keys: its configuration and its statistics.
+
+use std::ffi::{CStr, CString, c_char, c_int};
+
+use super::ffi::{self, Code, Handle};
+
+/// Longest name of a key, with its end.
+const KEY: usize = 256;
+
+/// An open connection to the keys.
+pub(super) struct Keys {
+    pub cmap: &'static ffi::Cmap,
+    pub handle: Handle,
+}
+
+impl Keys {
+    pub fn open(cmap: &'static ffi::Cmap) -> Result<Keys, Code> {
+        Keys::of_map(cmap, ffi::CMAP_CONFIGURATION)
+    }
+
+    pub fn statistics(cmap: &'static ffi::Cmap) -> Result<Keys, Code> {
+        Keys::of_map(cmap, ffi::CMAP_STATISTICS)
+    }
+
+    fn of_map(cmap: &'static ffi::Cmap, map: c_int) -> Result<Keys, Code> {
+        let mut handle = 0;
+        // SAFETY: the pointer lives through the call
+        unsafe { (cmap.initialize_map)(&mut handle, map) }.result()?;
+        Ok(Keys { cmap, handle })
+    }
+
+    pub fn set(&self, key: &CStr, value: &CStr) -> Result<(), Code> {
+        // SAFETY: the handle is open, and both texts live through the call
+        unsafe { (self.cmap.set_string)(self.handle, key.as_ptr(), value.as_ptr()) }.result()
+    }
+
+    pub fn number(&self, key: &str) -> Option<u64> {
+        self.text(key)?.parse().ok()
+    }
+
+    pub fn below(&self, prefix: &CStr) -> Result<Vec<String>, Code> {
+        let mut iterator = 0;
+        // SAFETY: all pointers live through the call
+        unsafe { (self.cmap.iter_init)(self.handle, prefix.as_ptr(), &mut iterator) }.result()?;
+        let mut found = Vec::new();
+        loop {
+            let mut name: [c_char; KEY] = [0; KEY];
+            let (mut length, mut kind): (usize, c_int) = (0, 0);
+            // SAFETY: a key's name fits into the buffer by the library's own limit
+            let code = unsafe {
+                (self.cmap.iter_next)(self.handle, iterator, name.as_mut_ptr(), &mut length, &mut kind)
+            };
+            if code.result().is_err() {
+                break;
+            }
+            let bytes = name.iter().take_while(|byte| **byte != 0).map(|byte| byte.cast_unsigned());
+            found.push(String::from_utf8_lossy(&bytes.collect::<Vec<u8>>()).into_owned());
+        }
+        // SAFETY: both handles are open
+        unsafe { (self.cmap.iter_finalize)(self.handle, iterator) };
+        Ok(found)
+    }
+
+    /// A text or a whole number, as text.
+    pub fn text(&self, key: &str) -> Option<String> {
+        const UNSIGNED_32: c_int = 6;
+        const UNSIGNED_64: c_int = 8;
+        const TEXT: c_int = 11;
+        let key = CString::new(key).ok()?;
+        let (mut buffer, mut length, mut kind) = ([0u8; 1024], 1024usize, 0);
+        let value = buffer.as_mut_ptr().cast();
+        // SAFETY: the buffer has the length that is passed
+        let code = unsafe { (self.cmap.get)(self.handle, key.as_ptr(), value, &mut length, &mut kind) };
+        code.result().ok()?;
+        match kind {
+            TEXT => {
+                let bytes = buffer.iter().copied().take_while(|byte| *byte != 0).collect::<Vec<u8>>();
+                String::from_utf8(bytes).ok()
+            }
+            UNSIGNED_32 => Some(u32::from_ne_bytes(buffer[..4].try_into().ok()?).to_string()),
+            UNSIGNED_64 => Some(u64::from_ne_bytes(buffer[..8].try_into().ok()?).to_string()),
+            _ => None,
+        }
+    }
+}
+
+impl Drop for Keys {
+    fn drop(&mut self) {
+        // SAFETY: the handle is open
+        unsafe { (self.cmap.finalize)(self.handle) };
+    }
+}
