@@ -67,7 +67,7 @@ fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
     match words.split_first() {
-        Some((&"lab", ["--help" | "-h"])) => {
+        Some((&"lab", [.., "--help" | "-h"])) => {
             print!("{}", lab::help());
             ExitCode::SUCCESS
         }
@@ -95,6 +95,12 @@ fn main() -> ExitCode {
             Ok(options) => soak::run(&test::workspace_root(), &options),
             Err(message) => usage(&message),
         },
+        Some((&"lab", ["series", options @ ..])) => {
+            match lab::Series::parse(&test::workspace_root(), options) {
+                Ok(series) => report::exit(series.run(&test::workspace_root())),
+                Err(message) => usage(&message),
+            }
+        }
         Some((&"lab", options)) => match lab::Options::parse(options) {
             Ok(options) => lab::run(&test::workspace_root(), &options),
             Err(message) => usage(&message),

@@ -21,14 +21,27 @@ const FENCE_CASES: &str = r#"  off|reboot)
     esac
     note() { date "+$1 %s.%N" >>@NOTES@; }
     note fence-begun
+    . @HOSTS@/switch
+    [ -z "$delay" ] || sleep "$delay"
     group=@CGROUPS@-$node
     [ -e "$group/cgroup.kill" ] || exit 1
     echo 1 > "$group/cgroup.kill"
+    rm -f "@HOSTS@/$node/ready"
     n=0
     while grep -q 'populated 1' "$group/cgroup.events"; do n=$((n+1)); [ $n -gt 500 ] && exit 1; sleep 0.01; done
+    [ -z "$lag" ] || sleep "$lag"
     note fence-ended ;;
   on|monitor) exit 0 ;;
-  status) grep -q 'populated 1' "@CGROUPS@-$node/cgroup.events" || exit 2 ;;
+  status)
+    . @HOSTS@/switch
+    [ -z "$delay" ] || sleep "$delay"
+    if [ "$about" = "$node" ]; then :; elif [ -e "@HOSTS@/$node/ready" ]; then answer=on; else answer=off; fi
+    case $answer in
+      on) echo "Status: ON" ;;
+      off) date "+said-off %s.%N" >>@NOTES@; echo "Status: OFF"; exit 2 ;;
+      hang) sleep 60; exit 1 ;;
+      *) exit 1 ;;
+    esac ;;
   list) printf 'node1\nnode2\nnode3\nnode4\nnode5\n' ;;
 "#;
 
@@ -74,12 +87,20 @@ impl Agents {
         let agents = Agents { fence, provider, _guard: guard };
         fs::create_dir_all(&agents.provider)?;
         let fill = |text: &str| text.replace("@CGROUPS@", &hosts.cgroup_prefix()).replace("@NOTES@", NOTES);
-        let fence = fence_agent::script(&name(&agents.fence), &fill(FENCE_CASES));
+        agents.set_switch(hosts, "")?;
+        let cases = fill(FENCE_CASES).replace("@HOSTS@", &hosts.folder().to_string_lossy());
+        let fence = fence_agent::script(&name(&agents.fence), &cases);
         for (path, text) in [(&agents.fence, fence), (&agents.provider.join("Timed"), fill(RESOURCE))] {
             fs::write(path, text)?;
             make_executable(path)?;
         }
         Ok(agents)
+    }
+
+    /// Changes the power switch behind the cluster's back. Shell variables: seconds of `delay` before it acts or answers and
+    /// of `lag` after it has acted; the `answer` (on, off, hang, fail) of `status` `about` a host.
+    pub fn set_switch(&self, hosts: &Hosts, variables: &str) -> io::Result<()> {
+        fs::write(hosts.folder().join("switch"), format!("{variables}\n"))
     }
 
     /// Name of the fence agent.

@@ -54,6 +54,8 @@ pub struct Cluster {
     other: Option<PathBuf>,
     /// Corosync is configured for a quorum device.
     device: bool,
+    /// See [`Settings::quick_links`].
+    links: u32,
     pub agents: Agents,
     /// Which of several runs this is; the same for both stacks.
     pub run: usize,
@@ -64,22 +66,42 @@ pub struct Cluster {
 impl Cluster {
     /// Boots hosts and starts everything on them; returns when all nodes are online and at rest.
     pub fn start(stack: Stack, programs: Programs<'_>, count: usize, quorum: &[&str]) -> io::Result<Cluster> {
+        Cluster::start_with(stack, programs, count, settings(quorum))
+    }
+
+    /// The same with other settings of Corosync.
+    pub fn start_with(
+        stack: Stack,
+        programs: Programs<'_>,
+        count: usize,
+        settings: Settings,
+    ) -> io::Result<Cluster> {
         if stack == Stack::Reference && !Path::new("/usr/sbin/pacemakerd").exists() {
             let why = format!("it is not installed: apt-get install {}", live::REFERENCE.join(" "));
             return Err(io::Error::other(why));
         }
         let mut hosts = Hosts::boot(count)?;
-        let device = quorum.iter().any(|line| line.starts_with("device"));
-        let quorum = quorum.iter().map(|line| (*line).to_owned()).collect();
-        corosync::configure(&hosts, &Settings { token: Some(1000), quorum })?;
+        let device = settings.quorum.iter().any(|line| line.starts_with("device"));
+        corosync::configure(&hosts, &settings)?;
         if device {
             witness::start(&mut hosts)?;
         }
         let roots = Roots::default();
         let agents = Agents::install(&hosts)?;
-        let watcher = Watcher::start(roots.clone());
+        let watcher = Watcher::start(roots.clone(), Duration::from_millis(10));
         let (binary, other) = (programs.own.to_path_buf(), programs.other.map(Path::to_path_buf));
-        let mut cluster = Cluster { hosts, stack, binary, other, device, agents, run: 0, roots, watcher };
+        let mut cluster = Cluster {
+            hosts,
+            stack,
+            binary,
+            other,
+            device,
+            links: settings.quick_links,
+            agents,
+            run: 0,
+            roots,
+            watcher,
+        };
         for name in cluster.names() {
             forget(&cluster.hosts.disk(&name).join("var/lib/pacemaker/cib"))?;
             cluster.note_root(&name)?;
@@ -99,6 +121,11 @@ impl Cluster {
 
     /// Starts Corosync and the cluster manager on a host that is on.
     pub fn start_node(&mut self, name: &str) -> io::Result<()> {
+        for link in 1..self.links {
+            let address = format!("10.77.{link}.{}/24", name.trim_start_matches("node"));
+            let words = ["addr", "replace", &address, "dev", "eth0"];
+            checked(name, &words, &self.hosts.command(name, "ip")?.args(words).output()?)?;
+        }
         corosync::start(&mut self.hosts, name)?;
         if self.device {
             witness::start_device(&mut self.hosts, name)?;
@@ -367,6 +394,11 @@ impl Cluster {
         })
     }
 
+    /// Sets how often the watcher looks.
+    pub fn watch_every(&mut self, pause: Duration) {
+        self.watcher = Watcher::start(self.roots.clone(), pause);
+    }
+
     /// What ran on two hosts at once since the last call.
     pub fn violations(&self) -> Vec<String> {
         self.watcher.take()
@@ -400,6 +432,12 @@ impl Cluster {
         wait("all resources ended", || self.running().is_empty())?;
         self.settle()
     }
+}
+
+/// The lab's usual settings of Corosync, with these lines in its quorum section.
+pub fn settings(quorum: &[&str]) -> Settings {
+    let quorum = quorum.iter().map(|line| (*line).to_owned()).collect();
+    Settings { token: Some(1000), quorum, quick_links: 0 }
 }
 
 /// One Dummy.

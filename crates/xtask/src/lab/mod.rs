@@ -3,7 +3,9 @@
 mod agents;
 mod cluster;
 pub mod dialects;
+mod early;
 mod scenarios;
+mod series;
 mod watcher;
 mod witness;
 pub mod writer;
@@ -19,6 +21,7 @@ use crate::live::{self, hosts::HIDDEN};
 use crate::report::Report;
 use cluster::{Cluster, Programs, Stack};
 use scenarios::Scenario;
+pub use series::Series;
 
 /// What is to be played.
 #[derive(Debug, Clone)]
@@ -95,7 +98,7 @@ Examples:
   cargo xtask lab --short
   cargo xtask lab --reference --runs 5 --only node-loss --only dc-loss
   cargo xtask lab --short --other ../release-before/target/release/systole
-"
+{}", series::HELP
     )
 }
 
@@ -119,15 +122,19 @@ fn known(name: &str) -> Result<String, String> {
     Err(format!("no scenario {name:?}; there are: {}", all.join(", ")))
 }
 
+/// Installs what is needed; gives the program that hosts run.
+fn ready(root: &Path, program: Option<&Path>, reference: bool) -> Result<PathBuf, live::Unready> {
+    let more: &[&str] = if reference { &live::REFERENCE } else { &[] };
+    match program {
+        Some(program) => live::ready(more).map(|()| program.to_path_buf()),
+        None => live::prepare(root, more),
+    }
+}
+
 /// `cargo xtask lab`.
 pub fn run(root: &Path, options: &Options) -> ExitCode {
     let mut report = Report::default();
-    let more: &[&str] = if options.reference { &live::REFERENCE } else { &[] };
-    let ready = match &options.program {
-        Some(program) => live::ready(more).map(|()| program.clone()),
-        None => live::prepare(root, more),
-    };
-    match ready {
+    match ready(root, options.program.as_deref(), options.reference) {
         Ok(binary) => play(&binary, options, &mut report),
         Err(live::Unready::Skip(why)) => report.skip("lab", why),
         Err(live::Unready::Fail(why)) => report.fail(format!("lab: {why}"), 1),
@@ -159,12 +166,11 @@ pub fn play(binary: &Path, options: &Options, report: &mut Report) {
     let mut figures = Figures::new();
     let mut order: Vec<&'static str> = Vec::new();
     // one cluster for all scenarios of a size; the stacks alternate from run to run
-    let mut sizes: Vec<(usize, &[&str])> = scenarios::ALL.iter().map(|one| (one.hosts, one.quorum)).collect();
+    let mut sizes: Vec<_> = scenarios::ALL.iter().map(Scenario::setup).collect();
     sizes.dedup();
     for size in sizes {
-        let wanted: Vec<&Scenario> = (scenarios::ALL.iter())
-            .filter(|one| (one.hosts, one.quorum) == size && options.wants(one))
-            .collect();
+        let wanted: Vec<&Scenario> =
+            (scenarios::ALL.iter()).filter(|one| one.setup() == size && options.wants(one)).collect();
         if wanted.is_empty() {
             continue;
         }
@@ -252,7 +258,8 @@ fn fresh(
             return Ok(cluster);
         }
     }
-    Cluster::start(stack, programs, scenario.hosts, scenario.quorum)
+    let (hosts, settings) = scenario.setup();
+    Cluster::start_with(stack, programs, hosts, settings)
 }
 
 fn print(figures: &Figures, order: &[&'static str], options: &Options) {

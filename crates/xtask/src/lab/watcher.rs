@@ -81,13 +81,13 @@ pub struct Watcher {
 }
 
 impl Watcher {
-    pub fn start(roots: Roots) -> Watcher {
+    pub fn start(roots: Roots, pause: Duration) -> Watcher {
         let (stop, found) = (Arc::<AtomicBool>::default(), Arc::<Mutex<Vec<String>>>::default());
         let (ended, list) = (stop.clone(), found.clone());
         let thread = thread::spawn(move || {
             while !ended.load(Ordering::SeqCst) {
                 look(&roots, &list);
-                thread::sleep(Duration::from_millis(10));
+                thread::sleep(pause);
             }
         });
         Watcher { stop, found, thread: Some(thread) }

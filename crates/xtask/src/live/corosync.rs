@@ -10,12 +10,14 @@ use super::hosts::Hosts;
 const FILE: &str = "etc/corosync/corosync.conf";
 
 /// What is said of a cluster; everything else is Corosync's default.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub struct Settings {
     /// Milliseconds after which a silent node is lost.
     pub token: Option<u32>,
     /// Lines of the quorum section beside the provider.
     pub quorum: Vec<String>,
+    /// So many links with a ping every 200 ms, link L at 10.77.L.K; 0 is one link with Corosync's own pings.
+    pub quick_links: u32,
 }
 
 /// Writes the configuration and a common key to the disks of all hosts.
@@ -39,15 +41,20 @@ pub fn configure(hosts: &Hosts, settings: &Settings) -> io::Result<()> {
 fn configuration(names: &[String], settings: &Settings) -> String {
     let token = settings.token.map(|token| format!("  token: {token}\n")).unwrap_or_default();
     let quorum: String = settings.quorum.iter().map(|line| format!("  {line}\n")).collect();
+    let interface =
+        |link| format!("  interface {{\n    linknumber: {link}\n    knet_ping_interval: 200\n  }}\n");
+    let interfaces: String = (0..settings.quick_links).map(interface).collect();
     let nodes: String = (1..)
         .zip(names)
         .map(|(id, name)| {
-            format!("  node {{\n    ring0_addr: 10.77.0.{id}\n    name: {name}\n    nodeid: {id}\n  }}\n")
+            let address = |link| format!("    ring{link}_addr: 10.77.{link}.{id}\n");
+            let addresses: String = (0..settings.quick_links.max(1)).map(address).collect();
+            format!("  node {{\n{addresses}    name: {name}\n    nodeid: {id}\n  }}\n")
         })
         .collect();
     format!(
         "totem {{\n  version: 2\n  cluster_name: lab\n  transport: knet\n  crypto_cipher: aes256\n  \
-         crypto_hash: sha256\n{token}}}\nquorum {{\n  provider: corosync_votequorum\n{quorum}}}\nsystem {{\n  \
+         crypto_hash: sha256\n{token}{interfaces}}}\nquorum {{\n  provider: corosync_votequorum\n{quorum}}}\nsystem {{\n  \
          move_to_root_cgroup: no\n  allow_knet_handle_fallback: yes\n  sched_rr: no\n}}\nlogging {{\n  \
          to_logfile: yes\n  logfile: /var/log/corosync/corosync.log\n  to_syslog: no\n  timestamp: hires\n}}\n\
          nodelist {{\n{nodes}}}\n"

@@ -253,6 +253,8 @@ impl Hosts {
     /// Power loss: the link goes first, so that no goodbye gets out; then everything in the host is killed.
     pub fn power_off(&mut self, name: &str) -> io::Result<()> {
         let index = self.index(name)?;
+        // the lab's power switch goes by this file: on a busy machine the kernel takes seconds to clear a host away
+        let _ = fs::remove_file(self.folder.join(name).join("ready"));
         let _ = self.in_lan(&["ip", "link", "set", &format!("p{}", self.hosts[index].number), "down"]);
         let cgroup = self.cgroup(name);
         if cgroup.exists() {
@@ -268,6 +270,11 @@ impl Hosts {
         }
         let _ = run("ip", &["netns", "del", &self.namespace(name)]);
         Ok(())
+    }
+
+    /// Stops all processes of a host, or lets them go on.
+    pub fn freeze(&self, name: &str, is_frozen: bool) -> io::Result<()> {
+        fs::write(self.cgroup(name).join("cgroup.freeze"), if is_frozen { "1" } else { "0" })
     }
 
     /// A path inside a host, as seen from outside; only while the host is on.

@@ -1,7 +1,7 @@
 //! `bench live`: a cluster of three daemons of the release binary on this machine's embedded bus, measured
 //! through its interface as commands use it.
 
-mod api;
+pub mod api;
 mod cluster;
 mod commands;
 mod load;

@@ -1,5 +1,6 @@
 //! What is done to the clusters, and what must come of it. Figures are in seconds.
 
+mod early;
 mod fences;
 mod kills;
 mod links;
@@ -13,7 +14,8 @@ mod strangers;
 use std::io;
 use std::time::Instant;
 
-use super::cluster::{Cluster, Stack, dummy, wait};
+use super::cluster::{Cluster, Stack, dummy, settings, wait};
+use crate::live::corosync::Settings;
 
 /// A scenario: plays on a cluster that is at rest and empty, and gives its figures.
 pub struct Scenario {
@@ -27,10 +29,18 @@ pub struct Scenario {
     pub play: fn(&mut Cluster) -> io::Result<Vec<Figure>>,
 }
 
+impl Scenario {
+    /// Hosts and Corosync's settings; neighbours in [`ALL`] with the same ones share a cluster.
+    pub fn setup(&self) -> (usize, Settings) {
+        let quick_links = u32::from(self.name.starts_with("early-"));
+        (self.hosts, Settings { quick_links, ..settings(self.quorum) })
+    }
+}
+
 /// What was measured, and how much. What is not in seconds says its unit in brackets at the end.
 pub type Figure = (&'static str, f64);
 
-pub const ALL: [Scenario; 39] = [
+pub const ALL: [Scenario; 48] = [
     three("cold-start", true, cold_start),
     three("fail", true, failed_resource),
     three("standby", true, standby),
@@ -93,6 +103,21 @@ pub const ALL: [Scenario; 39] = [
     Scenario { name: "quorum-device", hosts: 2, quorum: &quorum::DEVICE, short: false, play: quorum::device },
     Scenario { name: "two-nodes-split", hosts: 2, quorum: &["two_node: 1"], short: true, play: even_split },
     Scenario { name: "two-of-five", hosts: 5, quorum: &[], short: false, play: two_of_five },
+    three("early-idle", false, load::idle),
+    three("early-dc-loss", false, early::dc),
+    three("early-unclear", false, early::unclear),
+    three("early-asker-killed", false, early::asker_killed),
+    three("early-second-pause", false, early::second_pause),
+    three("early-slow-switch", false, early::slow_switch),
+    three("early-wrong-plug", false, early::wrong_plug),
+    Scenario { name: "early-cut", hosts: 2, quorum: &["two_node: 1"], short: false, play: early::cut },
+    Scenario {
+        name: "early-quorum-device",
+        hosts: 2,
+        quorum: &quorum::DEVICE,
+        short: false,
+        play: early::dc,
+    },
 ];
 
 const fn three(
