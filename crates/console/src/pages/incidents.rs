@@ -80,6 +80,10 @@ impl<'e> Reader<'e> {
             }
             (Some((text, failure)), Some(_)) => self.add(event, &text, failure, None),
             (None, _) if event.what() == "settled" => self.close(),
+            // the node sums a fail-over up just after the cluster has settled
+            (None, _) if event.message.starts_with("the fail-over from ") => {
+                self.add(event, &event.message, false, None)
+            }
             (None, None) if event.what() == "planned" => self.begin(event, event.field("why"), false),
             (None, Some(_)) => {
                 if let Some(text) = self.step(event) {
@@ -183,6 +187,11 @@ impl<'e> Reader<'e> {
                 };
                 Some(format!("{} {done} on {}", event.resource(), event.field("node")))
             }
+            "fence_done" if event.field("client") == "early-fencing" => Some(format!(
+                "{} was found off by {}",
+                event.field("target"),
+                event.field("devices").replace('\n', " and ")
+            )),
             "fence_done"
                 if !event.has_failed()
                     && event.field("action") != "on"
