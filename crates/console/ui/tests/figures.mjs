@@ -1,9 +1,12 @@
 // The console's figures in BENCHMARKS.md, on a live cluster of NODES daemons with RESOURCES resources.
 
+import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
+import { connect } from 'node:http2';
+import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
-import { Cluster, end, endAll } from './support/cluster.mjs';
+import { Cluster, end, endAll, PASSWORD } from './support/cluster.mjs';
 import { many } from './support/saved.mjs';
 import { browser, Screen } from './support/screen.mjs';
 
@@ -33,6 +36,16 @@ async function load(during = async () => {}) {
   const [before, begun] = [ticks(), Date.now()];
   await Promise.all([sleep(SECONDS_EACH * 1000), during()]);
   return `${(((ticks() - before) * 1000) / (Date.now() - begun)).toFixed(2)} %`;
+}
+
+/** Asks what an open overview asks, in a session of its own. Twenty browsers would take the machine from the cluster. */
+async function imitatePage(connection) {
+  const signIn = connection.request({ ':method': 'POST', ':path': '/session/user', 'content-type': 'application/json' });
+  const [headers] = await once(signIn.end(JSON.stringify({ user: 'bob', password: PASSWORD })), 'response');
+  const session = { cookie: headers['set-cookie'][0].split(';')[0], 'x-systole-key': (await json(signIn)).key };
+  const get = (name) => connection.request({ ':path': `/data/${name}`, ...session });
+  get('changes').on('data', (line) => line.length > 1 && get('overview').resume());
+  if (!(await json(get('overview'))).rows) throw new Error('a further console got no overview');
 }
 
 const folder = new URL('../../assets/', import.meta.url);
@@ -72,12 +85,13 @@ await repeat('from the result of a start or stop to its mark on the screen', asy
   return shown - (await cluster.eventsAfter(last_event)).find((it) => it.kind === 'operation').time_ms;
 });
 
-// each has its own session and subscription; few rows, so that the browsers leave the machine some room
-const others = [];
-while (others.length < 19) others.push(await Screen.open(`${url}#/?show=attention`, 'bob'));
+const others = connect(url, { rejectUnauthorized: false });
+for (let count = 1; count < 20; count++) await imitatePage(others);
+await sleep(5000);
 report('manager, quiet cluster: no console, twenty consoles', `${alone[0]}, ${await load()}`);
 report(`manager, one change in ${SECONDS_EACH} s: no console, twenty consoles`, `${alone[1]}, ${await load(toggle)}`);
-await Promise.all(others.map((it) => it.page.context().close()));
+others.destroy();
+await sleep(5000);
 
 const killed = Date.now();
 const [shown] = await Promise.all([painted(page, '[role=alert] a'), end(cluster.daemons.node2)]);

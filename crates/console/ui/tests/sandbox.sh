@@ -7,6 +7,7 @@ if [ $$ != 1 ]; then
     SANDBOX=$(mktemp -d)
     export SANDBOX
     trap 'rmdir "$SANDBOX"' EXIT
+    trap 'exit 130' INT TERM
     # as real root the console is started as nobody
     if [ "$(id -u)" = 0 ]; then user=; export CONSOLE_UID=65534; else user=--map-root-user; fi
     setpriv --pdeathsig KILL unshare $user --mount --net --pid --mount-proc --kill-child "$0" "$@"
