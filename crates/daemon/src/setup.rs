@@ -208,6 +208,8 @@ async fn serve(
         found.notices.push(problem);
         cluster::Changes::default()
     });
+    // `pcs cluster destroy` of other makers removes the CIB, and does not know of its history (rule 6.5.4)
+    let changes = if found.text.is_some() { changes } else { cluster::Changes::default() };
     for notice in &found.notices {
         journal.daemon(Severity::Warning, notice.clone());
     }

@@ -6,7 +6,7 @@ use std::io;
 use crate::fleet::{self, Fleet, Met, Trouble};
 use crate::identity::Identity;
 use crate::login::Login;
-use crate::wire::{Answer, Request};
+use crate::wire::{Answer, Meeting, Request};
 use crate::{Places, Secret};
 
 /// A host that is to be known.
@@ -37,14 +37,17 @@ pub fn look(fleet: &Fleet, name: &str, address: Option<&str>, port: u16) -> Cand
     if crate::facts::resolve(place).is_own {
         return candidate(State::Own);
     }
-    let is_known = fleet.identity().hosts().get(name).is_some();
-    if is_known && fleet.ask(name, &Request::Check { addresses: Vec::new() }).is_ok() {
+    if answers(fleet, name) {
         return candidate(State::Known);
     }
     match fleet::look(place, port) {
         Ok(met) => candidate(State::New(met)),
         Err(trouble) => candidate(State::Unreachable(trouble)),
     }
+}
+
+fn answers(fleet: &Fleet, name: &str) -> bool {
+    name != fleet.identity().name && fleet.ask(name, &Request::Check { addresses: Vec::new() }).is_ok()
 }
 
 /// Gives this host the name that it has among the candidates, and the address that leads to the others.
@@ -68,22 +71,26 @@ fn admit(places: &Places, candidate: &Candidate, user: &str, password: &Secret) 
     let State::New(met) = &candidate.state else { return Ok(()) };
     let broken = |error: io::Error| Trouble::Broken(error.to_string());
     let identity = Identity::load(places).map_err(broken)?;
-    let request = Request::Adopt {
-        user: user.to_owned(),
-        password: password.clone(),
+    let meeting = Meeting {
+        caller: identity.name,
+        is_node: !crate::facts::nodes(places).is_empty(),
         trust: identity.trust,
         name: candidate.name.clone(),
         address: candidate.address.clone().unwrap_or_else(|| met.address.to_string()),
     };
+    let request = Request::Adopt { user: user.to_owned(), password: password.clone(), meeting };
     let place = candidate.address.as_ref().unwrap_or(&candidate.name);
     let answer = fleet::first_contact(place, candidate.port, &met.fingerprint, &request)?;
-    let take = |identity: &mut Identity| match answer {
+    Identity::change(places, |identity| take(identity, answer)).map(drop).map_err(broken)
+}
+
+pub(crate) fn take(identity: &mut Identity, answer: Answer) -> io::Result<()> {
+    match answer {
         Answer::Hosts(hosts) => identity.merge(&hosts),
         // it is a node of a cluster, whose hosts this one belongs to now
         Answer::Trust(trust) => identity.adopt(trust, &identity.name.clone()),
         _ => Ok(()),
-    };
-    Identity::change(places, take).map(drop).map_err(broken)
+    }
 }
 
 /// Takes all in; asks for what `login` lacks if one is new. Gives a result for each.
@@ -98,6 +105,8 @@ pub fn admit_all(
     settle(places, candidates)?;
     let one = |candidate: &Candidate| match &candidate.state {
         State::Unreachable(trouble) => Err(trouble.clone()),
+        // it has come together with an earlier one
+        State::New(_) if Fleet::open(places).is_ok_and(|fleet| answers(&fleet, &candidate.name)) => Ok(()),
         _ => admit(places, candidate, &user, &password),
     };
     let results = candidates.iter().map(one).collect();

@@ -36,14 +36,23 @@ impl Hosts {
         self.members().map(|(name, _)| name.to_owned()).collect()
     }
 
+    /// The member with this name, or at this address.
+    pub fn find(&self, place: &str) -> Option<&str> {
+        let at =
+            |address: &str| self.members().find(|(name, host)| *name == address || host.address == address);
+        let resolved = || crate::facts::resolve(place).addresses.iter().find_map(|one| at(&one.to_string()));
+        at(place).or_else(resolved).map(|(name, _)| name)
+    }
+
     /// Who has this key.
     pub fn owner(&self, key: &str) -> Option<&str> {
         self.members().find(|(_, host)| host.key == key).map(|(name, _)| name)
     }
 
-    /// Whether this key was removed, and not added again since.
-    pub fn was_removed(&self, key: &str) -> bool {
-        self.owner(key).is_none() && self.0.values().any(|host| host.removed && host.key == key)
+    /// Who had this key last, if it was removed and not added again since.
+    pub fn former_owner(&self, key: &str) -> Option<&str> {
+        let last = self.0.iter().filter(|(_, host)| host.key == key).max_by_key(|(_, host)| host.changed);
+        last.filter(|_| self.owner(key).is_none()).map(|(name, _)| name.as_str())
     }
 
     /// Adds a host, or says anew where it is. The entry is later than any that was there.
@@ -108,7 +117,7 @@ mod tests {
         other.merge(&here);
         assert_eq!(one, other);
         assert_eq!(one.names(), ["a", "c"]);
-        assert!(one.was_removed("kb") && one.owner("kb").is_none());
+        assert!(one.former_owner("kb") == Some("b") && one.owner("kb").is_none());
     }
 
     #[test]

@@ -2,7 +2,9 @@
 
 mod firewall;
 mod leave;
+mod loaded;
 pub mod qdevice;
+pub mod trust;
 mod turn;
 
 use std::io;
@@ -11,18 +13,20 @@ use std::os::unix::process::CommandExt;
 use std::process::Command;
 use std::time::Duration;
 
-use crate::hosts::Host;
-use crate::identity::{Identity, Trust};
-use crate::invitation::{Invalid, redeem};
+use crate::identity::Identity;
 use crate::wire::{Answer, File, Reason, Refusal, Reply, Request, Shared, THIS_HOST};
-use crate::{Places, Secret, facts, files, fleet, online, pam, secrets, units};
+use crate::{Places, Secret, facts, files, online, secrets, units};
 
 /// Does it. Whoever may ask for it was decided before.
 pub fn perform(places: &Places, request: Request) -> Reply {
     match request {
-        Request::Enter { secret, name, host } => enter(places, &secret, &name, host),
-        Request::Adopt { user, password, trust, name, address } => {
-            adopt(places, &user, &password, trust, &name, &address)
+        Request::Enter { secret, name, host } => trust::enter(places, &secret, &name, host),
+        Request::Adopt { user, password, meeting } => {
+            trust::log_in(&user, &password).and_then(|()| trust::meet(places, meeting))
+        }
+        Request::Unite(trust) => {
+            Identity::change(places, |identity| identity.adopt(trust, &identity.name.clone()))?;
+            Ok(Answer::Done)
         }
         Request::Check { addresses } => Ok(Answer::Facts(Box::new(facts::gather(places, &addresses)))),
         Request::Hosts(hosts) => {
@@ -33,6 +37,7 @@ pub fn perform(places: &Places, request: Request) -> Reply {
         Request::Put { file, content, replaces } => put(places, file, &content, replaces.as_deref()),
         Request::PutCib(content) => put_cib(places, &content),
         Request::NameCluster(name) => name_cluster(places, &name),
+        Request::CheckLoaded => Ok(loaded::check(places)?.map_or(Answer::Done, Answer::Note)),
         Request::FetchSecrets => Ok(Answer::Secrets(secrets::read(places)?)),
         Request::PutSecrets(all) => Ok(secrets::write(places, &all).map(|()| Answer::Done)?),
         Request::Certificate(job) => Ok(Answer::Content(qdevice::perform(places, job)?)),
@@ -60,80 +65,6 @@ pub fn shared(places: &Places) -> io::Result<Shared> {
 
 fn denied(text: impl Into<String>) -> Refusal {
     Refusal::new(Reason::Denied, text)
-}
-
-fn enter(places: &Places, secret: &Secret, name: &str, host: Host) -> Reply {
-    check_name(name)?;
-    let hosts = Identity::load(places)?.trust.hosts;
-    if hosts.get(name).is_some_and(|known| known.key != host.key) {
-        return Err(denied(format!(
-            "another host is called {name} here. If that one was reinstalled, type 'systole host forget {name}' on a \
-             member first; else give this one a name of its own"
-        )));
-    }
-    redeem(places, secret, &host.key)?.map_err(|why| {
-        denied(match why {
-            Invalid::Unknown => "this invitation is not known here",
-            Invalid::Expired => {
-                "this invitation has expired: 'systole host invite' on a member prints a new one"
-            }
-            Invalid::Used => {
-                "this invitation was used by another host: 'systole host invite' on a member prints a new one"
-            }
-        })
-    })?;
-    admit(places, name, host)
-}
-
-/// Makes a host one of the known ones, here and on the others.
-fn admit(places: &Places, name: &str, host: Host) -> Reply {
-    let identity = Identity::change(places, |identity| {
-        identity.trust.hosts.add(name, host);
-        Ok(())
-    })?;
-    fleet::spread(places)?;
-    Ok(Answer::Trust(identity.trust))
-}
-
-fn adopt(places: &Places, user: &str, password: &Secret, trust: Trust, name: &str, address: &str) -> Reply {
-    check_name(name)?;
-    if !pam::is_administrator(user) {
-        return Err(denied(format!("user {user} is not in the group haclient there")));
-    }
-    pam::check(user, password).map_err(|why| match pam::has_password(user) {
-        true => denied(format!("user or password is wrong ({why})")),
-        false => denied(format!("user {user} has no password there: 'passwd {user}' on that host sets one")),
-    })?;
-    // a single host that logs in to a cluster comes to the cluster's hosts, and does not take a node away from them
-    if let [(caller, host)] = trust.hosts.members().collect::<Vec<_>>()[..] {
-        let (own, nodes) = (Identity::load(places)?, facts::nodes(places));
-        let is_outsider = !own.others().is_empty() || !nodes.iter().any(|node| node == caller);
-        if nodes.contains(&own.name) && caller != own.name && is_outsider {
-            check_name(caller)?;
-            return admit(places, caller, host.clone());
-        }
-    }
-    let mut before = Vec::new();
-    let identity = Identity::change(places, |identity| {
-        if identity.trust.authority != trust.authority {
-            before = identity.others();
-        }
-        identity.adopt(trust, name)?;
-        identity.settle(name, address)
-    })?;
-    if !before.is_empty() {
-        tracing::warn!(hosts = before.join(" "), "no longer one of these hosts");
-    }
-    Ok(Answer::Hosts(identity.trust.hosts))
-}
-
-/// Names stand in Corosync's configuration and in logs.
-pub fn check_name(name: &str) -> Result<(), Refusal> {
-    let is_fine = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
-    match !name.is_empty() && name.len() <= 255 && name.chars().all(is_fine) && !name.starts_with('-') {
-        true => Ok(()),
-        false => Err(denied(format!("{name:?} cannot be the name of a host"))),
-    }
 }
 
 fn put(places: &Places, file: File, content: &Secret, replaces: Option<&str>) -> Reply {

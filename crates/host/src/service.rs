@@ -15,7 +15,7 @@ use tokio_rustls::server::TlsStream;
 use crate::identity::Identity;
 use crate::limits::{Crowd, Failures};
 use crate::wire::{self, Job, MAX_FIRST_MESSAGE, MAX_MESSAGE, Reason, Refusal, Reply, Request};
-use crate::{Places, certificates, fleet, now, operations, tls, units};
+use crate::{Places, certificates, facts, fleet, now, operations, tls, units};
 
 /// Connections at a time, and those of them that unknown hosts may have work done for.
 const CONNECTIONS: usize = 64;
@@ -118,17 +118,17 @@ async fn upkeep(places: Places) {
 fn look_after(places: &Places) -> io::Result<()> {
     Identity::change(places, |identity| if identity.is_stale() { identity.renew() } else { Ok(()) })?;
     let removed_by = fleet::spread(places)?;
-    if removed_by.is_empty() {
+    let nodes = facts::nodes(places);
+    // only nodes of its own cluster count, and not against a quorum that it shares with others
+    let is_needed =
+        || facts::gather(places, &[]).node.is_some_and(|node| node.has_quorum && node.online.len() > 1);
+    if !removed_by.iter().any(|host| nodes.contains(host)) || is_needed() {
         return Ok(());
     }
     tracing::error!(
         by = removed_by.join(" "),
         "this host was removed from its cluster while it was away: it stays down until it joins again"
     );
-    // one that is in another cluster by now, or in none, has nothing to stop
-    if !crate::facts::nodes(places).iter().any(|node| removed_by.contains(node)) {
-        return Ok(());
-    }
     crate::files::replace(&places.removed(), b"", crate::PRIVATE, None)?;
     for job in [Job::Disable, Job::StopManager, Job::StopCorosync] {
         units::run(places, job).map_err(|refusal| io::Error::other(refusal.text))?;
@@ -153,7 +153,7 @@ impl Service {
             (None, request @ (Request::Enter { .. } | Request::Adopt { .. })) => {
                 self.stranger(request, peer.ip()).await
             }
-            (None, _) => Err(refuse(&identity, key.as_deref())),
+            (None, _) => Err(refuse(&identity, &facts::nodes(&self.places), key.as_deref())),
         };
         let from = caller.map_or_else(|| peer.ip().to_canonical().to_string(), str::to_owned);
         match &reply {
@@ -193,8 +193,10 @@ fn key_of(stream: &TlsStream<TcpStream>) -> Option<String> {
     certificates::pin(stream.get_ref().1.peer_certificates()?.first()?)
 }
 
-fn refuse(identity: &Identity, key: Option<&str>) -> Refusal {
-    match key.is_some_and(|key| identity.hosts().was_removed(key)) {
+/// A host that is no longer trusted may still be a node: it has been removed only if `nodes` goes on without it.
+fn refuse(identity: &Identity, nodes: &[String], key: Option<&str>) -> Refusal {
+    let former = key.and_then(|key| identity.hosts().former_owner(key));
+    match former.is_some_and(|name| !nodes.is_empty() && nodes.iter().all(|node| node != name)) {
         true => Refusal::new(Reason::Removed, format!("this host was removed, as {} knows", identity.name)),
         false => Refusal::new(Reason::Unknown, format!("{} does not know this host", identity.name)),
     }

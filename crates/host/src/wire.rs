@@ -37,15 +37,14 @@ pub enum Request {
         name: String,
         host: Host,
     },
-    /// Somebody unknown has the password of a user of this host, who may administer clusters: from now on this host
-    /// belongs to the other hosts, under this name.
+    /// Somebody unknown has the password of a user of this host, who may administer clusters.
     Adopt {
         user: String,
         password: Secret,
-        trust: Trust,
-        name: String,
-        address: String,
+        meeting: Meeting,
     },
+    /// The known hosts have been united with others, under their authority.
+    Unite(Trust),
     /// What is the state of this host?
     Check {
         addresses: Vec<String>,
@@ -64,6 +63,8 @@ pub enum Request {
     PutCib(Secret),
     /// Set the property `cluster-name`, in the running cluster or in the stored CIB.
     NameCluster(String),
+    /// Whether the running Corosync has the settings of its file.
+    CheckLoaded,
     FetchSecrets,
     PutSecrets(Secrets),
     /// One step of giving the cluster a certificate for its quorum device.
@@ -105,6 +106,17 @@ pub enum Request {
     EndTurn {
         holder: String,
     },
+}
+
+/// A host that logs in, and what it calls the host that it logs in to.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Meeting {
+    pub caller: String,
+    /// The caller is in a cluster.
+    pub is_node: bool,
+    pub trust: Trust,
+    pub name: String,
+    pub address: String,
 }
 
 /// Files that are the same on all hosts.
@@ -238,8 +250,8 @@ impl Request {
     pub(crate) fn summary(&self) -> String {
         match self {
             Request::Enter { name, .. } => format!("let {name} in by an invitation"),
-            Request::Adopt { user, name, .. } => {
-                format!("join other hosts as {name}, by the password of {user}")
+            Request::Adopt { user, meeting, .. } => {
+                format!("trust {}, by the password of {user}", meeting.caller)
             }
             Request::Check { .. } => "say its state".to_owned(),
             Request::Hosts(_) => "compare known hosts".to_owned(),
@@ -253,11 +265,12 @@ impl fmt::Display for Request {
         f.write_str(match self {
             Request::Enter { .. } | Request::Adopt { .. } => "become one of the hosts",
             Request::Check { .. } => "look at the host",
-            Request::Hosts(_) => "tell the known hosts",
+            Request::Hosts(_) | Request::Unite(_) => "tell the known hosts",
             Request::Fetch => "read the cluster's files",
             Request::Put { file, .. } => return write!(f, "write {file}"),
             Request::PutCib(_) => "write cib.xml",
             Request::NameCluster(_) => "set the property cluster-name",
+            Request::CheckLoaded => "check that Corosync has loaded the file",
             Request::FetchSecrets => "read the secret parameters",
             Request::PutSecrets(_) => "write the secret parameters",
             Request::Certificate(CertificateJob::Remove) => "remove the quorum device's certificate",

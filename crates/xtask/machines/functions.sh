@@ -15,11 +15,11 @@ prepare() {
 
 install_systole() { apt-get -qq install ./target/dist/systole_*.deb ./target/dist/systole-pcs_*.deb "$@"; }
 
-# A plain file in the place of a watchdog, also after a reboot.
+# Plain files in the place of a watchdog, also after a reboot. The daemon takes only the one outside of /dev.
 fake_watchdog() {
-    echo 'f /dev/watchdog' >/etc/tmpfiles.d/watchdog.conf
     test ! -c /dev/watchdog
-    touch /dev/watchdog
+    printf 'f /dev/watchdog\nf /run/watchdog\n' >/etc/tmpfiles.d/watchdog.conf
+    touch /dev/watchdog /run/watchdog
 }
 
 # Forgets who this host was.

@@ -31,7 +31,12 @@ impl Command<'_> {
             given => address::own_for_links(given)?,
         };
         let address = addresses[0].clone();
-        let newcomer = Newcomer { name: name.clone(), addresses, ..Newcomer::default() };
+        let newcomer = Newcomer {
+            name: name.clone(),
+            addresses,
+            via: Some(invitation.address.clone()),
+            ..Newcomer::default()
+        };
         if identity.fingerprint() != invitation.fingerprint || !self.is_accepted()? {
             self.judge_self(&name)?;
             if self.dry_run {
@@ -70,7 +75,7 @@ impl Command<'_> {
     /// Adds a known host to the cluster of the others.
     pub fn add(&mut self, newcomer: &Newcomer, after: &After) -> Result<Plan> {
         let fleet = Fleet::open(self.places)?;
-        let (keeper, _) = self.find_cluster(&fleet, &newcomer.name)?;
+        let keeper = self.find_keeper(&fleet, &newcomer.name, newcomer.via.as_deref())?;
         let turn = self.take_turn(&fleet, &keeper, &newcomer.name)?;
         let shared = fetch(&fleet, &keeper)?;
         let old = text(&shared);
@@ -110,7 +115,7 @@ impl Command<'_> {
             )));
         }
         let fleet = Fleet::open(self.places)?;
-        let (keeper, _) = self.find_cluster(&fleet, name)?;
+        let keeper = self.find_keeper(&fleet, name, None)?;
         let turn = self.take_turn(&fleet, &keeper, &fleet.identity().name)?;
         let conf = text(&fetch(&fleet, &keeper)?);
         let hosts = names(&conf)?;

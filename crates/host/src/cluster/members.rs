@@ -14,6 +14,8 @@ use crate::wire::{File, Job, Request, Shared};
 pub struct Newcomer {
     pub name: String,
     pub addresses: Vec<String>,
+    /// A node of the cluster, by name or address, if that is not the cluster of this host.
+    pub via: Option<String>,
     /// Its watchdog and disks, where they differ from those of the other nodes.
     pub devices: SelfFencing,
 }

@@ -230,19 +230,22 @@ impl Command<'_> {
         if refused.is_empty() { Ok(()) } else { Err(Failure::Problems(refused)) }
     }
 
-    /// The first host that is a node of a cluster, other than `except`, and that cluster's nodes. All hosts find the
+    /// The first node that answers, other than `except`, of the cluster of host `via` or else of this one. All hosts find the
     /// same one, so it can keep the turn.
-    pub fn find_cluster(&mut self, fleet: &Fleet, except: &str) -> Result<(String, Vec<String>)> {
-        let mut hosts = fleet.identity().hosts().names();
-        // known hosts may be in other clusters, as a quorum device or a second site is
-        let own = crate::facts::nodes(self.places);
-        let is_own_meant = !own.is_empty() && fleet.identity().name != except;
-        hosts.retain(|host| host != except && (!is_own_meant || own.contains(host)));
+    fn find_keeper(&mut self, fleet: &Fleet, except: &str, via: Option<&str>) -> Result<String> {
+        let mut hosts = match via {
+            Some(via) => names(&text(&fetch(fleet, fleet.identity().hosts().find(via).unwrap_or(via))?))?,
+            None => crate::facts::nodes(self.places),
+        };
+        if hosts.is_empty() {
+            hosts = fleet.identity().hosts().names();
+        }
+        hosts.retain(|host| host != except);
         let mut troubles = Vec::new();
         for (host, answer) in fleet.ask_all(&hosts, &Request::Check { addresses: Vec::new() }) {
             match answer {
                 Ok(Answer::Facts(facts)) if facts.is_member() => {
-                    return Ok((host, facts.cluster.map(|cluster| cluster.nodes).unwrap_or_default()));
+                    return Ok(host);
                 }
                 Ok(_) => {}
                 Err(trouble) => troubles.push(Problem::new(&host, Weight::Fatal, trouble.to_string())),

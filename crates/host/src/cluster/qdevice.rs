@@ -45,12 +45,7 @@ impl Command<'_> {
 
     /// The known host with this name or address, if it can sign certificates.
     fn ready_server(&mut self, fleet: &Fleet, address: &str) -> Result<String> {
-        let known = fleet
-            .identity()
-            .hosts()
-            .members()
-            .find(|(name, host)| *name == address || host.address == address);
-        let server = known.map_or(address, |(name, _)| name).to_owned();
+        let server = fleet.identity().hosts().find(address).unwrap_or(address).to_owned();
         self.look(fleet, std::slice::from_ref(&server), Vec::new(), false)?;
         match fleet.ask(&server, &Request::Certificate(CertificateJob::ServerAuthority)) {
             Ok(_) => Ok(server),

@@ -39,7 +39,10 @@ impl Change {
     /// Writes the file, and reloads it.
     pub fn spread(&self, plan: &mut Plan) {
         self.write(plan);
-        members::reload(plan, &self.hosts(), &self.looked);
+        let running: Vec<String> =
+            self.hosts().into_iter().filter(|host| self.looked[host].corosync_runs).collect();
+        members::reload(plan, &running, &self.looked);
+        plan.then(&running, Request::CheckLoaded);
     }
 
     /// Running nodes that this one reaches only over links that are being removed.
@@ -111,7 +114,7 @@ impl Command<'_> {
 
     /// Renames a node of a stopped cluster, and its host among the known ones.
     pub fn rename_node(&mut self, old: &str, new: &str) -> Result<Plan> {
-        crate::operations::check_name(new).map_err(|refusal| refusal.text)?;
+        crate::operations::trust::check_name(new).map_err(|refusal| refusal.text)?;
         let plan = self.reconfigure(true, &|conf| conf.rename_member(old, new))?;
         if !self.dry_run {
             let fleet = Fleet::open(self.places)?;

@@ -62,6 +62,26 @@ impl TestHost {
         Identity::change(&self.places, |identity| identity.adopt(trust, self.name)).unwrap();
     }
 
+    fn set_nodes(&self, names: &[&str]) {
+        let nodes: String = names.iter().map(|name| format!("node {{\nring0_addr: {name}\n}}\n")).collect();
+        crate::files::replace(
+            &self.places.corosync_conf(),
+            format!("nodelist {{\n{nodes}}}\n").as_bytes(),
+            0o644,
+            None,
+        )
+        .unwrap();
+    }
+
+    /// What follows the right password.
+    fn log_in_to(&self, other: &TestHost, is_node: bool) {
+        let (caller, name, address) = (self.name.to_owned(), other.name.to_owned(), "127.0.0.1".to_owned());
+        let meeting = wire::Meeting { caller, is_node, trust: self.identity().trust, name, address };
+        let answer = operations::trust::meet(&other.places, meeting).unwrap();
+        Identity::change(&self.places, |identity| crate::enrol::take(identity, answer)).unwrap();
+        fleet::spread(&self.places).unwrap();
+    }
+
     fn ask(&self, host: &str, request: Request) -> Result<Answer, Trouble> {
         Fleet::open(&self.places).unwrap().ask(host, &request)
     }
@@ -91,13 +111,31 @@ fn an_invitation_makes_hosts_that_trust_each_other() {
 }
 
 #[test]
+fn a_login_never_parts_a_node_from_its_cluster() {
+    let all = ["a", "b", "c", "d", "e"].map(host);
+    let [a, b, c, d, outsider] = &all;
+    for (first, second) in [(a, b), (c, d)] {
+        second.join(&first.invite());
+        [first, second].iter().for_each(|node| node.set_nodes(&[first.name, second.name]));
+    }
+    outsider.log_in_to(a, false);
+    assert!(b.ask("a", Request::Fetch).is_ok() && outsider.ask("b", Request::Fetch).is_ok());
+    a.log_in_to(c, true);
+    for (one, other) in all.iter().flat_map(|one| all.iter().map(move |other| (one, other))) {
+        assert!(one.ask(other.name, Request::Fetch).is_ok(), "{} to {}", one.name, other.name);
+    }
+}
+
+#[test]
 fn a_removed_host_is_refused_at_once_and_everywhere() {
     let (a, b, c) = (host("a"), host("b"), host("c"));
     b.join(&a.invite());
     c.join(&a.invite());
     crate::cluster::forget(&a.places, "c").unwrap();
-    for other in ["a", "b"] {
-        assert_eq!(reason(c.ask(other, Request::Fetch)), Some(Reason::Removed), "{other}");
+    for (other, node, refusal) in [(&a, "a", Reason::Removed), (&b, "c", Reason::Unknown)] {
+        assert_eq!(reason(c.ask(other.name, Request::Fetch)), Some(Reason::Unknown), "there is no cluster");
+        other.set_nodes(&[node]);
+        assert_eq!(reason(c.ask(other.name, Request::Fetch)), Some(refusal), "with node {node}");
     }
 }
 

@@ -36,7 +36,7 @@ pub fn cluster(options: &Options, words: &[String]) -> Option<Result<ExitCode>> 
         ("enable" | "disable", names) => power::set_enabled(options, names, verb == "enable"),
         ("kill", []) => power::kill(),
         ("destroy", []) => power::destroy(options),
-        ("node", ["add", name, words @ ..]) => nodes::add(options, name, words),
+        ("node", ["add", name, words @ ..]) => nodes::add(options, None, name, words),
         ("node", ["remove" | "delete", names @ ..]) if !names.is_empty() => nodes::remove(options, names),
         ("sync", [] | ["corosync"]) => config::sync(options),
         ("reload", ["corosync"]) => config::reload(),
@@ -53,9 +53,7 @@ pub fn cluster(options: &Options, words: &[String]) -> Option<Result<ExitCode>> 
         ("rename", [name]) => reconfigure::rename(options, name),
         ("pcsd-status", names) => auth::status(names),
         ("uidgid", words) => uidgid::run(words),
-        ("node", ["add-outside", member, name, words @ ..]) => {
-            nodes::add_outside(options, member, name, words)
-        }
+        ("node", ["add-outside", member, name, words @ ..]) => nodes::add(options, Some(member), name, words),
         ("node", ["clear", name]) => nodes::clear(options, name),
         ("node", ["rename-corosync", old, new]) => nodes::rename_in_corosync(options, old, new),
         ("node", ["rename-cib", old, new]) => nodes::rename_in_cib(options, old, new),

@@ -11,8 +11,8 @@ use host::self_fencing::SelfFencing;
 use super::setup::after;
 use crate::words::{Options, Result};
 
-/// `cluster node add N [addr=A]…`.
-pub fn add(options: &Options, name: &str, words: &[&str]) -> Result<ExitCode> {
+/// `cluster node add N [addr=A]…`, and `add-outside MEMBER N …`.
+pub fn add(options: &Options, member: Option<&str>, name: &str, words: &[&str]) -> Result<ExitCode> {
     let (mut addresses, mut devices) = (Vec::new(), SelfFencing::default());
     devices.options.extend(options.flags.iter().filter(|flag| *flag == "--no-watchdog-validation").cloned());
     for word in words {
@@ -26,7 +26,7 @@ pub fn add(options: &Options, name: &str, words: &[&str]) -> Result<ExitCode> {
     if addresses.is_empty() {
         addresses.push(super::setup::known_address(&super::fleet()?, name)?);
     }
-    let newcomer = Newcomer { name: name.to_owned(), addresses, devices };
+    let newcomer = Newcomer { name: name.to_owned(), addresses, via: member.map(str::to_owned), devices };
     super::carry_out(options, |command| command.add(&newcomer, &after(options)))?;
     Ok(ExitCode::SUCCESS)
 }
@@ -50,21 +50,6 @@ pub fn remove(options: &Options, names: &[&str]) -> Result<ExitCode> {
         super::carry_out(options, |command| command.remove(name))?;
     }
     Ok(ExitCode::SUCCESS)
-}
-
-/// `cluster node add-outside MEMBER N …`.
-pub fn add_outside(options: &Options, member: &str, name: &str, words: &[&str]) -> Result<ExitCode> {
-    let fleet = super::fleet()?;
-    super::setup::known_address(&fleet, member)?;
-    let (_, nodes) = super::with_command(options, |command| command.find_cluster(&fleet, name))?;
-    if !nodes.iter().any(|node| node == member) {
-        return Err(format!(
-            "'{member}' is not a node of the cluster that this host knows: {}",
-            nodes.join(", ")
-        )
-        .into());
-    }
-    add(options, name, words)
 }
 
 /// `cluster node clear N`.

@@ -230,7 +230,8 @@ fn add(call: &Call, name: &str, mut addresses: Vec<String>) -> Done {
     if addresses.is_empty() {
         addresses.extend(fleet()?.identity().hosts().get(name).map(|host| host.address.clone()));
     }
-    let newcomer = Newcomer { name: name.to_owned(), addresses, ..Newcomer::default() };
+    let via = call.given.value("cluster-node").map(|member| without_user(member).to_owned());
+    let newcomer = Newcomer { name: name.to_owned(), addresses, via, ..Newcomer::default() };
     call.carry_out(|command| command.add(&newcomer, &After::ONLINE))
 }
 

@@ -1,0 +1,115 @@
+//! Hosts that come to trust each other, by an invitation or a password.
+
+use super::denied;
+use crate::fleet::{self, Fleet};
+use crate::hosts::Host;
+use crate::identity::{Identity, Trust};
+use crate::invitation::{Invalid, redeem};
+use crate::wire::{Answer, Meeting, Reason, Refusal, Reply, Request};
+use crate::{Places, Secret, facts, now, pam};
+
+pub fn enter(places: &Places, secret: &Secret, name: &str, host: Host) -> Reply {
+    check_name(name)?;
+    let hosts = Identity::load(places)?.trust.hosts;
+    if hosts.get(name).is_some_and(|known| known.key != host.key) {
+        return Err(denied(format!(
+            "another host is called {name} here. If that one was reinstalled, type 'systole host forget {name}' on a \
+             member first; else give this one a name of its own"
+        )));
+    }
+    redeem(places, secret, &host.key)?.map_err(|why| {
+        denied(match why {
+            Invalid::Unknown => "this invitation is not known here",
+            Invalid::Expired => {
+                "this invitation has expired: 'systole host invite' on a member prints a new one"
+            }
+            Invalid::Used => {
+                "this invitation was used by another host: 'systole host invite' on a member prints a new one"
+            }
+        })
+    })?;
+    admit(places, name, host)
+}
+
+/// Makes a host one of the known ones, here and on the others.
+fn admit(places: &Places, name: &str, host: Host) -> Reply {
+    let identity = Identity::change(places, |identity| {
+        identity.trust.hosts.add(name, host);
+        Ok(())
+    })?;
+    fleet::spread(places)?;
+    Ok(Answer::Trust(identity.trust))
+}
+
+pub fn log_in(user: &str, password: &Secret) -> Result<(), Refusal> {
+    if !pam::is_administrator(user) {
+        return Err(denied(format!("user {user} is not in the group haclient there")));
+    }
+    pam::check(user, password).map_err(|why| match pam::has_password(user) {
+        true => denied(format!("user or password is wrong ({why})")),
+        false => denied(format!("user {user} has no password there: 'passwd {user}' on that host sets one")),
+    })
+}
+
+/// After a login. Usually this host goes over to the caller's hosts, but a node is never parted from its cluster that way
+/// (rule 6.21.5).
+pub fn meet(places: &Places, meeting: Meeting) -> Reply {
+    let Meeting { caller, is_node, mut trust, name, address } = meeting;
+    check_name(&name).and(check_name(&caller))?;
+    let (own, nodes) = (Identity::load(places)?, facts::nodes(places));
+    let (is_same, is_alone) = (own.trust.authority == trust.authority, trust.hosts.names().len() == 1);
+    let is_member = nodes.contains(&own.name) && caller != own.name;
+    let caller_comes = match nodes.contains(&caller) {
+        // it was reinstalled
+        true => is_alone && !is_same && !own.others().is_empty(),
+        false => is_alone || is_same || !is_node,
+    };
+    let entry = trust.hosts.get(&caller).ok_or_else(|| denied(format!("{caller} does not know itself")))?;
+    let entry = Host { changed: now(), ..entry.clone() };
+    if is_member && caller_comes {
+        return admit(places, &caller, entry);
+    }
+    if is_same {
+        trust.hosts.merge(own.hosts());
+        trust.hosts.add(&caller, entry);
+    } else if is_member && !nodes.contains(&caller) {
+        unite(places, &mut trust, &nodes)?;
+    }
+    let identity = Identity::change(places, |identity| {
+        identity.adopt(trust, &name)?;
+        identity.settle(&name, &address)
+    })?;
+    Ok(Answer::Hosts(identity.trust.hosts))
+}
+
+/// Takes the hosts of this cluster along to those of another one.
+fn unite(places: &Places, trust: &mut Trust, nodes: &[String]) -> Result<(), Refusal> {
+    let fleet = Fleet::open(places)?;
+    for (name, host) in fleet.identity().hosts().members() {
+        if trust.hosts.get(name).is_some_and(|other| other.key != host.key) {
+            return Err(Refusal::new(Reason::Failed, format!("both clusters have a host called {name}")));
+        }
+        trust.hosts.add(name, host.clone());
+    }
+    for request in [Request::Check { addresses: Vec::new() }, Request::Unite(trust.clone())] {
+        let mut answers = fleet.ask_all(&fleet.identity().others(), &request).into_iter();
+        if let Some((node, Err(trouble))) =
+            answers.find(|(host, answer)| nodes.contains(host) && answer.is_err())
+        {
+            return Err(Refusal::new(
+                Reason::Failed,
+                format!("all nodes of its cluster must answer; {node}: {trouble}"),
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// Names stand in Corosync's configuration and in logs.
+pub fn check_name(name: &str) -> Result<(), Refusal> {
+    let is_fine = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
+    match !name.is_empty() && name.len() <= 255 && name.chars().all(is_fine) && !name.starts_with('-') {
+        true => Ok(()),
+        false => Err(denied(format!("{name:?} cannot be the name of a host"))),
+    }
+}
