@@ -1,6 +1,7 @@
 //! The services of the cluster on this host, by systemd.
 
 use std::process::Command;
+use std::time::{Duration, Instant};
 
 use crate::Places;
 use crate::wire::{Job, Reason, Refusal};
@@ -133,7 +134,7 @@ pub fn ensure_served() -> std::result::Result<(), String> {
 fn is_served() -> bool {
     let local = std::net::SocketAddr::from(([127, 0, 0, 1], crate::PORT));
     std::fs::symlink_metadata("/etc/systemd/system/multi-user.target.wants/systole-host.service").is_ok()
-        && std::net::TcpStream::connect_timeout(&local, std::time::Duration::from_secs(1)).is_ok()
+        && std::net::TcpStream::connect_timeout(&local, Duration::from_secs(1)).is_ok()
 }
 
 /// Only what is not so already: each change also asks the tools of init scripts, which takes seconds.
@@ -149,17 +150,18 @@ fn set_enabled(units: &[&str], enabled: bool) -> Result<()> {
     }
 }
 
+/// Corosync refuses while it forms a membership, so this tries for a minute.
 fn reload() -> Result<()> {
-    let output = Command::new("corosync-cfgtool").arg("-R").output();
-    let output = output.map_err(|error| failed(format!("corosync-cfgtool: {error}")))?;
-    if output.status.success() {
-        return Ok(());
+    let end = Instant::now() + Duration::from_secs(60);
+    loop {
+        match crate::program::output(&["corosync-cfgtool", "-R"]) {
+            Ok(_) => return Ok(()),
+            Err(error) if error.to_string().contains("TRY_AGAIN") && Instant::now() < end => {
+                std::thread::sleep(Duration::from_millis(200));
+            }
+            Err(error) => return Err(failed(format!("Corosync does not take the configuration: {error}"))),
+        }
     }
-    let said = [output.stdout, output.stderr].concat();
-    Err(failed(format!(
-        "Corosync does not take the configuration: {}",
-        String::from_utf8_lossy(&said).trim()
-    )))
 }
 
 fn systemctl(verb: &str, units: &[&str]) -> Result<()> {

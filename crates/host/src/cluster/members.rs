@@ -95,10 +95,15 @@ pub fn write(plan: &mut Plan, hosts: &[String], file: File, content: &Secret, lo
     );
 }
 
-/// The first of the hosts that runs Corosync reloads it for its whole membership.
+/// A reload reaches only the membership of the node that asks for it, so one node of each asks: nodes that have just been
+/// started, or have an old key, are by themselves.
 pub fn reload(plan: &mut Plan, hosts: &[String], looked: &Looked) {
-    if let Some(running) = hosts.iter().find(|host| looked[*host].corosync_runs) {
-        plan.then(std::slice::from_ref(running), Request::Run(Job::Reload));
+    let mut reached: Vec<&String> = Vec::new();
+    for host in hosts.iter().filter(|host| looked[*host].corosync_runs) {
+        if !reached.contains(&host) {
+            plan.then(std::slice::from_ref(host), Request::Run(Job::Reload));
+            reached.extend(looked[host].node.iter().flat_map(|node| &node.online));
+        }
     }
 }
 
@@ -137,7 +142,7 @@ mod tests {
     use std::collections::BTreeMap;
 
     use super::*;
-    use crate::facts::Facts;
+    use crate::facts::{Facts, NodeState};
 
     const CONF: &str = "nodelist {\n    node {\n        ring0_addr: 10.0.0.1\n        name: a\n        nodeid: 1\n    }\n}\n";
 
@@ -171,6 +176,20 @@ mod tests {
         assert_eq!(steps(&add(&newcomer, &conf, &shared, Vec::new(), &looked(CONF), &after)), written);
         let again = steps(&add(&newcomer, &conf, &shared, Vec::new(), &looked(&conf), &after));
         assert!(!again.contains(&written[2].to_owned()) && again.contains(&written[3].to_owned()));
+    }
+
+    #[test]
+    fn each_membership_is_reloaded_once() {
+        let hosts = ["a", "b", "c"].map(str::to_owned);
+        let sees = |online: &[String]| Facts {
+            corosync_runs: true,
+            node: Some(NodeState { online: online.to_vec(), ..NodeState::default() }),
+            ..Facts::default()
+        };
+        let looked = hosts.iter().cloned().zip([&hosts[..2], &hosts[..2], &hosts[2..]].map(sees)).collect();
+        let mut plan = Plan::default();
+        reload(&mut plan, &hosts, &looked);
+        assert_eq!(plan.steps.iter().map(|step| step.hosts.join(" ")).collect::<Vec<_>>(), ["a", "c"]);
     }
 
     #[test]

@@ -192,8 +192,7 @@ impl Command<'_> {
         if !secrets.is_empty() {
             plan.then(&hosts, Request::PutSecrets(secrets));
         }
-        // on each: a node with an old key is in a membership of its own
-        hosts.chunks(1).for_each(|host| members::reload(&mut plan, host, &change.looked));
+        members::reload(&mut plan, &hosts, &change.looked);
         if change.new.quorum_device().is_some() {
             plan.then(&uncertified, Request::Run(Job::StartDevice));
         }
