@@ -163,6 +163,7 @@ impl Course {
         let mut walker = Walker::new(graph);
         while let Some(action) = walker.next(&Limits::none()) {
             paper.perform(document, &action);
+            note_unfencing(document, &action, now);
             walker.finish(action.id, Outcome::Done);
             let before = triggers.remove(&action.id).unwrap_or_default();
             let inputs = before.iter().filter_map(|id| ends.get(id)).copied();
@@ -254,5 +255,19 @@ fn take_status(document: &mut Document, from: &Document) {
     }
     if let Some(new) = from.child(from.root(), "status") {
         document.import(root, None, from, new);
+    }
+}
+
+/// Records what a node was unfenced with, as the DC does; else every later plan would unfence it again.
+fn note_unfencing(document: &mut Document, action: &Action, now: Clock) {
+    let is_unfencing = action.fence_operation().is_some_and(|word| word.eq_ignore_ascii_case("on"));
+    let Some(node) = action.node.as_ref().filter(|_| is_unfencing) else { return };
+    let mut set =
+        |name: &str, value: &str| crate::simulation::set_transient(document, &node.name, name, value);
+    set("#node-unfenced", &now.timestamp().to_string());
+    for (attribute, meta) in [("#digests-all", "digests_all"), ("#digests-secure", "digests_secure")] {
+        if let Some(digests) = action.meta(meta) {
+            set(attribute, digests);
+        }
     }
 }
