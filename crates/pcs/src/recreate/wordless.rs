@@ -5,6 +5,9 @@ use std::collections::BTreeSet;
 use change::Configuration;
 use xml::Element;
 
+use crate::rule::{self, Keyword};
+use crate::rule_text;
+
 /// Elements, with the attributes beside `id` and the children that commands can give them. A child with `?` can be there once.
 const SAYABLE: &[(&str, &str, &str)] = &[
     ("primitive", "class provider type", "instance_attributes? meta_attributes? utilization? operations?"),
@@ -104,6 +107,15 @@ fn is_accepted(configuration: &Configuration, it: Element<'_>) -> bool {
         }
         "nvpair" => has("value"),
         "node" => it.attr("type") != Some("remote"),
+        "rule" if parent == "rsc_location" => rule::typed(&rule_text::words(configuration, it.id())).is_ok(),
+        "rule" if parent == "meta_attributes" => {
+            let is_of_operations =
+                it.parent().and_then(Element::parent).is_some_and(|section| section.name() == "op_defaults");
+            let all = [Keyword::Resource, Keyword::Operation, Keyword::Attribute];
+            let allowed = if is_of_operations { &all[..] } else { &all[..1] };
+            rule::parse(&rule_text::text(configuration, it.id()))
+                .is_ok_and(|rule| rule.problems(allowed).is_empty())
+        }
         "rule" => it.children().next().is_some(),
         "expression" => it.attr("value").is_none_or(|value| !value.contains([' ', '(', ')', '"'])),
         "date_expression" => it.attr("operation") != Some("in_range") || (has("start") && has("end")),
