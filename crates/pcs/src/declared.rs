@@ -195,6 +195,7 @@ const COMMANDS: &[(&str, &str)] = &[
     ("stonith show", "-f --full --hide-inactive --output-format"),
     ("stonith status", "-f --hide-inactive"),
     ("stonith update", "-f --force --wait --agent-validation"),
+    ("stonith update-scsi-devices", "--skip-offline"),
     ("tag", "-f --force --wait --output-format"),
     ("tag config", "-f --output-format"),
     ("tag update", "-f --force --wait --before --after"),

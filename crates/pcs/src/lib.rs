@@ -37,6 +37,7 @@ mod routes;
 mod rule;
 mod rule_text;
 mod sbd;
+mod scsi;
 mod show;
 mod stonith;
 pub mod syntax;

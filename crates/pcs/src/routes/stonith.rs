@@ -6,7 +6,9 @@ use super::resource::replaced;
 use crate::recreate::Part;
 use crate::resource::{self, Family};
 use crate::words::{Failure, Result};
-use crate::{Context, describe, failures, levels, live, machine, print_lines, sbd, show, stonith, strs};
+use crate::{
+    Context, describe, failures, levels, live, machine, print_lines, sbd, scsi, show, stonith, strs,
+};
 
 impl Context<'_> {
     pub(crate) fn stonith(&self, words: &[String]) -> Result<ExitCode> {
@@ -65,11 +67,7 @@ impl Context<'_> {
                 print_lines(&show::level_section(&self.configuration()?))?;
                 Ok(code)
             }
-            ["update-scsi-devices", _, _, ..] => Err(
-                "'pcs stonith update-scsi-devices' is not part of Systole yet: it changes devices without a restart of \
-                 what runs; 'pcs stonith update' changes them with one"
-                    .into(),
-            ),
+            ["update-scsi-devices", id, _, ..] => scsi::update(self, id, &words[2..]),
             _ => Err(Failure::words()),
         }
     }

@@ -190,3 +190,30 @@ fn bash_completes_words_ids_agents_and_parameters() {
         assert_eq!(host.run("bash script").out.trim(), offered, "{line}");
     }
 }
+
+#[test]
+fn fencing_gets_another_disk_while_services_run_on() {
+    let host = Host::start(CONFIGURATION);
+    let metadata = r#"<resource-agent name="fence_scsi"><actions><action name="on" on_target="1" automatic="1"/></actions></resource-agent>"#;
+    let calls = host.tools.path("calls");
+    host.tools
+        .write("fence_scsi", &format!("#!/bin/sh\nsort | xargs >>{}\necho '{metadata}'\n", calls.display()));
+    says(&run(&host, "install -D fence_scsi agents/sbin/fence_scsi"), 0, "");
+    says(
+        &run(
+            &host,
+            "SYSTOLE_AGENTS=$PWD/agents pcs stonith create d fence_scsi devices=/a pcmk_host_list=node1",
+        ),
+        0,
+        "",
+    );
+    says(&run(&host, "pcs property set stonith-enabled=true stop-all-resources=false --wait"), 0, "");
+    says(&run(&host, "pcs stonith update d devices=/a,/b --force --dry-run"), 0, "A restarts");
+    says(&run(&host, "pcs stonith update-scsi-devices d remove /a"), 1, "Cannot remove all devices");
+    says(
+        &run(&host, "pcs stonith update-scsi-devices d add /b && pcs status wait && cat calls"),
+        0,
+        "action=on devices=/a,/b",
+    );
+    assert!(!run(&host, "systole events").out.contains("stop A") && !host.cib().contains("maintenance"));
+}
