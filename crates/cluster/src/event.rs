@@ -104,6 +104,8 @@ pub enum EventKind {
     /// A resource operation ended (also those of recurring monitors whose result changed).
     OperationDone {
         node: String,
+        /// For a remote or guest node: the cluster node that holds its connection.
+        through: Option<String>,
         resource: String,
         action: String,
         interval: u64,

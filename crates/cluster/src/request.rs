@@ -123,6 +123,22 @@ impl Request {
         }
     }
 
+    /// Whether asking twice has the same effect as asking once.
+    #[must_use]
+    pub fn is_repeatable(&self) -> bool {
+        match self {
+            Request::UpdateAttribute(update) => {
+                !matches!(&update.action, AttributeAction::Set(value) if value.contains("++") || value.contains("+="))
+            }
+            Request::Query(_)
+            | Request::QueryAttribute { .. }
+            | Request::Status
+            | Request::Changes { .. }
+            | Request::WaitSettled => true,
+            _ => false,
+        }
+    }
+
     /// What is asked for, for the journal; nothing if it is no news, or if the event that follows names who asked.
     #[must_use]
     pub fn words(&self) -> Option<String> {

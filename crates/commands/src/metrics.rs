@@ -63,6 +63,7 @@ pub fn text(sources: &Sources<'_>) -> String {
     let mut page = Page::default();
     page.single("problems", "What is not as it should be, and nobody asked for.", sources.problems);
     nodes(&mut page, sources.status);
+    connections(&mut page, sources.status);
     resources(&mut page, sources.status);
     failures(&mut page, sources.fail_counts);
     operations(&mut page, sources.configuration, sources.history);
@@ -114,6 +115,20 @@ fn nodes(page: &mut Page, status: &Status) {
                 u8::from(is),
             );
         }
+    }
+}
+
+fn connections(page: &mut Page, status: &Status) {
+    let all: Vec<_> =
+        status.nodes.iter().filter_map(|node| Some((node, node.whereabouts.as_ref()?))).collect();
+    if !all.is_empty() {
+        page.metric("node_connection", "Whether a remote or guest node is connected, and where it is.");
+    }
+    for (node, it) in all {
+        let [through, launcher, host] =
+            [&it.connection, &it.launcher, &it.host].map(|name| name.as_deref().unwrap_or_default());
+        let labels = [("node", &*node.name), ("through", through), ("launcher", launcher), ("host", host)];
+        page.sample("node_connection", &labels, u8::from(node.online));
     }
 }
 

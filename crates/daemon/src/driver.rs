@@ -259,7 +259,7 @@ impl Driver {
     }
 
     fn step(&mut self, inputs: Vec<Input>) -> Option<Ending> {
-        let now = self.now();
+        let now = now_since(self.start);
         let mut outbox = Outbox::new();
         tracing::trace!(?inputs, "step");
         self.node.step_all(now, inputs, &mut outbox);
@@ -269,15 +269,6 @@ impl Driver {
             ending = self.perform(output).or(ending);
         }
         ending
-    }
-
-    fn now(&self) -> Now {
-        let epoch = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-        Now {
-            monotonic: u64::try_from(self.start.elapsed().as_millis()).unwrap_or(u64::MAX),
-            epoch_ms: i64::try_from(epoch.as_millis()).unwrap_or(i64::MAX),
-            offset: crate::zone::offset_at(i64::try_from(epoch.as_secs()).unwrap_or(i64::MAX)),
-        }
     }
 
     /// Passes an output on; the end of the node, if it is one.
@@ -330,5 +321,15 @@ impl Driver {
 
     fn save(&self, save: Save) {
         let _ = self.saves.send(save);
+    }
+}
+
+/// The present moment of a daemon that started at `start`.
+pub(crate) fn now_since(start: Instant) -> Now {
+    let epoch = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    Now {
+        monotonic: u64::try_from(start.elapsed().as_millis()).unwrap_or(u64::MAX),
+        epoch_ms: i64::try_from(epoch.as_millis()).unwrap_or(i64::MAX),
+        offset: crate::zone::offset_at(i64::try_from(epoch.as_secs()).unwrap_or(i64::MAX)),
     }
 }

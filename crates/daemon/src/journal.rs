@@ -6,7 +6,7 @@ use std::time::SystemTime;
 
 use api::{Event, PlanTimes, Severity};
 use cluster::{Asker, EventKind, Sight};
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 use view::plain::plain;
 
 /// Entries that are kept for late readers.
@@ -17,6 +17,7 @@ pub(crate) struct Journal {
     node: String,
     entries: Mutex<VecDeque<Arc<Entry>>>,
     newest: watch::Sender<u64>,
+    new_reader: Notify,
     plans: Mutex<PlanClock>,
 }
 
@@ -123,6 +124,7 @@ impl Journal {
             node: node.to_owned(),
             entries: Mutex::default(),
             newest: watch::Sender::new(0),
+            new_reader: Notify::new(),
             plans: Mutex::default(),
         }
     }
@@ -133,7 +135,20 @@ impl Journal {
 
     /// Number of the newest entry; changes when one is added.
     pub(crate) fn watch(&self) -> watch::Receiver<u64> {
+        self.new_reader.notify_one();
         self.newest.subscribe()
+    }
+
+    /// Waits until somebody follows the journal.
+    pub(crate) async fn followed(&self) {
+        while self.newest.is_closed() {
+            self.new_reader.notified().await;
+        }
+    }
+
+    /// Waits until nobody does.
+    pub(crate) async fn unfollowed(&self) {
+        self.newest.closed().await;
     }
 
     pub(crate) fn newest(&self) -> u64 {
@@ -188,6 +203,17 @@ impl Journal {
         self.plans.lock().unwrap_or_else(std::sync::PoisonError::into_inner).times
     }
 
+    /// Adds the entry of a remote host that the cluster's CIB has changed.
+    pub(crate) fn cib_changed(&self) {
+        self.add(
+            Severity::Debug,
+            Severity::Debug,
+            "cib",
+            Content::Text("the CIB changed".to_owned()),
+            now_ms(),
+        );
+    }
+
     /// Adds an entry of the node.
     pub(crate) fn node(&self, event: cluster::Event) {
         let at = u64::try_from(event.at).unwrap_or(0);
@@ -202,7 +228,7 @@ impl Journal {
     fn is_routine_elsewhere(&self, kind: &EventKind, severity: Severity) -> bool {
         let node = match kind {
             EventKind::ActionStarted { node, .. } => node.as_deref(),
-            EventKind::OperationDone { node, .. } => Some(node.as_str()),
+            EventKind::OperationDone { node, through, .. } => Some(through.as_deref().unwrap_or(node)),
             _ => None,
         };
         severity == Severity::Info && node.is_some_and(|node| node != self.node)
@@ -327,6 +353,7 @@ fn words(kind: &EventKind) -> String {
 fn operation(kind: &EventKind) -> String {
     let EventKind::OperationDone {
         node,
+        through,
         resource,
         action,
         interval,
@@ -342,7 +369,8 @@ fn operation(kind: &EventKind) -> String {
     let every =
         if *interval > 0 { format!(" (every {} s)", *interval as f64 / 1000.0) } else { String::new() };
     let verb = if action == "monitor" && *interval == 0 { "probe" } else { action };
-    let mut text = format!("{verb} {resource} on {node}{every}: ");
+    let through = through.as_ref().map(|name| format!(" through {name}")).unwrap_or_default();
+    let mut text = format!("{verb} {resource} on {node}{through}{every}: ");
     let result = result_word(*exit_code);
     match (failed, status.as_str()) {
         (true, "Done") => text.push_str(&format!("failed, {result} (exit code {exit_code})")),
@@ -441,6 +469,7 @@ mod tests {
     fn an_event_has_words_and_data() {
         let kind = EventKind::OperationDone {
             node: "node2".into(),
+            through: None,
             resource: "WEB".into(),
             action: "monitor".into(),
             interval: 10_000,

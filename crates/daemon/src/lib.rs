@@ -27,6 +27,7 @@ mod program;
 mod pulse;
 mod records;
 mod remote;
+mod remoted;
 mod setup;
 mod shutdown;
 mod silences;
@@ -45,6 +46,7 @@ pub use end::{cut_power, processes};
 pub use messaging::Choice;
 pub use paths::Paths;
 pub use program::{again as program_again, program};
+pub use remoted::{RemoteConfig, run_remote};
 pub use setup::run;
 pub use supervisor::{Supervision, watch_supervisor};
 pub use watchdog::{OWN_DEVICE, assignments, sbd, starve as starve_watchdog};
@@ -111,6 +113,9 @@ pub enum DaemonError {
     /// No connection to the other nodes.
     #[error(transparent)]
     Messaging(#[from] messaging::OpenError),
+    /// The remote daemon cannot open its port.
+    #[error("cannot listen for the cluster: {0}")]
+    Listen(String),
     /// The socket's path is too long for the kernel.
     #[error("{path} is too long for a socket (at most 107 bytes): choose a shorter state directory")]
     SocketPath {

@@ -33,7 +33,7 @@ pub(crate) const STATE_VARIABLE: &str = "SYSTOLE_STATE_DIR";
 const EXECUTOR: &str = "pacemaker-execd";
 
 /// Exit code of a daemon that must not be started again (rule 4.38.3).
-const STAY_DOWN: i32 = 100;
+pub(crate) const STAY_DOWN: i32 = 100;
 
 /// Longest path of a Unix socket.
 const MAX_SOCKET_PATH: usize = 107;
@@ -101,7 +101,7 @@ pub fn run(config: DaemonConfig) -> Result<i32, DaemonError> {
 }
 
 /// Directories, own agents, tools' names, process id.
-fn prepare(paths: &Paths) -> Result<(), DaemonError> {
+pub(crate) fn prepare(paths: &Paths) -> Result<(), DaemonError> {
     if paths.socket.as_os_str().len() > MAX_SOCKET_PATH {
         return Err(DaemonError::SocketPath { path: paths.socket.clone() });
     }
@@ -141,7 +141,7 @@ fn link_tools(directory: &Path) -> io::Result<()> {
     Ok(())
 }
 
-fn log_to(log: &Log) -> Result<(), DaemonError> {
+pub(crate) fn log_to(log: &Log) -> Result<(), DaemonError> {
     let filter = || {
         tracing_subscriber::EnvFilter::try_from_env("SYSTOLE_LOG")
             .unwrap_or_else(|_| tracing_subscriber::EnvFilter::new(level(crate::host_setting("debug"))))
@@ -247,7 +247,7 @@ async fn serve(
         start,
         problems,
         evicted: pacemaker.evicted(),
-        engine: engine.clone(),
+        engine: Some(engine.clone()),
     };
     let listener = api::listen(&paths.socket)
         .map_err(|source| DaemonError::File { path: paths.socket.clone(), source })?;
@@ -363,7 +363,7 @@ fn random<const LENGTH: usize>() -> [u8; LENGTH] {
 }
 
 /// A random UUID (version 4).
-fn uuid() -> String {
+pub(crate) fn uuid() -> String {
     let mut bytes: [u8; 16] = random();
     bytes[6] = bytes[6] & 0x0f | 0x40;
     bytes[8] = bytes[8] & 0x3f | 0x80;
@@ -398,7 +398,7 @@ fn logging(log: &Log, given: impl Fn(&str) -> Option<String>) -> Vec<(&'static s
 }
 
 /// Agents and what they find in their environment (rule 4.13.1).
-fn surroundings(paths: &Paths, log: &Log) -> Agents {
+pub(crate) fn surroundings(paths: &Paths, log: &Log) -> Agents {
     let mut search = match paths.shared {
         true => SearchPath::for_shared_machine(&paths.agents),
         false => SearchPath::with_own(&paths.agents),
@@ -544,7 +544,7 @@ fn take_plan(plans: &mut PlanInputs, input: PlanInput, journal: &Journal) {
 }
 
 /// SIGTERM and SIGINT: leave; a second one: at once (rule 4.34.3).
-async fn forward_signals(commands: mpsc::Sender<Command>) {
+pub(crate) async fn forward_signals(commands: mpsc::Sender<Command>) {
     let (Ok(mut term), Ok(mut int)) = (signal(SignalKind::terminate()), signal(SignalKind::interrupt()))
     else {
         tracing::error!("signals cannot be received; end this daemon through its API");

@@ -1,79 +1,98 @@
-//! Simulated remote hosts: the other end of the production connection, with services, power and a network that can be cut.
+//! Simulated remote hosts and guests: the production daemon's state machine, with services, power and a network.
 
-use std::collections::BTreeMap;
+mod network;
 
-use cluster::remote::frame::Reader;
-use cluster::remote::message::{Answer, Command, Notice, Registered, Reply, Run, RunResult, VERSION};
-use cluster::remote::{LinkEnd, LinkEvent, LinkId, LinkOrder, Proxy, Records};
-use cluster::{Input, NodeId};
+use cluster::remote::server::{Effect, Server};
+use cluster::remote::{LinkEnd, LinkEvent, LinkOrder};
+use cluster::{AgentRun, ExecutionStatus, Leftover, Now, OperationId, OperationResult};
 
 use crate::world::World;
-
-/// Milliseconds that anything takes from one host to another: always the same, so nothing overtakes.
-const WAY: u64 = 1;
+use network::Network;
 
 /// A host that runs services for the cluster.
 #[derive(Clone, Debug, Default)]
 pub struct RemoteHost {
-    /// Its executor runs.
     pub powered: bool,
     /// Nothing gets to it, and nothing from it.
     pub cut: bool,
+    /// Milliseconds that packets take more, in each direction.
+    pub delay: u64,
+    pub has_wrong_key: bool,
     /// Resources that are really active here.
     pub active: Vec<String>,
+    pub promoted: Vec<String>,
     /// How many services were started here.
     pub starts: usize,
-    /// When its executor was started.
-    since: u64,
+    /// Of a guest: it has power while this resource is active on a cluster node.
+    launcher: Option<String>,
     /// When power comes back by itself.
     returns_at: Option<u64>,
-    links: BTreeMap<(NodeId, LinkId), Reader>,
+    daemon: Option<Server>,
+    /// The daemon has asked to leave.
+    is_leaving: bool,
+    network: Network,
     processes: Vec<Process>,
-    calls: i64,
 }
 
 #[derive(Clone, Debug)]
 struct Process {
     ends_at: u64,
     began: u64,
-    call: i64,
-    run: Run,
+    run: AgentRun,
+    status: ExecutionStatus,
     code: i32,
 }
 
+/// What happens next on a remote host.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Next {
+    PowerOff,
+    PowerOn,
+    Packet,
+    Process(usize),
+    Deadline,
+}
+
 impl World {
-    /// Adds a remote host whose executor runs and has the right key. Its name is its address.
+    /// Adds a remote host whose daemon runs and has the right key. Its name is its address.
     pub fn add_remote(&mut self, name: &str) {
-        let host = RemoteHost { powered: true, since: self.time, ..RemoteHost::default() };
-        self.remotes.insert(name.to_owned(), host);
+        self.remotes.entry(name.to_owned()).or_default().start_daemon(self.time);
     }
 
-    /// Cuts the power of a remote host: nobody is told.
+    /// Adds a guest, which runs while the resource `launcher` does.
+    pub fn add_guest(&mut self, name: &str, launcher: &str) {
+        self.remotes.entry(name.to_owned()).or_default().launcher = Some(launcher.to_owned());
+    }
+
+    /// Cuts the power of a remote host: its connections stay half open.
     pub fn power_off_remote(&mut self, name: &str) {
         let Some(host) = self.remotes.get_mut(name) else { return };
-        *host = RemoteHost { starts: host.starts, cut: host.cut, ..RemoteHost::default() };
+        (host.powered, host.daemon, host.returns_at) = (false, None, None);
+        (host.active, host.promoted, host.processes) = Default::default();
+        host.network.forget();
         self.note(name, "power off");
     }
 
-    /// Gives it back; its executor starts at once.
+    /// Gives it back, and starts the daemon unless it runs.
     pub fn power_on_remote(&mut self, name: &str) {
-        let now = self.time;
-        let Some(host) = self.remotes.get_mut(name) else { return };
-        (host.powered, host.since, host.returns_at) = (true, now, None);
+        let Some(host) = self.remotes.get_mut(name).filter(|host| host.daemon.is_none()) else { return };
+        host.start_daemon(self.time);
         self.note(name, "power on");
     }
 
-    /// Ends the remote host's executor; services go on. Connections end with it.
+    /// Kills the remote host's daemon, which is started again at once. Services and running agents go on.
     pub fn crash_remote(&mut self, name: &str) {
-        let now = self.time;
-        let Some(host) = self.remotes.get_mut(name) else { return };
-        host.since = now;
-        host.processes.clear();
-        let links: Vec<(NodeId, LinkId)> = std::mem::take(&mut host.links).into_keys().collect();
+        self.end_remote_daemon(name);
+        let Some(host) = self.remotes.get_mut(name).filter(|host| host.powered) else { return };
+        host.start_daemon(self.time);
         self.note(name, "executor restarts");
-        for (node, link) in links {
-            let end = LinkEnd::Lost("closed".to_owned());
-            self.tell_link(node, link, LinkEvent::Closed(end));
+    }
+
+    fn end_remote_daemon(&mut self, name: &str) {
+        let Some(host) = self.remotes.get_mut(name).filter(|host| host.daemon.is_some()) else { return };
+        host.daemon = None;
+        for link in host.network.forget() {
+            self.order_remote_link(name, link, LinkOrder::Close);
         }
     }
 
@@ -85,9 +104,20 @@ impl World {
         }
     }
 
-    /// Has the daemon of a remote host ask to leave.
+    /// Stops the daemon of a remote host in an orderly way. [`World::power_on_remote`] starts it again.
     pub fn leave_remote(&mut self, name: &str) {
-        self.say(name, Answer::Notice(Notice::Proxy(Proxy::ShutdownRequest)));
+        let Some(host) = self.remotes.get_mut(name) else { return };
+        host.is_leaving = true;
+        self.step_remote(name, Server::shut_down);
+    }
+
+    /// Another cluster with the same key connects to a remote host, and leaves again.
+    pub fn claim_remote(&mut self, name: &str) {
+        let Some(link) = self.remotes.get_mut(name).map(|host| host.network.accept()) else { return };
+        self.note(name, "another cluster connects");
+        for event in [LinkEvent::Open, LinkEvent::Closed(LinkEnd::Lost(String::new()))] {
+            self.step_remote(name, |server, now, out| server.link(link, event, now, out));
+        }
     }
 
     /// What a fence device does to a remote host; false if there is none of this name.
@@ -107,97 +137,65 @@ impl World {
 
     /// When something happens on a remote host.
     pub(crate) fn next_on_remotes(&self) -> Option<u64> {
-        let of = |host: &RemoteHost| {
-            host.processes.iter().map(|process| process.ends_at).chain(host.returns_at).min()
-        };
-        self.remotes.values().filter_map(of).min()
+        self.remotes.values().filter_map(|host| Some(self.next_on(host)?.0.max(self.time))).min()
+    }
+
+    fn next_on(&self, host: &RemoteHost) -> Option<(u64, Next)> {
+        let is_launched = host.launcher.as_ref().map(|launcher| !self.active_on(launcher).is_empty());
+        if is_launched == Some(!host.powered) {
+            return Some((self.time, if host.powered { Next::PowerOff } else { Next::PowerOn }));
+        }
+        let timers = [
+            (host.returns_at, Next::PowerOn),
+            (host.network.next_due().filter(|_| host.powered && !host.cut), Next::Packet),
+            (host.daemon.as_ref().and_then(Server::next_deadline), Next::Deadline),
+        ];
+        let processes = host.processes.iter().enumerate().map(|(at, one)| (one.ends_at, Next::Process(at)));
+        timers.into_iter().filter_map(|(at, next)| Some((at?, next))).chain(processes).min()
     }
 
     /// Lets the next thing happen on a remote host, if one is due.
     pub(crate) fn advance_remotes(&mut self) -> bool {
-        let now = self.time;
-        let due = |host: &RemoteHost| {
-            host.returns_at.is_some_and(|at| at <= now) || host.processes.iter().any(|one| one.ends_at <= now)
-        };
-        let Some(name) = self.remotes.iter().find(|(_, host)| due(host)).map(|(name, _)| name.clone()) else {
-            return false;
-        };
-        let Some(host) = self.remotes.get_mut(&name) else { return false };
-        if host.returns_at.is_some_and(|at| at <= now) {
-            self.power_on_remote(&name);
-        } else if let Some(at) = host.processes.iter().position(|process| process.ends_at <= now) {
-            let process = host.processes.remove(at);
-            let result = host.end(process, now);
-            self.say(&name, Answer::Notice(Notice::Result(result)));
+        let due = |host| self.next_on(host).filter(|(at, _)| *at <= self.time);
+        let found = self.remotes.iter().find_map(|(name, host)| Some((due(host)?.1, name.clone())));
+        let Some((next, name)) = found else { return false };
+        match next {
+            Next::PowerOff => self.power_off_remote(&name),
+            Next::PowerOn => self.power_on_remote(&name),
+            Next::Packet => self.deliver_packet(&name),
+            Next::Deadline => self.step_remote(&name, Server::deadline),
+            Next::Process(at) => {
+                let Some(result) = self.remotes.get_mut(&name).map(|host| host.end(at)) else { return false };
+                self.step_remote(&name, |server, now, out| server.done(result, now, out));
+            }
         }
         true
     }
 
-    /// What a cluster node wants of a link.
-    pub(crate) fn order_link(&mut self, node: NodeId, link: LinkId, order: LinkOrder) {
-        match order {
-            LinkOrder::Open { host, .. } => self.open_link(node, link, &host),
-            LinkOrder::Send(records) => self.hear(node, link, &records),
-            LinkOrder::Close => {
-                self.remotes.values_mut().for_each(|host| drop(host.links.remove(&(node, link))));
+    /// Gives the daemon of a remote host an input, and performs the effects.
+    fn step_remote(&mut self, name: &str, input: impl FnOnce(&mut Server, Now, &mut Vec<Effect>)) {
+        let Some(daemon) = self.remotes.get_mut(name).and_then(|host| host.daemon.as_mut()) else { return };
+        let mut effects = Vec::new();
+        input(daemon, Now { monotonic: self.time, ..Now::default() }, &mut effects);
+        for effect in effects {
+            match effect {
+                Effect::Link(link, order) => self.order_remote_link(name, link, order),
+                Effect::Run(run) => self.begin(name, run),
+                Effect::Cancel(id) => {
+                    let processes =
+                        self.remotes.get_mut(name).into_iter().flat_map(|host| &mut host.processes);
+                    for process in processes.filter(|process| process.run.id == id) {
+                        (process.ends_at, process.status, process.code) =
+                            (self.time, ExecutionStatus::Cancelled, 1);
+                    }
+                }
+                Effect::Exit(_) => self.end_remote_daemon(name),
+                Effect::Tool(_) | Effect::Disconnected(_) | Effect::CheckWatchdog(_) | Effect::Log(_) => {}
             }
         }
     }
 
-    fn open_link(&mut self, node: NodeId, link: LinkId, name: &str) {
-        let host = self.remotes.get_mut(name).filter(|host| host.powered && !host.cut);
-        let Some(host) = host else {
-            let end = LinkEnd::Lost(format!("{name} does not answer"));
-            return self.tell_link(node, link, LinkEvent::Closed(end));
-        };
-        // numbers begin anew with each run of a node's daemon
-        host.links.remove(&(node, link));
-        let others: Vec<(NodeId, LinkId)> = host.links.keys().copied().collect();
-        host.links.insert((node, link), Reader::default());
-        self.tell_link(node, link, LinkEvent::Open);
-        for (other, link) in others {
-            self.answer(other, link, &Answer::Notice(Notice::NewClient));
-        }
-    }
-
-    fn hear(&mut self, node: NodeId, link: LinkId, records: &Records) {
-        let found = self.remotes.iter_mut().find(|(_, host)| host.links.contains_key(&(node, link)));
-        let Some((name, host)) = found.filter(|(_, host)| !host.cut) else { return };
-        let name = name.clone();
-        let Some(reader) = host.links.get_mut(&(node, link)) else { return };
-        reader.take(&records.header);
-        reader.take(&records.payload);
-        while let Some(host) = self.remotes.get_mut(&name)
-            && let Some(text) =
-                host.links.get_mut(&(node, link)).and_then(|reader| reader.next_message().ok()?)
-        {
-            let (number, command) = Command::read(&text).expect("a node sends what the executor reads");
-            if let Some(reply) = self.obey(&name, command) {
-                self.answer(node, link, &Answer::Reply { to: number, reply });
-            }
-        }
-    }
-
-    /// Carries out a request; what it is answered with, if it is.
-    fn obey(&mut self, name: &str, command: Command) -> Option<Reply> {
-        let mut reply = Reply::default();
-        match command {
-            Command::Register { client, .. } => {
-                let since = self.remotes.get(name).map_or(0, |host| host.since);
-                let uptime = Some((self.time - since) / 1000);
-                reply.registered =
-                    Some(Registered { client, version: VERSION.to_owned(), uptime, start_state: None });
-            }
-            Command::Execute(run) => reply.code = self.begin(name, run),
-            Command::Poke => self.say(name, Answer::Notice(Notice::Poked)),
-            Command::Check { .. } => return None,
-            Command::Info { .. } => reply.code = -19,
-            _ => {}
-        }
-        Some(reply)
-    }
-
-    fn begin(&mut self, name: &str, run: Run) -> i64 {
+    fn begin(&mut self, name: &str, run: AgentRun) {
         let fixed = self.agents.durations.get(&format!("{}:{}", run.resource, run.action)).copied();
         let duration = fixed.unwrap_or_else(|| self.ordinary_duration());
         let keys =
@@ -210,12 +208,14 @@ impl World {
             let texts: Vec<String> = texts.collect();
             self.violations.extend(texts);
         }
-        let now = self.time;
-        let Some(host) = self.remotes.get_mut(name) else { return -1 };
-        host.calls += 1;
-        let call = host.calls;
-        host.processes.push(Process { ends_at: now + duration, began: now, call, run, code });
-        call
+        let Some(host) = self.remotes.get_mut(name) else { return };
+        let (status, code) = if duration > run.timeout {
+            (ExecutionStatus::TimedOut, 1)
+        } else {
+            (ExecutionStatus::Done, code)
+        };
+        let ends_at = self.time + duration.min(run.timeout);
+        host.processes.push(Process { ends_at, began: self.time, run, status, code });
     }
 
     /// Where a resource is really active, on hosts of both kinds.
@@ -224,48 +224,44 @@ impl World {
         let remote = self.remotes.iter().filter(|(_, host)| host.active.iter().any(|one| one == resource));
         self.active_on(resource).into_iter().chain(remote.map(|(name, _)| name.clone())).collect()
     }
-
-    /// The cluster nodes that are connected to a remote host.
-    #[must_use]
-    pub fn connected_to(&self, name: &str) -> Vec<String> {
-        let links = self.remotes.get(name).into_iter().flat_map(|host| host.links.keys());
-        links.filter_map(|(node, _)| self.hosts.get(node)).map(|host| host.name.clone()).collect()
-    }
-
-    /// Something that all who are connected to a remote host are told.
-    fn say(&mut self, name: &str, answer: Answer) {
-        let links = self.remotes.get(name).into_iter().flat_map(|host| host.links.keys().copied());
-        for (node, link) in links.collect::<Vec<_>>() {
-            self.answer(node, link, &answer);
-        }
-    }
-
-    fn answer(&mut self, node: NodeId, link: LinkId, answer: &Answer) {
-        let connected = |host: &RemoteHost| host.links.contains_key(&(node, link)) && !host.cut;
-        if self.remotes.values().any(connected) {
-            let Records { header, payload } = Records::new(1, &answer.to_xml());
-            self.tell_link(node, link, LinkEvent::Received([header, payload].concat()));
-        }
-    }
-
-    fn tell_link(&mut self, node: NodeId, link: LinkId, event: LinkEvent) {
-        self.after(node, WAY, Input::Remote { link, event });
-    }
 }
 
 impl RemoteHost {
-    fn end(&mut self, process: Process, now: u64) -> RunResult {
-        let Process { began, call, run, mut code, .. } = process;
+    /// Whether its daemon runs and accepts connections.
+    #[must_use]
+    pub fn is_listening(&self) -> bool {
+        self.daemon.is_some() && !self.is_leaving
+    }
+
+    fn start_daemon(&mut self, now: u64) {
+        let leftover = |(number, Process { run, began, .. }): (u64, &mut Process)| {
+            run.id = OperationId(number);
+            let remaining = (*began + run.timeout).saturating_sub(now);
+            Leftover { id: run.id, resource: run.resource.clone(), action: run.action.clone(), remaining }
+        };
+        let leftovers = (1..).zip(&mut self.processes).map(leftover).collect();
+        self.daemon = Some(Server::new(None, leftovers, Now { monotonic: now, ..Now::default() }));
+        (self.powered, self.is_leaving, self.returns_at) = (true, false, None);
+    }
+
+    fn end(&mut self, process: usize) -> OperationResult {
+        let Process { began, ends_at, run, status, mut code } = self.processes.remove(process);
         let is_active = self.active.contains(&run.resource);
+        if !is_active || code == 0 && matches!(&*run.action, "stop" | "demote") {
+            self.promoted.retain(|one| *one != run.resource);
+        }
         match run.action.as_str() {
-            "start" if code == 0 && !is_active => {
+            _ if code != 0 => {}
+            "start" if !is_active => {
                 self.starts += 1;
-                self.active.push(run.resource.clone());
+                self.active.push(run.resource);
             }
-            "stop" if code == 0 => self.active.retain(|one| *one != run.resource),
-            "monitor" if code == 0 && !is_active => code = 7,
+            "stop" => self.active.retain(|one| *one != run.resource),
+            "promote" if is_active => self.promoted.push(run.resource),
+            "monitor" if !is_active => code = 7,
+            "monitor" if self.promoted.contains(&run.resource) => code = 8,
             _ => {}
         }
-        RunResult { call, run, exit_code: code, status: 0, executed: now - began, ..RunResult::default() }
+        OperationResult { executed: ends_at - began, ..OperationResult::plain(run.id, status, code, "") }
     }
 }

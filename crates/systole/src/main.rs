@@ -21,6 +21,7 @@ mod live;
 mod maintenance;
 mod metrics;
 mod node;
+mod remote;
 mod schemas;
 mod simulate;
 mod status;
@@ -52,6 +53,8 @@ struct Arguments {
 enum Command {
     /// Run a node of the cluster
     Daemon(node::Arguments),
+    /// Run resources for a cluster that this host is not a member of
+    Remote(remote::Arguments),
     /// Make and change the embedded bus of a cluster on one machine
     #[command(subcommand)]
     #[command(after_help = "Examples:\n  systole bus create /tmp/bus trial node1 node2")]
@@ -158,6 +161,10 @@ fn main() -> ExitCode {
     // `systole pcs --help` is pcs's help, so classic names are taken before the options are read
     let (name, rest) = match words.get(1) {
         _ if is_classic(name) => (name, words.get(1..).unwrap_or_default()),
+        // shipped agents call the running file, whatever its name
+        second if remote::NAMES.contains(&name) && second.is_none_or(|word| word != "internal") => {
+            ("remote", words.get(1..).unwrap_or_default())
+        }
         Some(second) => (second.as_str(), &words[2..]),
         None => ("", &[][..]),
     };
@@ -176,6 +183,7 @@ fn own(name: &str, rest: &[String]) -> ExitCode {
     };
     match arguments.command {
         Command::Daemon(arguments) => node::run(arguments),
+        Command::Remote(arguments) => remote::run(arguments),
         Command::Bus(command) => run_bus(&command),
         Command::Cluster(command) => cluster::run(command),
         Command::Host(arguments) => host_service::run(arguments),

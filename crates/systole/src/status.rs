@@ -100,6 +100,11 @@ fn show(sections: &Sections, as_json: bool) -> Result<Glance, Problem> {
     for problem in glance.complaints() {
         println!("\nWARNING: {problem}");
     }
+    let remote = view::status::remote::lines(&outlook.status);
+    if !remote.is_empty() {
+        println!("\nRemote and guest nodes:");
+        remote.iter().for_each(|line| println!("  * {}", view::plain::plain(line)));
+    }
     let left_alone = crate::maintenance::lines(&configuration);
     if !left_alone.is_empty() {
         println!("\nMaintenance:");

@@ -85,7 +85,7 @@ impl Node {
                 self.members.set_load(from, load);
             }
             Body::GuestFenced { name, at } => self.note_node_down(&name, at),
-            Body::RemoteUp(up) => self.on_remote_up(&up, out),
+            Body::RemoteUp(up) => self.on_remote_up(from, &up, out),
             Body::RemoteDown { name } => self.on_remote_down(&name, out),
             Body::RemoteMaintenance { nodes } => self.on_remote_maintenance(&nodes),
         }
@@ -528,6 +528,7 @@ impl Node {
             .into_iter()
             .find(|it| entry.key.strip_suffix("_0").is_some_and(|key| key.ends_with(it)));
         let kind = EventKind::OperationDone {
+            through: matches!(result.node, AnyNode::Remote(_)).then(|| self.name_of(result.executor)),
             node: self.name_of_any(&result.node),
             resource: result.resource.clone(),
             action: reload.unwrap_or(&entry.operation).to_owned(),

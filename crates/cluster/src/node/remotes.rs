@@ -15,14 +15,16 @@ use crate::event::Severity;
 use crate::executor::Executor;
 use crate::history::InFlightKey;
 use crate::interface::{Outbox, Output};
-use crate::membership::AnyNode;
+use crate::membership::{AnyNode, NodeId};
 use crate::message::{Body, RemoteUp, Task};
 use crate::operation::{AgentRun, ExecutionStatus, OperationId, OperationResult};
 use crate::remote::host::{self, Effect, Host};
 use crate::remote::message::Registered;
 use crate::remote::{LinkEvent, LinkId};
 use crate::replica::node_state_path;
+use crate::request::RunningOperation;
 use crate::text::{Fragment, as_id};
+use crate::time::Now;
 
 /// By how much moments of two hosts may differ that are one, in seconds (rule 4.73.6).
 const TOLERANCE: i64 = 20;
@@ -53,6 +55,14 @@ impl Remotes {
         self.all.values().filter_map(of).min()
     }
 
+    /// The operations that run on a remote node now, and the number of its recurring ones.
+    pub fn activity(&self, name: &str, now: Now) -> (Vec<RunningOperation>, usize) {
+        self.all
+            .get(name)
+            .map(|one| (one.executor.running(now), one.executor.recurring()))
+            .unwrap_or_default()
+    }
+
     /// Whether the node can do this itself: an operation of a connection, or the end of one.
     fn takes(&self, output: &Output) -> bool {
         match output {
@@ -67,6 +77,7 @@ impl Node {
     /// Does what the executor of this host wants of connections, for which there is no agent to run, and hands answers to
     /// tools on remote hosts.
     pub(super) fn serve_connections(&mut self, out: &mut Outbox) {
+        self.notify_watchers(out);
         loop {
             let is_own = |output: &mut Output| self.remotes.takes(output) || self.tools.takes(output);
             let own: Vec<Output> = out.extract_if(.., is_own).collect();
@@ -77,7 +88,7 @@ impl Node {
                 match output {
                     Output::Run(operation) => self.order_connection(operation, out),
                     Output::Cancel(id) => self.cancel_connection(id, out),
-                    Output::Reply { id, reply } => self.on_tool_reply(id, &reply, out),
+                    Output::Reply { id, reply } => self.on_tool_reply(id, reply, out),
                     _ => {}
                 }
             }
@@ -367,7 +378,7 @@ impl Node {
     }
 
     /// Everybody learns that a remote node can run resources.
-    pub(super) fn on_remote_up(&mut self, up: &RemoteUp, out: &mut Outbox) {
+    pub(super) fn on_remote_up(&mut self, from: NodeId, up: &RemoteUp, out: &mut Outbox) {
         let name = &up.name;
         if up.taken_over {
             self.forget_remote_monitors(name);
@@ -381,7 +392,8 @@ impl Node {
             self.write_status(&[modify_status(state.finish())]);
             self.set_start_state(up);
         }
-        let event = self.notice(Severity::Info, format!("{name} is connected"), out);
+        let event =
+            self.notice(Severity::Info, format!("{name} is connected through {}", self.name_of(from)), out);
         self.trigger(&format!("{name} was connected"), Some(event));
     }
 

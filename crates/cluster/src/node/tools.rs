@@ -4,12 +4,13 @@
 use std::collections::BTreeMap;
 
 use super::Node;
-use crate::fencing::FenceState;
 use crate::interface::{Outbox, Output};
+use crate::membership::NodeId;
 use crate::message::Body;
 use crate::remote::Proxy;
 use crate::remote::proxy::Request as Said;
-use crate::remote::tools::{self, CibCall, Server, Wish};
+use crate::remote::tools::{self, Form, Server, Wish};
+use crate::replica::Version;
 use crate::request::{AttributeUpdate, Client, Reply, Request, RequestId};
 use crate::text::Fragment;
 
@@ -24,6 +25,8 @@ const MOST_SESSIONS: usize = 256;
 pub struct Tools {
     /// By remote node and session.
     sessions: BTreeMap<(String, String), Server>,
+    /// The sessions that watch the CIB, with the version that each knows.
+    watchers: BTreeMap<(String, String), Version>,
     waiting: BTreeMap<u64, Waiting>,
     last: u64,
 }
@@ -33,8 +36,7 @@ pub struct Tools {
 struct Waiting {
     node: String,
     said: Said,
-    /// Of a call of the CIB.
-    call: Option<CibCall>,
+    form: Form,
 }
 
 impl Tools {
@@ -47,6 +49,13 @@ impl Tools {
     pub fn forget(&mut self, node: &str) {
         self.sessions.retain(|(of, _), _| of != node);
         self.waiting.retain(|_, one| one.node != node);
+        self.watchers.retain(|(of, _), _| of != node);
+    }
+
+    fn close(&mut self, node: &str, session: &str) {
+        let key = (node.to_owned(), session.to_owned());
+        self.sessions.remove(&key);
+        self.watchers.remove(&key);
     }
 }
 
@@ -63,9 +72,7 @@ impl Node {
                 }
             }
             Proxy::Request(said) => self.on_tool_request(node, said, out),
-            Proxy::Destroy { session } => {
-                self.tools.sessions.remove(&(node.to_owned(), session));
-            }
+            Proxy::Destroy { session } => self.tools.close(node, &session),
             Proxy::ShutdownRequest => self.on_remote_shutdown(node, out),
             // only this side says these
             Proxy::Response { .. }
@@ -82,12 +89,14 @@ impl Node {
         match tools::read(server, &said.message, &said.session, node) {
             Wish::Nothing => {}
             Wish::Answer(answer) => self.answer_tool(node, &said, answer, out),
-            Wish::Query(call, query) => self.ask_for_tool(node, said, Some(call), Request::Query(query), out),
-            Wish::Change(call, change) => {
-                self.ask_for_tool(node, said, Some(call), Request::Change(change), out);
-            }
-            Wish::Attribute(update) => {
-                self.ask_for_tool(node, said, None, Request::UpdateAttribute(update), out);
+            Wish::Ask(request, form) => self.ask_for_tool(node, said, form, request, out),
+            Wish::Watch(on) => {
+                let key = (node.to_owned(), said.session.clone());
+                match on {
+                    true => self.tools.watchers.insert(key, self.replica.version()),
+                    false => self.tools.watchers.remove(&key),
+                };
+                self.answer_tool(node, &said, tools::acknowledged(0), out);
             }
             Wish::Values { name, node: of } => {
                 let found = self.attributes.table().select(name.as_deref(), of.as_deref());
@@ -102,7 +111,7 @@ impl Node {
                     self.say_to_tool(node, Proxy::Event { session: said.session, message }, out);
                 } else {
                     // it would wait for ever
-                    self.say_to_tool(node, Proxy::Destroy { session: said.session }, out);
+                    self.end_session(node, said.session, out);
                 }
             }
             Wish::Fencing(call) => {
@@ -113,35 +122,64 @@ impl Node {
     }
 
     /// Access control counts the remote node as the user (rule 4.96.5).
-    fn ask_for_tool(
-        &mut self,
-        node: &str,
-        said: Said,
-        call: Option<CibCall>,
-        request: Request,
-        out: &mut Outbox,
-    ) {
-        let program = "pacemaker-remoted".to_owned();
-        let client = Client { program, user: Some(node.to_owned()), restricted: true, ..Client::default() };
+    fn ask_for_tool(&mut self, node: &str, said: Said, form: Form, mut request: Request, out: &mut Outbox) {
+        let (program, command) = match &form {
+            Form::Native(client) => (client.program.clone(), client.command.clone()),
+            _ => ("pacemaker-remoted".to_owned(), None),
+        };
+        if let Request::UpdateAttribute(update) = &mut request {
+            update.node.get_or_insert_with(|| node.to_owned());
+        }
+        // a host may report the failure of its own resources, as its agents do
+        let restricted = !matches!(&request, Request::FailResource { node: on, .. } if on == node);
+        let client =
+            Client { program, command, user: Some(node.to_owned()), restricted, ..Client::default() };
         self.tools.last += 1;
         let id = FIRST + self.tools.last;
-        self.tools.waiting.insert(id, Waiting { node: node.to_owned(), said, call });
+        self.tools.waiting.insert(id, Waiting { node: node.to_owned(), said, form });
+        self.flush_history();
         self.on_request(RequestId(id), client, request, out);
     }
 
     /// An answer for a tool on a remote host is ready.
-    pub(super) fn on_tool_reply(&mut self, id: RequestId, reply: &Reply, out: &mut Outbox) {
-        let Some(Waiting { node, said, call }) = self.tools.waiting.remove(&id.0) else { return };
-        let (code, data) = match reply {
-            Reply::Xml(text) => (0, Some(text.as_str())),
-            Reply::Refused(refusal) => (tools::error_code(refusal), None),
-            _ => (0, None),
-        };
-        let answer = match call {
-            Some(call) => tools::cib_answer(&call, code, data),
-            None => tools::acknowledged(-code),
-        };
-        self.answer_tool(&node, &said, answer, out);
+    pub(super) fn on_tool_reply(&mut self, id: RequestId, mut reply: Reply, out: &mut Outbox) {
+        let Some(Waiting { node, said, form }) = self.tools.waiting.remove(&id.0) else { return };
+        if let Reply::Status(status) = &mut reply {
+            // the tool asks about its own node, and registered devices may hold passwords
+            (status.id, status.name) = (NodeId(0), node.clone());
+            (status.running, status.recurring) = self.remotes.activity(&node, self.now);
+            status.registered.clear();
+        }
+        let message = form.answer(&reply, &self.config.name);
+        if !matches!(form, Form::Controller { .. }) {
+            return self.answer_tool(&node, &said, message, out);
+        }
+        self.answer_tool(&node, &said, tools::acknowledged(0), out);
+        let session = said.session;
+        match reply {
+            // the controller's answers have no place for an error
+            Reply::Refused(_) => self.end_session(&node, session, out),
+            _ => self.say_to_tool(&node, Proxy::Event { session, message }, out),
+        }
+    }
+
+    /// Notifies the tools that watch the CIB, if it has changed.
+    pub(super) fn notify_watchers(&mut self, out: &mut Outbox) {
+        let mut behind = Vec::new();
+        for (key, seen) in &mut self.tools.watchers {
+            let version = self.replica.version();
+            if std::mem::replace(seen, version) != version {
+                behind.push((key.clone(), tools::change_notice(version)));
+            }
+        }
+        for ((node, session), message) in behind {
+            self.say_to_tool(&node, Proxy::Event { session, message }, out);
+        }
+    }
+
+    fn end_session(&mut self, node: &str, session: String, out: &mut Outbox) {
+        self.tools.close(node, &session);
+        self.say_to_tool(node, Proxy::Destroy { session }, out);
     }
 
     /// Who waits gets a response, others an event (rule 4.96.2).
@@ -193,7 +231,8 @@ impl Node {
             xml.attribute("st_device_action", &record.action).attribute("st_origin", &record.origin);
             xml.attribute("st_delegate", record.executor.as_deref().unwrap_or_default());
             xml.attribute("st_clientname", &record.client).attribute("st_date", record.seconds());
-            xml.attribute("st_state", state_number(record.state)).close();
+            let state = tools::FENCE_STATES.iter().position(|state| *state == record.state);
+            xml.attribute("st_state", state.unwrap_or_default()).close();
         }
         xml.finish()
     }
@@ -213,16 +252,5 @@ impl Node {
 
     fn say_to_tool(&mut self, node: &str, proxy: Proxy, out: &mut Outbox) {
         self.with_connection(node, out, |connection, now, effects| connection.forward(proxy, now, effects));
-    }
-}
-
-/// The number that tools know a fencing operation's state by.
-fn state_number(state: FenceState) -> u8 {
-    match state {
-        FenceState::Querying => 0,
-        FenceState::Executing => 1,
-        FenceState::Done => 2,
-        FenceState::Duplicate => 3,
-        FenceState::Failed => 4,
     }
 }

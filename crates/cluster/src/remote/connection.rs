@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use super::frame::{Reader, Records};
-use super::message::{Answer, Command, Notice, Registered, Reply, Run, RunResult, VERSION};
+use super::message::{Answer, Command, Notice, RELEASE, Registered, Reply, Run, RunResult, VERSION, errno};
 use super::proxy::Proxy;
 use crate::operation::{AgentName, AgentRun, ExecutionStatus, OperationId, OperationResult};
 
@@ -101,8 +101,12 @@ impl Connection {
             broken: false,
         };
         let mut out = Outcome::default();
-        let register =
-            Command::Register { client: name.to_owned(), version: VERSION.to_owned(), provider: true };
+        let register = Command::Register {
+            client: name.to_owned(),
+            version: VERSION.to_owned(),
+            provider: true,
+            release: RELEASE.to_owned(),
+        };
         connection.request(&register, Some(Awaited::Registration), now, &mut out);
         (connection, out)
     }
@@ -222,13 +226,14 @@ impl Connection {
     /// The remote host did not take an operation. One whose resource it does not know, since another cluster node has
     /// unregistered it, is ordered again with its resource.
     fn refused(&mut self, id: OperationId, code: i64, now: u64, out: &mut Outcome) {
-        const UNKNOWN: i64 = -19;
         let Some(operation) = self.running.remove(&id) else { return };
-        if code == UNKNOWN && self.resources.remove(&operation.resource).is_some() {
+        if code == errno::UNKNOWN_RESOURCE && self.resources.remove(&operation.resource).is_some() {
             return self.run(operation, now, out);
         }
         let reason = format!("the remote executor refused the operation (error {})", -code);
-        out.news.push(News::Done(OperationResult::plain(id, ExecutionStatus::Error, 1, &reason)));
+        let status =
+            if code == errno::SUPERSEDED { ExecutionStatus::Refused } else { ExecutionStatus::Error };
+        out.news.push(News::Done(OperationResult::plain(id, status, 1, &reason)));
     }
 
     fn finished(&mut self, result: RunResult, out: &mut Outcome) {

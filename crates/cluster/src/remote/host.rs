@@ -185,7 +185,7 @@ impl Host {
             LinkEvent::Received(bytes) => {
                 self.talk(now, out, |connection, now, said| connection.received(&bytes, now, said));
             }
-            LinkEvent::Closed(end) if self.is_up() => self.lose(words(&end), out),
+            LinkEvent::Closed(end) if self.is_up() => self.lose(end.reason().to_owned(), out),
             LinkEvent::Closed(end) => self.missed(&end, now, out),
         }
     }
@@ -250,7 +250,7 @@ impl Host {
             LinkEnd::NotInstalled(_) => (ExecutionStatus::NotInstalled, 5),
         };
         self.order = None;
-        out.push(Effect::Done(OperationResult::plain(id, status, code, &words(end))));
+        out.push(Effect::Done(OperationResult::plain(id, status, code, end.reason())));
     }
 
     fn stop(&mut self, id: OperationId, out: &mut Vec<Effect>) {
@@ -402,21 +402,15 @@ impl Host {
     }
 }
 
-fn words(end: &LinkEnd) -> String {
-    match end {
-        LinkEnd::Lost(reason) | LinkEnd::Refused(reason) | LinkEnd::NotInstalled(reason) => reason.clone(),
-    }
-}
-
 fn success(id: OperationId) -> OperationResult {
     OperationResult::plain(id, ExecutionStatus::Done, 0, "")
 }
 
 /// Where the remote host is (rule 4.70.2).
-fn address(operation: &AgentRun) -> (String, u16) {
+fn address(operation: &AgentRun) -> (String, Option<u16>) {
     let parameter = |name: &str| operation.parameters.get(name).filter(|value| !value.is_empty());
     let host = parameter("addr").or_else(|| parameter("server")).unwrap_or(&operation.resource);
-    let port = parameter("port").and_then(|text| text.parse().ok()).unwrap_or(PORT);
+    let port = parameter("port").and_then(|text| text.parse().ok());
     (host.clone(), port)
 }
 
@@ -508,7 +502,7 @@ mod tests {
     fn rule_4_71_2_a_start_is_tried_again_while_there_is_time() {
         let mut play = Play::new();
         play.order(1, "start", 0, 0);
-        let open = LinkOrder::Open { host: "10.0.0.9".to_owned(), port: 3121 };
+        let open = LinkOrder::Open { host: "10.0.0.9".to_owned(), port: None };
         assert_eq!(play.out, [Effect::Link(LinkId(1), open.clone())]);
         play.link(lost(), 100);
         assert_eq!((play.host.next_deadline(), play.done()), (Some(1100), vec![]));

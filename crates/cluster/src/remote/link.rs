@@ -14,7 +14,8 @@ pub enum LinkOrder {
     /// Connect and authenticate; answered by [`LinkEvent::Open`] or [`LinkEvent::Closed`] within ten seconds.
     Open {
         host: String,
-        port: u16,
+        /// None: the one in this host's settings (rule 4.72.1).
+        port: Option<u16>,
     },
     Send(Records),
     /// Nothing more is told of it.
@@ -39,4 +40,13 @@ pub enum LinkEnd {
     Refused(String),
     /// A program or library is not installed here.
     NotInstalled(String),
+}
+
+impl LinkEnd {
+    #[must_use]
+    pub fn reason(&self) -> &str {
+        match self {
+            LinkEnd::Lost(reason) | LinkEnd::Refused(reason) | LinkEnd::NotInstalled(reason) => reason,
+        }
+    }
 }

@@ -13,6 +13,19 @@ use crate::text::printable;
 /// The version of the protocol that this program announces (rule 4.90.2).
 pub const VERSION: &str = "1.1";
 
+/// The release of Systole, which a cluster node announces beside it.
+pub const RELEASE: &str = env!("CARGO_PKG_VERSION");
+
+/// Errors in [`Reply::code`] (rule 4.93.3).
+pub mod errno {
+    pub const BUSY: i64 = -16;
+    pub const UNKNOWN_RESOURCE: i64 = -19;
+    pub const VERSION: i64 = -71;
+    pub const UNSUPPORTED: i64 = -95;
+    /// Only from Systole's daemon: another cluster node has connected since.
+    pub const SUPERSEDED: i64 = -116;
+}
+
 /// `lrmd_callopt` of a registration: recurring operations end with the last connection (rule 4.93.7).
 const DROP_RECURRING: &str = "3";
 
@@ -27,6 +40,8 @@ pub enum Command {
         client: String,
         version: String,
         provider: bool,
+        /// Empty for Pacemaker.
+        release: String,
     },
     /// Which agent a resource is known with.
     Info {
@@ -129,6 +144,8 @@ pub struct RunResult {
     /// Milliseconds.
     pub executed: u64,
     pub queued: u64,
+    /// Epoch seconds; 0 if unknown.
+    pub started: i64,
 }
 
 impl Command {
@@ -168,7 +185,8 @@ impl Command {
     fn write(&self, xml: &mut Document) {
         let root = xml.root();
         match self {
-            Command::Register { client, version, provider } => {
+            Command::Register { client, version, provider, release } => {
+                set(xml, root, "systole_release", release);
                 set(xml, root, "lrmd_clientname", client);
                 set(xml, root, "lrmd_protocol_version", version);
                 set(xml, root, "lrmd_is_ipc_provider", if *provider { "true" } else { "false" });
@@ -218,6 +236,7 @@ impl Command {
                 client: text_of(root, "lrmd_clientname"),
                 version: text_of(root, "lrmd_protocol_version"),
                 provider: root.attr("lrmd_is_ipc_provider") == Some("true"),
+                release: text_of(root, "systole_release"),
             },
             "lrmd_rsc_info" => Command::Info { resource },
             "lrmd_rsc_register" => Command::RegisterResource { resource, agent: agent(data?)? },
@@ -344,6 +363,8 @@ impl RunResult {
         set(xml, root, "lrmd_exec_op_status", &self.status.to_string());
         set(xml, root, "lrmd_exec_time", &self.executed.to_string());
         set(xml, root, "lrmd_queue_time", &self.queued.to_string());
+        set(xml, root, "lrmd_run_time", &self.started.to_string());
+        set(xml, root, "lrmd_rcchange_time", &self.started.to_string());
         if !self.exit_reason.is_empty() {
             set(xml, root, "lrmd_rsc_exit_reason", &self.exit_reason);
         }
@@ -364,6 +385,7 @@ impl RunResult {
             output: text_of(root, "lrmd_rsc_output"),
             executed: number(root, "lrmd_exec_time").unwrap_or(0),
             queued: number(root, "lrmd_queue_time").unwrap_or(0),
+            started: number(root, "lrmd_run_time").unwrap_or(0),
         }
     }
 }
@@ -523,7 +545,7 @@ mod tests {
         fn requests_arrive_as_they_were_sent(
             number: u64, resource in word(), agent in any_agent(), run in any_run(), provider: bool,
         ) {
-            let register = Command::Register { client: resource.clone(), version: VERSION.to_owned(), provider };
+            let register = Command::Register { client: resource.clone(), version: VERSION.to_owned(), provider, release: RELEASE.to_owned() };
             for command in [
                 register,
                 Command::Info { resource: resource.clone() },
@@ -544,7 +566,7 @@ mod tests {
         ) {
             let result = RunResult {
                 call: code, run, exit_code, status, exit_reason: reason.clone(), output: reason.clone(),
-                executed: to, queued: 1,
+                executed: to, queued: 1, started: 2,
             };
             let registered = Registered {
                 client: reason.clone(), version: reason, uptime: Some(to), start_state: None,

@@ -8,6 +8,9 @@ use super::message::{set, text_of};
 /// The flag of a request whose sender waits for a response (rule 4.96.2).
 const WANTS_RESPONSE: u32 = 0x200;
 
+/// The flag that every request has.
+const PROXIED: u32 = 0x100;
+
 /// What is said about a session, or about leaving.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Proxy {
@@ -52,6 +55,19 @@ pub struct Request {
 }
 
 impl Request {
+    /// One whose sender waits for the response.
+    #[must_use]
+    pub fn blocking(session: &str, number: u32, program: &str, message: String) -> Request {
+        Request {
+            session: session.to_owned(),
+            number: number.to_string(),
+            flags: PROXIED | WANTS_RESPONSE,
+            client: program.to_owned(),
+            user: "root".to_owned(),
+            message,
+        }
+    }
+
     /// Whether the tool hangs until it has a response.
     #[must_use]
     pub fn wants_response(&self) -> bool {

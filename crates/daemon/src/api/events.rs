@@ -105,6 +105,6 @@ impl Reader {
 /// What a user may read of the journal; nothing for one who may read everything.
 async fn sight(caller: &Caller) -> Result<Option<Sight>, Failure> {
     let rights = super::rights::of(caller).await?;
-    let peers = caller.context.engine.peers();
+    let peers = caller.context.engine.as_ref().map(|engine| engine.peers()).unwrap_or_default();
     Ok(Sight::new(rights, peers.iter().map(|peer| (peer.id.to_string(), peer.name.clone())).collect()))
 }

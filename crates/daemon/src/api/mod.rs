@@ -61,7 +61,8 @@ pub(crate) struct Context {
     pub start: Instant,
     pub problems: Vec<String>,
     pub evicted: crate::pacemaker::Evicted,
-    pub engine: Arc<dyn messaging::Engine>,
+    /// None on a remote host.
+    pub engine: Option<Arc<dyn messaging::Engine>>,
 }
 
 impl Context {
@@ -73,7 +74,10 @@ impl Context {
         limit: Option<Duration>,
     ) -> Result<cluster::Reply, Failure> {
         let (reply, answer) = oneshot::channel();
-        self.commands.send(Command::Request { client, request, reply }).await.map_err(|_| ending())?;
+        self.commands
+            .send(Command::Request { client, request, reply })
+            .await
+            .map_err(|_| self.unavailable())?;
         let answer = match limit {
             Some(limit) => tokio::time::timeout(limit, answer).await.map_err(|_| {
                 Problem::new(
@@ -84,15 +88,19 @@ impl Context {
             })?,
             None => answer.await,
         };
-        match answer.map_err(|_| ending())? {
+        match answer.map_err(|_| self.unavailable())? {
             cluster::Reply::Refused(refusal) => Err(convert::refusal(refusal).into()),
             reply => Ok(reply),
         }
     }
-}
 
-fn ending() -> Problem {
-    Problem::new("unavailable", 102, "this node's daemon is ending")
+    fn unavailable(&self) -> Problem {
+        let text = match self.engine {
+            Some(_) => "this node's daemon is ending",
+            None => "this remote node is not connected to a cluster: see 'systole status' on a cluster node",
+        };
+        Problem::new("unavailable", 102, text)
+    }
 }
 
 /// An answer outside 2xx.

@@ -125,8 +125,8 @@ pub(super) async fn status(caller: Caller) -> Answer<Json<Status>> {
         last_event: context.journal.newest(),
         problems: context.problems.iter().cloned().chain(context.evicted.problems()).collect(),
         plans: context.journal.plan_times(),
-        quorum: context.engine.quorum(),
-        cluster: context.engine.cluster_name().map(str::to_owned),
+        quorum: context.engine.as_ref().and_then(|engine| engine.quorum()),
+        cluster: context.engine.as_ref().and_then(|engine| engine.cluster_name()).map(str::to_owned),
     };
     let mut status = match caller.ask(cluster::Request::Status, Some(ANSWER)).await? {
         Reply::Status(status) => convert::status(*status, frame),
@@ -181,8 +181,14 @@ pub(super) async fn operate(caller: Caller, Sent(operation): Sent<Operation>) ->
         _ => Some(ANSWER),
     };
     let is_leaving = matches!(operation, Operation::Shutdown { .. });
-    let local = &caller.context.engine.local().name;
-    let request = convert::operation(operation, local, &caller.client.program);
+    let local = match &caller.context.engine {
+        Some(engine) => engine.local().name.clone(),
+        None => match caller.ask(cluster::Request::Status, Some(ANSWER)).await? {
+            Reply::Status(status) => status.name,
+            other => return Err(unexpected(&other)),
+        },
+    };
+    let request = convert::operation(operation, &local, &caller.client.program);
     match caller.ask(request, limit).await? {
         Reply::Fenced(record) => {
             let record = convert::fencing(record);

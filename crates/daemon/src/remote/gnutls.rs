@@ -16,13 +16,26 @@ pub(super) struct Datum {
     pub size: c_uint,
 }
 
+impl Datum {
+    pub(super) fn of(bytes: &[u8]) -> Datum {
+        Datum { data: bytes.as_ptr(), size: c_uint::try_from(bytes.len()).unwrap_or(c_uint::MAX) }
+    }
+}
+
 pub(super) const AGAIN: isize = -28;
 pub(super) const INTERRUPTED: isize = -52;
+/// The socket failed while sending, or while receiving.
+pub(super) const PUSH_FAILED: isize = -53;
+pub(super) const PULL_FAILED: isize = -54;
 /// The stream ended without a goodbye, as it usually does.
 pub(super) const PREMATURE_END: isize = -110;
 
 /// `gnutls_init`: a client, with a socket that does not block, without SIGPIPE.
 pub(super) const CLIENT: c_uint = 2 | 8 | 64;
+pub(super) const SERVER: c_uint = 1 | 8 | 64;
+
+/// Asked by a server for the key of an identity.
+pub(super) type KeyLookup = unsafe extern "C" fn(Handle, *const c_char, *mut Datum) -> c_int;
 
 /// `gnutls_credentials_set`: a shared key.
 pub(super) const SHARED_KEY: c_int = 4;
@@ -69,6 +82,13 @@ functions! {
     psk_allocate_client_credentials(*mut Handle) -> c_int;
     psk_free_client_credentials(Handle);
     psk_set_client_credentials(Handle, *const c_char, *const Datum, c_int) -> c_int;
+    psk_allocate_server_credentials(*mut Handle) -> c_int;
+    psk_free_server_credentials(Handle);
+    psk_set_server_credentials_function(Handle, KeyLookup);
+    session_set_ptr(Handle, *const c_void);
+    session_get_ptr(Handle) -> *const c_void;
+    hex_decode2(*const Datum, *mut Datum) -> c_int;
+    alert_send_appropriate(Handle, c_int) -> c_int;
 }
 
 impl Gnutls {

@@ -1,13 +1,14 @@
-//! Connections to remote hosts, beside the node's thread: TCP, TLS with the shared key, bytes in and out.
+//! Connections between cluster nodes and remote hosts, for both ends: TCP, TLS, bytes in and out.
 //!
 //! What is said over them is the node's business (`cluster::remote`). A remote host that does not take what it is sent,
 //! or sends without end, holds up nobody else.
 
+mod certificates;
 mod gnutls;
-mod session;
+mod shared_key;
+mod stream;
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -17,18 +18,23 @@ use cluster::remote::{LinkEnd, LinkEvent, LinkId, LinkOrder, Records};
 use tokio::net::TcpStream;
 use tokio::sync::mpsc;
 
-use gnutls::Gnutls;
-use session::Session;
+pub(crate) use stream::{Credentials, Stream};
 
-/// Time for an attempt to connect (rule 4.71.2), and of it for the proof of the key (rule 4.91.6).
+/// Time for an attempt to connect (rule 4.71.2).
 const ATTEMPT: Duration = Duration::from_secs(10);
-const AUTHENTICATION: Duration = Duration::from_secs(5);
 
 /// Most bytes that may wait for a remote host that does not take them.
 const MOST_WAITING: usize = 64 << 20;
 
-/// Where the key is, unless this host's settings name another file (rule 4.72.2).
-const KEY: &str = "/etc/pacemaker/authkey";
+/// Largest piece that is read at once: that of a TLS record.
+const PIECE: usize = 16 << 10;
+
+/// The cluster node is the client, the remote host the server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Side {
+    Client,
+    Server,
+}
 
 /// All links of this node.
 pub(crate) struct Links {
@@ -50,14 +56,7 @@ impl Links {
     /// Does what the node wants; never waits.
     pub(crate) fn order(&mut self, id: LinkId, order: LinkOrder) {
         match order {
-            LinkOrder::Open { host, port } => {
-                self.open.retain(|_, link| !link.task.is_finished());
-                let (records, queue) = mpsc::unbounded_channel();
-                let waiting = Arc::new(AtomicUsize::new(0));
-                let serve = serve(id, host, port, queue, waiting.clone(), self.results.clone());
-                let task = tokio::spawn(serve).abort_handle();
-                self.open.insert(id, Link { records, waiting, task });
-            }
+            LinkOrder::Open { host, port } => self.add(id, connect(host, port)),
             LinkOrder::Send(records) => {
                 let Some(link) = self.open.get(&id) else { return };
                 let waiting = link.waiting.fetch_add(records.len(), Ordering::Relaxed) + records.len();
@@ -71,6 +70,20 @@ impl Links {
             // what waits is still sent: the queue ends with its sender
             LinkOrder::Close => drop(self.open.remove(&id)),
         }
+    }
+
+    /// Serves the stream that `opening` gives.
+    pub(crate) fn add(
+        &mut self,
+        id: LinkId,
+        opening: impl Future<Output = Result<Stream, LinkEnd>> + Send + 'static,
+    ) {
+        self.open.retain(|_, link| !link.task.is_finished());
+        let (records, queue) = mpsc::unbounded_channel();
+        let waiting = Arc::new(AtomicUsize::new(0));
+        let task =
+            tokio::spawn(serve(id, opening, queue, waiting.clone(), self.results.clone())).abort_handle();
+        self.open.insert(id, Link { records, waiting, task });
     }
 
     fn give_up(&mut self, id: LinkId) {
@@ -91,17 +104,19 @@ async fn tell(results: &mpsc::Sender<Input>, link: LinkId, event: LinkEvent) {
 /// Connects, and hands on what comes and what is to be sent, until either side ends it.
 async fn serve(
     id: LinkId,
-    host: String,
-    port: u16,
+    opening: impl Future<Output = Result<Stream, LinkEnd>>,
     mut queue: mpsc::UnboundedReceiver<Records>,
     waiting: Arc<AtomicUsize>,
     results: mpsc::Sender<Input>,
 ) {
-    let late = || LinkEnd::Lost(format!("{host} port {port} did not answer within {} s", ATTEMPT.as_secs()));
-    let session = match tokio::time::timeout(ATTEMPT, connect(&host, port)).await {
-        Ok(Ok(session)) => session,
-        Ok(Err(end)) => return tell(&results, id, LinkEvent::Closed(end)).await,
-        Err(_) => return tell(&results, id, LinkEvent::Closed(late())).await,
+    let opened = tokio::select! {
+        opened = opening => opened,
+        // nothing is sent before it is open. A late handshake would throw out the node that has connected since
+        _ = queue.recv() => return,
+    };
+    let session = match opened {
+        Ok(session) => session,
+        Err(end) => return tell(&results, id, LinkEvent::Closed(end)).await,
     };
     tell(&results, id, LinkEvent::Open).await;
     let sending = async {
@@ -111,13 +126,13 @@ async fn serve(
             session.send(&records.payload).await?;
             waiting.fetch_sub(records.len(), Ordering::Relaxed);
         }
-        Ok(None)
+        Ok(())
     };
     let receiving = async {
         loop {
             let bytes = session.receive().await?;
             if bytes.is_empty() {
-                return Ok::<_, String>(Some("the remote host has closed the connection".to_owned()));
+                return Err(LinkEnd::Lost("the peer closed the connection".to_owned()));
             }
             tell(&results, id, LinkEvent::Received(bytes)).await;
         }
@@ -127,62 +142,36 @@ async fn serve(
         end = receiving => end,
     };
     // the node knows of what it ended itself
-    if let Some(reason) = end.unwrap_or_else(Some) {
-        tell(&results, id, LinkEvent::Closed(LinkEnd::Lost(reason))).await;
+    if let Err(end) = end {
+        tell(&results, id, LinkEvent::Closed(end)).await;
     }
 }
 
-async fn connect(host: &str, port: u16) -> Result<Session, LinkEnd> {
-    let library = Gnutls::open().map_err(LinkEnd::NotInstalled)?;
-    refuse_certificates().map_err(LinkEnd::Refused)?;
-    let key = key().await.map_err(LinkEnd::Refused)?;
-    let lost = |error: std::io::Error| LinkEnd::Lost(format!("{host} port {port}: {error}"));
-    let stream = TcpStream::connect((host, port)).await.map_err(lost)?;
-    stream.set_nodelay(true).map_err(lost)?;
-    let policy = crate::host_setting("tls_priorities").unwrap_or_else(|| "NORMAL".to_owned());
-    let session =
-        Session::client(library, stream, &key, &format!("{policy}:+DHE-PSK:+PSK")).map_err(|error| {
-            LinkEnd::Refused(format!("TLS cannot be set up with the policy {policy}: {error}"))
-        })?;
-    match tokio::time::timeout(AUTHENTICATION, session.authenticate()).await {
-        Ok(Ok(())) => Ok(session),
-        Ok(Err(error)) => Err(LinkEnd::Refused(format!(
-            "{host} port {port} refuses the key in {} or speaks no TLS ({error}): the file must be the same on both \
-             hosts",
-            key_file().display()
-        ))),
-        Err(_) => Err(LinkEnd::Lost(format!("{host} port {port} did not prove its key in time"))),
+async fn connect(host: String, port: Option<u16>) -> Result<Stream, LinkEnd> {
+    let port = port.map_or_else(default_port, Ok).map_err(LinkEnd::Refused)?;
+    let credentials = Credentials::of_host(Side::Client)?;
+    let attempt = async {
+        let socket =
+            TcpStream::connect((&*host, port)).await.map_err(|error| LinkEnd::Lost(error.to_string()))?;
+        credentials.authenticate(socket).await
+    };
+    let named = |reason: &str| format!("{host} port {port}: {reason}");
+    match tokio::time::timeout(ATTEMPT, attempt).await {
+        Ok(Ok(stream)) => Ok(stream),
+        Ok(Err(LinkEnd::Lost(reason))) => Err(LinkEnd::Lost(named(&reason))),
+        Ok(Err(end)) => Err(LinkEnd::Refused(named(end.reason()))),
+        Err(_) => Err(LinkEnd::Lost(named(&format!("no answer within {} s", ATTEMPT.as_secs())))),
     }
 }
 
-fn key_file() -> PathBuf {
-    let given = crate::host_setting("authkey_location").filter(|path| !path.is_empty());
-    given.map_or_else(|| PathBuf::from(KEY), PathBuf::from)
+/// A setting of this host that is not empty.
+pub(crate) fn setting(name: &str) -> Option<String> {
+    crate::host_setting(name).filter(|value| !value.is_empty())
 }
 
-/// The whole content of the file, a final newline included (rule 4.91.2).
-async fn key() -> Result<Vec<u8>, String> {
-    let path = key_file();
-    match tokio::fs::read(&path).await {
-        Ok(key) if key.is_empty() => Err(format!("the key in {} is empty", path.display())),
-        Ok(key) => Ok(key),
-        Err(error) => Err(format!(
-            "the key for remote nodes cannot be read: {}: {error}. Put the same file on all cluster nodes and remote \
-             hosts",
-            path.display()
-        )),
-    }
-}
-
-/// Hosts that are set up for certificates do not know the shared key (rule 4.72.3).
-fn refuse_certificates() -> Result<(), String> {
-    let set = |name: &str| crate::host_setting(name).is_some_and(|value| !value.is_empty());
-    if ["ca_file", "cert_file", "key_file"].into_iter().all(set) {
-        return Err(
-            "certificates for remote nodes (PCMK_ca_file, PCMK_cert_file, PCMK_key_file) are not supported yet: remove \
-             these settings here and on the remote hosts, and use the shared key"
-                .to_owned(),
-        );
-    }
-    Ok(())
+/// The port of remote hosts where nothing else names one (rule 4.72.1).
+pub(crate) fn default_port() -> Result<u16, String> {
+    let Some(text) = setting("remote_port") else { return Ok(cluster::remote::host::PORT) };
+    let port = text.parse().ok().filter(|port| *port > 0);
+    port.ok_or_else(|| format!("PCMK_remote_port={text} is not a port: use a number from 1 to 65535"))
 }

@@ -1,6 +1,6 @@
 //! Remote nodes: connections, what runs behind them, their loss (rules 4.71 and 4.73).
 
-use super::{active, dummies, handed_out, planner, settled, wait};
+use super::{active, change, dummies, handed_out, modify, settled, started, wait};
 use cluster::{AttributeUpdate, Request};
 use simulator::{World, demo};
 
@@ -14,13 +14,16 @@ const AWAY: &str = "<rsc_location id='web-far' rsc='web' node='far' score='1000'
 
 /// Three nodes, and a remote host with a service.
 fn with_remote(seed: u64, fencing: bool) -> World {
-    let mut world = World::new(3, seed, planner);
+    let mut world = started(3, seed);
     world.add_remote("far");
-    for node in ["node1", "node2", "node3"] {
-        world.start(node);
-    }
-    settled(&mut world, 60_000);
-    let mut text = dummies(&["web"], AWAY).replace("</resources>", &format!("{FAR}</resources>"));
+    load(&mut world, &dummies(&["web"], AWAY), FAR, fencing);
+    assert_eq!(world.active_anywhere("web"), ["far"], "{}", world.timeline_text());
+    world
+}
+
+/// Loads a configuration with more resources, and settles.
+fn load(world: &mut World, configuration: &str, more: &str, fencing: bool) {
+    let mut text = configuration.replace("</resources>", &format!("{more}</resources>"));
     if fencing {
         let device = "<primitive id='pdu' class='stonith' type='fence_pdu'><instance_attributes id='pdu-p'>\
                       <nvpair id='pdu-h' name='pcmk_host_list' value='far node1 node2 node3'/>\
@@ -28,9 +31,7 @@ fn with_remote(seed: u64, fencing: bool) -> World {
         text = text.replace("value='false'", "value='true'").replace("</resources>", device);
     }
     world.request("node1", demo::load(&text));
-    settled(&mut world, 120_000);
-    assert_eq!(world.active_anywhere("web"), ["far"], "{}", world.timeline_text());
-    world
+    settled(world, 120_000);
 }
 
 fn state(world: &World) -> String {
@@ -105,4 +106,136 @@ fn a_refresh_does_not_forget_what_runs_on_a_remote_host_that_is_away() {
     world.run(20_000);
     assert!(world.violations.is_empty(), "{}\n{:#?}", world.timeline_text(), world.violations);
     assert_eq!(world.active_anywhere("web"), ["far"], "{}", world.timeline_text());
+}
+
+type Fault = (&'static str, fn(&mut World));
+
+/// Faults that the remote host and its services must not suffer from.
+const HARMLESS: [Fault; 4] = [
+    ("the holder loses power", |world| world.power_off("node1")),
+    ("the holder's daemon is killed", |world| world.crash("node1")),
+    ("the connection moves", |world| {
+        change(world, "node2", modify("<rsc_location id='far-1' node='node3'/>"));
+    }),
+    ("the network is slow", |world| world.remotes.get_mut("far").expect("a host").delay = 2000),
+];
+
+const HARMFUL: [Fault; 6] = [
+    ("the network is cut", |world| world.cut_remote("far", true)),
+    ("the remote daemon is killed", |world| world.crash_remote("far")),
+    ("another cluster connects", |world| world.claim_remote("far")),
+    ("the connection is half open", |world| {
+        world.power_off_remote("far");
+        world.power_on_remote("far");
+    }),
+    ("the holder loses power and the network is cut", |world| {
+        world.cut_remote("far", true);
+        world.power_off("node1");
+    }),
+    ("the holder loses power and the key is wrong", |world| {
+        world.remotes.get_mut("far").expect("a host").has_wrong_key = true;
+        world.power_off("node1");
+    }),
+];
+
+/// Lets five minutes pass, in which `web` never runs twice and after which it runs.
+fn recovers(world: &mut World, what: &str) {
+    world.run_while(300_000, |world| world.active_anywhere("web").len() > 1);
+    let on = world.active_anywhere("web");
+    assert!(
+        world.violations.is_empty() && on.len() == 1,
+        "{}\n{what}: {on:?} {:?}",
+        world.timeline_text(),
+        world.violations
+    );
+}
+
+#[test]
+fn no_fault_makes_a_service_run_twice_while_it_starts_or_stops() {
+    let prefer = |world: &mut World, node: &str, wait: u64| {
+        change(world, "node2", modify(&format!("<rsc_location id='web-far' node='{node}'/>")));
+        world.run(wait);
+    };
+    let mut world = with_remote(1010, true);
+    world.agents.durations.extend([("web:start".to_owned(), 8000), ("web:stop".to_owned(), 8000)]);
+    // each moment follows from the one before
+    let moments = [
+        ("running", "far", 100),
+        ("stopping", "node2", 1000),
+        ("elsewhere", "node2", 30_000),
+        ("starting", "far", 9000),
+        ("starting, no longer wanted", "node2", 100),
+    ];
+    for (moment, node, wait) in moments {
+        prefer(&mut world, node, wait);
+        for (what, fault) in HARMLESS.iter().chain(&HARMFUL) {
+            let mut world = world.clone();
+            world.agents.durations.clear();
+            fault(&mut world);
+            recovers(&mut world, &format!("{moment}: {what}"));
+        }
+    }
+}
+
+#[test]
+fn harmless_faults_restart_nothing_and_monitoring_goes_on() {
+    let before = with_remote(1011, true);
+    for (what, fault) in HARMLESS {
+        let mut world = before.clone();
+        fault(&mut world);
+        recovers(&mut world, what);
+        let far = world.remotes.get_mut("far").expect("a host");
+        assert_eq!((far.starts, far.active.pop().is_some()), (1, true), "{}\n{what}", world.timeline_text());
+        recovers(&mut world, what);
+    }
+}
+
+#[test]
+fn a_node_that_dies_with_fifty_connections_restarts_no_service() {
+    let mut world = started(3, 1012);
+    world.reboot_after = None;
+    let (mut connections, mut constraints, mut services) = (String::new(), String::new(), Vec::new());
+    for number in 0..50 {
+        let (far, web) = (format!("far{number}"), format!("web{number}"));
+        world.add_remote(&far);
+        connections += &FAR.replace("far", &far);
+        constraints += &AWAY
+            .replace("far", &far)
+            .replace("web", &web)
+            .replace("'1000'", "'1000' resource-discovery='exclusive'");
+        services.push(web);
+    }
+    let services: Vec<&str> = services.iter().map(String::as_str).collect();
+    load(&mut world, &dummies(&services, &constraints), &connections, true);
+    assert!(world.remotes.keys().all(|far| world.connected_to(far) == ["node1"]));
+    world.power_off("node1");
+    world.run(5000);
+    settled(&mut world, 120_000);
+    for (name, host) in &world.remotes {
+        assert_eq!(
+            (host.starts, host.active.len(), world.connected_to(name).len()),
+            (1, 1, 1),
+            "{}\n{name}",
+            world.timeline_text()
+        );
+    }
+}
+
+#[test]
+fn a_service_in_a_guest_recovers_with_the_guest() {
+    let mut before = started(3, 1013);
+    before.reboot_after = None;
+    before.add_guest("far", "vm");
+    let guest = "<meta_attributes id='vm-m'><nvpair id='vm-n' name='remote-node' value='far'/></meta_attributes></primitive>";
+    let text =
+        dummies(&["vm", "web"], &AWAY.replace("rsc='far'", "rsc='vm'")).replacen("</primitive>", guest, 1);
+    load(&mut before, &text, "", true);
+    for (what, fault) in [HARMLESS[0], HARMLESS[2], HARMFUL[1], HARMFUL[3]] {
+        let mut world = before.clone();
+        fault(&mut world);
+        recovers(&mut world, what);
+        let far = &world.remotes["far"];
+        assert_eq!((far.starts, far.active.len()), (2, 1), "{}\n{what}", world.timeline_text());
+        assert_eq!(world.connected_to("far"), world.active_on("vm"));
+    }
 }

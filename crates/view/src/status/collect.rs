@@ -150,6 +150,7 @@ impl Collector<'_, '_> {
                 None
             },
             running: node.running.iter().map(|it| model.resources[*it].id.to_string()).collect(),
+            whereabouts: super::remote::Whereabouts::of(model, id, |it| state::current_node(model, it)),
             host: launcher.and_then(|it| state::current_node(model, it)).map(|host| self.node_name(host)),
             launcher: launcher.map(|it| model.resources[it].id.to_string()),
             attributes,

@@ -33,7 +33,11 @@ fn finding(it: &Finding) -> Value {
 }
 
 fn node(node: &NodeStatus) -> Value {
-    json!({ "name": node.name, "online": node.online, "state": text::node_state(node) })
+    let mut value = json!({ "name": node.name, "online": node.online, "state": text::node_state(node) });
+    if let Some(it) = &node.whereabouts {
+        value["remote"] = json!({ "launcher": it.launcher, "host": it.host, "connection": it.connection });
+    }
+    value
 }
 
 fn primitive(it: &PrimitiveStatus, glance: &Glance) -> Value {

@@ -11,6 +11,7 @@ pub mod history;
 pub mod html;
 pub mod json;
 pub mod monitor;
+pub mod remote;
 pub mod sections;
 #[cfg(test)]
 mod tests;
@@ -126,6 +127,8 @@ pub struct NodeStatus {
     pub launcher: Option<String>,
     /// Guest and bundle nodes: where that resource is now.
     pub host: Option<String>,
+    /// None for a cluster node.
+    pub whereabouts: Option<remote::Whereabouts>,
     /// Permanent and transient attributes, by name.
     pub attributes: Vec<(String, String)>,
 }

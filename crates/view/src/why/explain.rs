@@ -10,6 +10,7 @@ use super::run::{Run, host, leaves, planned, unavailable};
 use super::search::{Search, promotable_around, promoted_locations, promotion_score, shortfall};
 use super::text::state_text;
 use super::{ActionWhy, Contribution, NodeWhy, ResourceWhy};
+use crate::status::remote::Whereabouts;
 
 impl Run<'_> {
     /// The answers about the primitives at or below the resource.
@@ -41,7 +42,12 @@ impl Run<'_> {
         let it = &model.resources[resource];
         let (role, active_on) = self.before.get(resource.index()).cloned().unwrap_or_default();
         let node_name = |node: NodeId| model.nodes[node].name.to_string();
+        let place = |other: ResourceId| self.before.get(other.index())?.1.first().copied();
+        let whereabouts = |node: &NodeId| {
+            Some(format!("{} is {}", node_name(*node), Whereabouts::of(model, *node, place)?))
+        };
         ResourceWhy {
+            whereabouts: active_on.iter().filter_map(whereabouts).collect(),
             name: it.printable_id().to_string(),
             id: it.id.to_string(),
             shortfall: shortfall(model, resource),

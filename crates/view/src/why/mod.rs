@@ -49,6 +49,8 @@ pub struct ResourceWhy {
     pub id: String,
     /// Where it is active.
     pub active_on: Vec<String>,
+    /// Where those of these nodes are that are not cluster nodes, a sentence each.
+    pub whereabouts: Vec<String>,
     pub role: Role,
     /// Where it would be after the next plan, and in which role.
     pub planned_on: Option<String>,

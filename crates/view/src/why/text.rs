@@ -21,6 +21,7 @@ pub fn text(why: &Why) -> String {
 /// `said` are the obstacles of the parts before: instances of a clone mostly share them.
 fn part<'w>(part: &'w ResourceWhy, said: &mut Vec<&'w [Obstacle]>) -> String {
     let mut out = format!("{}: {}\n", part.name, verdict(part));
+    out.extend(part.whereabouts.iter().map(|line| format!("  {line}\n")));
     if part.obstacles.is_empty() || !said.contains(&part.obstacles.as_slice()) {
         said.push(&part.obstacles);
         obstacles(part, &mut out);

@@ -66,7 +66,7 @@ pub fn run(root: &Path, report: &mut Report) {
                 "tutorial" => tutorial::run(&binary, report),
                 "systemd" => systemd::run(root, &binary, report),
                 row if setup::has_row(row) => setup::run(row, root, &binary, report),
-                "remote" => remote::run(&binary, report),
+                row if remote::has_row(row) => remote::run(row, &binary, report),
                 _ => everything(root, &binary, report),
             }
         }

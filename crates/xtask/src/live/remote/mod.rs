@@ -1,0 +1,76 @@
+//! Remote nodes, guests, bundles and booth on hosts of this machine, against Debian's own programs.
+//!
+//! The tests are scripts in `crates/xtask/remote`; [`script`] describes their form.
+
+mod script;
+
+use std::io;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use crate::report::Report;
+use script::Lab;
+
+/// A row's name for `LIVE_ONLY`, its script, and the script's `$PEER`: whose daemon or cluster is on the other side.
+const ROWS: [(&str, &str, &str); 14] = [
+    ("remote", "node", "systole"),
+    ("remote-2.1.5", "node", "2.1.5"),
+    ("remote-3.0.0", "node", "3.0.0"),
+    ("under-2.1.5", "under-pacemaker", "2.1.5"),
+    ("under-3.0.0", "under-pacemaker", "3.0.0"),
+    ("certificates", "certificates", "systole"),
+    ("certificates-3.0.0", "certificates", "3.0.0"),
+    ("guest", "guest", "systole"),
+    ("guest-2.1.5", "guest", "2.1.5"),
+    ("bundle", "bundle", "systole"),
+    ("bundle-3.0.0", "bundle", "3.0.0"),
+    ("booth", "booth", "systole"),
+    ("remote-figures", "figures", "systole"),
+    ("remote-figures-2.1.5", "figures", "2.1.5"),
+];
+
+pub fn has_row(name: &str) -> bool {
+    ROWS.iter().any(|row| row.0 == name)
+}
+
+pub fn run(name: &str, binary: &Path, report: &mut Report) {
+    let Some((_, script, peer)) = ROWS.iter().find(|row| row.0 == name) else { return };
+    println!("{name}");
+    if let Err(error) = play(script, peer, binary, report) {
+        report.fail(format!("live {name}: {error}"), 1);
+    }
+}
+
+fn play(script: &str, peer: &str, binary: &Path, report: &mut Report) -> io::Result<()> {
+    super::install(packages(script)).map_err(io::Error::other)?;
+    // hosts have no way to Debian's archive
+    if !Command::new("sh").arg(folder().join("prepare.sh")).args([script, peer]).status()?.success() {
+        return Err(io::Error::other("Debian's programs could not be fetched"));
+    }
+    let text = std::fs::read_to_string(folder().join(format!("{script}.test")))?;
+    let mut lab = Lab::new(binary, peer)?;
+    for section in script::sections(&text, peer)? {
+        if let Err(error) = lab.play(&section) {
+            println!("  FAILED: {}: {error}", section.title);
+            lab.show_state();
+            return Err(io::Error::other(section.title));
+        }
+        println!("  ok: {}", section.title);
+        report.pass(1);
+    }
+    Ok(())
+}
+
+/// What a script needs on this machine beyond the packages of all live tests.
+fn packages(script: &str) -> &'static [&'static str] {
+    match script {
+        "bundle" => &["podman", "crun"],
+        "booth" => &["booth"],
+        "guest" => &["monitoring-plugins-basic"],
+        _ => &["openssl"],
+    }
+}
+
+fn folder() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("remote")
+}
