@@ -355,7 +355,9 @@ impl Runner {
                 }
                 match self.walker.outcome(trigger.id) {
                     Some(Outcome::Failed) => return false,
-                    Some(Outcome::Done) => begun |= !trigger.is_pseudo() && &*trigger.operation != "notify",
+                    // a notification that only a limit holds back has nothing but these right before it
+                    Some(Outcome::Done) if trigger.is_pseudo() => next.push(trigger.id),
+                    Some(Outcome::Done) => begun |= &*trigger.operation != "notify",
                     None if self.walker.awaited(trigger.id).is_some() => begun = true,
                     None => {
                         let infinite = position

@@ -3,7 +3,7 @@
 use cluster::{AttributeUpdate, Edit, Request};
 use simulator::World;
 
-use super::{change, configured, handed_out, modify, settled};
+use super::{change, configured, handed_out, modify, property, settled};
 
 const PROMOTABLE: &str = "<configuration><crm_config><cluster_property_set id='cib-bootstrap-options'>\
   <nvpair id='f' name='stonith-enabled' value='false'/></cluster_property_set></crm_config><nodes/><resources>\
@@ -41,6 +41,21 @@ fn a_new_plan_in_the_middle_does_not_swallow_notifications() {
     // before and after the start, before and after the promotion
     let after = handed_out(&world, "node1", "notify db node1");
     assert_eq!(after - before, 4, "{}", world.timeline_text());
+}
+
+#[test]
+fn notifications_that_a_limit_holds_back_survive_a_new_plan() {
+    let mut world = configured(70, PROMOTABLE);
+    property(&mut world, "batch-limit", "1");
+    world.agents.durations.insert("db:promote".to_owned(), 3000);
+    let notified =
+        |world: &World| [1, 2, 3].map(|node| handed_out(world, "node1", &format!("notify db node{node}")));
+    let before = notified(&world);
+    promote_preference(&mut world, "node1", "10");
+    world.run(1500);
+    // as the agent of redis does while it promotes
+    property(&mut world, "primary", "node1");
+    assert_eq!(notified(&world), before.map(|count| count + 2), "{}", world.timeline_text());
 }
 
 #[test]
