@@ -64,6 +64,12 @@ pub struct Digests {
 }
 
 impl Entry {
+    /// Whether the operation does something to the resource.
+    #[must_use]
+    pub fn changes_state(&self) -> bool {
+        self.interval == 0 && !matches!(self.operation.as_str(), "monitor" | "notify")
+    }
+
     /// Orders the results of a resource. What the DC says on behalf of a node has no number, and is the latest.
     fn turn(&self) -> (bool, i64) {
         (self.call_id < 0, self.call_id)
@@ -355,25 +361,43 @@ impl ResourceHistory {
         })
     }
 
-    /// The history of a resource that the CIB shows; without entries that say nothing, and nothing at all if one of them is
-    /// pending, for what became of that nobody knows: the resource has to be probed.
+    /// Takes in an operation on a remote node whose result will never arrive, though the agent goes on there. Until the
+    /// resource is probed, stopped or started again, it counts as being started (or promoted): it may be active, and
+    /// nothing relies on that.
+    pub fn record_interrupted(&mut self, resource: &str, interrupted: &Entry) {
+        let operation = match interrupted.operation.as_str() {
+            _ if !interrupted.changes_state() => return,
+            "promote" | "demote" => "promote",
+            _ => "start",
+        };
+        let entry = Entry {
+            key: format!("{resource}_{operation}_0"),
+            operation: operation.to_owned(),
+            call_id: 0,
+            status: ExecutionStatus::Pending,
+            exit_code: PENDING_EXIT_CODE,
+            exit_reason: String::new(),
+            migration: None,
+            ..interrupted.clone()
+        };
+        self.entries = BTreeMap::from([(format!("{resource}_last_0"), entry)]);
+    }
+
+    /// The history of a resource that the CIB shows, if it says anything. Pending operations count as interrupted.
     #[must_use]
     pub fn read(shown: &status::ResourceHistory) -> Option<ResourceHistory> {
-        let is_pending = |entry: &status::HistoryEntry| {
-            entry.op_status == Some(i64::from(ExecutionStatus::Pending.number()))
-        };
-        let agent = AgentName::read(shown)?;
-        if shown.entries.iter().any(is_pending) {
-            return None;
-        }
         let entries =
             shown.entries.iter().filter_map(|entry| Some((entry.id()?.to_owned(), Entry::read(entry)?)));
-        Some(ResourceHistory {
-            agent,
+        let (pending, entries): (BTreeMap<_, _>, _) =
+            entries.partition(|(_, entry)| entry.status == ExecutionStatus::Pending);
+        let mut history = ResourceHistory {
+            agent: AgentName::read(shown)?,
             container: shown.container.as_ref().map(ToString::to_string),
             shutdown_lock: shown.shutdown_lock,
-            entries: entries.collect(),
-        })
+            entries,
+        };
+        pending.values().for_each(|entry| history.record_interrupted(&shown.id, entry));
+        (pending.is_empty() || !history.entries.is_empty()).then_some(history)
     }
 
     /// As the scheduler reads it, confirmed entries only.
@@ -465,22 +489,23 @@ impl History {
         members.filter(|(_, history)| history.is_active(name)).map(|(id, _)| id).next()
     }
 
-    /// Forgets all of a node that is down. What it carried out on remote nodes has an unknown outcome: those resources are
-    /// forgotten there, so that they are probed. Returns them with their nodes.
+    /// Forgets all of a node that is down. What it carried out on remote nodes is interrupted. Returns those
+    /// resources with their nodes.
     pub fn forget_node(&mut self, node: &AnyNode) -> Vec<(AnyNode, String)> {
         self.nodes.remove(node);
         let mut lost = Vec::new();
         self.in_flight.retain(|key, one| {
             let is_lost = AnyNode::Cluster(one.executor) == *node;
             if is_lost && key.node != *node {
-                lost.push((key.node.clone(), key.resource.clone()));
+                lost.push((key.clone(), one.clone()));
             }
             !is_lost && key.node != *node
         });
-        for (node, resource) in &lost {
-            self.nodes.get_mut(node).map(|all| all.remove(resource));
+        for (key, one) in lost.iter().filter(|(_, one)| one.entry.changes_state()) {
+            self.resource_mut(&key.node, &key.resource, &one.agent)
+                .record_interrupted(&key.resource, &one.entry);
         }
-        lost
+        lost.into_iter().map(|(key, _)| (key.node, key.resource)).collect()
     }
 
     /// The resource's confirmed history on a node.
@@ -760,7 +785,8 @@ pub(crate) mod tests {
         assert_eq!(ResourceHistory::read(&history.typed("web")), Some(history.clone()));
         let pending = Entry { status: ExecutionStatus::Pending, ..entry("stop", 0, PENDING_EXIT_CODE) };
         history.record("web", &pending);
-        assert_eq!(ResourceHistory::read(&history.typed("web")), None);
+        let read = ResourceHistory::read(&history.typed("web")).unwrap();
+        assert!(read.has_beginning("web") && !read.has_ended("web") && !read.works("web"));
     }
 
     #[test]

@@ -471,6 +471,14 @@ impl Node {
         let known = self.already_recorded(&result);
         if result.recorded && result.entry.status != ExecutionStatus::Cancelled && !self.is_late(&result) {
             self.record(&result);
+        } else if was_in_flight
+            && result.entry.exit_code == crate::history::PENDING_EXIT_CODE
+            && result.entry.changes_state()
+        {
+            // the connection to its remote node was ended meanwhile
+            let history = self.history.resource_mut(&result.node, &result.resource, &result.agent);
+            history.record_interrupted(&result.resource, &result.entry);
+            self.show_history(&result.node, &result.resource);
         } else if was_shown {
             self.show_history(&result.node, &result.resource);
         }
@@ -646,9 +654,23 @@ impl Node {
             return refused(RefusalCode::Invalid, text);
         }
         let known = self.replica.all_nodes().into_iter().find(|(_, known)| known.eq_ignore_ascii_case(name));
-        let Some((id, name)) = known else {
+        // of a deleted remote node only the state is left (rule 4.86.1)
+        let deleted = self
+            .remote_state(name)
+            .filter(|state| state.remote_node)
+            .map(|_| (name.to_owned(), name.to_owned()));
+        let Some((id, name)) = known.or(deleted) else {
             return Reply::Refused(unknown_node(name));
         };
+        if let node @ AnyNode::Remote(_) = AnyNode::from_id(&id) {
+            if self.history.executor_of(&node).is_some() {
+                return refused(
+                    RefusalCode::Invalid,
+                    format!("{name} is connected: delete its resource first"),
+                );
+            }
+            self.history.forget_node(&node);
+        }
         self.attributes.forget_node(&name);
         self.fencing.forget_failures(&name);
         let changes = [

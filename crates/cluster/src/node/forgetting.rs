@@ -72,6 +72,9 @@ impl Node {
         self.flush_attributes(&names, out);
         if told {
             self.trigger("histories were cleaned up", None);
+        } else if forgotten.iter().any(|(_, name)| known.iter().any(|of| of.name == *name)) {
+            // a removed remote node exists for the scheduler as long as its connection has a history
+            self.trigger("a remote node was removed", None);
         }
         all.iter().for_each(|what| self.on_forgotten_as_dc(from, what));
     }

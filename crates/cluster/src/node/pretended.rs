@@ -30,7 +30,7 @@ impl Node {
             transition_key: format!("0:-1:0:{NO_TRANSITION}"),
             exit_reason: reason.to_owned(),
             on_node: self.name_of_any(node),
-            call_id: self.executor.take_call(),
+            call_id: self.remotes.executor(node).unwrap_or(&mut self.executor).take_call(),
             exit_code,
             status: ExecutionStatus::Done,
             expected: 0,

@@ -13,7 +13,7 @@ use super::joining::{delete, modify_scope, modify_status};
 use super::pretended::Pretended;
 use crate::event::Severity;
 use crate::executor::Executor;
-use crate::history::InFlightKey;
+use crate::history::{InFlightKey, PENDING_EXIT_CODE};
 use crate::interface::{Outbox, Output};
 use crate::membership::{AnyNode, NodeId};
 use crate::message::{Body, RemoteUp, Task};
@@ -53,6 +53,12 @@ impl Remotes {
             one.connection.next_deadline().into_iter().chain(one.executor.next_deadline()).min()
         };
         self.all.values().filter_map(of).min()
+    }
+
+    /// The executor of a remote node that this node is or was connected to.
+    pub fn executor(&mut self, node: &AnyNode) -> Option<&mut Executor> {
+        let AnyNode::Remote(name) = node else { return None };
+        self.all.get_mut(name).map(|one| &mut one.executor)
     }
 
     /// The operations that run on a remote node now, and the number of its recurring ones.
@@ -283,8 +289,7 @@ impl Node {
         self.send(Body::RemoteUp(up), out);
     }
 
-    /// The connection was ended. What is still under way there has no result here: it is ordered again by whoever wants
-    /// it, which does no harm.
+    /// The connection was ended. What is still under way there has no result here, and counts as interrupted.
     fn disconnected(&mut self, name: &str, handed_over: bool, running: Vec<OperationId>, out: &mut Outbox) {
         let reason = format!("the connection to {name} was ended");
         self.give_up_remotely(name, running, ExecutionStatus::Refused, &reason, out);
@@ -325,8 +330,9 @@ impl Node {
             executor.leave(outbox);
             Vec::new()
         });
+        let exit_code = if status == ExecutionStatus::Refused { PENDING_EXIT_CODE } else { 1 };
         for id in running {
-            let result = OperationResult::plain(id, status, 1, reason);
+            let result = OperationResult::plain(id, status, exit_code, reason);
             self.with_executor(name, out, |executor, outbox| executor.done(result, now, outbox));
         }
     }
@@ -347,7 +353,7 @@ impl Node {
         self.remote_state(name).is_some_and(|state| state.was_in_maintenance)
     }
 
-    fn remote_state(&self, name: &str) -> Option<NodeState> {
+    pub(super) fn remote_state(&self, name: &str) -> Option<NodeState> {
         let cib = self.replica.typed();
         cib.status.node(name).cloned()
     }

@@ -130,10 +130,8 @@ impl Node {
         if let Request::UpdateAttribute(update) = &mut request {
             update.node.get_or_insert_with(|| node.to_owned());
         }
-        // a host may report the failure of its own resources, as its agents do
-        let restricted = !matches!(&request, Request::FailResource { node: on, .. } if on == node);
         let client =
-            Client { program, command, user: Some(node.to_owned()), restricted, ..Client::default() };
+            Client { program, command, user: Some(node.to_owned()), restricted: true, ..Client::default() };
         self.tools.last += 1;
         let id = FIRST + self.tools.last;
         self.tools.waiting.insert(id, Waiting { node: node.to_owned(), said, form });

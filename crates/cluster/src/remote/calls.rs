@@ -298,9 +298,9 @@ impl History<'_> {
         failures.any(|entry| operation.is_none() || entry.attr("operation") == operation)
     }
 
-    /// `task`: `lrm_delete` or `lrm_fail` (rule 4.97.5).
+    /// Has it forgotten, so that the resource is probed again (rule 4.97.5).
     #[must_use]
-    pub fn call(&self, task: &str) -> Call {
+    pub fn delete(&self) -> Call {
         let mut data = Fragment::new();
         data.open("rsc_op").attribute("transition-key", "0:0:0:00000000-0000-0000-0000-000000000000");
         data.attribute("on_node", self.node).attribute("router_node", self.router).open("primitive");
@@ -312,14 +312,14 @@ impl History<'_> {
             .attribute("crm_feature_set", FEATURE_SET)
             .attribute("CRM_meta_timeout", 60_000);
         let to = [("crm_sys_to", "lrmd"), ("crm_host_to", self.router)];
-        controller(task, &to, Document::parse(data.finish()).ok().as_ref())
+        controller("lrm_delete", &to, Document::parse(&data.finish()).ok().as_ref())
     }
 }
 
 fn fencing(operation: &str, flags: u32, more: &[(&str, &str)], data: &[(&str, &str)]) -> Call {
     let flags = (flags | options::SYNCHRONOUS).to_string();
     let head = [("t", "stonith-ng"), ("st_op", operation), ("st_callid", "2"), ("st_callopt", &flags)];
-    let data = Document::parse(element("data", data)).ok();
+    let data = Document::parse(&element("data", data)).ok();
     let message = message("stonith_command", &[&head, more].concat(), "st_calldata", data.as_ref());
     Call { server: Server::Fencing, message }
 }

@@ -305,7 +305,7 @@ fn read_controller(root: Element<'_>) -> Wish {
     Wish::Controller { task, reference, node: of_node("uname").or_else(|| of_node("id")) }
 }
 
-/// What `crm_resource` asks for with `--cleanup`, `--refresh` and `--fail`.
+/// What `crm_resource` asks for with `--cleanup` and `--refresh`.
 fn read_history_request(task: &str, data: Option<Element<'_>>) -> Option<Request> {
     let node = data.and_then(|data| data.attr("on_node")).map(str::to_owned);
     let resource = data.and_then(|data| data.child("primitive")?.attr("id")).map(str::to_owned);
@@ -319,7 +319,6 @@ fn read_history_request(task: &str, data: Option<Element<'_>>) -> Option<Request
     match task {
         "reprobe" => Some(refresh(None, node)),
         "lrm_delete" => Some(refresh(Some(resource?), Some(node?))),
-        "lrm_fail" => Some(Request::FailResource { resource: resource?, node: node? }),
         _ => None,
     }
 }

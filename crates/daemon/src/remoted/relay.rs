@@ -111,8 +111,11 @@ struct Relay<'a> {
 
 impl Relay<'_> {
     async fn ask(&self, request: &Request) -> Result<Reply, Failure> {
-        if self.client.restricted && request.right() == cluster::rights::Right::Root {
-            return Err(refused(RefusalCode::Denied, "only root and hacluster may do this"));
+        if request.right() == cluster::rights::Right::Root {
+            return Err(refused(
+                RefusalCode::Denied,
+                "a remote node may not do this: run it on a cluster node",
+            ));
         }
         if !self.connection.provider.is_native {
             return self.translate(request).await;
@@ -141,19 +144,9 @@ impl Relay<'_> {
                 let mut all = Vec::new();
                 for one in calls::histories(cib, resource.as_deref(), node.as_deref()) {
                     all.push(calls::clear_failures(Some(one.resource), Some(one.node), operation, *interval));
-                    all.extend((!only_failed || one.has_failed(operation)).then(|| one.call("lrm_delete")));
+                    all.extend((!only_failed || one.has_failed(operation)).then(|| one.delete()));
                 }
                 self.perform(all).await
-            }
-            Request::FailResource { resource, node } => {
-                let cib = self.call(calls::query(&CibQuery::default())).await?;
-                let found = calls::histories(
-                    calls::content(&cib).ok_or_else(unreadable)?,
-                    Some(resource),
-                    Some(node),
-                );
-                let unknown = || refused(RefusalCode::NotFound, format!("{resource} is not known on {node}"));
-                self.perform([found.first().ok_or_else(unknown)?.call("lrm_fail")]).await
             }
             Request::Fence(request) => self.perform([calls::fence(request)]).await,
             Request::ConfirmFenced { target } => self.perform([calls::confirm_fenced(target)]).await,
@@ -209,7 +202,7 @@ impl Relay<'_> {
         let (mut session, response) = self.begin(call).await?;
         // its response only acknowledges (rule 4.97.5)
         let text = if server == Server::Controller { session.event().await? } else { response };
-        let answer = Document::parse(text).map_err(|_| unreadable())?;
+        let answer = Document::parse(&text).map_err(|_| unreadable())?;
         calls::check(&answer)?;
         Ok(answer)
     }

@@ -120,7 +120,12 @@ const HARMLESS: [Fault; 4] = [
     ("the network is slow", |world| world.remotes.get_mut("far").expect("a host").delay = 2000),
 ];
 
-const HARMFUL: [Fault; 6] = [
+const HARMFUL: [Fault; 7] = [
+    ("the whole cluster restarts and the network is cut", |world| {
+        world.cut_remote("far", true);
+        ["node1", "node2", "node3"].into_iter().for_each(|node| world.power_off(node));
+        ["node1", "node2", "node3"].into_iter().for_each(|node| world.power_on_after(node, 5000));
+    }),
     ("the network is cut", |world| world.cut_remote("far", true)),
     ("the remote daemon is killed", |world| world.crash_remote("far")),
     ("another cluster connects", |world| world.claim_remote("far")),
@@ -230,7 +235,7 @@ fn a_service_in_a_guest_recovers_with_the_guest() {
     let text =
         dummies(&["vm", "web"], &AWAY.replace("rsc='far'", "rsc='vm'")).replacen("</primitive>", guest, 1);
     load(&mut before, &text, "", true);
-    for (what, fault) in [HARMLESS[0], HARMLESS[2], HARMFUL[1], HARMFUL[3]] {
+    for (what, fault) in [HARMLESS[0], HARMLESS[2], HARMFUL[2], HARMFUL[4]] {
         let mut world = before.clone();
         fault(&mut world);
         recovers(&mut world, what);
