@@ -65,7 +65,6 @@ fn play(script: &str, peer: &str, binary: &Path, report: &mut Report) -> io::Res
 fn packages(script: &str) -> &'static [&'static str] {
     match script {
         "bundle" => &["podman", "crun"],
-        "booth" => &["booth"],
         "guest" => &["monitoring-plugins-basic"],
         _ => &["openssl"],
     }

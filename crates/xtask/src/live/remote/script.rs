@@ -112,7 +112,13 @@ impl Lab {
 
     fn shell(&self, host: &str, command: &str) -> io::Result<(bool, String)> {
         let output = (self.hosts.command(host, "timeout")?)
-            .args(["900", "sh", "-ec", &format!("exec 2>&1; . \"$TESTS/hosts.sh\"; {command}")])
+            .args([
+                "--kill-after=1",
+                "900",
+                "sh",
+                "-ec",
+                &format!("exec 2>&1; . \"$TESTS/hosts.sh\"; {command}"),
+            ])
             .env("PATH", "/usr/sbin:/usr/bin:/sbin:/bin")
             .env("LC_ALL", "C.UTF-8")
             .env("TESTS", super::folder())
