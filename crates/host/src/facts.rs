@@ -40,6 +40,8 @@ pub struct Facts {
     /// The program's file, if SELinux is enforcing and the file lacks the type of cluster programs.
     pub unlabelled: Option<String>,
     pub self_fencing: Option<SelfFencing>,
+    pub has_remote_daemon: bool,
+    pub remote_runs: bool,
     pub has_device_client: bool,
     pub has_device_certificate: bool,
 }
@@ -96,6 +98,7 @@ impl Facts {
 /// Looks at this host.
 pub fn gather(places: &Places, asked: &[String]) -> Facts {
     let (corosync_runs, manager_runs) = units::running();
+    let has_remote_daemon = is_installed("pacemaker-remoted");
     Facts {
         release: env!("CARGO_PKG_VERSION").to_owned(),
         clock: now(),
@@ -116,6 +119,8 @@ pub fn gather(places: &Places, asked: &[String]) -> Facts {
             .collect(),
         unlabelled: unlabelled(),
         self_fencing: SelfFencing::of_host(places),
+        has_remote_daemon,
+        remote_runs: has_remote_daemon && units::active(&[units::REMOTE])[0],
         has_device_client: is_installed("corosync-qdevice"),
         has_device_certificate: crate::operations::qdevice::has_certificate(places),
     }

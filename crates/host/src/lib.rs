@@ -9,6 +9,7 @@
 //! across hosts first looks at all of them ([`facts`]), then makes a [`plan`] of what is still missing: repeated after
 //! an interruption, it does the rest. Secrets are kept in files for root only, and never appear in a log.
 
+pub mod booth;
 mod certificates;
 pub mod cluster;
 pub mod enrol;

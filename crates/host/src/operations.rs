@@ -38,6 +38,8 @@ pub fn perform(places: &Places, request: Request) -> Reply {
         Request::PutCib(content) => put_cib(places, &content),
         Request::NameCluster(name) => name_cluster(places, &name),
         Request::CheckLoaded => Ok(loaded::check(places)?.map_or(Answer::Done, Answer::Note)),
+        Request::FetchBooth { name } => Ok(Answer::Booth(crate::booth::Booth::read(places, &name)?)),
+        Request::PutBooth(booth) => Ok(booth.write(places).map(|()| Answer::Done)?),
         Request::FetchSecrets => Ok(Answer::Secrets(secrets::read(places)?)),
         Request::PutSecrets(all) => Ok(secrets::write(places, &all).map(|()| Answer::Done)?),
         Request::Certificate(job) => Ok(Answer::Content(qdevice::perform(places, job)?)),

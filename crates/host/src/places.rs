@@ -83,6 +83,10 @@ impl Places {
         [self.at("etc/default/sbd"), self.at("etc/sysconfig/sbd")]
     }
 
+    pub fn booth(&self) -> PathBuf {
+        self.at("etc/booth")
+    }
+
     pub fn secrets(&self) -> PathBuf {
         self.at("var/lib/pacemaker/lrm/secrets")
     }

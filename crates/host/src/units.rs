@@ -17,6 +17,7 @@ const FOLDERS: [&str; 4] = [
 ];
 
 const COROSYNC: &str = "corosync.service";
+pub const REMOTE: &str = "pacemaker_remote.service";
 const DEVICE: &str = "corosync-qdevice.service";
 
 /// Processes of the cluster, by the names that the kernel knows.
@@ -61,6 +62,12 @@ pub fn run(places: &Places, job: Job) -> Result<()> {
         Job::Enable => set_enabled(&with_device(&[COROSYNC, manager()]), true),
         Job::Disable => set_enabled(&with_device(&[COROSYNC, manager()]), false),
         Job::Reload => reload(),
+        Job::StartRemote => set_enabled(&[REMOTE], true).and_then(|()| systemctl("start", &[REMOTE])),
+        Job::StopRemote => {
+            systemctl("stop", &[REMOTE])?;
+            set_enabled(&[REMOTE], false)?;
+            Ok(crate::files::remove(&places.pacemaker_key())?)
+        }
         Job::Kill => kill(),
         Job::StartDevice => {
             set_enabled(&[DEVICE], is_enabled(COROSYNC))?;

@@ -9,6 +9,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
+use crate::booth::Booth;
 use crate::facts::Facts;
 use crate::hosts::{Host, Hosts};
 use crate::identity::Trust;
@@ -65,6 +66,10 @@ pub enum Request {
     NameCluster(String),
     /// Whether the running Corosync has the settings of its file.
     CheckLoaded,
+    FetchBooth {
+        name: String,
+    },
+    PutBooth(Booth),
     FetchSecrets,
     PutSecrets(Secrets),
     /// One step of giving the cluster a certificate for its quorum device.
@@ -143,6 +148,10 @@ pub enum Job {
     StartDevice,
     /// Stop and disable it.
     StopDevice,
+    /// Enable and start the remote daemon.
+    StartRemote,
+    /// Stop and disable it, and remove its key.
+    StopRemote,
 }
 
 /// In the order of rule 6.8.
@@ -186,6 +195,7 @@ pub enum Answer {
     Files(Shared),
     Secrets(Secrets),
     Content(Secret),
+    Booth(Booth),
 }
 
 /// A host's reason for not doing something.
@@ -271,6 +281,10 @@ impl fmt::Display for Request {
             Request::PutCib(_) => "write cib.xml",
             Request::NameCluster(_) => "set the property cluster-name",
             Request::CheckLoaded => "check that Corosync has loaded the file",
+            Request::FetchBooth { .. } => "read booth's configuration",
+            Request::PutBooth(_) => "write booth's configuration",
+            Request::Run(Job::StartRemote) => "enable and start the remote daemon",
+            Request::Run(Job::StopRemote) => "stop and disable the remote daemon, and remove its key",
             Request::FetchSecrets => "read the secret parameters",
             Request::PutSecrets(_) => "write the secret parameters",
             Request::Certificate(CertificateJob::Remove) => "remove the quorum device's certificate",

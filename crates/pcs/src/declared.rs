@@ -23,6 +23,7 @@ const COMMANDS: &[(&str, &str)] = &[
     ("alert remove", "-f --force --wait"),
     ("alert recipient", "-f --force --wait"),
     ("booth", "--name"),
+    ("booth sync", "--name --skip-offline --request-timeout"),
     ("booth setup", "--force --booth-conf --booth-key --name"),
     ("booth ticket add", "--force --booth-conf --booth-key --name"),
     ("booth ticket delete", "--booth-conf --booth-key --name"),

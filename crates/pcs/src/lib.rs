@@ -31,6 +31,7 @@ mod quorum;
 mod recreate;
 mod relations;
 mod relocate;
+mod remote_hosts;
 mod remote_nodes;
 mod resource;
 mod routes;
@@ -294,25 +295,6 @@ impl Context<'_> {
             }
             ["verify"] => cluster::verify(&mut self.session()?, self.options.flag("--full")),
             ["verify" | "cib-push" | "cib-upgrade", ..] => Err(Failure::words()),
-            _ => Err(Failure::words()),
-        }
-    }
-
-    fn remote_node(&self, verb: &str, words: &[String]) -> Result<ExitCode> {
-        let (catalog, options) = (self.catalog(), self.options);
-        match (verb, words) {
-            ("add-remote", [_, ..]) => {
-                self.change(|configuration| remote_nodes::add_remote(configuration, &catalog, words, options))
-            }
-            ("add-guest", [_, _, ..]) => {
-                self.change(|configuration| remote_nodes::add_guest(configuration, words, options))
-            }
-            ("remove-remote" | "delete-remote", [node]) => {
-                self.change(|configuration| remote_nodes::remove_remote(configuration, node, options))
-            }
-            ("remove-guest" | "delete-guest", [node]) => {
-                self.change(|configuration| remote_nodes::remove_guest(configuration, node, options))
-            }
             _ => Err(Failure::words()),
         }
     }

@@ -57,7 +57,7 @@ const ON_A_FILE: &str = "because the command does not run on a live cluster (e.g
 
 /// What is left to do on the host, which this command does not reach.
 fn tell_of_the_rest(node: &str, is_file: bool, told: &mut Told) {
-    let why = if is_file { ON_A_FILE } else { "because this command only changes the configuration" };
+    let why = if is_file { ON_A_FILE } else { "because the host is not known to pcs (see 'pcs host auth')" };
     told.stderr.push(format!(
         "Distribution of 'pacemaker authkey' to '{node}' was skipped {why}. Please, distribute the file(s) manually."
     ));
@@ -87,15 +87,16 @@ fn tell_of_the_end(node: &str, options: &Options, told: &mut Told) {
     ));
 }
 
-fn tell_of_address(node: &str, told: &mut Told) {
-    told.stderr.push(format!("No addresses specified for host '{node}', using '{node}'"));
+fn tell_of_address(node: &str, address: &str, told: &mut Told) {
+    told.stderr.push(format!("No addresses specified for host '{node}', using '{address}'"));
 }
 
-/// `add-remote NAME [ADDRESS] [parameters] [op …] [meta …]`.
+/// `add-remote NAME [ADDRESS] [parameters] [op …] [meta …]`. `known`: the address of a host that the caller prepares.
 pub fn add_remote(
     configuration: &mut Configuration,
     catalog: &dyn Catalog,
     words: &[String],
+    known: Option<&str>,
     options: &Options,
 ) -> Result<Told> {
     let [name, rest @ ..] = words else { return Err(Failure::words()) };
@@ -109,30 +110,37 @@ pub fn add_remote(
         return Err("invalid resource option 'server', the address stands behind the name of the node".into());
     }
     let mut line = vec![name.clone(), "ocf:pacemaker:remote".to_owned()];
-    line.push(format!("server={}", address.unwrap_or(name)));
+    line.push(format!("server={}", address.map(String::as_str).or(known).unwrap_or(name)));
     line.extend(rest.iter().cloned());
     Told::of(|told| {
         tell_of_unchecked(options, told);
         if address.is_none() {
-            tell_of_address(name, told);
+            tell_of_address(name, known.unwrap_or(name), told);
         }
         check_new_id(configuration, name, "node name", told);
         told.passed()?;
         told.add(resource::create_connection(configuration, &WithConnections(catalog), &line, options)?);
-        tell_of_the_rest(name, options.file.is_some(), told);
+        if known.is_none() {
+            tell_of_the_rest(name, options.file.is_some(), told);
+        }
         Ok(())
     })
 }
 
 /// `add-guest NAME RESOURCE [remote-addr=…] [remote-port=…] [remote-connect-timeout=…]`.
-pub fn add_guest(configuration: &mut Configuration, words: &[String], options: &Options) -> Result<Told> {
+pub fn add_guest(
+    configuration: &mut Configuration,
+    words: &[String],
+    known: Option<&str>,
+    options: &Options,
+) -> Result<Told> {
     let [name, id, rest @ ..] = words else { return Err(Failure::words()) };
     let mut given = pairs_as_given(rest)?;
     Told::of(|told| {
         tell_of_unchecked(options, told);
         if !given.iter().any(|(name, _)| name == "remote-addr") {
-            tell_of_address(name, told);
-            given.push(("remote-addr".to_owned(), name.clone()));
+            tell_of_address(name, known.unwrap_or(name), told);
+            given.push(("remote-addr".to_owned(), known.unwrap_or(name).to_owned()));
         }
         let resource = configuration.resource(id);
         match resource.map(|resource| configuration.name(resource)) {
@@ -158,7 +166,9 @@ pub fn add_guest(configuration: &mut Configuration, words: &[String], options: &
         if let Some(resource) = resource {
             configuration.put_values(resource, "meta_attributes", Place::First, &given);
         }
-        tell_of_the_rest(name, options.file.is_some(), told);
+        if known.is_none() {
+            tell_of_the_rest(name, options.file.is_some(), told);
+        }
         Ok(())
     })
 }
@@ -233,11 +243,11 @@ mod tests {
         let text = "<cib><configuration><resources><primitive id='vm' class='ocf' provider='x' type='y'/></resources></configuration></cib>";
         let mut cib = Configuration::new(xml::Document::parse(text).unwrap());
         let words: Vec<String> = ["guest", "vm", "remote-port=5"].map(str::to_owned).to_vec();
-        add_guest(&mut cib, &words, &Options::default()).unwrap();
+        add_guest(&mut cib, &words, None, &Options::default()).unwrap();
         let vm = cib.resource("vm").unwrap();
         assert_eq!(cib.meta(vm, "remote-node").as_deref(), Some("guest"));
         assert_eq!(cib.meta(vm, "remote-addr").as_deref(), Some("guest"));
-        assert!(add_guest(&mut cib, &words, &Options::default()).is_err(), "it is one already");
+        assert!(add_guest(&mut cib, &words, None, &Options::default()).is_err(), "it is one already");
         remove_guest(&mut cib, "guest", &Options::default()).unwrap();
         assert_eq!(cib.meta(vm, "remote-node"), None);
         assert!(remove_guest(&mut cib, "guest", &Options::default()).is_err());

@@ -1,6 +1,7 @@
 //! The cluster's hosts and their services (rules 5e.8.2 and 6.11).
 
 mod bootstrap;
+mod remote;
 
 use std::process::Command as Process;
 
@@ -30,6 +31,22 @@ pub const COMMANDS: &[Command] = &[
         1,
         "another name for the cluster, from its next start on",
         rename,
+    ),
+    command(
+        "remote",
+        &[],
+        "add|remove NODE [ADDRESS] [OPTIONS…]",
+        2,
+        "a host that runs resources and is not a member",
+        remote::remote,
+    ),
+    command(
+        "guest",
+        &[],
+        "add|remove NODE [RESOURCE] [OPTIONS…]",
+        2,
+        "a virtual machine or container as a node",
+        remote::guest,
     ),
     command("status", &[], "[NODE…]", 0, "services and links of this host", status),
     command("start", &[], "[--all] [NODE…]", 0, "start the cluster's services", services),

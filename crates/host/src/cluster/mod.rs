@@ -7,6 +7,7 @@ pub mod members;
 pub mod preflight;
 mod qdevice;
 mod reconfigure;
+mod remote;
 pub mod setup;
 mod turn;
 

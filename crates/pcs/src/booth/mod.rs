@@ -1,6 +1,7 @@
-//! `pcs booth …`: tickets between clusters, as far as this host and the configuration are concerned (rule 5d.7).
+//! `pcs booth …`: tickets between clusters (rule 5d.7).
 
 mod file;
+mod hosts;
 
 use std::io::Write;
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
@@ -88,14 +89,9 @@ impl Context<'_> {
             ["destroy"] => self.destroy_booth()?,
             ["status"] => print!("{}", status(&Files::of(options)?.name)?),
             [verb @ ("enable" | "disable" | "start" | "stop")] => control(verb, &Files::of(options)?.name)?,
-            ["config", _] | ["pull", _] | ["sync"] => {
-                return Err(format!(
-                    "'pcs booth {}' is not part of Systole yet: hosts give each other no files of booth; copy {FOLDER} to the \
-                     others",
-                    words.join(" ")
-                )
-                .into());
-            }
+            ["config", node] => print!("{}", hosts::fetch(node, &Files::of(options)?.name)?.configuration),
+            ["pull", node] => hosts::pull(node, &Files::of(options)?.name)?,
+            ["sync"] => hosts::sync(options, &Files::of(options)?.name)?,
             _ => return Err(Failure::words()),
         }
         Ok(ExitCode::SUCCESS)
@@ -183,7 +179,7 @@ impl Context<'_> {
             Some(site) => site.to_owned(),
             None => self.own_site()?,
         };
-        let done = booth(&[verb, "-s", &site, ticket])?;
+        let done = booth(&[verb, "-c", &Files::of(self.options)?.name, "-s", &site, ticket])?;
         eprint!("{done}");
         Ok(())
     }

@@ -35,6 +35,15 @@ fn wording(action: &Action, hosts: &str) -> Option<(String, String)> {
         }
         Request::Run(Job::StartDevice) => ("Starting corosync-qdevice...".to_owned(), "Succeeded".to_owned()),
         Request::Run(Job::StopDevice) => ("Stopping corosync-qdevice...".to_owned(), "Succeeded".to_owned()),
+        Request::Run(Job::StartRemote) => {
+            (format!("Enabling and starting pacemaker_remote on {hosts}..."), "Succeeded".to_owned())
+        }
+        Request::Run(Job::StopRemote) => {
+            (format!("Stopping pacemaker_remote and removing its key on {hosts}..."), "Succeeded".to_owned())
+        }
+        Request::PutBooth(_) => {
+            ("Sending booth configuration to cluster nodes...".to_owned(), "Booth config saved".to_owned())
+        }
         Request::Forget { node } => {
             (format!("Removing node '{node}' from the cluster configuration"), "Succeeded".to_owned())
         }

@@ -1,0 +1,66 @@
+//! Makes a known host ready to be a remote or guest node, and undoes that (rule 5d.8.3).
+
+use super::preflight::{Looked, Problem, Weight};
+use super::{Command, Result, shared};
+use crate::Secret;
+use crate::facts::Facts;
+use crate::fleet::Fleet;
+use crate::plan::Plan;
+use crate::wire::{File, Job, Request};
+
+/// Bytes of a new key, as many as pcs takes.
+const KEY_LENGTH: usize = 256;
+
+impl Command<'_> {
+    /// Gives the host and all cluster nodes this node's key, a new one if there is none, and starts the remote daemon.
+    pub fn prepare_remote(&mut self, name: &str) -> Result<Plan> {
+        let fleet = Fleet::open(self.places)?;
+        let hosts = [self.nodes()?, vec![name.to_owned()]].concat();
+        let looked = self.look(&fleet, &hosts, Vec::new(), self.skip_offline)?;
+        let key = shared(self.places)?
+            .remove(&File::PacemakerKey)
+            .map_or_else(|| Secret::random(KEY_LENGTH), Ok)?;
+        self.weigh(looked.get(name).and_then(|facts| objection(name, facts, &key)).into_iter().collect())?;
+        let plan = plan(name, key, &looked);
+        self.carry_out(&fleet, &plan)?;
+        Ok(plan)
+    }
+
+    /// Stops the remote daemon there and removes the key.
+    pub fn release_remote(&mut self, name: &str) -> Result<Plan> {
+        let fleet = Fleet::open(self.places)?;
+        let looked = self.look(&fleet, &[name.to_owned()], Vec::new(), self.skip_offline)?;
+        let mut plan = Plan::default();
+        plan.then(&Vec::from_iter(looked.into_keys()), Request::Run(Job::StopRemote));
+        self.carry_out(&fleet, &plan)?;
+        Ok(plan)
+    }
+}
+
+fn has_key(facts: &Facts, key: &Secret) -> bool {
+    facts.digests.get(&File::PacemakerKey) == Some(&key.digest())
+}
+
+fn objection(name: &str, facts: &Facts, key: &Secret) -> Option<Problem> {
+    let (weight, text) = if facts.is_member() {
+        (Weight::Fatal, "it is a cluster node: remove it from its cluster first")
+    } else if !facts.has_remote_daemon {
+        (Weight::Fatal, "it has no remote daemon: install the package systole-remote there")
+    } else if facts.remote_runs && !has_key(facts, key) {
+        (Weight::Forcible, "its remote daemon runs with another key, so it may belong to another cluster")
+    } else {
+        return None;
+    };
+    Some(Problem::new(name, weight, text))
+}
+
+fn plan(name: &str, key: Secret, looked: &Looked) -> Plan {
+    let lacking: Vec<String> =
+        looked.iter().filter(|(_, facts)| !has_key(facts, &key)).map(|(host, _)| host.clone()).collect();
+    let remote: Vec<String> = looked.keys().filter(|host| *host == name).cloned().collect();
+    let mut plan = Plan::default();
+    plan.then(&lacking, Request::Put { file: File::PacemakerKey, content: key, replaces: None });
+    plan.then(&remote, Request::OpenPorts);
+    plan.then(&remote, Request::Run(Job::StartRemote));
+    plan
+}

@@ -1,0 +1,101 @@
+//! `pcs cluster node add-remote`, `add-guest` and their removal: the order of the steps, and the part on the host.
+
+use std::process::ExitCode;
+
+use change::Configuration;
+use host::Places;
+use host::fleet::Fleet;
+
+use super::hosts::with_command;
+use super::wording::Told;
+use super::words::{Failure, Result};
+use super::{Context, live, remote_nodes};
+
+impl Context<'_> {
+    pub(crate) fn remote_node(&self, verb: &str, words: &[String]) -> Result<ExitCode> {
+        let (catalog, options) = (self.catalog(), self.options);
+        let address = words.first().and_then(|name| self.known_address(name));
+        let address = address.as_deref();
+        match (verb, words) {
+            ("add-remote", [name, ..]) => self.add_host(name, |configuration| {
+                remote_nodes::add_remote(configuration, &catalog, words, address, options)
+            }),
+            ("add-guest", [name, _, ..]) => self.add_host(name, |configuration| {
+                remote_nodes::add_guest(configuration, words, address, options)
+            }),
+            ("remove-remote" | "delete-remote", [node]) => {
+                self.remove_hosts(|configuration| remote_nodes::remove_remote(configuration, node, options))
+            }
+            ("remove-guest" | "delete-guest", [node]) => {
+                self.remove_hosts(|configuration| remote_nodes::remove_guest(configuration, node, options))
+            }
+            _ => Err(Failure::words()),
+        }
+    }
+
+    /// The address of a host that this command can prepare: one from `pcs host auth`, in a live cluster.
+    fn known_address(&self, name: &str) -> Option<String> {
+        let places = Places::system();
+        if !self.session().ok()?.is_live() || !places.identity().exists() {
+            return None;
+        }
+        Some(Fleet::open(&places).ok()?.identity().hosts().get(name)?.address.clone())
+    }
+
+    /// The change is checked first and made last, so the cluster connects only to a host that is ready.
+    fn add_host(&self, name: &str, edit: impl Fn(&mut Configuration) -> Result<Told>) -> Result<ExitCode> {
+        if self.known_address(name).is_some() {
+            edit(&mut self.configuration()?)?;
+            with_command(self.options, |command| command.prepare_remote(name))?;
+        }
+        self.change(edit)
+    }
+
+    /// The daemon there ends only after the cluster has stopped the host's resources.
+    fn remove_hosts(&self, edit: impl Fn(&mut Configuration) -> Result<Told>) -> Result<ExitCode> {
+        let mut session = self.session()?;
+        if !session.is_live() {
+            return self.change(edit);
+        }
+        let mut after = self.configuration()?;
+        let before = node_names(&after);
+        edit(&mut after)?;
+        let left = node_names(&after);
+        let removed: Vec<String> = before.into_iter().filter(|name| !left.contains(name)).collect();
+        let known: Vec<String> =
+            removed.iter().filter(|name| self.known_address(name).is_some()).cloned().collect();
+        if !known.is_empty() && !self.options.flag("--skip-offline") {
+            with_command(self.options, |command| {
+                command.look(&Fleet::open(command.places)?, &known, Vec::new(), false)
+            })?;
+        }
+        self.change(edit)?;
+        eprintln!("Waiting for the cluster to stop the node's resources...");
+        live::wait_until_settled(&mut session, self.options.wait.flatten())?;
+        for node in removed {
+            match session.client()?.operate(&api::Operation::RemoveNode { node: node.clone() }) {
+                // one that never connected has no state
+                Err(error) if error.exit_code() != cib::RefusalCode::NotFound.exit_status() => {
+                    return Err(commands::Problem::from(error).into());
+                }
+                _ => {}
+            }
+            match known.contains(&node) {
+                true => drop(with_command(self.options, |command| command.release_remote(&node))?),
+                false => eprintln!(
+                    "Host '{node}' is not known to pcs: stop and disable pacemaker_remote there, and remove /etc/pacemaker/authkey"
+                ),
+            }
+        }
+        Ok(ExitCode::SUCCESS)
+    }
+}
+
+/// The remote and guest nodes of a configuration.
+fn node_names(configuration: &Configuration) -> Vec<String> {
+    let name = |resource| match configuration.attribute(resource, "type") {
+        "remote" => Some(configuration.id(resource).to_owned()),
+        _ => configuration.meta(resource, "remote-node"),
+    };
+    configuration.resources().into_iter().filter_map(name).collect()
+}
