@@ -26,7 +26,7 @@ debian_13() {
   debootstrap --variant=minbase trixie . &&
     printf '#!/bin/sh\nexit 101\n' >usr/sbin/policy-rc.d && chmod +x usr/sbin/policy-rc.d &&
     chroot . sh -ec 'apt-get install -qy --no-install-recommends pacemaker-remote pacemaker-cli-utils \
-      pacemaker-resource-agents resource-agents redis-server procps iproute2 corosync booth
+      pacemaker-resource-agents resource-agents redis-server procps iproute2 corosync booth libcrmcluster53
       cd /tmp; apt-get download pacemaker booth-pacemaker; for package in *.deb; do dpkg -x $package /; done'
 }
 

@@ -10,25 +10,37 @@ use std::process::{Command, ExitCode};
 use tree::{Package, Tree};
 
 /// What a package needs and replaces (rules 6.13.2, 6.13.4 and 6.13.5).
-const PACKAGES: [Package; 3] = [
+const PACKAGES: [Package; 4] = [
     Package {
         name: "systole",
         version: None,
         summary: "high-availability cluster resource manager, in the place of Pacemaker",
         control: "Depends: corosync (>= 3), pacemaker-common (>= 2.1), dbus, bzip2, libc6 (>= @LIBC@)\n\
-            Recommends: pacemaker-resource-agents, resource-agents, fence-agents\n\
+            Recommends: libgnutls30 | libgnutls30t64, pacemaker-resource-agents, resource-agents, fence-agents\n\
             Provides: pacemaker (= 2.1.5), pacemaker-cli-utils (= 2.1.5)\n\
             Conflicts: pacemaker (<< 1:0), pacemaker-cli-utils, pacemaker-remote\n\
             Replaces: pacemaker (<< 1:0), pacemaker-cli-utils\n",
-        scripts: true,
+        scripts: Some("packaging/debian"),
         fill: Tree::systole,
+    },
+    Package {
+        name: "systole-remote",
+        version: None,
+        summary: "daemon and tools for remote, guest and bundle nodes of Systole or Pacemaker",
+        control: "Depends: pacemaker-common (>= 2.1), libgnutls30 | libgnutls30t64, libc6 (>= @LIBC@)\n\
+            Recommends: pacemaker-resource-agents, resource-agents, dbus\n\
+            Provides: pacemaker-remote (= 2.1.5), pacemaker-cli-utils (= 2.1.5)\n\
+            Conflicts: systole, pacemaker, pacemaker-cli-utils, pacemaker-remote\n\
+            Replaces: pacemaker-cli-utils, pacemaker-remote\n",
+        scripts: Some("packaging/debian/remote"),
+        fill: Tree::remote,
     },
     Package {
         name: "systole-pcs",
         version: None,
         summary: "the command pcs of Systole, in the place of the package pcs",
         control: "Depends: systole\nProvides: pcs (= 0.11.5)\nConflicts: pcs\nReplaces: pcs\n",
-        scripts: false,
+        scripts: None,
         fill: Tree::pcs,
     },
     Package {
@@ -36,7 +48,7 @@ const PACKAGES: [Package; 3] = [
         version: Some("1:2.1.5+systole"),
         summary: "empty package for programs that ask for one of this name, such as crmsh 5",
         control: "Depends: systole\n",
-        scripts: false,
+        scripts: None,
         fill: Tree::empty,
     },
 ];

@@ -14,8 +14,8 @@ pub struct Package {
     pub summary: &'static str,
     /// Relations to other packages.
     pub control: &'static str,
-    /// It has scripts of its own in `packaging/debian`.
-    pub scripts: bool,
+    /// The folder with its maintainer scripts.
+    pub scripts: Option<&'static str>,
     pub fill: fn(&Tree) -> Result<(), String>,
 }
 
@@ -186,6 +186,33 @@ impl Tree {
         self.copy(&schemas.path().join(result), &format!("usr/share/pacemaker/{result}"), 0o644)
     }
 
+    /// The package of remote hosts.
+    pub fn remote(&self) -> Result<(), String> {
+        self.copy(&self.binary, "usr/bin/systole", 0o755)?;
+        // sbd resolves symbolic links when it looks for the daemon (rule 4.98.4)
+        fs::hard_link(self.place("usr/bin/systole")?, self.place("usr/sbin/pacemaker-remoted")?)
+            .map_err(|error| format!("pacemaker-remoted: {error}"))?;
+        self.link("pacemaker-remoted", "usr/sbin/pacemaker_remoted")?;
+        for name in self
+            .names()?
+            .iter()
+            .filter(|name| !["pcs", "crm"].contains(&name.as_str()) && !name.starts_with("pacemaker-"))
+        {
+            self.link("../bin/systole", &format!("{SBIN}/{name}"))?;
+        }
+        for (from, to) in [
+            ("packaging/systole-remote.service", "lib/systemd/system/pacemaker_remote.service"),
+            ("packaging/debian/copyright", "usr/share/doc/systole-remote/copyright"),
+            ("docs/remote.md", "usr/share/doc/systole-remote/remote.md"),
+        ] {
+            self.write(to, &self.read(from)?, 0o644)?;
+        }
+        for alias in ["systole-remote", "pacemaker-remote"] {
+            self.link("pacemaker_remote.service", &format!("lib/systemd/system/{alias}.service"))?;
+        }
+        self.host_service()
+    }
+
     /// The command `pcs`.
     pub fn pcs(&self) -> Result<(), String> {
         self.link("../bin/systole", &format!("{SBIN}/pcs"))?;
@@ -216,13 +243,10 @@ impl Package {
             self.summary
         );
         tree.write("DEBIAN/control", &control, 0o644)?;
-        if self.scripts {
-            for script in ["preinst", "postinst", "prerm", "postrm"] {
-                tree.write(
-                    &format!("DEBIAN/{script}"),
-                    &tree.read(&format!("packaging/debian/{script}"))?,
-                    0o755,
-                )?;
+        for script in ["preinst", "postinst", "prerm", "postrm"] {
+            let path = self.scripts.map(|folder| tree.root.join(folder).join(script));
+            if let Some(path) = path.filter(|path| path.exists()) {
+                tree.copy(&path, &format!("DEBIAN/{script}"), 0o755)?;
             }
         }
         let version = self.version();

@@ -81,6 +81,7 @@ fn everything(root: &Path, binary: &Path, report: &mut Report) {
         let other = scope.spawn(|| {
             let mut report = Report::default();
             engines(root, &mut report);
+            remote::run("remote", binary, &mut report);
             crate::lab::play(binary, &crate::lab::Options::short(), &mut report);
             report
         });

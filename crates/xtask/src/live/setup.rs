@@ -17,12 +17,13 @@ use script::{Expect, Line, Typed};
 const FOLDER: &str = "crates/xtask/machines";
 
 /// Names, with the machines that each needs. Only the first is part of every test run.
-pub const ROWS: [(&str, Kind, usize); 11] = [
+pub const ROWS: [(&str, Kind, usize); 12] = [
     ("setup", Kind::Fresh, 3),
     ("documents", Kind::Fresh, 4),
     ("kills", Kind::Fresh, 3),
     ("hosts", Kind::Fresh, 4),
     ("crm-cluster", Kind::Fresh, 3),
+    ("remote-package", Kind::Fresh, 4),
     ("adopt", Kind::Pacemaker, 3),
     ("mixed", Kind::Pacemaker, 3),
     ("pcsd", Kind::Pacemaker, 3),

@@ -129,7 +129,8 @@ const MANNERS: &[Manner] = &[
     Manner { page: "docs/remote.md", begins: "apt-get install", hosts: &["node4"], ..PLAIN },
     Manner {
         page: "docs/remote.md",
-        begins: "pcs cluster node",
+        begins: "pcs host auth",
+        answers: "secret\n",
         after: &[(
             "node1",
             "for n in $(seq 60); do crm_mon -1 | grep -q 'RemoteOnline.*node4' && exit; sleep 0.5; done; systole status; exit 1",
