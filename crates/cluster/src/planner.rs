@@ -126,8 +126,7 @@ pub struct SchedulerPlanner;
 
 impl Planner for SchedulerPlanner {
     fn plan(&mut self, cib: &cib::Cib, now: DateTime) -> Planned {
-        let mut plan = scheduler::plan(cib, now.into(), scheduler::model::PlanOptions::default());
-        fence_before_disconnecting(&mut plan.graph);
+        let plan = scheduler::plan(cib, now.into(), scheduler::model::PlanOptions::default());
         let world = scheduler::graph::world(&plan.model);
         let violations = transition::check(&plan.graph, &world);
         let changes = plan.graph.actions().filter(|action| !action.is_pseudo()).map(in_words);
@@ -143,26 +142,6 @@ impl Planner for SchedulerPlanner {
 
     fn another(&self) -> Box<dyn Planner> {
         Box::new(*self)
-    }
-}
-
-/// Makes the stop of a connection wait for the fencing of its remote node (rule 4.73.3). After the stop the node counts as
-/// cleanly down, so the next plan would drop the fencing and start what may still run there.
-fn fence_before_disconnecting(graph: &mut Graph) {
-    let fencings = graph.actions().filter(|action| {
-        action.work() == Work::Fence
-            && action.fence_operation().is_some_and(|word| crate::fencing::takes_down(word))
-    });
-    let fencings: BTreeMap<_, _> =
-        fencings.filter_map(|action| Some((action.node.as_ref()?.id.clone(), action.head.clone()))).collect();
-    let is_stop = |action: &Action| action.work() == Work::Operation && &*action.operation == "stop";
-    for stop in graph.synapses.iter_mut().filter(|synapse| is_stop(&synapse.action)) {
-        // a remote node has the id of its connection
-        if let Some(fencing) = stop.action.primitive.as_ref().and_then(|it| fencings.get(&it.id))
-            && let Err(at) = stop.triggers.binary_search_by_key(&fencing.id, |trigger| trigger.id)
-        {
-            stop.triggers.insert(at, fencing.clone());
-        }
     }
 }
 

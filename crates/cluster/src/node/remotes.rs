@@ -394,7 +394,7 @@ impl Node {
             let mut state = Fragment::new();
             state.open("node_state").attribute("id", name).attribute("uname", name);
             state.attribute("remote_node", true).attribute("in_ccm", up.at).attribute("node_fenced", 0);
-            state.attribute("crm-debug-origin", "remote");
+            state.attribute("expected", "member").attribute("crm-debug-origin", "remote");
             self.write_status(&[modify_status(state.finish())]);
             self.set_start_state(up);
         }
@@ -462,9 +462,35 @@ impl Node {
         let mut state = Fragment::new();
         state.open("node_state").attribute("id", name).attribute("uname", name);
         state.attribute("remote_node", true).attribute("in_ccm", 0);
+        state.attribute("expected", if self.may_run_unseen(name) { "member" } else { "down" });
         self.write_status(&[modify_status(state.finish())]);
         let event = self.notice(Severity::Info, format!("{name} is not connected any more"), out);
         self.trigger(&format!("{name} was disconnected"), Some(event));
+    }
+
+    /// Whether a remote node whose connection ends now may run resources that no history shows (rule 4.73.10).
+    fn may_run_unseen(&self, name: &str) -> bool {
+        let executor = self.history.executor_of(&AnyNode::Remote(name.to_owned()));
+        let connection = executor.and_then(|id| self.history.resource(&id.into(), name));
+        let is_down =
+            |state: NodeState| state.was_in_maintenance || state.expected.as_deref() == Some("down");
+        !connection.is_some_and(|connection| connection.works(name))
+            && !self.remote_state(name).is_some_and(is_down)
+    }
+
+    /// No device can fence this node. If it is a remote one, only its history counts from now on: a connection with a wrong
+    /// address must not hold up the whole cluster (rule 4.73.10).
+    pub(super) fn give_up_remote(&mut self, name: &str) {
+        if self.replica.is_remote(name) {
+            let mut state = Fragment::new();
+            state.open("node_state").attribute("id", name).attribute("uname", name);
+            state.attribute("remote_node", true).attribute("expected", "down");
+            let before = self.replica.version();
+            self.write_status(&[modify_status(state.finish())]);
+            if self.replica.version() != before {
+                self.trigger(&format!("{name} has no fence device"), None);
+            }
+        }
     }
 
     /// Everybody learns which remote nodes are in maintenance (rule 3.43.10).

@@ -261,17 +261,20 @@ pub fn histories<'a>(cib: Element<'a>, resource: Option<&str>, node: Option<&str
     let is_meant = |id: &str| {
         meant.is_empty() || meant.iter().any(|one| *one == id || Some(*one) == id.split(':').next())
     };
-    let states = || {
-        cib.child("status").into_iter().flat_map(Element::children).filter(|state| is_set(*state, "in_ccm"))
-    };
+    let states = || cib.child("status").into_iter().flat_map(Element::children);
     let resources = |state: Element<'a>| state.descendants().filter(|one| one.name() == "lrm_resource");
     let mut found = Vec::new();
     for state in states().filter(|state| node.is_none() || state.attr("uname") == node) {
         let node = state.attr("uname").unwrap_or_default();
         let connects =
             |other: &Element<'a>| resources(*other).any(|one| one.attr("id") == Some(node) && is_active(one));
-        let router =
-            state.attr("remote_node").and_then(|_| states().find(connects)?.attr("uname")).unwrap_or(node);
+        // Pacemaker 3.0.0 shows a connected remote node as no member
+        let router = if state.attr("remote_node").is_some() { states().find(connects) } else { Some(state) };
+        let Some(router) =
+            router.filter(|state| is_set(*state, "in_ccm")).and_then(|state| state.attr("uname"))
+        else {
+            continue;
+        };
         let all = resources(state)
             .filter_map(|element| Some(History { node, resource: element.attr("id")?, element, router }));
         found.extend(all.filter(|history| is_meant(history.resource)));

@@ -15,7 +15,7 @@ pub(super) fn schedule(model: &mut Model<'_>) {
     for node in model.node_order.clone() {
         let it = &model.nodes[node];
         if !it.online {
-            let is_lost = it.is_remote() && connection_state(model, node) == ConnectionState::Failed;
+            let is_lost = it.is_remote() && is_lost(model, node);
             if is_lost {
                 fence_node(model, node, "the connection is unrecoverable", false);
             }
@@ -24,6 +24,18 @@ pub(super) fn schedule(model: &mut Model<'_>) {
                 probe(model, model.top[index], node);
             }
         }
+    }
+}
+
+/// Whether a remote node that is offline may run resources, and no connection will find out (rule 4.73.10).
+fn is_lost(model: &Model<'_>, node: NodeId) -> bool {
+    let it = &model.nodes[node];
+    match connection_state(model, node) {
+        ConnectionState::Failed => true,
+        ConnectionState::Stopped if model.options.fencing_enabled && !it.maintenance => {
+            model.cib.status.node(&it.id).is_some_and(|state| state.expected.as_deref() == Some("member"))
+        }
+        _ => false,
     }
 }
 

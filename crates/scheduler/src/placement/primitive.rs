@@ -93,9 +93,10 @@ fn update_remote_node(model: &mut Model, resource: ResourceId) {
     let Some(node) = it.remote_node.filter(|_| it.is_remote_connection) else { return };
     let comes_up = it.assigned.is_some() && it.next_role != Role::Stopped;
     model.placement.surroundings_changed();
+    let is_away = state::is_away(model, node);
     let node = &mut model.nodes[node];
     if comes_up {
-        node.online = true;
+        node.online = !is_away;
         if !node.seen {
             node.unclean = false;
         }

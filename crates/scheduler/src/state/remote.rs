@@ -86,5 +86,19 @@ pub(super) fn finish(model: &mut Model) {
         if !model.state.processed.contains_key(&node) {
             set_online(model, node);
         }
+        if is_away(model, node) {
+            model.nodes[node].online = false;
+        }
     }
+}
+
+/// Whether a remote node has left or was fenced, and is not connected again yet. Resources must not wait for it: the host
+/// may stay off (rule 4.73.11).
+pub fn is_away(model: &Model, node: NodeId) -> bool {
+    let it = &model.nodes[node];
+    let connection = it.connection.map(|connection| &model.resources[connection]);
+    it.is_remote()
+        && it.running.is_empty()
+        && connection.is_some_and(|it| it.start_pending || it.failed || it.current_role != Role::Started)
+        && model.cib.status.node(&it.id).is_some_and(|state| state.expected.as_deref() == Some("down"))
 }

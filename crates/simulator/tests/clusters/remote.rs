@@ -45,7 +45,10 @@ fn services_run_on_a_remote_node_and_are_recovered_there() {
     let mut world = with_remote(1000, false);
     assert_eq!(world.host("node1").active, Vec::<String>::new());
     assert!(state(&world).contains("remote_node=\"true\""), "{}", state(&world));
+    world.request("node2", Request::FailResource { resource: "web".to_owned(), node: "far".to_owned() });
+    world.run(30_000);
     let far = world.remotes.get_mut("far").expect("a remote host");
+    assert_eq!(far.starts, 2);
     far.active.clear();
     wait(&mut world, 20_000, |world| world.active_anywhere("web") == ["far"]);
     settled(&mut world, 60_000);
@@ -242,5 +245,22 @@ fn a_service_in_a_guest_recovers_with_the_guest() {
         let far = &world.remotes["far"];
         assert_eq!((far.starts, far.active.len()), (2, 1), "{}\n{what}", world.timeline_text());
         assert_eq!(world.connected_to("far"), world.active_on("vm"));
+    }
+}
+
+#[test]
+fn rule_4_73_11_services_do_not_wait_for_a_remote_host_that_stays_off() {
+    let mut before = started(3, 1014);
+    before.reboot_after = None;
+    before.add_remote("far");
+    let chain = "<rsc_location id='db-far' rsc='db' node='far' score='1000'/><rsc_order id='o' first='db' then='web'/>";
+    load(&mut before, &dummies(&["db", "web"], &format!("{AWAY}{chain}")), FAR, true);
+    before.agents.durations.insert("db:start".to_owned(), 2000);
+    for fault in [World::leave_remote, World::crash_remote] {
+        let mut world = before.clone();
+        fault(&mut world, "far");
+        wait(&mut world, 10_000, |world| !world.active_on("web").is_empty());
+        world.power_on_remote("far");
+        wait(&mut world, 10_000, |world| world.active_anywhere("web") == ["far"]);
     }
 }

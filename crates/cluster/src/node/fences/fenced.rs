@@ -101,6 +101,9 @@ impl Node {
             self.give_up_missing(&record.target);
             self.cut_connection(&record.target, out);
         }
+        if news && record.status == ExecutionStatus::NoFenceDevice.number() {
+            self.give_up_remote(&record.target);
+        }
         if let Some(id) = target {
             // what that run still said before it died is void for everybody from here on
             self.members.remove(id);
@@ -194,7 +197,7 @@ impl Node {
         let mut state = Fragment::new();
         state.open("node_state").attribute("id", &id).attribute("uname", &name).attribute("in_ccm", 0);
         if self.replica.is_remote(&id) {
-            state.attribute("remote_node", true).attribute("node_fenced", at);
+            state.attribute("remote_node", true).attribute("node_fenced", at).attribute("expected", "down");
         } else {
             state.attribute("crmd", 0).attribute("join", "down").attribute("expected", "down");
         }
