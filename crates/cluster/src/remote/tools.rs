@@ -404,6 +404,11 @@ fn show_as_before(xml: &mut Document, from: NodeId) {
     if xml.attribute(from, "validate-with").and_then(is_newer) == Some(true) {
         set(xml, from, "validate-with", &format!("pacemaker-{}.{}", NEWEST.0, NEWEST.1));
     }
+    // that of 2.1.5: later tools show an empty cluster if the CIB's is newer than their own
+    const FEATURE_SET: &str = "3.16.2";
+    if xml.name(from) == "cib" {
+        set(xml, from, "crm_feature_set", FEATURE_SET);
+    }
     let states: Vec<NodeId> =
         xml.subtree(from).filter(|id| xml.kind(*id) == xml::NodeKind::Element).collect();
     for state in states.into_iter().filter(|id| xml.name(*id) == "node_state").collect::<Vec<_>>() {
