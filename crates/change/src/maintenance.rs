@@ -48,6 +48,7 @@ pub fn begin(
     reason: &str,
     until: Option<&str>,
 ) -> Result<(), String> {
+    configuration.node_or_new(name);
     let (element, tag, prefix) = subject(configuration, name)?;
     end(configuration, name)?;
     let id = configuration.free_id(&format!("{prefix}-maintenance"));

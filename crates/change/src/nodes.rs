@@ -5,16 +5,50 @@ use xml::NodeId;
 use crate::note::{Note, Refusal, Review};
 use crate::{Configuration, Pair, maintenance};
 
+impl Configuration {
+    /// Names of the remote and guest nodes that resources make.
+    pub fn remote_node_names(&self) -> Vec<String> {
+        let name = |resource| match (self.attribute(resource, "provider"), self.attribute(resource, "type")) {
+            ("pacemaker", "remote") => Some(self.id(resource).to_owned()),
+            _ => self.meta(resource, "remote-node"),
+        };
+        self.resources().into_iter().filter_map(name).collect()
+    }
+
+    /// Names of the nodes of all kinds. Remote and guest nodes are listed in `nodes` only once they have a setting.
+    pub fn all_node_names(&self) -> Vec<String> {
+        let unlisted = self.remote_node_names().into_iter().filter(|name| self.node(name).is_none());
+        self.node_names().into_iter().chain(unlisted).collect()
+    }
+
+    /// Whether there is a node of any kind with this name.
+    pub fn has_node(&self, name: &str) -> bool {
+        self.node(name).is_some() || self.remote_node_names().iter().any(|known| known == name)
+    }
+
+    /// The element of a node, made if it is a remote or guest node that has none yet.
+    pub fn node_or_new(&mut self, name: &str) -> Option<NodeId> {
+        if self.node(name).is_none() && self.has_node(name) {
+            let nodes = self.section_or_new("nodes");
+            let entry = self.document.append_element(nodes, "node");
+            for (attribute, value) in [("id", name), ("uname", name), ("type", "remote")] {
+                self.document.set_attribute(entry, attribute, value);
+            }
+        }
+        self.node(name)
+    }
+}
+
 /// The element of a node.
 ///
 /// # Errors
 /// No such node is configured.
 pub(crate) fn node(
-    configuration: &Configuration,
+    configuration: &mut Configuration,
     name: &str,
     review: &mut Review,
 ) -> Result<NodeId, Refusal> {
-    configuration.node(name).ok_or_else(|| review.refuse(Note::NoSuchNode { node: name.to_owned() }))
+    configuration.node_or_new(name).ok_or_else(|| review.refuse(Note::NoSuchNode { node: name.to_owned() }))
 }
 
 pub(crate) fn set_attributes(

@@ -4,10 +4,11 @@
 use std::collections::BTreeSet;
 
 use cib::iso8601::Zone;
-use cluster::remote::Records;
+use cluster::Now;
 use cluster::remote::connection::{Connection, Outcome};
 use cluster::remote::message::{Answer, Command};
 use cluster::remote::tools::{self, Server};
+use cluster::remote::{LinkEvent, LinkId, Records, calls, server};
 use scheduler::model::PlanOptions;
 use xml::Document;
 use xml::diff::AttributeOrder;
@@ -197,13 +198,24 @@ fn feed_remote(input: &[u8]) -> Features {
         assert_eq!(again, Some(answer.clone()), "an answer is not read as it was said");
         features.insert(template(&format!("{answer:?}")));
     }
-    for server in [Server::Cib, Server::Attributes, Server::Controller, Server::Fencing] {
+    for server in [Server::Cib, Server::Attributes, Server::Controller, Server::Fencing, Server::Native] {
         features.insert(template(&format!("{:?}", tools::read(server, &text, "session", "far"))));
+    }
+    if let Ok(answer) = Document::parse(&text) {
+        let status = calls::status(String::new(), &answer, Some(&answer));
+        let histories = calls::histories(answer.root_element(), None, None);
+        features.insert(format!(
+            "{:?}",
+            [calls::check(&answer).is_ok(), status.peers.is_empty(), histories.is_empty()]
+        ));
     }
     let (mut connection, _) = Connection::new("node1", 0);
     let mut outcome = Outcome::default();
     let records = Records::new(1, &text);
+    let mut daemon = server::Server::default();
+    daemon.link(LinkId(1), LinkEvent::Open, Now::default(), &mut Vec::new());
     for bytes in [&records.header, &records.payload, &input.to_vec()] {
+        daemon.link(LinkId(1), LinkEvent::Received(bytes.clone()), Now::default(), &mut Vec::new());
         connection.received(bytes, 1, &mut outcome);
     }
     features.extend(outcome.news.iter().map(|news| template(&format!("{news:?}"))));

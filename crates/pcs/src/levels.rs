@@ -6,7 +6,6 @@ use change::Configuration;
 use change::configuration::{check_id, sanitized};
 use xml::NodeId;
 
-use super::property;
 use super::resource::Family;
 use super::wording::{Told, quoted};
 use super::words::{Failure, Result, sections, split_pair};
@@ -154,7 +153,7 @@ fn write(configuration: &mut Configuration, level: &Meant, index: u32, own_id: O
 
 fn check_node(configuration: &Configuration, target: &Target, force: Option<bool>, told: &mut Told) {
     let Target::Node(node) = target else { return };
-    if configuration.node(node).is_none() && !property::is_remote_node(configuration, node) {
+    if !configuration.has_node(node) {
         let text = format!("Node '{node}' does not appear to exist in configuration");
         match force {
             Some(force) => told.object_unless(force, text),

@@ -131,7 +131,7 @@ fn refuse_move_to_itself(
 }
 
 fn check_node(configuration: &Configuration, node: &str) -> Result<()> {
-    if configuration.node_names().iter().any(|known| known == node) {
+    if configuration.all_node_names().iter().any(|known| known == node) {
         return Ok(());
     }
     Err(Told::default().refuse(format!("Node '{node}' does not appear to exist in configuration")))

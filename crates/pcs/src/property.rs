@@ -54,7 +54,7 @@ pub fn set_node_mode(
     value: &str,
 ) -> Result<Told> {
     let mut told = Told::default();
-    for node in nodes.iter().filter(|node| configuration.node(node).is_none()) {
+    for node in nodes.iter().filter(|node| !configuration.has_node(node)) {
         told.object(format!("Node '{node}' does not appear to exist in configuration"));
     }
     told.passed_without_end()?;
@@ -77,32 +77,8 @@ pub fn node_attribute(configuration: &mut Configuration, words: &[String], force
         let text = format!("attribute: '{name}' doesn't exist for node: '{node}'");
         return Err(Failure::from(text).with_code(2));
     }
-    enter_remote_node(configuration, node);
     let change = Change::SetNodeAttributes { node: node.clone(), values };
     apply_until_refused(configuration, &change, false, no_such_node)
-}
-
-/// Whether a resource makes this remote or guest node.
-pub fn is_remote_node(configuration: &Configuration, node: &str) -> bool {
-    let makes_it = |resource: &NodeId| {
-        let is_remote = configuration.attribute(*resource, "provider") == "pacemaker"
-            && configuration.attribute(*resource, "type") == "remote";
-        (is_remote && configuration.id(*resource) == node)
-            || configuration.meta(*resource, "remote-node").as_deref() == Some(node)
-    };
-    configuration.resources().iter().any(makes_it)
-}
-
-/// A remote or guest node is listed among the nodes only once something is said of it.
-fn enter_remote_node(configuration: &mut Configuration, node: &str) {
-    if configuration.node(node).is_some() || !is_remote_node(configuration, node) {
-        return;
-    }
-    let nodes = configuration.section_or_new("nodes");
-    let entry = configuration.document.append_element(nodes, "node");
-    for (name, value) in [("id", node), ("uname", node), ("type", "remote")] {
-        configuration.document.set_attribute(entry, name, value);
-    }
 }
 
 /// What the commands about one node say.
@@ -127,7 +103,6 @@ pub fn resource_utilization(configuration: &mut Configuration, words: &[String])
 pub fn node_utilization(configuration: &mut Configuration, words: &[String]) -> Result<Told> {
     let [node, rest @ ..] = words else { return Ok(Told::default()) };
     let values = pairs(rest)?;
-    enter_remote_node(configuration, node);
     let change = Change::SetNodeUtilization { node: node.clone(), values };
     apply_until_refused(configuration, &change, false, no_such_node)
 }

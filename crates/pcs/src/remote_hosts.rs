@@ -58,9 +58,9 @@ impl Context<'_> {
             return self.change(edit);
         }
         let mut after = self.configuration()?;
-        let before = node_names(&after);
+        let before = after.remote_node_names();
         edit(&mut after)?;
-        let left = node_names(&after);
+        let left = after.remote_node_names();
         let removed: Vec<String> = before.into_iter().filter(|name| !left.contains(name)).collect();
         let known: Vec<String> =
             removed.iter().filter(|name| self.known_address(name).is_some()).cloned().collect();
@@ -89,13 +89,4 @@ impl Context<'_> {
         }
         Ok(ExitCode::SUCCESS)
     }
-}
-
-/// The remote and guest nodes of a configuration.
-fn node_names(configuration: &Configuration) -> Vec<String> {
-    let name = |resource| match configuration.attribute(resource, "type") {
-        "remote" => Some(configuration.id(resource).to_owned()),
-        _ => configuration.meta(resource, "remote-node"),
-    };
-    configuration.resources().into_iter().filter_map(name).collect()
 }

@@ -101,7 +101,7 @@ fn names_for(placeholder: &str) -> Vec<String> {
     let placeholder = placeholder.to_lowercase();
     let Ok(cib) = Session::open(None).and_then(|mut session| session.cib()) else { return Vec::new() };
     let configuration = Configuration::new(cib);
-    let nodes = configuration.node_names().into_iter().filter(|_| placeholder.contains("node"));
+    let nodes = configuration.all_node_names().into_iter().filter(|_| placeholder.contains("node"));
     let resources = configuration.resources().into_iter().filter(|_| placeholder.contains("resource"));
     nodes.chain(resources.map(|it| configuration.id(it).to_owned())).collect()
 }

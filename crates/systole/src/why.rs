@@ -55,7 +55,7 @@ fn answer(arguments: &Arguments) -> Result<String, Problem> {
     };
     let configuration = Configuration::new(document);
     if let Some(node) = &arguments.node {
-        let names = configuration.node_names();
+        let names = configuration.all_node_names();
         if !names.iter().any(|name| name.eq_ignore_ascii_case(node)) {
             return Err(Problem::new(
                 105,

@@ -31,7 +31,7 @@ impl Known {
             Some(document) => document.clone(),
             None => Session::open(None).ok()?.cib().ok()?,
         };
-        let nodes = Configuration::new(document.clone()).node_names();
+        let nodes = Configuration::new(document.clone()).all_node_names();
         Some(Known { objects: language::objects(&document), nodes, document })
     }
 

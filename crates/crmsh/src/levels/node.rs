@@ -72,7 +72,7 @@ fn meant(given: &Given<'_>) -> Result<Vec<String>, Trouble> {
     let words = given.texts();
     let words = words.iter().filter(|word| !matches!(**word, "reboot" | "forever"));
     let named: Vec<String> = words.map(|word| (*word).to_owned()).collect();
-    let known = Configuration::new(Session::open(None)?.cib()?).node_names();
+    let known = Configuration::new(Session::open(None)?.cib()?).all_node_names();
     if named.iter().any(|word| word == "--all") {
         return Ok(known);
     }
@@ -118,7 +118,7 @@ fn online(shell: &mut Shell, given: &Given<'_>) -> Done {
 fn set_standby(nodes: &[String], value: &str, wanted: impl Fn(Option<&str>) -> bool) -> Done {
     const SET: &str = "instance_attributes";
     Session::open(None)?.edit("crm_shell", |configuration: &mut Configuration| -> Done {
-        for node in nodes.iter().filter_map(|name| configuration.node(name)).collect::<Vec<_>>() {
+        for node in nodes.iter().filter_map(|name| configuration.node_or_new(name)).collect::<Vec<_>>() {
             let sets = configuration.children(node).into_iter().filter(|set| configuration.name(*set) == SET);
             let mut pairs = sets.flat_map(|set| configuration.pairs(set));
             let old = pairs.find(|(name, _)| name == "standby").map(|(_, value)| value);

@@ -192,7 +192,7 @@ fn movement(shell: &mut Shell, given: &Given<'_>, kind: &str) -> Done {
         "Ban" => vec!["--ban", "--resource", words[0]],
         _ => vec!["--quiet", "--move", "--resource", words[0]],
     };
-    let nodes = change::Configuration::new(Session::open(None)?.cib()?).node_names();
+    let nodes = change::Configuration::new(Session::open(None)?.cib()?).all_node_names();
     let mut target = None;
     let mut force = shell.settings.force();
     for word in &words[1..] {

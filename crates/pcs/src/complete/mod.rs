@@ -46,7 +46,9 @@ pub fn candidates(typed: &[String], begun: &str) -> Vec<String> {
         Configuration::new(cib.unwrap_or_else(|_| xml::Document::new("cib")))
     });
     let fill = |word: &str| match word.split_once('=') {
-        Some(("node", _)) => configuration.node_names().iter().map(|node| format!("node={node}")).collect(),
+        Some(("node", _)) => {
+            configuration.all_node_names().iter().map(|node| format!("node={node}")).collect()
+        }
         Some((name, _)) if !name.contains('<') => vec![format!("{name}=")],
         None if !word.contains('<') => word.split('|').map(str::to_owned).collect(),
         // a new name
@@ -79,7 +81,7 @@ fn values(placeholder: &str, words: &[&str], configuration: &Configuration) -> V
                 configuration.resources().into_iter().filter(|it| configuration.is_fence_device(*it));
             devices.map(|device| configuration.id(device).to_owned()).collect()
         }
-        name if name.contains("node") || name == "<target>" => configuration.node_names(),
+        name if name.contains("node") || name == "<target>" => configuration.all_node_names(),
         name => {
             let is_meant =
                 |tag| IDS.iter().any(|(mention, tags)| name.contains(mention) && tags.contains(&tag));

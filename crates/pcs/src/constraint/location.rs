@@ -47,7 +47,7 @@ pub fn location_preference(
 }
 
 fn refuse_unknown_nodes(configuration: &Configuration, nodes: &[&str]) -> Result<()> {
-    let known = configuration.node_names();
+    let known = configuration.all_node_names();
     let is_unknown = |node: &&&str| !known.iter().any(|name| name.eq_ignore_ascii_case(node));
     let texts: Vec<String> = (nodes.iter().filter(is_unknown))
         .map(|node| {

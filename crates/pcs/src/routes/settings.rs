@@ -93,7 +93,7 @@ impl Context<'_> {
         }
         let mut session = self.session()?;
         let nodes: Vec<String> = if all {
-            Configuration::new(session.cib()?).node_names()
+            Configuration::new(session.cib()?).all_node_names()
         } else if nodes.is_empty() {
             vec![session.client()?.status().map_err(Problem::from)?.node]
         } else {

@@ -16,7 +16,7 @@ pub fn failcount(shell: &mut Shell, given: &Given<'_>) -> Done {
     if !["set", "delete", "show"].contains(&verb) {
         return Err(Trouble::new(format!("{verb} is not valid command(should be one of set, delete, show)")));
     }
-    if cib.node(node).is_none() {
+    if !cib.has_node(node) {
         return Err(Trouble::new(format!("Node {node} not in this cluster")));
     }
     let mut options = vec!["-r", id, "-N", node];
