@@ -215,7 +215,11 @@ impl Command {
                     set(xml, data, "lrmd_watchdog", time);
                 }
             }
-            Command::Poke | Command::Forward(_) | Command::Other(_) => {}
+            // without the element Pacemaker 3.0.0 logs a failed assertion each time
+            Command::Poke => {
+                resource_data(xml, "0", "0", "");
+            }
+            Command::Forward(_) | Command::Other(_) => {}
         }
     }
 
