@@ -396,6 +396,7 @@ pub fn status(name: String, membership: &Document, history: Option<&Document>) -
         registered: Vec::new(),
         running: Vec::new(),
         recurring: 0,
+        failover: None,
         problems: Vec::new(),
     }
 }
