@@ -490,6 +490,10 @@ impl Node {
             self.alert(&Occasion::Resource { resource: &result.resource, entry: &result.entry }, out);
         }
         self.on_result_as_dc(&key, &result, was_in_flight, known, event, out);
+        if result.entry.operation == "stop" && matches!(&*result.agent.agent_type, "podman" | "docker") {
+            // a bundle's connection loses its address with the container, so the next plan clears its failures
+            self.trigger("a container was stopped", Some(event));
+        }
     }
 
     fn already_recorded(&self, result: &ResultMessage) -> bool {
