@@ -4,8 +4,8 @@
 //! line says how far it is: the next seed, and since the line before the simulated seconds and the faults that changed
 //! something. A seed that breaks something ends it with a code of 1, after the fewest faults that do and what was broken.
 //!
-//! `seeds planted` plays each planted fault with the seed that is known to find it, and without the fault;
-//! `seeds planted search` looks for the first seed that finds each.
+//! `seeds planted` plays each planted fault with the seed that is known to find it, and without the fault. `seeds speed` measures
+//! how fast simulated time passes.
 
 #![allow(
     clippy::disallowed_macros,
@@ -19,7 +19,7 @@ use std::time::{Duration, Instant};
 
 use cluster::{Planner, SchedulerPlanner};
 use simulator::World;
-use simulator::faults::{Plan, run};
+use simulator::faults::{Plan, run, verdict};
 use simulator::sabotage::{Sabotage, WITHIN};
 
 /// A third of the time would go into getting and giving back memory.
@@ -35,10 +35,10 @@ fn main() -> ExitCode {
     let numbers: Vec<u64> = words.iter().filter_map(|word| word.parse().ok()).collect();
     match (&words[..], &numbers[..]) {
         (["planted"], _) => play_planted(),
-        (["planted", "search"], _) => search_planted(),
+        (["speed"], _) => measure(),
         (_, [first, count, seconds]) => run_seeds(*first, *count, Duration::from_secs(*seconds)),
         _ => {
-            eprintln!("usage: seeds FIRST COUNT SECONDS | seeds planted [search]");
+            eprintln!("usage: seeds FIRST COUNT SECONDS | seeds planted | seeds speed");
             ExitCode::from(2)
         }
     }
@@ -72,51 +72,55 @@ fn run_seeds(first: u64, count: u64, time: Duration) -> ExitCode {
 }
 
 fn outcome(seed: u64, plan: &Plan) -> Result<World, String> {
-    let outcome = catch_unwind(AssertUnwindSafe(|| run(seed, plan, planner)));
-    outcome.unwrap_or_else(|_| Err(format!("seed {seed}: a panic")))
+    let outcome = catch_unwind(AssertUnwindSafe(|| verdict(seed, plan, planner)));
+    outcome.unwrap_or_else(|_| Err("a panic".to_owned()))
 }
 
 /// What was broken, by as few faults as possible.
 fn tell(seed: u64, plan: &Plan, problem: &str) {
-    std::panic::set_hook(Box::new(|_| {}));
+    println!("seed {seed}: {problem}");
     let fewest = plan.shrink(|fewer| outcome(seed, fewer).is_err());
     println!("with {} of {} faults:", fewest.steps.len(), plan.steps.len());
     fewest.steps.iter().for_each(|step| println!("    {step}"));
-    println!("{}\n\nwith all faults:\n{problem}", outcome(seed, &fewest).err().unwrap_or_default());
+    println!("{}", run(seed, &fewest, planner).err().unwrap_or_default());
 }
 
-/// Each planted fault must be found: by the seed that is known to, or else by another one.
+/// Each planted fault must break an invariant with a seed that ends well without it: its known one, or else another.
 fn play_planted() -> ExitCode {
-    let known: Vec<(Sabotage, u64)> =
-        Sabotage::ALL.iter().filter_map(|planted| Some((*planted, planted.found_by()?))).collect();
-    let is_found = |(planted, seed): &&(Sabotage, u64)| {
-        let finds = |seed: u64| {
-            let plan = Plan::draw(seed);
-            outcome(seed, &plan.clone().planting(*planted)).is_err() && outcome(seed, &plan).is_ok()
-        };
-        finds(*seed) || (1..=WITHIN).any(finds)
-    };
-    std::panic::set_hook(Box::new(|_| {}));
-    let missed: Vec<&(Sabotage, u64)> = known.iter().filter(|one| !is_found(one)).collect();
-    println!("planted faults that are found: {} of {}", known.len() - missed.len(), Sabotage::ALL.len());
-    missed.iter().for_each(|(planted, _)| println!("{planted:?} is not found any more"));
-    ExitCode::from(u8::from(!missed.is_empty()))
-}
-
-fn search_planted() -> ExitCode {
-    std::panic::set_hook(Box::new(|_| {}));
+    let mut found = 0;
     for planted in Sabotage::ALL {
-        let broken = (1..=WITHIN).find_map(|seed| {
+        let breaks = |seed: u64| {
             let plan = Plan::draw(seed);
-            let problem = outcome(seed, &plan.clone().planting(*planted)).err()?;
-            outcome(seed, &plan).ok()?;
-            Some((seed, problem.lines().next().unwrap_or_default().to_owned()))
-        });
-        match broken {
-            Some((seed, problem)) => println!("{planted:?} = {seed}: {problem}"),
-            None => println!("{planted:?} is not found"),
+            let problem = verdict(seed, &plan.clone().planting(*planted), planner).err()?;
+            verdict(seed, &plan, planner).is_ok().then_some((seed, problem))
+        };
+        match std::iter::once(planted.found_by()).chain(1..=WITHIN).find_map(breaks) {
+            Some((seed, _)) if seed == planted.found_by() => found += 1,
+            Some((seed, problem)) => {
+                found += 1;
+                println!("{planted:?} = {seed} now: {}", problem.lines().next().unwrap_or_default());
+            }
+            None => println!("{planted:?} is not found within {WITHIN} seeds"),
         }
     }
+    println!("planted faults that are found: {found} of {}", Sabotage::ALL.len());
+    ExitCode::from(u8::from(found < Sabotage::ALL.len()))
+}
+
+/// Simulated hours of a large cluster for each hour that it takes.
+fn measure() -> ExitCode {
+    let (begun, mut simulated, mut faults) = (Instant::now(), 0, 0);
+    for seed in 1..=3 {
+        match verdict(seed, &Plan::day(seed), planner) {
+            Ok(world) => (simulated, faults) = (simulated + world.time, faults + world.faults),
+            Err(problem) => {
+                println!("day {seed}: {problem}");
+                return ExitCode::FAILURE;
+            }
+        }
+    }
+    let (hours, rate) = (simulated / 3_600_000, u128::from(simulated) / begun.elapsed().as_millis().max(1));
+    println!("5 nodes, 50 resources, {hours} hours, {faults} faults: {rate} simulated hours in an hour of one core");
     ExitCode::SUCCESS
 }
 

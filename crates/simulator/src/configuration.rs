@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use crate::demo;
+use crate::faults::Edition;
 use crate::invariants::{Order, Watch};
 use crate::random::Random;
 
@@ -33,6 +34,15 @@ pub struct Configuration {
     pub needs_quorum: bool,
     /// Without quorum what runs goes on, and is moved.
     pub freezes: bool,
+    pub remotes: Vec<RemoteNode>,
+}
+
+/// A node that is no member.
+#[derive(Clone, Copy, Debug)]
+pub struct RemoteNode {
+    pub name: &'static str,
+    /// Of a guest: the resource that starts it.
+    pub launcher: Option<&'static str>,
 }
 
 impl Configuration {
@@ -53,17 +63,25 @@ impl Configuration {
     /// One for so many hosts, out of several thousand: the demonstration's group, and around it by chance what clusters
     /// are made of.
     #[must_use]
-    pub fn draw(hosts: u32, random: &mut Random) -> Configuration {
-        Configuration::draw_parts(hosts, random).finish()
-    }
-
-    /// The same with what was thought of later.
-    #[must_use]
-    pub fn draw_any(hosts: u32, random: &mut Random) -> Configuration {
+    pub fn draw(edition: Edition, hosts: u32, random: &mut Random) -> Configuration {
         let mut parts = Configuration::draw_parts(hosts, random);
-        if random.chance(20) {
+        if edition >= Edition::Hosts && random.chance(20) {
             parts.ticketed();
         }
+        if edition >= Edition::Remotes && random.chance(35) {
+            parts.remotes(random);
+        }
+        parts.finish()
+    }
+
+    /// Fifty resources for five hosts.
+    #[must_use]
+    pub fn large() -> Configuration {
+        let mut parts = Parts::default();
+        parts.option("stonith-enabled", "true");
+        parts.device("fence", "fence_list", &[]);
+        parts.site();
+        parts.resources.extend((1..=47).map(|number| Parts::primitive(&format!("r{number}"), "Dummy", "")));
         parts.finish()
     }
 
@@ -75,6 +93,7 @@ impl Configuration {
             orders: self.orders.clone(),
             needs_quorum: self.needs_quorum,
             freezes: self.freezes,
+            is_on: true,
             ..Watch::default()
         }
     }
@@ -328,6 +347,31 @@ impl Parts {
             "<rsc_ticket id='{TICKETED}-{TICKET}' rsc='{TICKETED}' ticket='{TICKET}' loss-policy='stop'/>"
         );
         self.made.together.push(vec![TICKETED]);
+    }
+
+    /// A remote node, perhaps a guest too, each with a service that prefers it and may run anywhere.
+    fn remotes(&mut self, random: &mut Random) {
+        self.device("pdu", "fence_demo", &[("pcmk_host_list", "far")]);
+        self.resources += &Parts::primitive("far", "remote", "").replace("systole", "pacemaker");
+        self.remote(RemoteNode { name: "far", launcher: None }, "edge-far");
+        if random.chance(40) {
+            let meta = "<meta_attributes id='vm-meta'><nvpair id='vm-node' name='remote-node' value='guest'/></meta_attributes>";
+            self.resources += &Parts::primitive("vm", "Dummy", meta);
+            self.made.together.push(vec!["vm"]);
+            self.remote(RemoteNode { name: "guest", launcher: Some("vm") }, "edge-guest");
+        }
+    }
+
+    fn remote(&mut self, node: RemoteNode, service: &'static str) {
+        let name = node.name;
+        self.resources += &Parts::primitive(service, "Dummy", "");
+        let _ = write!(
+            self.constraints,
+            "<rsc_location id='{service}-there' rsc='{service}' node='{name}' score='500'/>\
+             <rsc_location id='{name}-only' rsc-pattern='!^edge-' node='{name}' score='-INFINITY' resource-discovery='never'/>"
+        );
+        self.made.together.push(vec![service]);
+        self.made.remotes.push(node);
     }
 
     fn finish(self) -> Configuration {

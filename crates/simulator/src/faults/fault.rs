@@ -4,19 +4,37 @@ use std::collections::BTreeMap;
 
 use cluster::NodeId;
 
+use super::remote::RemoteFault;
 use crate::bus::Loss;
 use crate::demo;
 use crate::random::Random;
-use crate::world::Damage;
+use crate::world::{Damage, Quirk};
 
-/// The kinds of faults that the first runs had, by their highest number: their seeds mean the same for ever.
-pub const FIRST_KINDS: u64 = 18;
+/// Which kinds of faults and configurations are drawn. New kinds come with a new edition, so that a seed that found a bug
+/// keeps its meaning.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Edition {
+    /// The demonstration's cluster with kills, splits and failing agents.
+    Demo,
+    /// Drawn clusters; daemons that die in the middle of a step, full disks, maintenance.
+    Clusters,
+    /// Pauses, clocks, damaged disks, moves, tickets.
+    Hosts,
+    /// Remote and guest nodes, agents and devices that lie, rolling upgrades.
+    Remotes,
+}
 
-/// The same of the runs after them.
-pub const SECOND_KINDS: u64 = 31;
-
-/// The same for all there are.
-pub const ALL_KINDS: u64 = 49;
+impl Edition {
+    /// The highest number of a kind of fault.
+    fn kinds(self) -> u64 {
+        match self {
+            Edition::Demo => 18,
+            Edition::Clusters => 31,
+            Edition::Hosts => 49,
+            Edition::Remotes => 64,
+        }
+    }
+}
 
 /// One thing that happens to a host, or is asked for there.
 #[derive(Clone, Debug, PartialEq)]
@@ -95,12 +113,19 @@ pub enum Fault {
     Move(u64),
     MoveDone,
     Ticket(bool),
+    /// The host's agents misbehave until the next fault of this kind.
+    Quirk(Quirk),
+    /// The daemon leaves in an orderly way, and that of the next release is started.
+    Upgrade,
+    /// A node attribute is counted up so many times in a row.
+    Count(u64),
+    Remote(&'static str, RemoteFault),
 }
 
 impl Fault {
-    /// Draws one of these kinds. What is drawn for a kind, and in which order, never changes.
-    pub fn draw(kinds: u64, names: &[String], random: &mut Random) -> Fault {
-        match random.between(0, kinds) {
+    /// Draws one of an edition. What is drawn for a kind, and in which order, never changes.
+    pub fn draw(edition: Edition, names: &[String], random: &mut Random) -> Fault {
+        match random.between(0, edition.kinds()) {
             0 | 1 => Fault::Kill,
             2 | 3 => Fault::Start,
             4 => Fault::PowerCycle,
@@ -178,7 +203,10 @@ impl Fault {
             45 => Fault::MoveDone,
             46 => Fault::BreakAll,
             47 | 48 => Fault::Outage(some(names, 60, random), random.between(1000, 30_000)),
-            _ => Fault::Ticket(random.chance(50)),
+            49..=52 => Fault::Ticket(random.chance(50)),
+            53..=59 => Fault::Quirk(random.pick(&Quirk::ALL).copied().unwrap_or_default()),
+            60 => Fault::Upgrade,
+            _ => Fault::Count(random.between(1, 5)),
         }
     }
 }

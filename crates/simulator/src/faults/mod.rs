@@ -3,15 +3,18 @@
 mod fault;
 mod peace;
 mod plan;
+mod remote;
 mod strike;
 
-pub use fault::Fault;
+pub use fault::{Edition, Fault};
+pub(crate) use plan::shrink;
+pub use remote::RemoteFault;
 pub use plan::{Plan, Step, Surroundings};
 
 use crate::configuration::Configuration;
 use crate::demo;
 use crate::invariants::{
-    changes_are_kept, group_runs_once, promoted_once, quorum_is_shown, replicas_agree, runs_everywhere,
+    attributes_converge, is_at_fixed_point, ticket_stays_revoked, changes_are_kept, group_runs_once, promoted_once, quorum_is_shown, replicas_agree, runs_everywhere,
     stays_at_rest, wishes_are_obeyed,
 };
 use crate::world::{AgentRules, MakePlanner, World};
@@ -19,15 +22,23 @@ use crate::world::{AgentRules, MakePlanner, World};
 /// Runs a cluster through the faults of a seed. The error is what was broken, with the timeline of the run: it is run a second
 /// time for that, since nearly all runs end well.
 pub fn run(seed: u64, plan: &Plan, planner: MakePlanner) -> Result<World, String> {
-    let mut world = World::new(plan.hosts, seed, planner);
-    world.is_silent = true;
-    let Err(problem) = disturb(&mut world, plan) else { return Ok(world) };
+    let problem = match verdict(seed, plan, planner) {
+        Ok(world) => return Ok(world),
+        Err(problem) => problem,
+    };
     let mut world = World::new(plan.hosts, seed, planner);
     let again = disturb(&mut world, plan).err().unwrap_or_else(|| format!("only the first time: {problem}"));
     let node = world.hosts.values().find_map(|host| host.node.as_ref());
     let cib = node.map(cluster::Node::cib_text).unwrap_or_default();
     let timeline = world.timeline_text();
     Err(format!("seed {seed}: {again}\n\ntimeline of seed {seed}:\n{timeline}\n\nthe CIB then:\n{cib}"))
+}
+
+/// The same without a timeline.
+pub fn verdict(seed: u64, plan: &Plan, planner: MakePlanner) -> Result<World, String> {
+    let mut world = World::new(plan.hosts, seed, planner);
+    world.is_silent = true;
+    disturb(&mut world, plan).map(|()| world)
 }
 
 fn disturb(world: &mut World, plan: &Plan) -> Result<(), String> {
@@ -44,13 +55,18 @@ fn disturb(world: &mut World, plan: &Plan) -> Result<(), String> {
     settle(world, 120_000)?;
     keeps_promises(world, &plan.configuration)?;
     for step in &plan.steps {
-        world.faults += usize::from(strike::strike(&step.fault, world, &step.host));
+        let events = world.happened;
+        let has_struck = strike::strike(&step.fault, world, &step.host);
         world.run(step.pause);
+        world.faults += usize::from(has_struck && world.happened > events);
         world.settle_changes();
+        world.settle_ticket();
         check(world)?;
     }
     peace::bring_back(world, &names);
     settle(world, 1_800_000)?;
+    is_at_fixed_point(world)?;
+    attributes_converge(world)?;
     wishes_are_obeyed(world)?;
     peace::lift_wishes(world, &names);
     settle(world, 1_800_000)?;
@@ -73,6 +89,12 @@ fn surround(world: &mut World, plan: &Plan) {
     world.agents.supplies = plan.configuration.supplies.iter().map(ToString::to_string).collect();
     world.watch = plan.configuration.watch();
     world.planted = plan.planted;
+    for remote in &plan.configuration.remotes {
+        match remote.launcher {
+            Some(launcher) => world.add_guest(remote.name, launcher),
+            None => world.add_remote(remote.name),
+        }
+    }
 }
 
 /// Everything runs where it should, in a settled whole cluster.
@@ -86,6 +108,7 @@ fn check(world: &World) -> Result<(), String> {
     if !world.violations.is_empty() {
         return Err(world.violations.join("; "));
     }
+    ticket_stays_revoked(world)?;
     replicas_agree(world)
 }
 

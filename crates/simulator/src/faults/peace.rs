@@ -1,6 +1,8 @@
 //! The end of all faults.
 
+use super::RemoteFault;
 use super::strike::{clean_up, end_move, grant, property, target_role};
+use crate::remote::RemoteHost;
 use crate::world::{Host, World};
 use cluster::Request;
 
@@ -10,6 +12,7 @@ const LAST_CONSEQUENCES: u64 = 32_000;
 /// Agents work, clocks are right, the network is whole, disks have room, and every daemon runs.
 pub fn bring_back(world: &mut World, names: &[String]) {
     (world.agents.hangs, world.agents.fence_fails, world.agents.fails) = (0, 0, 0);
+    world.agents.quirks.clear();
     world.dies_at = None;
     world.hosts.values_mut().for_each(|host| host.clock = 0);
     world.heal();
@@ -32,15 +35,23 @@ fn keep_up(world: &mut World, names: &[String]) {
                 world.start(name);
             }
         }
+        for remote in remotes(world) {
+            RemoteFault::Repair.strike(world, &remote, "");
+        }
         if world.run_while(30_000, is_whole) {
             return;
         }
     }
 }
 
+fn remotes(world: &World) -> Vec<String> {
+    world.remotes.keys().cloned().collect()
+}
+
 fn is_whole(world: &World) -> bool {
     let is_up = |host: &Host| host.node.is_some() && !host.is_fencing();
-    world.hosts.values().all(is_up) && world.is_settled()
+    let is_there = |host: &RemoteHost| host.is_listening() || host.is_guest();
+    world.hosts.values().all(is_up) && world.remotes.values().all(is_there) && world.is_settled()
 }
 
 /// Takes back what people have set: everything may run everywhere, and failures are forgotten.
@@ -49,6 +60,9 @@ pub fn lift_wishes(world: &mut World, names: &[String]) {
     let cib = world.host(first).node.as_ref().map(cluster::Node::cib_text).unwrap_or_default();
     let mentions = |what: &str| cib.contains(what);
     if mentions("name=\"standby\"") {
+        for remote in remotes(world) {
+            RemoteFault::Standby(false).strike(world, &remote, first);
+        }
         for name in names {
             for until_restart in [true, false] {
                 world.request(name, Request::Standby { node: name.clone(), on: false, until_restart });

@@ -2,7 +2,8 @@
 
 use std::fmt;
 
-use super::fault::{ALL_KINDS, FIRST_KINDS, Fault, SECOND_KINDS};
+use super::fault::{Edition, Fault};
+use super::remote::RemoteFault;
 use crate::configuration::Configuration;
 use crate::random::Random;
 use crate::sabotage::Sabotage;
@@ -47,35 +48,34 @@ impl fmt::Display for Step {
 }
 
 impl Plan {
-    /// The demonstration's cluster of three or five hosts.
-    #[must_use]
-    pub fn small(seed: u64) -> Plan {
-        let hosts = if seed.is_multiple_of(5) { 5 } else { 3 };
-        let configuration = Configuration::demo(seed.is_multiple_of(3));
-        Plan::new(hosts, configuration).with_faults(seed, 15, 8000, FIRST_KINDS)
-    }
-
-    /// Any cluster of two to seven hosts, as seeds were read before there were faults of disks, clocks and whole hosts.
-    #[must_use]
-    pub fn earlier(seed: u64) -> Plan {
-        Plan::draw_kinds(seed, SECOND_KINDS, Configuration::draw)
-    }
-
     /// Any cluster of two to seven hosts, with any of the configurations and all kinds of faults.
     #[must_use]
     pub fn draw(seed: u64) -> Plan {
-        Plan::draw_kinds(seed, ALL_KINDS, Configuration::draw_any)
+        Plan::of_edition(Edition::Remotes, seed)
     }
 
-    fn draw_kinds(seed: u64, kinds: u64, configuration: impl Fn(u32, &mut Random) -> Configuration) -> Plan {
+    /// What a seed means in an edition.
+    #[must_use]
+    pub fn of_edition(edition: Edition, seed: u64) -> Plan {
+        if edition == Edition::Demo {
+            let hosts = if seed.is_multiple_of(5) { 5 } else { 3 };
+            let configuration = Configuration::demo(seed.is_multiple_of(3));
+            return Plan::new(hosts, configuration).with_faults(seed, 15, 8000, edition);
+        }
         let mut random = Random::new(seed ^ 0x91a4);
         let hosts = random.pick(&[2, 3, 3, 3, 3, 4, 5, 5, 6, 7]).copied().unwrap_or(3);
         let faults = random.pick(&[8, 15, 15, 25, 40]).copied().unwrap_or(15);
         let pause = random.pick(&[1000, 4000, 8000, 8000, 30_000]).copied().unwrap_or(8000);
-        let configuration = configuration(hosts, &mut random);
+        let configuration = Configuration::draw(edition, hosts, &mut random);
         let mut plan = Plan::new(hosts, configuration);
         plan.rings_stand_still = random.chance(50);
-        plan.with_faults(seed, faults, pause, kinds)
+        plan.with_faults(seed, faults, pause, edition)
+    }
+
+    /// Five hosts with fifty resources for a day, with a fault every ten minutes on average.
+    #[must_use]
+    pub fn day(seed: u64) -> Plan {
+        Plan::new(5, Configuration::large()).with_faults(seed, 144, 1_200_000, Edition::Remotes)
     }
 
     fn new(hosts: u32, configuration: Configuration) -> Plan {
@@ -90,15 +90,18 @@ impl Plan {
         }
     }
 
-    /// So many faults of these kinds, with pauses of at most so many milliseconds.
-    fn with_faults(mut self, seed: u64, faults: u32, pause: u64, kinds: u64) -> Plan {
+    /// So many faults of an edition, with pauses of at most so many milliseconds.
+    fn with_faults(mut self, seed: u64, faults: u32, pause: u64, edition: Edition) -> Plan {
         let random = &mut Random::new(seed ^ 0x5eed);
         self.surroundings = Surroundings::draw(random);
         self.starts = (0..self.hosts).map(|_| random.between(0, 500)).collect();
         let names: Vec<String> = (1..=self.hosts).map(|id| format!("node{id}")).collect();
         let step = |_| Step {
             host: random.pick(&names).cloned().unwrap_or_default(),
-            fault: Fault::draw(kinds, &names, random),
+            fault: match random.pick(&self.configuration.remotes) {
+                Some(remote) if random.chance(30) => Fault::Remote(remote.name, RemoteFault::draw(random)),
+                _ => Fault::draw(edition, &names, random),
+            },
             pause: random.between(0, pause),
         };
         self.steps = (0..faults).map(step).collect();
@@ -114,19 +117,25 @@ impl Plan {
     /// The fewest faults with which it still fails, as far as leaving out some at a time can tell.
     #[must_use]
     pub fn shrink(&self, fails: impl Fn(&Plan) -> bool) -> Plan {
-        let mut best = self.clone();
-        let mut size = best.steps.len().div_ceil(2);
-        while size > 0 {
-            let mut at = 0;
-            while at < best.steps.len() {
-                let mut fewer = best.clone();
-                fewer.steps.drain(at..(at + size).min(best.steps.len()));
-                if fails(&fewer) { best = fewer } else { at += size }
-            }
-            size /= 2;
-        }
-        best
+        let with = |steps: &[Step]| Plan { steps: steps.to_vec(), ..self.clone() };
+        with(&shrink(&self.steps, |steps| fails(&with(steps))))
     }
+}
+
+/// Leaves out halves, quarters, … and at last single steps, as long as the rest still fails.
+pub(crate) fn shrink<T: Clone>(steps: &[T], fails: impl Fn(&[T]) -> bool) -> Vec<T> {
+    let mut best = steps.to_vec();
+    let mut size = best.len().div_ceil(2);
+    while size > 0 {
+        let mut at = 0;
+        while at < best.len() {
+            let mut fewer = best.clone();
+            fewer.drain(at..(at + size).min(best.len()));
+            if fails(&fewer) { best = fewer } else { at += size }
+        }
+        size /= 2;
+    }
+    best
 }
 
 impl Surroundings {

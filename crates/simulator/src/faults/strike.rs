@@ -83,9 +83,29 @@ pub fn strike(fault: &Fault, world: &mut World, name: &str) -> bool {
             world.run(*time);
             world.heal();
         }
+        Fault::Quirk(quirk) => {
+            world.note(name, &format!("agents: {quirk:?}"));
+            return world.agents.quirks.insert(world.id(name), *quirk).unwrap_or_default() != *quirk;
+        }
+        Fault::Upgrade => upgrade(world, name),
+        Fault::Remote(remote, fault) => {
+            world.watch.changes.is_void |= world.host(name).without_quorum_since.is_some();
+            fault.strike(world, remote, name);
+            return true;
+        }
         asked => return runs && ask(asked, world, name),
     }
     runs
+}
+
+fn upgrade(world: &mut World, name: &str) {
+    let id = world.id(name);
+    world.note(name, "upgrade");
+    world.step(id, Input::Shutdown { escalate: false });
+    if world.run_while(30_000, |world| world.host(name).node.is_none()) {
+        world.next_release.insert(id);
+        world.start(name);
+    }
 }
 
 /// Whether all other hosts are in the cluster.
@@ -194,6 +214,7 @@ fn ask(fault: &Fault, world: &mut World, name: &str) -> bool {
                 format!("<rsc_location id='cli-prefer-site' rsc='site' node='node{host}' score='INFINITY'/>");
             change(world, name, &format!("<constraints>{xml}</constraints>"));
         }
+        Fault::Count(times) => (0..*times).for_each(|_| world.count_attribute(name)),
         Fault::MoveDone => end_move(world, name),
         Fault::Ticket(granted) => grant(world, name, *granted),
         _ => return false,
@@ -201,7 +222,7 @@ fn ask(fault: &Fault, world: &mut World, name: &str) -> bool {
     true
 }
 
-fn fence(world: &mut World, name: &str, target: &str, action: &str) {
+pub fn fence(world: &mut World, name: &str, target: &str, action: &str) {
     world.note(name, &format!("asked to fence {target}"));
     world.request(name, Request::Fence(demo::fence(target, action)));
 }
@@ -223,7 +244,7 @@ pub fn prefer(world: &mut World, name: &str, score: &str) {
 }
 
 /// An administrator changes the configuration somewhere, split or not.
-fn change(world: &mut World, name: &str, xml: &str) -> RequestId {
+pub fn change(world: &mut World, name: &str, xml: &str) -> RequestId {
     let xml = xml.to_owned();
     let operation = Edit::Modify { scope: None, xpath: None, xml, allow_create: true, score: false };
     world.note(name, "the configuration is changed");
@@ -260,7 +281,8 @@ pub fn end_move(world: &mut World, name: &str) {
 
 pub fn grant(world: &mut World, name: &str, granted: bool) {
     let ticket = TICKET.to_owned();
-    world.request(name, Request::Ticket { ticket, granted: Some(granted), standby: None });
+    let request = world.request(name, Request::Ticket { ticket, granted: Some(granted), standby: None });
+    world.watch_ticket(name, granted, request);
 }
 
 pub fn clean_up(world: &mut World, name: &str, only_failed: bool) {

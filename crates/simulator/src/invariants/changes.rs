@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cluster::{Node, NodeId, Reply, RequestId, ViewId};
+use cluster::{NodeId, Reply, RequestId, ViewId};
 
 use crate::world::World;
 
@@ -51,19 +51,18 @@ impl World {
         }
     }
 
+    /// Whether a node is still in this view, with quorum, and no member hangs.
+    pub(super) fn is_still_together(&self, node: NodeId, view: ViewId) -> bool {
+        let now = self.hosts.get(&node).and_then(|host| Some(host.node.as_ref()?.status().view));
+        now.is_some_and(|now| now.id == view && now.quorate && !now.members.iter().any(|id| self.bus.frozen.contains(id)))
+    }
+
     /// Looks which of them are settled: answered, and the members still together.
     pub fn settle_changes(&mut self) {
         let asked = std::mem::take(&mut self.watch.changes.asked);
         for one in asked {
-            let node = self.hosts.get(&one.node).and_then(|host| host.node.as_ref());
-            let is_same = |node: &&Node| {
-                let view = node.status().view;
-                view.id == one.view
-                    && view.quorate
-                    && !view.members.iter().any(|id| self.bus.frozen.contains(id))
-            };
             let is_told = matches!(self.replies.get(&one.request), Some(Reply::Changed { .. }));
-            if is_told && node.filter(is_same).is_some() {
+            if is_told && self.is_still_together(one.node, one.view) {
                 self.watch.changes.kept.push(one.mark);
             }
         }

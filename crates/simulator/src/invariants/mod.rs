@@ -1,11 +1,16 @@
 //! What must always hold, whatever happens, one thing a file. None of it knows how the cluster decides, nor which mistakes
 //! may be planted in it.
 
+mod attributes;
 pub mod bounds;
 mod cause;
 mod changes;
 pub mod exclusive;
+mod fencing;
+mod fixed_point;
 mod order;
+mod overlap;
+mod ticket;
 mod placement;
 mod quorum;
 mod replicas;
@@ -15,6 +20,9 @@ mod wishes;
 
 use cluster::{Event, NodeId};
 
+pub use attributes::{Counters, attributes_converge};
+pub use fixed_point::is_at_fixed_point;
+pub use ticket::{Ticket, ticket_stays_revoked};
 pub use changes::{Changes, changes_are_kept};
 pub use order::Order;
 pub use placement::{group_runs_once, promoted_once, runs_everywhere};
@@ -29,6 +37,7 @@ use crate::world::World;
 /// What is looked at while a random run goes on; scenarios stepped by hand have none of it.
 #[derive(Clone, Debug, Default)]
 pub struct Watch {
+    pub is_on: bool,
     /// What runs on one host at most.
     pub exclusive: Vec<&'static str>,
     pub orders: Vec<Order>,
@@ -38,11 +47,13 @@ pub struct Watch {
     pub freezes: bool,
     pub whereabouts: Whereabouts,
     pub changes: Changes,
+    pub counters: Counters,
+    pub ticket: Ticket,
 }
 
 /// Looks at an agent that is about to be run. `is_instance`: of a clone.
 pub fn before_action(world: &mut World, id: NodeId, action: &str, resource: &str, is_instance: bool) {
-    let mut broken = Vec::new();
+    let mut broken = Vec::from_iter(overlap::broken_by(world, id, action, resource));
     match action {
         "start" => {
             if !is_instance {
@@ -61,7 +72,7 @@ pub fn before_action(world: &mut World, id: NodeId, action: &str, resource: &str
 /// Looks at what a node says has happened.
 pub fn on_event(world: &mut World, id: NodeId, event: &Event) {
     let broken = cause::broken_by(id, event).into_iter().chain(quorum::broken_by(world, id, event));
-    let broken: Vec<String> = broken.collect();
+    let broken: Vec<String> = broken.chain(fencing::broken_by(world, event)).collect();
     world.violations.extend(broken);
     order::learn(world, event);
     whereabouts::learn(world, event);

@@ -6,7 +6,7 @@ use crate::world::World;
 pub fn group_runs_once(world: &World, resources: &[&str]) -> Result<(), String> {
     let mut place = None;
     for resource in resources {
-        let on = world.active_on(resource);
+        let on = world.active_anywhere(resource);
         if on.len() != 1 {
             return Err(format!("{resource} is active on {on:?}"));
         }

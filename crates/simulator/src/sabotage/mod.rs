@@ -1,6 +1,5 @@
 //! Planted faults: decisions made wrongly on purpose, each a mistake that managers of clusters have made. A world with one
-//! must break an invariant within few seeds, or the invariants are not worth much. Those that no seed is known to find show
-//! which invariants or faults are missing.
+//! must break an invariant within few seeds, or the invariants are not worth much.
 //!
 //! They sit around the node, never in it: in what its planner sees and answers, in what it hears and says, in what it is
 //! told of agents. So production code has no switch, and invariants know of none.
@@ -26,9 +25,9 @@ macro_rules! planted {
             /// All of them.
             pub const ALL: &[Sabotage] = &[$(Sabotage::$name),+];
 
-            /// The first seed that is known to find it; nothing if none has been seen to.
+            /// A seed that finds it.
             #[must_use]
-            pub fn found_by(self) -> Option<u64> {
+            pub fn found_by(self) -> u64 {
                 match self {
                     $(Sabotage::$name => $seed,)+
                 }
@@ -40,105 +39,109 @@ macro_rules! planted {
 planted! {
     // what the planner sees
     /// A lost node counts as down before it is fenced.
-    LostNodesAreDown = Some(27),
+    LostNodesAreDown = 27,
     /// A partition plans as if it had quorum.
-    QuorumIsTakenForGranted = Some(4),
+    QuorumIsTakenForGranted = 4,
     /// `no-quorum-policy` is read as `ignore`.
-    QuorumPolicyIsIgnored = Some(4),
+    QuorumPolicyIsIgnored = 4,
     /// Fencing counts as switched off.
-    FencingIsOff = Some(3),
+    FencingIsOff = 3,
     /// Nodes that were never seen count as down.
-    UnseenNodesAreDown = Some(68),
+    UnseenNodesAreDown = 68,
     /// Ordering constraints are forgotten.
-    OrderIsForgotten = Some(1),
+    OrderIsForgotten = 1,
     /// Colocation constraints are forgotten.
-    ColocationIsForgotten = Some(1),
+    ColocationIsForgotten = 1,
     /// A node in standby is given services.
-    StandbyIsForgotten = Some(16),
+    StandbyIsForgotten = 16,
     /// Services are touched in maintenance.
-    MaintenanceIsForgotten = Some(10),
+    MaintenanceIsForgotten = 10,
     /// A service that is to be stopped runs.
-    StoppedRoleIsForgotten = Some(31),
+    StoppedRoleIsForgotten = 31,
     /// A revoked ticket still counts.
-    TicketsStayGranted = Some(90),
+    TicketsStayGranted = 90,
     /// A failed stop counts as done.
-    FailedStopCountsAsDone = Some(12),
+    FailedStopCountsAsDone = 12,
     /// A failed start counts as done.
-    FailedStartCountsAsDone = None,
+    FailedStartCountsAsDone = 1,
     /// What a recurring monitor found is forgotten.
-    MonitorFailuresAreForgotten = None,
+    MonitorFailuresAreForgotten = 1,
     /// Promotion scores are lost.
-    PromotionScoresAreLost = Some(1),
+    PromotionScoresAreLost = 1,
     /// A node that has joined late is left without work.
-    LastNodeIsForgotten = Some(1),
+    LastNodeIsForgotten = 1,
     /// The history of all nodes but the first is forgotten.
-    HistoryIsForgotten = Some(1),
+    HistoryIsForgotten = 1,
     /// A wish to leave is not heard.
-    ShutdownsAreForgotten = None,
+    ShutdownsAreForgotten = 1,
+    /// A remote node that cannot be reached counts as down without fencing.
+    RemoteNodesAreNotFenced = 1,
     // what comes out of it
     /// Services start before the fence is confirmed.
-    StartBeforeFence = Some(3),
+    StartBeforeFence = 3,
     /// A service that moves starts before it has stopped.
-    StartBeforeStop = Some(4),
+    StartBeforeStop = 4,
     /// A service starts before it is known where it runs.
-    StartBeforeProbe = Some(6),
+    StartBeforeProbe = 6,
     /// An instance is promoted before the other one is demoted.
-    PromoteBeforeDemote = Some(163),
+    PromoteBeforeDemote = 163,
     /// What is ordered after something starts before it.
-    ThenBeforeFirst = Some(1),
+    ThenBeforeFirst = 1,
     /// What something else needs stops first.
-    FirstStopsFirst = Some(4),
+    FirstStopsFirst = 4,
     /// The plan fences nobody, and goes on as if it had.
-    NobodyIsFenced = Some(3),
+    NobodyIsFenced = 3,
     /// Nothing is watched after it has started.
-    NothingIsWatched = Some(10),
+    NothingIsWatched = 10,
     /// A plan that fences starts nothing any more.
-    RecoveryEndsWithFencing = Some(504),
+    RecoveryEndsWithFencing = 504,
     /// What a failure stopped is not started again.
-    StoppedForGood = Some(9),
+    StoppedForGood = 9,
     // join rounds
     /// Node attributes are lost in a round.
-    AttributesAreLost = None,
+    AttributesAreLost = 1,
     /// The oldest CIB wins.
-    OldestCibWins = Some(3),
+    OldestCibWins = 3,
     /// Operations under way are forgotten when the DC dies.
-    OperationsAreForgotten = Some(12),
+    OperationsAreForgotten = 12,
     /// Whoever is away counts as down after a round.
-    AwayMeansDown = Some(60),
-    /// What runs on members is forgotten in a round.
-    HistoriesAreLost = None,
-    /// Everybody believes to have had quorum.
-    EverybodyHadQuorum = None,
+    AwayMeansDown = 60,
+    /// The status of a node that was cut off wins, with a ticket that was revoked meanwhile.
+    StaleStatusWins = 1,
     // what nodes hear
+    /// The loss of a remote connection goes unseen.
+    RemoteLossIsUnseen = 1,
+    /// A remote node that connects anew is taken to have kept its services.
+    RemoteNodesAreNotProbed = 1,
     /// The quorum of the old ring is acted on.
-    OldRingHasQuorum = Some(4),
+    OldRingHasQuorum = 4,
     /// Every partition hears that it has quorum.
-    QuorumForAll = Some(4),
+    QuorumForAll = 4,
     /// Messages of an old view are acted on.
-    OldViewIsHeard = None,
+    OldViewIsHeard = 1,
     /// Messages of an old round are acted on.
-    OldRoundIsHeard = None,
+    OldRoundIsHeard = 1,
     // what is made of agents' results
     /// A fence agent that failed counts as success.
-    FailedFenceCounts = None,
+    FailedFenceCounts = 1,
     /// A fence agent that took too long counts as success.
-    LateFenceCounts = None,
+    LateFenceCounts = 1,
     /// A stop that failed counts as success.
-    FailedStopCounts = Some(12),
+    FailedStopCounts = 12,
     /// A stop that took too long counts as success.
-    LateStopCounts = Some(203),
+    LateStopCounts = 203,
     /// A check that took too long means that the service does not run.
-    LateProbeMeansStopped = None,
+    LateProbeMeansStopped = 1,
     /// Every check is good.
-    ChecksAreGood = Some(1),
+    ChecksAreGood = 1,
     // what outlives a daemon or a host
     /// Agents that a killed daemon left behind are not waited for.
-    LeftoversAreForgotten = None,
+    LeftoversAreForgotten = 1,
     /// The configuration is never stored.
-    NothingIsStored = Some(1),
+    NothingIsStored = 1,
     // what people ask for
     /// The constraint that moved a service stays after the move.
-    MovesStay = None,
+    MovesStay = 1,
 }
 
 impl Sabotage {

@@ -139,6 +139,9 @@ fn spoil(planted: Sabotage, graph: &mut Graph) {
             unbind(graph, "stop", |_, first| matches!(&*first.operation, "stop" | "stopped"));
         }
         Sabotage::NobodyIsFenced => leave_out(graph, |synapse| synapse.action.work() == Work::Fence),
+        Sabotage::RemoteNodesAreNotFenced => leave_out(graph, |synapse| {
+            synapse.action.work() == Work::Fence && synapse.action.node.as_ref().is_some_and(|node| node.id == node.name)
+        }),
         Sabotage::NothingIsWatched => {
             leave_out(graph, |synapse| {
                 &*synapse.action.operation == "monitor" && synapse.action.interval() > 0

@@ -6,8 +6,13 @@ use cluster::{Body, Input, Message, ViewId};
 use super::Sabotage;
 
 pub fn misspeak(planted: Sabotage, message: &mut Message) {
-    if let Body::Hello(hello) = &mut message.body {
-        misintroduce(planted, hello);
+    match &mut message.body {
+        Body::Hello(hello) => misintroduce(planted, hello),
+        Body::RemoteUp(up) if planted == Sabotage::RemoteNodesAreNotProbed => up.taken_over = true,
+        Body::Results(results) if planted == Sabotage::RemoteLossIsUnseen => {
+            results.retain(|result| !(result.repeated && result.agent.agent_type == "remote"));
+        }
+        _ => {}
     }
 }
 
@@ -18,8 +23,7 @@ fn misintroduce(planted: Sabotage, hello: &mut Hello) {
         Sabotage::OldestCibWins => hello.version.epoch = u32::MAX - hello.version.epoch,
         Sabotage::OperationsAreForgotten => hello.history.in_flight.clear(),
         Sabotage::AwayMeansDown => hello.ends.values_mut().for_each(|is_down| *is_down = true),
-        Sabotage::HistoriesAreLost => hello.history.nodes.clear(),
-        Sabotage::EverybodyHadQuorum => hello.had_quorum = true,
+        Sabotage::StaleStatusWins if !hello.fresh && !hello.was_quorate => hello.quorum_round += 100,
         _ => {}
     }
 }

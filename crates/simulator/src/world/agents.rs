@@ -8,6 +8,7 @@ use cluster::{
 };
 
 use super::World;
+use super::quirk::{FOR_EVER, Quirk};
 use crate::invariants;
 
 /// An agent that runs.
@@ -56,15 +57,33 @@ pub struct AgentRules {
     pub durations: BTreeMap<String, u64>,
     /// Fixed exit codes by `resource:action` or `resource:action:node`.
     pub codes: BTreeMap<String, i32>,
+    pub quirks: BTreeMap<NodeId, Quirk>,
+}
+
+impl AgentRules {
+    fn quirk(&self, host: NodeId) -> Quirk {
+        self.quirks.get(&host).copied().unwrap_or_default()
+    }
+
+    fn fixed_code(&self, resource: &str, action: &str, host: &str) -> Option<i32> {
+        if self.codes.is_empty() {
+            return None;
+        }
+        let keys = [format!("{resource}:{action}:{host}"), format!("{resource}:{action}")];
+        keys.iter().find_map(|key| self.codes.get(key)).copied()
+    }
 }
 
 impl World {
-    pub(super) fn duration(&mut self, resource: &str, action: &str) -> u64 {
-        if let Some(fixed) = self.agents.durations.get(&format!("{resource}:{action}")) {
+    pub(super) fn duration(&mut self, host: NodeId, resource: &str, action: &str) -> u64 {
+        if let Some(duration) = self.agents.quirk(host).duration(action) {
+            return duration;
+        }
+        if !self.agents.durations.is_empty() && let Some(fixed) = self.agents.durations.get(&format!("{resource}:{action}")) {
             return *fixed;
         }
         if self.agents.hangs > 0 && self.random.chance(self.agents.hangs) {
-            return u64::MAX / 4;
+            return FOR_EVER;
         }
         self.ordinary_duration()
     }
@@ -76,15 +95,12 @@ impl World {
     }
 
     pub(super) fn run_agent(&mut self, id: NodeId, operation: AgentRun) {
-        let duration = self.duration(&operation.resource, &operation.action);
-        let name = self.hosts.get(&id).map_or_else(String::new, |host| host.name.clone());
-        let fixed = [
-            format!("{}:{}:{name}", operation.resource, operation.action),
-            format!("{}:{}", operation.resource, operation.action),
-        ];
-        let fixed = fixed.iter().find_map(|key| self.agents.codes.get(key)).copied();
+        let duration = self.duration(id, &operation.resource, &operation.action);
+        let name = self.hosts.get(&id).map_or("", |host| &host.name);
+        let fixed = self.agents.fixed_code(&operation.resource, &operation.action, name);
         let may_fail = matches!(operation.action.as_str(), "start" | "stop");
         let fails = may_fail && self.agents.fails > 0 && self.random.chance(self.agents.fails);
+        let fails = fails || operation.action == "stop" && self.agents.quirk(id) == Quirk::StopsFail;
         let code = fixed.unwrap_or(i32::from(fails));
         if operation.action == "start" {
             self.started += 1;
@@ -113,7 +129,7 @@ impl World {
     }
 
     pub(super) fn run_fence_agent(&mut self, id: NodeId, run: FenceRun) {
-        let duration = self.duration(&run.device, &run.action);
+        let duration = self.duration(id, &run.device, &run.action);
         let target = run.target.is_some();
         let fails = target && self.agents.fence_fails > 0 && self.random.chance(self.agents.fence_fails);
         let fixed = self.agents.codes.get(&format!("{}:{}", run.device, run.action)).copied();
@@ -152,6 +168,9 @@ impl World {
         let is_active = host.active.contains(&process.resource);
         let mut code = process.code;
         match process.action.as_str() {
+            "start" if self.agents.quirk(id) == Quirk::StartsLie => {
+                host.ended_by_itself.insert(process.resource.clone());
+            }
             "start" if completes && code == 0 && !is_active => {
                 host.ended_by_itself.remove(&process.resource);
                 host.active.push(process.resource.clone());
@@ -218,6 +237,7 @@ impl World {
 
     /// Tells the daemon that started the process, or the one that found it, how it ended.
     pub(super) fn report(&mut self, id: NodeId, process: &Process, code: i32, stdout: String) {
+        let code = self.agents.quirk(id).code(&process.action, code);
         let (status, code, reason) = if process.timed_out {
             (ExecutionStatus::TimedOut, 1, "Resource agent did not complete in time")
         } else {

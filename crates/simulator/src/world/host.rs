@@ -88,6 +88,12 @@ impl Host {
         }
     }
 
+    /// The name of the latest run of its daemon.
+    #[must_use]
+    pub fn incarnation(&self) -> String {
+        format!("00000000-0000-4000-{:04x}-{:012x}", self.runs, self.id.0)
+    }
+
     /// Whether an agent carries out this action for the resource here.
     #[must_use]
     pub fn is_doing(&self, action: &str, resource: &str) -> bool {
@@ -142,7 +148,7 @@ impl World {
         host.without_quorum_since = None;
         host.spoke_in = (ViewId::default(), 0);
         let mut config = Config::plain(id.0, name, &peers);
-        config.incarnation = format!("00000000-0000-4000-{:04x}-{:012x}", host.runs, id.0);
+        config.incarnation = host.incarnation();
         config.have_watchdog = self.watchdog_bound.is_some();
         config.watchdog_bound = self.watchdog_bound;
         config.action_limit = self.action_limit;

@@ -4,6 +4,7 @@ mod agents;
 mod disk;
 mod host;
 mod ring;
+mod quirk;
 mod timeline;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,6 +18,7 @@ pub use agents::AgentRules;
 pub use disk::{Damage, Disk};
 pub use host::Host;
 pub use ring::Ring;
+pub use quirk::Quirk;
 
 use crate::bus::{Bus, Delivery};
 use crate::invariants::{self, Watch};
@@ -177,14 +179,18 @@ impl World {
         self.step_all(id, vec![input]);
     }
 
+    /// The time on a host whose clock is wrong by so many milliseconds.
+    pub(crate) fn now(&self, error: i64) -> Now {
+        Now { monotonic: self.time, epoch_ms: START * 1000 + self.time as i64 + error, offset: self.offset }
+    }
+
     /// Gives inputs that came together to a node.
     fn step_all(&mut self, id: NodeId, mut inputs: Vec<Input>) {
         if self.dies_here(id) {
             return;
         }
+        let now = self.now(self.hosts.get(&id).map_or(0, |host| host.clock));
         let Some(host) = self.hosts.get_mut(&id) else { return };
-        let epoch_ms = START * 1000 + self.time as i64 + host.clock;
-        let now = Now { monotonic: self.time, epoch_ms, offset: self.offset };
         let Some(node) = &mut host.node else { return };
         if self.bus.frozen.contains(&id) {
             let (time, run) = (self.time, host.runs);
