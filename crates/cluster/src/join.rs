@@ -157,6 +157,8 @@ pub struct Decision {
     pub refused: Vec<(NodeId, String)>,
     /// The member whose CIB wins.
     pub cib_from: NodeId,
+    /// The member whose status is up to date, if any is (rule 4.22.9). Usually the same one.
+    pub status_from: Option<NodeId>,
     /// Some accepted member has another CIB, so that the winner's must be sent.
     pub copy_needed: bool,
 }
@@ -186,16 +188,29 @@ pub fn decide(hellos: &BTreeMap<NodeId, Hello>) -> Option<Decision> {
     refuse_distant_releases(hellos, &mut members, &mut refused);
     refuse_unreadable(dc, hellos, &mut members, &mut refused);
     let accepted = || members.iter().filter_map(|id| hellos.get(id));
-    let best = accepted().map(|hello| hello.version).max()?;
-    let winner =
-        accepted().filter(|hello| hello.version == best).min_by_key(|hello| (hello.id != dc.id, hello.id))?;
+    let newest = |hello: &Hello| (hello.version, hello.id == dc.id, Reverse(hello.id));
+    let informed = up_to_date(accepted(), dc.peers.len()).into_iter();
+    let status_from = informed.max_by_key(|hello| (hello.was_quorate, newest(hello))).map(|hello| hello.id);
+    let winner = accepted().max_by_key(|hello| {
+        (hello.version.admin_epoch, hello.version.epoch, Some(hello.id) == status_from, newest(hello))
+    })?;
     let has_other_history = |hello: &Hello| {
         winner.changes.is_some() && hello.changes.is_some() && hello.changes != winner.changes
     };
     let copy_needed = accepted().any(|hello| {
         (hello.version, &hello.digest) != (winner.version, &winner.digest) || has_other_history(hello)
     });
-    Some(Decision { dc: dc.id, cib_from: winner.id, copy_needed, members, refused })
+    Some(Decision { dc: dc.id, cib_from: winner.id, status_from, copy_needed, members, refused })
+}
+
+/// The members whose status has all that a partition with quorum has written: tickets, and what runs on nodes that are no members.
+/// They were in the last round with quorum and have run since.
+fn up_to_date<'a>(members: impl Iterator<Item = &'a Hello> + Clone, nodes: usize) -> Vec<&'a Hello> {
+    let running = members.clone().filter(|hello| !hello.fresh);
+    // no round with quorum can have left out a majority, whatever number a host brings from elsewhere
+    let is_majority = running.clone().count() * 2 > nodes;
+    let last = if is_majority { last_quorum_round(running.clone()) } else { last_quorum_round(members) };
+    running.filter(|hello| hello.quorum_round == last).collect()
 }
 
 /// The latest run of each node's daemon, as the accepted members know it together. Where they disagree about a node that

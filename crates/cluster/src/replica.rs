@@ -231,6 +231,23 @@ impl Replica {
         Ok(())
     }
 
+    /// Version, digest and text of another replica with this one's status. One that cannot be read stays as it is, to be refused
+    /// by [`Replica::adopt`].
+    #[must_use]
+    pub fn with_own_status(&self, other: &str) -> (Version, String, String) {
+        let merged = || {
+            let (mut document, own) = (xml::Document::parse(other).ok()?, self.shown().document());
+            let root = document.root();
+            document.remove(document.child(root, "status")?);
+            document.import(root, None, own, own.child(own.root(), "status")?);
+            CibDocument::from_document(document).ok()
+        };
+        match merged() {
+            Some(merged) => (merged.version(), merged.digest(), merged.document().to_string()),
+            None => (Version::default(), String::new(), other.to_owned()),
+        }
+    }
+
     /// Applies changes that follow from what the cluster itself does, as one step.
     pub fn apply(&mut self, changes: &[Edit], node: &str, at: i64) -> Result<(), String> {
         let origin = Origin { node: node.to_owned(), client: "systole".to_owned(), at, ..Origin::default() };

@@ -5,7 +5,7 @@
 //! something. A seed that breaks something ends it with a code of 1, after the fewest faults that do and what was broken.
 //!
 //! `seeds planted` plays each planted fault with the seed that is known to find it, and without the fault. `seeds speed` measures
-//! how fast simulated time passes.
+//! how fast simulated time passes. `seeds scan FIRST COUNT` lists all seeds that break something.
 
 #![allow(
     clippy::disallowed_macros,
@@ -36,9 +36,10 @@ fn main() -> ExitCode {
     match (&words[..], &numbers[..]) {
         (["planted"], _) => play_planted(),
         (["speed"], _) => measure(),
+        (["scan", ..], [first, count]) => scan(*first, *count),
         (_, [first, count, seconds]) => run_seeds(*first, *count, Duration::from_secs(*seconds)),
         _ => {
-            eprintln!("usage: seeds FIRST COUNT SECONDS | seeds planted | seeds speed");
+            eprintln!("usage: seeds FIRST COUNT SECONDS | seeds planted | seeds speed | seeds scan FIRST COUNT");
             ExitCode::from(2)
         }
     }
@@ -69,6 +70,13 @@ fn run_seeds(first: u64, count: u64, time: Duration) -> ExitCode {
     }
     println!("next {seed} {simulated} {faults}");
     ExitCode::SUCCESS
+}
+
+/// Goes on after seeds that break something, with a line for each.
+fn scan(first: u64, count: u64) -> ExitCode {
+    let broken = (first..first + count).filter_map(|seed| Some((seed, outcome(seed, &Plan::draw(seed)).err()?)));
+    let broken = broken.inspect(|(seed, problem)| println!("{seed}: {}", problem.replace('\n', " ")));
+    ExitCode::from(u8::from(broken.count() > 0))
 }
 
 fn outcome(seed: u64, plan: &Plan) -> Result<World, String> {

@@ -233,6 +233,11 @@ impl RemoteHost {
         self.daemon.is_some() && !self.is_leaving
     }
 
+    #[must_use]
+    pub fn is_guest(&self) -> bool {
+        self.launcher.is_some()
+    }
+
     fn start_daemon(&mut self, now: u64) {
         let leftover = |(number, Process { run, began, .. }): (u64, &mut Process)| {
             run.id = OperationId(number);

@@ -231,11 +231,15 @@ impl Node {
                 let (text, changes) = (self.replica.text(), Some(self.changes.clone()));
                 self.broadcast(Body::CibCopy { version, digest, text, changes }, out);
             }
-            let deadline = self.now.monotonic + self.options().join_finalization_timeout;
-            self.round.await_copy(decision, deadline);
+            self.await_copy(decision);
         } else {
             self.complete(decision, out);
         }
+    }
+
+    fn await_copy(&mut self, decision: Decision) {
+        let deadline = self.now.monotonic + self.options().join_finalization_timeout;
+        self.round.await_copy(decision, deadline);
     }
 
     pub(super) fn on_cib_copy(
@@ -248,6 +252,14 @@ impl Node {
         out: &mut Outbox,
     ) {
         let Some(decision) = self.round.take_decision(from) else { return };
+        if let Some(informed) = decision.status_from.filter(|informed| *informed != from) {
+            // the newest configuration comes with an old status: the member that has the newest one puts both together
+            if informed == self.config.id {
+                let (version, digest, text) = self.replica.with_own_status(text);
+                self.broadcast(Body::CibCopy { version, digest, text, changes }, out);
+            }
+            return self.await_copy(Decision { cib_from: informed, ..decision });
+        }
         if (self.replica.version(), self.replica.digest().as_str()) != (version, digest) {
             if let Err(problem) = self.replica.adopt(text) {
                 let reason = format!("the cluster's CIB cannot be used here: {problem}");
@@ -316,6 +328,9 @@ impl Node {
         self.incompatible.end_round();
         let round = format!("{}.{}", self.view.id.0, self.round.number());
         self.members = Members::new(&decision, &hellos, &round);
+        if decision.status_from.is_none() {
+            self.drop_stale_status(out);
+        }
         self.take_history(&decision, &hellos);
         self.take_attributes(&decision, dc, &hellos);
         self.take_fencing(&decision, dc, &hellos, out);
@@ -330,6 +345,18 @@ impl Node {
         self.write_histories(shown.iter().map(|(node, resource)| (node, resource.as_str())));
         self.finish_round(&decision, dc, &hellos, out);
         self.take_found_off(dc, &hellos, out);
+    }
+
+    /// No member knows what the last partition with quorum did: tickets and remote nodes are unknown, as after a start of the
+    /// whole cluster (rule 4.22.9).
+    fn drop_stale_status(&mut self, out: &mut Outbox) {
+        for ticket in self.replica.typed().status.tickets.iter().filter(|ticket| ticket.granted) {
+            let text = format!("ticket {} may have been revoked while these nodes were away: it must be granted again", ticket.id);
+            self.notice(Severity::Warning, text, out);
+        }
+        let stale = ["/cib/status/tickets", "/cib/status/node_state[@remote_node='true']"];
+        let stale = stale.into_iter().filter(|path| self.replica.has(path));
+        self.write_status(&stale.map(|path| delete(path.to_owned())).collect::<Vec<_>>());
     }
 
     /// The resources of whose histories the CIB has to show something, or to show it no more.
