@@ -120,3 +120,33 @@ fn without_fencing_what_is_cut_off_runs_twice() {
     cluster.suffer(&Failure::Cut("n1".to_owned()));
     assert!(cluster.violations()[0].contains("web is started on n2 while it may be active on n1"));
 }
+
+#[test]
+fn a_guest_fails_and_comes_back_with_its_machine() {
+    let node = "<meta_attributes id='vm-meta'><nvpair id='vm-n' name='remote-node' value='guest'/>\
+                <nvpair id='vm-a' name='remote-addr' value='192.0.2.8'/></meta_attributes></primitive>";
+    let resources = format!("{FENCE}{}{}", monitored("vm").replace("</primitive>", node), monitored("web"));
+    let cluster = cluster(3, &resources, "<rsc_location id='l' rsc='web' node='guest' score='INFINITY'/>");
+    let outages = after(&cluster, Failure::Service("vm".to_owned()));
+    let web = outages.iter().find(|outage| outage.service == "web").expect("web is missed");
+    assert!(web.time.is_some() && web.nodes == ["guest"], "{web:?}");
+}
+
+#[test]
+fn a_sound_cluster_survives_storms_and_each_seed_is_one_story() {
+    let cluster = cluster(3, &format!("{FENCE}{}", monitored("web")), PREFERS);
+    for seed in 1..=5 {
+        let end = cluster.weather(&cluster.storm(seed));
+        assert!(end.is_survived(), "seed {seed}: {:#?}", end.timeline);
+        assert_eq!(end.timeline, cluster.weather(&cluster.storm(seed)).timeline);
+    }
+}
+
+#[test]
+fn a_storm_that_is_not_survived_shrinks_to_its_cause() {
+    let cluster = cluster(3, &format!("{FENCE}<primitive id='batch' class='ocf' provider='x' type='y'/>"), "");
+    let mut storms = (1..20).map(|seed| cluster.storm(seed));
+    let storm = storms.find(|storm| !cluster.weather(storm).is_survived()).expect("batch has no monitor");
+    let fewest: Vec<String> = cluster.minimise(&storm).iter().map(ToString::to_string).collect();
+    assert_eq!(fewest, ["batch fails"]);
+}

@@ -22,6 +22,7 @@ mod maintenance;
 mod metrics;
 mod node;
 mod remote;
+mod rehearsal;
 mod schemas;
 mod simulate;
 mod status;
@@ -104,7 +105,7 @@ enum Command {
     Apply(apply::Arguments),
     /// Take one change of the configuration back
     Undo(undo::Arguments),
-    /// Play a scenario: what a cluster does when something happens to it
+    /// Play a configuration against random faults, or a scenario of your own
     Simulate(simulate::Arguments),
     /// Find out which failures the cluster gets over, and for how long services are down
     Survive(survive::Arguments),

@@ -5,6 +5,7 @@
 
 mod failure;
 mod service;
+pub mod storm;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -79,11 +80,13 @@ impl Rehearsal {
         let (typed, _) = Cib::from_document(&document);
         let assumptions = service::leave_out(&mut document, &typed);
         let remotes = service::remote_hosts(&mut document);
+        let guests = service::guests(&mut document);
         let (typed, _) = Cib::from_document(&document);
         let services = service::services(&typed.configuration);
         let attributes = attributes(&document, &services);
         let beginning = Beginning::of_cib(document, remotes)?;
         let mut world = beginning.world(planner);
+        guests.iter().for_each(|(name, launcher)| world.add_guest(name, launcher));
         world.is_silent = true;
         // a host that has failed stays away until somebody looks after it
         world.reboot_after = None;
@@ -139,10 +142,11 @@ impl Rehearsal {
     #[must_use]
     pub fn failures(&self) -> Vec<Failure> {
         let hosts = self.world.hosts.values().map(|host| host.name.clone());
-        let (hosts, remotes): (Vec<String>, Vec<String>) =
-            (hosts.collect(), self.world.remotes.keys().cloned().collect());
+        let hosts: Vec<String> = hosts.collect();
+        // a guest fails with the resource that starts it
+        let remotes = self.world.remotes.iter().filter(|(_, host)| !host.is_guest()).map(|(name, _)| name);
         let devices = service::fence_devices(&self.services).map(Failure::Device);
-        let power = hosts.iter().chain(&remotes).cloned().map(Failure::Power);
+        let power = hosts.iter().chain(remotes).cloned().map(Failure::Power);
         let cuts = hosts.iter().filter(|_| hosts.len() > 1).cloned().map(Failure::Cut);
         let parts = self.services.iter().flat_map(Service::running_parts).map(Failure::Service);
         devices.chain(power).chain(cuts).chain(parts).collect()
@@ -155,27 +159,43 @@ impl Rehearsal {
             patience += self.wait_for_monitor(part);
         }
         let mut watch = Watch::begin(self);
-        match failure {
-            Failure::Device(device) => {
-                for action in ["monitor", "start", "off", "on", "reboot"] {
-                    self.world.agents.codes.insert(format!("{device}:{action}"), 1);
-                }
-            }
-            Failure::Power(host) if self.world.remotes.contains_key(host) => {
-                self.world.power_off_remote(host);
-            }
-            Failure::Power(host) => self.world.power_off(host),
-            Failure::Cut(host) => {
-                self.cut_off.insert(host.clone());
-                watch.look(self);
-                self.world.run(self.conditions.noticed_after);
-                self.split();
-            }
-            Failure::Service(part) => self.break_part(part),
-        }
+        self.strike(failure);
         watch.look(self);
+        if let Failure::Cut(_) = failure {
+            self.world.run(self.conditions.noticed_after);
+            self.split();
+        }
         self.settle(&mut watch, patience);
         watch.outages(self)
+    }
+
+    /// Lets something fail. The membership has not noticed yet that a host is cut off.
+    fn strike(&mut self, failure: &Failure) {
+        match failure {
+            Failure::Device(device) => self.world.agents.codes.extend(device_actions(device).map(|key| (key, 1))),
+            Failure::Power(host) if self.world.remotes.contains_key(host) => self.world.power_off_remote(host),
+            Failure::Power(host) => self.world.power_off(host),
+            Failure::Cut(host) => drop(self.cut_off.insert(host.clone())),
+            Failure::Service(part) => self.break_part(part),
+        }
+    }
+
+    /// Takes a failure back. A host is switched on, and the cluster is started there.
+    fn mend(&mut self, failure: &Failure) {
+        match failure {
+            Failure::Device(device) => self.world.agents.codes.retain(|key, _| !device_actions(device).contains(key)),
+            Failure::Power(host) if self.world.remotes.contains_key(host) => self.world.power_on_remote(host),
+            Failure::Power(host) | Failure::Cut(host) => {
+                if self.cut_off.remove(host) {
+                    self.split();
+                }
+                if !self.world.host(host).powered {
+                    self.world.power_on(host);
+                }
+                self.world.start(host);
+            }
+            Failure::Service(_) => {}
+        }
     }
 
     /// Whether the cluster looks at a primitive now and then: it does not notice the end of others.
@@ -188,17 +208,7 @@ impl Rehearsal {
     pub fn repair(&mut self, failure: &Failure) -> Option<Vec<Outage>> {
         let (Failure::Power(host) | Failure::Cut(host)) = failure else { return None };
         let mut watch = Watch::begin(self);
-        if self.world.remotes.contains_key(host) {
-            self.world.power_on_remote(host);
-        } else {
-            if self.cut_off.remove(host) {
-                self.split();
-            }
-            if !self.world.host(host).powered {
-                self.world.power_on(host);
-            }
-            self.world.start(host);
-        }
+        self.mend(failure);
         self.settle(&mut watch, PATIENCE);
         self.set_attributes(Some(host));
         self.settle(&mut watch, PATIENCE);
@@ -371,6 +381,10 @@ fn attributes(document: &Document, services: &[Service]) -> Vec<(String, String,
         }
     }
     found
+}
+
+fn device_actions(device: &str) -> [String; 6] {
+    ["monitor", "status", "start", "off", "on", "reboot"].map(|action| format!("{device}:{action}"))
 }
 
 fn planner() -> Box<dyn Planner> {

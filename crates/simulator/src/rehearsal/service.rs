@@ -49,6 +49,7 @@ impl Places {
         }
         for (name, host) in &world.remotes {
             note(&mut places.active, &host.active, name);
+            note(&mut places.promoted, &host.promoted, name);
         }
         places
     }
@@ -189,14 +190,19 @@ pub(super) fn leave_out(document: &mut Document, cib: &Cib) -> Vec<String> {
     let objects = language::objects(document);
     let chosen: Vec<_> = objects.iter().filter(|one| bundles.contains(&one.id.as_str())).collect();
     language::delete(document, &chosen);
-    let bundles = bundles.iter().map(|id| format!("bundle {id} is left out: containers are not simulated"));
-    let is_guest = |node: &_| document.attribute(*node, "name") == Some("remote-node");
-    let guests: Vec<_> = document.descendants(document.root()).filter(is_guest).collect();
-    let name = |node| document.attribute(node, "value").unwrap_or_default();
-    let left_out = guests
-        .iter()
-        .map(|node| format!("guest node {} is left out: what runs only there does not run", name(*node)));
-    let told = bundles.chain(left_out).collect();
-    guests.into_iter().for_each(|node| document.remove(node));
-    told
+    bundles.iter().map(|id| format!("bundle {id} is left out: containers are not simulated")).collect()
+}
+
+/// Guest nodes with the resources that start them. Each is found by its name: addresses go from the configuration.
+pub(super) fn guests(document: &mut Document) -> Vec<(String, String)> {
+    let named = |name| -> Vec<_> {
+        document.descendants(document.root()).filter(|node| document.attribute(*node, "name") == Some(name)).collect()
+    };
+    let guest = |pair| {
+        let launcher = document.ancestors(pair).find(|above| document.name(*above) == "primitive")?;
+        Some((document.attribute(pair, "value")?.to_owned(), document.attribute(launcher, "id")?.to_owned()))
+    };
+    let guests = named("remote-node").into_iter().filter_map(guest).collect();
+    named("remote-addr").into_iter().for_each(|address| document.remove(address));
+    guests
 }

@@ -18,6 +18,7 @@ use lines::Lines;
 use play::Player;
 pub(crate) use setup::Beginning;
 use setup::Setup;
+pub(crate) use trace::Narrator;
 
 /// Most lines of a scenario that are not trace.
 const MOST_LINES: usize = 10_000;

@@ -13,7 +13,7 @@ const TOLD: [&str; 8] =
 /// Makes one story of what all nodes say. Most events are seen by every member: such a one is told when the first speaks
 /// of it.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Narrator {
+pub(crate) struct Narrator {
     /// How many events were looked at.
     seen: usize,
     /// How often each thing was told.

@@ -1,6 +1,6 @@
 //! Random runs. `SEED=n` repeats one, `SEEDS=n` makes that many fresh ones; `cargo xtask soak` runs them for hours.
 
-use simulator::faults::{Plan, run};
+use simulator::faults::{Edition, Plan, run};
 
 use super::planner;
 
@@ -31,7 +31,7 @@ fn fixed_and_fresh_seeds_end_well() {
         (Some(one), None) => vec![one],
         (first, count) => {
             let fresh = first.unwrap_or_else(fresh_seed);
-            FIXED.chain(MENDED).chain((0..count.unwrap_or(0)).map(|step| fresh + step)).collect()
+            FIXED.chain((0..count.unwrap_or(0)).map(|step| fresh + step)).collect()
         }
     };
     for seed in seeds {
@@ -44,14 +44,15 @@ fn fixed_and_fresh_seeds_end_well() {
 #[test]
 fn seeds_of_small_clusters_end_well() {
     for seed in (1..5).chain(SMALL) {
-        run(seed, &Plan::small(seed), planner).unwrap_or_else(|problem| panic!("{problem}"));
+        run(seed, &Plan::of_edition(Edition::Demo, seed), planner).unwrap_or_else(|problem| panic!("{problem}"));
     }
 }
 
 #[test]
 fn seeds_of_any_clusters_end_well() {
-    for seed in BROKE {
-        run(seed, &Plan::earlier(seed), planner).unwrap_or_else(|problem| panic!("{problem}"));
+    let seeds = BROKE.map(|seed| (Edition::Clusters, seed)).into_iter();
+    for (edition, seed) in seeds.chain(MENDED.map(|seed| (Edition::Hosts, seed))) {
+        run(seed, &Plan::of_edition(edition, seed), planner).unwrap_or_else(|problem| panic!("{problem}"));
     }
 }
 

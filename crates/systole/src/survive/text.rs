@@ -82,7 +82,7 @@ pub(super) fn failures(all: &[Failure]) -> String {
     all.iter().map(ToString::to_string).collect::<Vec<_>>().join(", then ")
 }
 
-fn interruption(it: &Interruption) -> String {
+pub fn interruption(it: &Interruption) -> String {
     match it.milliseconds {
         Some(time) => {
             format!("{} is down for {}, then on {}", it.service, duration(time), it.nodes.join(", "))
