@@ -26,6 +26,7 @@ mod node;
 pub mod operation;
 pub mod planner;
 pub mod protocol;
+pub mod recording;
 pub mod remote;
 pub mod replica;
 pub mod request;

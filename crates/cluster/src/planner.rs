@@ -40,6 +40,12 @@ pub trait Planner: Send + fmt::Debug {
     fn another(&self) -> Box<dyn Planner>;
 }
 
+impl Default for Box<dyn Planner> {
+    fn default() -> Box<dyn Planner> {
+        Box::new(SchedulerPlanner)
+    }
+}
+
 impl Clone for Box<dyn Planner> {
     fn clone(&self) -> Box<dyn Planner> {
         (**self).another()

@@ -31,20 +31,27 @@ pub use cib::Version;
 const MOST_REPLICAS: u32 = 200;
 
 /// The replica.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Replica {
+    #[serde(serialize_with = "write_document", deserialize_with = "read_document")]
     document: CibDocument,
     /// Histories (node, resource) of which the document does not show the newest yet, with their places in the
     /// order in which they fell behind. Whoever looks at the status has them written first.
+    #[serde(with = "crate::text::pairs")]
     behind: BTreeMap<(AnyNode, String), usize>,
     /// The typed form, made when asked for; forgotten with each change.
+    #[serde(skip)]
     typed: OnceCell<Arc<cib::Cib>>,
     /// The digest, likewise.
+    #[serde(skip)]
     digest: OnceCell<String>,
     /// What depends on the configuration only.
+    #[serde(skip)]
     settings: OnceCell<Settings>,
+    #[serde(skip)]
     names: OnceCell<Names>,
     /// Every value in the configuration.
+    #[serde(skip)]
     words: OnceCell<BTreeSet<String>>,
 }
 
@@ -537,6 +544,14 @@ impl Replica {
             self.words = OnceCell::new();
         }
     }
+}
+
+fn write_document<S: serde::Serializer>(document: &CibDocument, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(&document.document().to_string())
+}
+
+fn read_document<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<CibDocument, D::Error> {
+    CibDocument::parse(&String::deserialize(deserializer)?).map_err(serde::de::Error::custom)
 }
 
 /// A CIB older than any other (rule 4.23.9).

@@ -17,6 +17,7 @@ use tokio::sync::{mpsc, oneshot};
 use crate::agent_runs::{Job, Task};
 use crate::alerts::Alerts;
 use crate::journal::Journal;
+use crate::recording::Recorder;
 use crate::watchdog::Watchdog;
 
 /// Most inputs of one step.
@@ -65,6 +66,7 @@ pub(crate) enum Ending {
 /// The node's thread and everything it passes on to.
 pub(crate) struct Driver {
     pub node: Node,
+    pub recorder: Option<Recorder>,
     pub engine: Arc<dyn Engine>,
     pub journal: Arc<Journal>,
     pub orders: mpsc::UnboundedSender<Job>,
@@ -121,7 +123,8 @@ impl Driver {
         loop {
             self.report_health();
             let report = self.watchdog.as_ref().map(|watchdog| Duration::from_millis(watchdog.timing.report));
-            let deadline = self.node.next_deadline();
+            let recorder = self.recorder.as_ref().and_then(Recorder::next_deadline);
+            let deadline = self.node.next_deadline().into_iter().chain(recorder).min();
             let wake = async {
                 match deadline {
                     Some(at) => {
@@ -262,7 +265,13 @@ impl Driver {
         let now = now_since(self.start);
         let mut outbox = Outbox::new();
         tracing::trace!(?inputs, "step");
+        if let Some(recorder) = &mut self.recorder {
+            recorder.note(&self.node, now, &inputs);
+        }
         self.node.step_all(now, inputs, &mut outbox);
+        if let Some(recorder) = &mut self.recorder {
+            recorder.after_step(now.monotonic, outbox.iter().any(|output| matches!(output, Output::Event(_))));
+        }
         let mut ending = None;
         for output in outbox {
             tracing::trace!(?output, "output");

@@ -118,6 +118,14 @@ impl Entry {
     }
 }
 
+/// An event of this node as its journal would show it.
+pub fn describe(node: &str, event: cluster::Event) -> Event {
+    let ((severity, kind), time_ms) = (class(&event.kind), u64::try_from(event.at).unwrap_or(0));
+    let content = Content::Event { kind: event.kind, why: event.why };
+    let entry = Entry { sequence: event.id.0, time_ms, severity, kind, content };
+    entry.event(node, &entry.content)
+}
+
 impl Journal {
     pub(crate) fn new(node: &str) -> Journal {
         Journal {

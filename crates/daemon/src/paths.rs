@@ -69,6 +69,11 @@ impl Paths {
         self.state.join("daemon.pid")
     }
 
+    /// Recordings of the node's inputs.
+    pub fn recordings(&self) -> PathBuf {
+        self.state.join("recordings")
+    }
+
     /// Directories that must exist, and whether others may look into them.
     pub(crate) fn directories(&self) -> Vec<(&Path, bool)> {
         let mut list = vec![

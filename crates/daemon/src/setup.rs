@@ -257,6 +257,7 @@ async fn serve(
     tokio::spawn(pulse::serve(pulse, commands_in.clone()));
     tokio::spawn(forward_signals(commands_in));
 
+    let recorder = crate::recording::Recorder::new(paths.recordings());
     let (own_config, own_journal) = (config.clone(), journal.clone());
     // on the node's own thread, last of all: whatever fails before leaves no watchdog armed
     let begin = move || {
@@ -265,6 +266,7 @@ async fn serve(
         Driver {
             node: Node::new(config, restored, Box::new(SchedulerPlanner)),
             engine,
+            recorder,
             journal: own_journal,
             orders: orders_in,
             alerts,

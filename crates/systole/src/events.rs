@@ -64,7 +64,7 @@ fn show(arguments: &Arguments) -> Result<(), Problem> {
     }
 }
 
-fn print(event: &api::Event, json: bool) {
+pub fn print(event: &api::Event, json: bool) {
     if json {
         if let Ok(line) = serde_json::to_string(event) {
             println!("{line}");

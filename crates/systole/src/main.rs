@@ -23,6 +23,7 @@ mod metrics;
 mod node;
 mod remote;
 mod rehearsal;
+mod replay;
 mod schemas;
 mod simulate;
 mod status;
@@ -107,6 +108,8 @@ enum Command {
     Undo(undo::Arguments),
     /// Play a configuration against random faults, or a scenario of your own
     Simulate(simulate::Arguments),
+    /// Step through what a node saw and decided, from its recordings
+    Replay(replay::Arguments),
     /// Find out which failures the cluster gets over, and for how long services are down
     Survive(survive::Arguments),
     /// Write the schemas as files, for clients that read them
@@ -206,6 +209,7 @@ fn own(name: &str, rest: &[String]) -> ExitCode {
         Command::Apply(arguments) => apply::run(&arguments),
         Command::Undo(arguments) => undo::run(&arguments),
         Command::Simulate(arguments) => simulate::run(&arguments),
+        Command::Replay(arguments) => replay::run(&arguments),
         Command::Survive(arguments) => survive::run(&arguments),
         Command::InstallSchemas(arguments) => schemas::run(&arguments),
         Command::InstallLinks(arguments) => links::run(&arguments, &linked_names()),

@@ -345,7 +345,7 @@ pub struct FencingLevel {
     pub line: u32,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub enum FencingTarget {
     Node(Text),
     Pattern(Text),
@@ -365,7 +365,7 @@ pub struct Alert {
     pub line: u32,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct AlertSelection {
     pub nodes: bool,
     pub fencing: bool,

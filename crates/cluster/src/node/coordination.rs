@@ -41,6 +41,8 @@ pub struct Dc {
     recheck_at: Option<u64>,
     /// Why a plan is needed; empty if none is.
     triggers: Vec<String>,
+    /// Recordings begin only between plans.
+    #[serde(skip)]
     runner: Option<Runner>,
     /// Since when monitors and clean-up yield to starts and stops.
     low_priority_since: Option<u64>,
@@ -103,6 +105,10 @@ impl Dc {
             self.announced = None;
         }
         (overdue, self.recheck_at.take_if(is_due).is_some())
+    }
+
+    pub fn is_running_plan(&self) -> bool {
+        self.runner.as_ref().is_some_and(|runner| !runner.is_done_with() || runner.owes_notifications())
     }
 
     /// Nothing says to wait with a plan.

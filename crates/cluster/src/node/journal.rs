@@ -42,6 +42,10 @@ impl Journal {
         self.starts.retain(|key, _| is_under_way(key));
     }
 
+    pub fn count(&self) -> u64 {
+        self.last
+    }
+
     pub fn planned(&mut self, event: EventId) {
         self.plan = Some(event);
     }

@@ -73,6 +73,7 @@ const MOST_WAITING: usize = 1024;
 #[derive(Clone, Debug)]
 pub struct Node {
     config: Config,
+    #[serde(skip)]
     planner: Box<dyn Planner>,
     now: Now,
     /// Milliseconds since the epoch of the first step; nothing before it.
@@ -317,6 +318,15 @@ impl Node {
     #[must_use]
     pub fn cib_version(&self) -> (crate::replica::Version, String) {
         (self.replica.version(), self.shown_replica().digest())
+    }
+
+    /// Whether it is the DC and has a plan that is not finished.
+    pub(crate) fn is_running_plan(&self) -> bool {
+        self.dc.as_ref().is_some_and(Dc::is_running_plan)
+    }
+
+    pub(crate) fn event_count(&self) -> u64 {
+        self.journal.count()
     }
 
     fn shown_replica(&self) -> Cow<'_, Replica> {

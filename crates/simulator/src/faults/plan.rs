@@ -21,6 +21,8 @@ pub struct Plan {
     pub steps: Vec<Step>,
     /// A decision that is made wrongly on purpose.
     pub planted: Option<Sabotage>,
+    /// Each node is recorded and replayed beside itself.
+    pub is_replayed: bool,
 }
 
 /// How fast everything is, in milliseconds.
@@ -51,7 +53,7 @@ impl Plan {
     /// Any cluster of two to seven hosts, with any of the configurations and all kinds of faults.
     #[must_use]
     pub fn draw(seed: u64) -> Plan {
-        Plan::of_edition(Edition::Remotes, seed)
+        Plan { is_replayed: seed.is_multiple_of(32), ..Plan::of_edition(Edition::Remotes, seed) }
     }
 
     /// What a seed means in an edition.
@@ -87,6 +89,7 @@ impl Plan {
             starts: Vec::new(),
             steps: Vec::new(),
             planted: None,
+            is_replayed: false,
         }
     }
 
@@ -111,7 +114,7 @@ impl Plan {
     /// With a mistake in the cluster.
     #[must_use]
     pub fn planting(self, planted: Sabotage) -> Plan {
-        Plan { planted: Some(planted), ..self }
+        Plan { planted: Some(planted), is_replayed: false, ..self }
     }
 
     /// The fewest faults with which it still fails, as far as leaving out some at a time can tell.

@@ -14,6 +14,7 @@ mod ticket;
 mod placement;
 mod quorum;
 mod replicas;
+mod replay;
 mod rest;
 mod whereabouts;
 mod wishes;
@@ -28,6 +29,7 @@ pub use order::Order;
 pub use placement::{group_runs_once, promoted_once, runs_everywhere};
 pub use quorum::quorum_is_shown;
 pub use replicas::replicas_agree;
+pub use replay::Replays;
 pub use rest::stays_at_rest;
 pub use whereabouts::Whereabouts;
 pub use wishes::wishes_are_obeyed;
@@ -49,6 +51,8 @@ pub struct Watch {
     pub changes: Changes,
     pub counters: Counters,
     pub ticket: Ticket,
+    /// Only in some runs: it takes several times as long.
+    pub replays: Option<Replays>,
 }
 
 /// Looks at an agent that is about to be run. `is_instance`: of a clone.

@@ -208,7 +208,10 @@ impl World {
             }
         }
         let mut outbox = Vec::new();
-        node.step_all(now, inputs, &mut outbox);
+        match &mut self.watch.replays {
+            Some(replays) => self.violations.extend(replays.step((id, host.runs), node, now, inputs, &mut outbox).err()),
+            None => node.step_all(now, inputs, &mut outbox),
+        }
         host.deadline = node.next_deadline();
         invariants::bounds::after_step(&outbox, self.bus.longest_queue(), &mut self.violations);
         for output in outbox {

@@ -2,7 +2,7 @@
 
 use crate::host::{Answer, Host};
 
-const CONFIGURATION: &str = r#"<configuration>
+pub const CONFIGURATION: &str = r#"<configuration>
   <crm_config><cluster_property_set id="options">
     <nvpair id="fencing" name="stonith-enabled" value="false"/>
     <nvpair id="stopped" name="stop-all-resources" value="true"/>
@@ -13,12 +13,12 @@ const CONFIGURATION: &str = r#"<configuration>
 </configuration>"#;
 
 /// Runs a command line; the links are those of the classic names only.
-fn run(host: &Host, line: &str) -> Answer {
+pub fn run(host: &Host, line: &str) -> Answer {
     host.run(&line.replace("systole ", concat!(env!("CARGO_BIN_EXE_systole"), " ")))
 }
 
 #[track_caller]
-fn says(answer: &Answer, code: i32, text: &str) {
+pub fn says(answer: &Answer, code: i32, text: &str) {
     let said = format!("{}{}", answer.out, answer.err);
     assert!(answer.code == code && said.contains(text), "{code} and {text:?} expected: {answer:#?}");
 }

@@ -9,5 +9,6 @@ mod fencing;
 mod host;
 mod kills;
 mod mistakes;
+mod replay;
 mod sbd;
 mod writes;

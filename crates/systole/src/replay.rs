@@ -1,0 +1,207 @@
+//! `systole replay`: gives a node's recorded inputs to the same state machine again, and shows each decision. Nothing is
+//! carried out, and no cluster needs to run.
+
+use std::io::IsTerminal as _;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use cluster::recording::{Replay, Step};
+use cluster::{EventKind, Output};
+use commands::{Problem, clock, exit};
+use daemon::recording::{Batches, list};
+use view::plain::plain;
+
+#[derive(Debug, clap::Args)]
+#[command(
+    after_help = "Examples:\n  systole replay --since 03:10 --until 03:15       what this node saw and decided then\n  systole replay --since '1h ago' --step           wait for Enter after each plan\n  systole replay --until 03:12:07 --cib >then.xml  the CIB of that moment, for 'systole why -x'\n  systole replay ./recordings --inputs             those of another host, with every input\n\nA TIME is 03:10[:07] (the last one), '2026-12-24 03:10' or '20m ago'. Ends with 65 if a part could not be replayed."
+)]
+pub struct Arguments {
+    /// A recording or a directory of them; else this node's
+    path: Option<PathBuf>,
+    /// Show nothing before this time
+    #[arg(long, value_name = "TIME", value_parser = moment)]
+    since: Option<i64>,
+    /// End at this time
+    #[arg(long, value_name = "TIME", value_parser = moment)]
+    until: Option<i64>,
+    /// Wait for Enter after each plan
+    #[arg(long)]
+    step: bool,
+    /// Show each input too, as JSON; passwords are not hidden
+    #[arg(long)]
+    inputs: bool,
+    /// Print only the CIB as the node had it at the end
+    #[arg(long, conflicts_with_all = ["since", "step", "inputs", "json"])]
+    cib: bool,
+    /// Show each event as a line of JSON
+    #[arg(long)]
+    json: bool,
+}
+
+/// Epoch milliseconds.
+fn moment(text: &str) -> Result<i64, String> {
+    let now = jiff::Zoned::now();
+    let local = |time: jiff::civil::DateTime| time.to_zoned(now.time_zone().clone()).ok();
+    let last = |time| {
+        let today = local(now.date().to_datetime(time))?;
+        if today > now { today.yesterday().ok() } else { Some(today) }
+    };
+    let zoned = (text.parse().ok().and_then(local))
+        .or_else(|| last(text.parse().ok()?))
+        .or_else(|| now.checked_sub(text.parse::<jiff::Span>().ok()?.abs()).ok());
+    let found = text.parse::<jiff::Timestamp>().ok().or(zoned.map(|time| time.timestamp()));
+    found.map(|time| time.as_millisecond()).ok_or_else(|| "write 03:10, '2026-12-24 03:10' or '20m ago'".to_owned())
+}
+
+pub fn run(arguments: &Arguments) -> ExitCode {
+    replay(arguments).unwrap_or_else(|problem| {
+        eprintln!("systole replay: {problem}");
+        ExitCode::from(problem.code)
+    })
+}
+
+fn replay(arguments: &Arguments) -> Result<ExitCode, Problem> {
+    let mut player = Player { arguments, replay: None, reached: None, has_shown: false };
+    let mut code = 0;
+    for path in files(arguments)? {
+        if let Err(problem) = player.play(&path) {
+            let rest = match player.reached {
+                Some(at) => format!("It was replayed up to {}", clock::precise(at)),
+                None => "Nothing of it was replayed".to_owned(),
+            };
+            eprintln!("systole replay: {}: {}. {rest}; other files do not depend on it", path.display(), plain(&problem));
+            code = exit::DATA;
+        }
+    }
+    match player.replay.filter(|_| arguments.cib) {
+        Some(replay) => println!("{}", replay.node().cib_text()),
+        None if code == 0 && !player.has_shown => return Err(Problem::new(exit::NO_INPUT, "no event was recorded in that time")),
+        None => {}
+    }
+    Ok(ExitCode::from(code))
+}
+
+/// The files that may have steps of the time that is asked for.
+fn files(arguments: &Arguments) -> Result<Vec<PathBuf>, Problem> {
+    let path = arguments.path.clone().unwrap_or_else(own_directory);
+    let unreadable = |error| {
+        let text = format!("cannot read {}: {error}. Recordings are on each node, for root alone", path.display());
+        Problem::new(exit::NO_INPUT, text)
+    };
+    let mut files = if path.is_file() { vec![path.clone()] } else { list(&path).map_err(unreadable)? };
+    if let Some(until) = arguments.until {
+        files.retain(|path| first_step(path).is_none_or(|at| at <= until));
+    }
+    if let Some(since) = if arguments.cib { Some(i64::MAX) } else { arguments.since } {
+        let first = files.iter().rposition(|path| first_step(path).is_some_and(|at| at <= since));
+        files.drain(..first.unwrap_or(0));
+    }
+    Ok(files)
+}
+
+/// Of the node that commands talk to.
+fn own_directory() -> PathBuf {
+    let (socket, system) = (client::Client::default_socket(), daemon::Paths::system());
+    let elsewhere = socket.parent().filter(|_| socket != system.socket);
+    elsewhere.map_or(system, daemon::Paths::below).recordings()
+}
+
+/// When a recording begins, in epoch milliseconds.
+fn first_step(path: &Path) -> Option<i64> {
+    let (replay, mut batches) = open(path).ok()?;
+    Some(replay.read(lines(&batches.read().ok()??).next()?).ok()?.now.epoch_ms)
+}
+
+/// The node at the beginning of a recording, and the steps.
+fn open(path: &Path) -> Result<(Replay, Batches), String> {
+    let mut batches = Batches::open(path).map_err(|error| error.to_string())?;
+    let beginning = batches.read().map_err(|error| error.to_string())?.ok_or("it is empty")?;
+    let mut lines = lines(&beginning);
+    Ok((Replay::begin(lines.next().unwrap_or_default(), lines.next().unwrap_or_default())?, batches))
+}
+
+fn lines(batch: &[u8]) -> impl Iterator<Item = &[u8]> {
+    batch.split_inclusive(|byte| *byte == b'\n')
+}
+
+struct Player<'a> {
+    arguments: &'a Arguments,
+    /// The node of the latest file that could be opened.
+    replay: Option<Replay>,
+    /// Epoch milliseconds of the last step of the latest file.
+    reached: Option<i64>,
+    has_shown: bool,
+}
+
+impl Player<'_> {
+    fn play(&mut self, path: &Path) -> Result<(), String> {
+        self.reached = None;
+        let (replay, mut batches) = open(path)?;
+        let mut screen = Screen { arguments: self.arguments, node: replay.node().status().name, path, day: None };
+        let replay = self.replay.insert(replay);
+        while let Some(batch) = batches.read().map_err(|error| error.to_string())? {
+            for line in lines(&batch) {
+                let step = replay.read(line)?;
+                let at = step.now.epoch_ms;
+                if self.arguments.until.is_some_and(|until| at > until) {
+                    return Ok(());
+                }
+                if self.arguments.cib || self.arguments.since.is_some_and(|since| at < since) {
+                    replay.take(step);
+                } else {
+                    screen.show(replay, step);
+                    self.has_shown |= screen.day.is_some();
+                }
+                self.reached = Some(at);
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Prints the steps of one file.
+struct Screen<'a> {
+    arguments: &'a Arguments,
+    node: String,
+    path: &'a Path,
+    /// Of the last line.
+    day: Option<String>,
+}
+
+impl Screen<'_> {
+    fn show(&mut self, replay: &mut Replay, step: Step<'_>) {
+        let at = step.now.epoch_ms;
+        if self.arguments.inputs {
+            self.show_day(at);
+            println!("{}", plain(&serde_json::to_string(&step).unwrap_or_default()));
+        }
+        for output in replay.take(step) {
+            let Output::Event(mut event) = output else { continue };
+            self.show_day(at);
+            let plan = match &mut event.kind {
+                EventKind::Planned { summary, .. } if !self.arguments.json => Some(std::mem::take(summary)),
+                _ => None,
+            };
+            crate::events::print(&daemon::describe(&self.node, event), self.arguments.json);
+            if let Some(actions) = plan {
+                self.show_plan(&actions);
+            }
+        }
+    }
+
+    fn show_day(&mut self, at: i64) {
+        let day = clock::precise(at).split(' ').next().unwrap_or_default().to_owned();
+        if self.day.as_ref() != Some(&day) && !self.arguments.json {
+            println!("-- {day}, {}, from {}", plain(&self.node), self.path.display());
+        }
+        self.day = Some(day);
+    }
+
+    fn show_plan(&self, actions: &[String]) {
+        actions.iter().for_each(|action| println!("{:17}{}", "", plain(action)));
+        if self.arguments.step && std::io::stdin().is_terminal() {
+            eprint!("Enter: on to the next plan, Ctrl-C: end ");
+            let _ = std::io::stdin().read_line(&mut String::new());
+        }
+    }
+}
