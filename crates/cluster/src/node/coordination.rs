@@ -308,21 +308,26 @@ impl Node {
         if self.history.in_flight.is_empty() {
             return Vec::new();
         }
-        let stops = planned.graph.actions().filter(|action| &*action.operation == "stop");
-        let stopped: BTreeSet<_> =
-            stops.filter_map(in_flight_key).map(|key| (key.node, key.resource)).collect();
+        let resources_with = |operations: &[&str]| -> BTreeSet<_> {
+            let actions = planned.graph.actions().filter(|action| operations.contains(&&*action.operation));
+            actions.filter_map(in_flight_key).map(|key| (key.node, key.resource)).collect()
+        };
+        let (stopped, changed) = (resources_with(&["stop"]), resources_with(&["stop", "start", "promote", "demote"]));
         let synapses = planned.graph.synapses.iter();
         let triggers: Triggers<'_> =
             synapses.map(|synapse| (synapse.action.id, synapse.triggers.as_slice())).collect();
         let same = |action: &transition::Action| {
             let key = in_flight_key(action)?;
             let operation = self.history.in_flight.get(&key)?;
-            // a start that is to come after a stop is another one, also where what it needs restarts
-            let is_later = || {
-                stopped.contains(&(key.node.clone(), key.resource.clone()))
-                    || comes_after_restart(&triggers, action)
+            let resource = (key.node.clone(), key.resource.clone());
+            let is_another = match &*action.operation {
+                // it is to come after a stop, its own or that of what it needs
+                "start" => stopped.contains(&resource) || comes_after_restart(&triggers, action),
+                "promote" => stopped.contains(&resource),
+                // the one under way ends when the resource changes its state (rule 4.10.5)
+                _ => key.recurs() && changed.contains(&resource),
             };
-            if &*action.operation == "start" && is_later() {
+            if is_another {
                 return None;
             }
             // whatever its parameters are now
