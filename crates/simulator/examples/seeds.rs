@@ -119,10 +119,10 @@ fn play_planted() -> ExitCode {
 fn measure() -> ExitCode {
     let (begun, mut simulated, mut faults) = (Instant::now(), 0, 0);
     for seed in 1..=3 {
-        match verdict(seed, &Plan::day(seed), planner) {
+        match verdict(seed, &Plan::large(seed), planner) {
             Ok(world) => (simulated, faults) = (simulated + world.time, faults + world.faults),
             Err(problem) => {
-                println!("day {seed}: {problem}");
+                println!("seed {seed}: {problem}");
                 return ExitCode::FAILURE;
             }
         }

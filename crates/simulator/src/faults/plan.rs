@@ -74,10 +74,10 @@ impl Plan {
         plan.with_faults(seed, faults, pause, edition)
     }
 
-    /// Five hosts with fifty resources for a day, with a fault every ten minutes on average.
+    /// Five hosts with fifty resources for some four hours, with a fault every ten minutes on average.
     #[must_use]
-    pub fn day(seed: u64) -> Plan {
-        Plan::new(5, Configuration::large()).with_faults(seed, 144, 1_200_000, Edition::Remotes)
+    pub fn large(seed: u64) -> Plan {
+        Plan::new(5, Configuration::large()).with_faults(seed, 24, 1_200_000, Edition::Hosts)
     }
 
     fn new(hosts: u32, configuration: Configuration) -> Plan {
