@@ -17,6 +17,7 @@ const USUAL_TOKEN: u64 = 3000;
 
 /// Milliseconds.
 const USUAL_FENCE_TIME: u64 = 5000;
+const USUAL_MONITOR_TIME: u64 = 100;
 
 /// What the configuration does not say about the hosts.
 #[derive(Debug, clap::Args)]
@@ -46,6 +47,12 @@ pub fn begin(cib: &str, hosts: &Hosts) -> Result<(Rehearsal, Vec<String>), Strin
     let document = xml::Document::parse(cib).map_err(|error| error.to_string())?;
     let (typed, _) = Cib::from_document(&document);
     let mut durations = view::preview::measured(&document);
+    // the status has only the last operation of a resource on each node: a stop is rarely among them, nor a probe that found it
+    let starts = durations.iter().filter_map(|(key, time)| Some((key.strip_suffix(":start")?.to_owned(), *time)));
+    for (resource, time) in starts.collect::<Vec<_>>() {
+        durations.entry(format!("{resource}:stop")).or_insert(time);
+        durations.entry(format!("{resource}:monitor")).or_insert(time.min(USUAL_MONITOR_TIME));
+    }
     let fence_time = hosts.fence_time.unwrap_or(USUAL_FENCE_TIME);
     for resource in &typed.configuration.resources {
         // only fence devices have such actions
@@ -56,7 +63,7 @@ pub fn begin(cib: &str, hosts: &Hosts) -> Result<(Rehearsal, Vec<String>), Strin
     let mut assumed = vec![
         format!("{token}: a lost host is noticed after {}", duration(noticed_after)),
         format!("a fence device needs {} to switch a host off", duration(fence_time)),
-        "every agent is installed and works; operations take as long as they did last, or a second".to_owned(),
+        "every agent is installed and works; operations take as long as they did last; else a stop as long as its start, a start a second".to_owned(),
     ];
     assumed.extend(begun.assumptions().iter().cloned());
     Ok((begun, assumed))

@@ -9,7 +9,7 @@ mod make;
 mod minimise;
 mod mutate;
 mod outcome;
-mod random;
+pub mod random;
 
 use std::collections::BTreeMap;
 use std::fs;

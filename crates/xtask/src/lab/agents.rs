@@ -45,10 +45,11 @@ const FENCE_CASES: &str = r#"  off|reboot)
   list) printf 'node1\nnode2\nnode3\nnode4\nnode5\n' ;;
 "#;
 
-/// Runs where its file is, as a Dummy does, so that the watcher sees it as one.
+/// Runs where its file is, as a Dummy does, so that the watcher sees it as one. One that is doomed ends right after a monitor.
 const RESOURCE: &str = r#"#!/bin/sh
 state=/run/Dummy-$OCF_RESOURCE_INSTANCE.state
 note() { date "+$1 %s.%N" >>@NOTES@; }
+pause() { [ -z "$OCF_RESKEY_pause" ] || sleep "$OCF_RESKEY_pause"; }
 case $1 in
   meta-data) cat <<XML
 <?xml version="1.0" ?>
@@ -62,9 +63,11 @@ case $1 in
 </resource-agent>
 XML
     ;;
-  start) note start-begun; : >"$state"; note start-ended ;;
-  stop) rm -f "$state" ;;
-  monitor) [ -e "$state" ] || exit 7 ;;
+  start) note start-begun; pause; : >"$state"; note start-ended ;;
+  stop) pause; rm -f "$state" ;;
+  monitor) [ -e "$state" ] || exit 7
+    doomed=/run/doomed-$OCF_RESOURCE_INSTANCE
+    [ ! -e "$doomed" ] || rm "$doomed" "$state" ;;
   validate-all) ;;
   *) exit 3 ;;
 esac
@@ -115,6 +118,15 @@ impl Agents {
              id=\"{id}-m\" name=\"monitor\" interval=\"10s\"/></operations></primitive>",
             name(&self.provider)
         )
+    }
+
+    /// The same with starts and stops that take so many milliseconds, and a monitor every two seconds.
+    pub fn slow(&self, id: &str, milliseconds: usize) -> String {
+        let seconds = milliseconds as f64 / 1e3;
+        let pause = format!(
+            "<instance_attributes id='{id}-i'><nvpair id='{id}-p' name='pause' value='{seconds}'/></instance_attributes><operations>"
+        );
+        self.timed(id).replace("<operations>", &pause).replace("\"10s\"", "\"2s\"")
     }
 
     /// When a thing was first noted on any host after `since`, in seconds since 1970.

@@ -10,6 +10,7 @@ mod members;
 mod quorum;
 mod services;
 mod strangers;
+mod survive;
 
 use std::io;
 use std::time::Instant;
@@ -40,7 +41,7 @@ impl Scenario {
 /// What was measured, and how much. What is not in seconds says its unit in brackets at the end.
 pub type Figure = (&'static str, f64);
 
-pub const ALL: [Scenario; 48] = [
+pub const ALL: [Scenario; 49] = [
     three("cold-start", true, cold_start),
     three("fail", true, failed_resource),
     three("standby", true, standby),
@@ -55,6 +56,7 @@ pub const ALL: [Scenario; 48] = [
     three("node-loss", true, loss::node),
     three("dc-loss", true, loss::dc),
     three("minority", true, loss::minority),
+    three("survive", false, survive::forecast),
     three("merge", true, merge),
     three("one-way", false, loss::one_way),
     three("slow-links", true, links::slow),

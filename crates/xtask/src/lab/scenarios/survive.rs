@@ -1,0 +1,115 @@
+//! What `systole survive` foretells, beside what real hosts then do. Each run of the lab draws another cluster and failure.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::io;
+use std::time::{Duration, Instant};
+
+use serde_json::Value;
+
+use super::super::cluster::{Cluster, Stack, wait, wait_up_to};
+use super::Figure;
+use crate::compare::random::Random;
+
+/// How often the failure is played.
+const REPEATS: usize = 5;
+
+/// By this part the forecast may lie outside of what was seen.
+const MARGIN: f64 = 0.2;
+
+/// Services with their primitives.
+const SERVICES: [(&str, &[&str]); 3] = [("site", &["d1", "d2"]), ("d3", &["d3"]), ("d4", &["d4"])];
+
+/// Seconds that each affected service is down; none if it stays down.
+type Outages = BTreeMap<String, Option<f64>>;
+
+pub fn forecast(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
+    if cluster.stack != Stack::Systole {
+        return Ok(Vec::new());
+    }
+    let mut random = Random::new(cluster.run as u64 + 1);
+    let home = configure(cluster, &mut random)?;
+    let kind = random.word(&["power", "power", "network", "service"]);
+    let name = if kind == "service" { random.word(&["d1", "d2", "d3"]) } else { home };
+    let foretold = foretold(cluster, kind, name)?;
+    let seen = (0..REPEATS).map(|_| play(cluster, kind, name)).collect::<io::Result<Vec<_>>>()?;
+    let story = format!("{kind} of {name}: foretold {foretold:.1?}, seen {seen:.1?}");
+    println!("    {story}");
+    let verdict = |outages: &Outages| -> Vec<_> { outages.iter().map(|(id, time)| (id.clone(), time.is_some())).collect() };
+    let is_near = |(id, time): (&String, &Option<f64>)| {
+        let times = || seen.iter().filter_map(|outages| outages[id]);
+        time.is_none_or(|time| times().any(|one| one * (1.0 - MARGIN) <= time) && times().any(|one| time <= one * (1.0 + MARGIN)))
+    };
+    if seen.iter().all(|outages| verdict(outages) == verdict(&foretold)) && foretold.iter().all(is_near) {
+        return Ok(Vec::new());
+    }
+    Err(io::Error::other(story))
+}
+
+/// Loads a drawn configuration. Returns the site's node.
+fn configure(cluster: &Cluster, random: &mut Random) -> io::Result<&'static str> {
+    const NODES: [&str; 3] = ["node1", "node2", "node3"];
+    let [d1, d2, d3, d4] = ["d1", "d2", "d3", "d4"].map(|id| cluster.agents.slow(id, random.between(100, 900)));
+    let device = cluster.fence_device(random.word(&["", "", "1s"]));
+    cluster.replace("resources", &format!("<group id='site'>{d1}{d2}</group>{d3}{d4}{device}"))?;
+    let location = |id: &str, node: &str, score: &str| format!("<rsc_location id='{id}-{node}' rsc='{id}' node='{node}' score='{score}'/>");
+    let (home, only) = (random.word(&NODES), random.word(&NODES));
+    let mut constraints = location("site", home, "500") + &location("d3", random.word(&NODES), "100");
+    let elsewhere = random.word(&["-100", "-INFINITY"]);
+    constraints.extend(NODES.map(|node| location("d4", node, if node == only { "100" } else { elsewhere })));
+    constraints += random.word(&[
+        "",
+        "<rsc_order id='o' first='site' then='d3'/>",
+        "<rsc_colocation id='c' rsc='d3' with-rsc='site' score='INFINITY'/>",
+    ]);
+    cluster.replace("constraints", &constraints)?;
+    cluster.fencing(true)?;
+    cluster.settle()?;
+    Ok(home)
+}
+
+fn foretold(cluster: &Cluster, kind: &str, name: &str) -> io::Result<Outages> {
+    let output = cluster.tool("node1", &["survive", "--json", "--token", "1000", "--fence-time", "50"])?;
+    let answer: Value = serde_json::from_slice(&output.stdout)?;
+    let is_meant = |course: &&Value| course["failures"][0]["kind"] == kind && course["failures"][0]["name"] == name;
+    let course = answer["failures"].as_array().into_iter().flatten().find(is_meant);
+    let outages = course.and_then(|course| course["outages"].as_array()).ok_or_else(|| io::Error::other("no forecast"))?;
+    let outage = |one: &Value| (one["service"].as_str().unwrap_or_default().to_owned(), one["milliseconds"].as_f64().map(|it| it / 1e3));
+    Ok(outages.iter().map(outage).collect())
+}
+
+/// Lets it fail, watches the services until the cluster has dealt with that, and repairs it.
+fn play(cluster: &mut Cluster, kind: &str, name: &str) -> io::Result<Outages> {
+    match kind {
+        "power" => cluster.power_off(name)?,
+        "network" => cluster.hosts.cut(name)?,
+        _ => {
+            let host = cluster.places(name).pop().ok_or_else(|| io::Error::other(format!("{name} does not run")))?;
+            std::fs::write(cluster.hosts.inside(&host, &format!("/run/doomed-{name}"))?, "")?;
+            wait("the service's end", || cluster.places(name).is_empty())?;
+        }
+    }
+    let outages = watch(cluster, name)?;
+    if kind == "service" { cluster.settle() } else { cluster.bring_back(name) }?;
+    Ok(outages)
+}
+
+/// `lost`: a host whose services nobody reaches.
+fn watch(cluster: &Cluster, lost: &str) -> io::Result<Outages> {
+    /// What is not back so long after the site is stays down.
+    const AFTER_THE_SITE: Duration = Duration::from_secs(4);
+    let runs = |part: &&str| cluster.places(part).iter().any(|host| host != lost);
+    let state = RefCell::new((Instant::now(), BTreeMap::new()));
+    let down = || {
+        let (looked, times) = &mut *state.borrow_mut();
+        let passed = std::mem::replace(looked, Instant::now()).elapsed().as_secs_f64();
+        let down: Vec<&str> = SERVICES.iter().filter(|(_, parts)| !parts.iter().all(runs)).map(|(id, _)| *id).collect();
+        down.iter().for_each(|id| *times.entry(*id).or_insert(0.0) += passed);
+        std::thread::sleep(Duration::from_millis(20));
+        down
+    };
+    wait("the site", || !down().contains(&"site"))?;
+    let _ = wait_up_to(AFTER_THE_SITE, "all services", || down().is_empty());
+    let down = down();
+    Ok(state.into_inner().1.into_iter().map(|(id, time)| (id.to_owned(), (!down.contains(&id)).then_some(time))).collect())
+}
