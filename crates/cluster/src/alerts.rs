@@ -50,7 +50,7 @@ pub enum Occasion<'a> {
 }
 
 /// All alerts of the configuration.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Alerts {
     calls: Vec<Call>,
     /// Runs so far on this node (rule 4.11.4, `CRM_alert_node_sequence`).
@@ -58,7 +58,7 @@ pub struct Alerts {
 }
 
 /// An alert agent for one recipient.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 struct Call {
     alert: String,
     path: String,

@@ -148,7 +148,7 @@ impl Hello {
 }
 
 /// What a round leads to.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Decision {
     pub dc: NodeId,
     /// Accepted members, ascending.

@@ -68,16 +68,21 @@ impl Replay {
         if (header.systole_recording, header.release.as_str()) != (FORMAT, RELEASE) {
             return Err(format!("it was written by Systole {}: replay it with that release", header.release));
         }
-        let node = serde_json::from_slice(state).map_err(|error| format!("the node's state cannot be read: {error}"))?;
+        let node = serde_json::from_slice(state)
+            .map_err(|error| format!("the node's state cannot be read: {error}"))?;
         Ok(Replay { node })
     }
 
     /// Reads the line of the next step.
     pub fn read(&self, line: &[u8]) -> Result<Step<'static>, String> {
-        let step: Step<'_> = serde_json::from_slice(line).map_err(|error| format!("a step cannot be read: {error}"))?;
+        let step: Step<'_> =
+            serde_json::from_slice(line).map_err(|error| format!("a step cannot be read: {error}"))?;
         match step.events == self.node.event_count() {
             true => Ok(step),
-            false => Err("the replay differs from what the node did: steps are missing, or another build wrote them".to_owned()),
+            false => Err(
+                "the replay differs from what the node did: steps are missing, or another build wrote them"
+                    .to_owned(),
+            ),
         }
     }
 

@@ -3,11 +3,13 @@
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
+
 use crate::executor::Order;
 use crate::operation::{ExecutionStatus, OperationResult};
 
 /// Instance parameters by resource. Lost when the node restarts: then the current ones are used.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Started {
     parameters: BTreeMap<String, BTreeMap<String, String>>,
 }

@@ -270,7 +270,8 @@ impl Driver {
         }
         self.node.step_all(now, inputs, &mut outbox);
         if let Some(recorder) = &mut self.recorder {
-            recorder.after_step(now.monotonic, outbox.iter().any(|output| matches!(output, Output::Event(_))));
+            recorder
+                .after_step(now.monotonic, outbox.iter().any(|output| matches!(output, Output::Event(_))));
         }
         let mut ending = None;
         for output in outbox {

@@ -34,12 +34,14 @@ fn main() -> ExitCode {
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     let numbers: Vec<u64> = words.iter().filter_map(|word| word.parse().ok()).collect();
     match (&words[..], &numbers[..]) {
-        (["planted"], _) => play_planted(),
+        (["planted", names @ ..], _) => play_planted(names),
         (["speed"], _) => measure(),
         (["scan", ..], [first, count]) => scan(*first, *count),
         (_, [first, count, seconds]) => run_seeds(*first, *count, Duration::from_secs(*seconds)),
         _ => {
-            eprintln!("usage: seeds FIRST COUNT SECONDS | seeds planted | seeds speed | seeds scan FIRST COUNT");
+            eprintln!(
+                "usage: seeds FIRST COUNT SECONDS | seeds planted [NAME...] | seeds speed | seeds scan FIRST COUNT"
+            );
             ExitCode::from(2)
         }
     }
@@ -74,7 +76,8 @@ fn run_seeds(first: u64, count: u64, time: Duration) -> ExitCode {
 
 /// Goes on after seeds that break something, with a line for each.
 fn scan(first: u64, count: u64) -> ExitCode {
-    let broken = (first..first + count).filter_map(|seed| Some((seed, outcome(seed, &Plan::draw(seed)).err()?)));
+    let broken =
+        (first..first + count).filter_map(|seed| Some((seed, outcome(seed, &Plan::draw(seed)).err()?)));
     let broken = broken.inspect(|(seed, problem)| println!("{seed}: {}", problem.replace('\n', " ")));
     ExitCode::from(u8::from(broken.count() > 0))
 }
@@ -87,16 +90,20 @@ fn outcome(seed: u64, plan: &Plan) -> Result<World, String> {
 /// What was broken, by as few faults as possible.
 fn tell(seed: u64, plan: &Plan, problem: &str) {
     println!("seed {seed}: {problem}");
-    let fewest = plan.shrink(|fewer| outcome(seed, fewer).is_err());
+    // the same problem, on whichever node
+    let kind = |text: &str| text.replace(|one: char| one.is_ascii_digit(), "");
+    let fewest = plan.shrink(|fewer| outcome(seed, fewer).is_err_and(|other| kind(&other) == kind(problem)));
     println!("with {} of {} faults:", fewest.steps.len(), plan.steps.len());
     fewest.steps.iter().for_each(|step| println!("    {step}"));
     println!("{}", run(seed, &fewest, planner).err().unwrap_or_default());
 }
 
 /// Each planted fault must break an invariant with a seed that ends well without it: its known one, or else another.
-fn play_planted() -> ExitCode {
+fn play_planted(names: &[&str]) -> ExitCode {
+    let is_meant = |planted: &&Sabotage| names.is_empty() || names.contains(&&*format!("{planted:?}"));
+    let meant: Vec<Sabotage> = Sabotage::ALL.iter().filter(is_meant).copied().collect();
     let mut found = 0;
-    for planted in Sabotage::ALL {
+    for planted in &meant {
         let breaks = |seed: u64| {
             let plan = Plan::draw(seed);
             let problem = verdict(seed, &plan.clone().planting(*planted), planner).err()?;
@@ -111,8 +118,8 @@ fn play_planted() -> ExitCode {
             None => println!("{planted:?} is not found within {WITHIN} seeds"),
         }
     }
-    println!("planted faults that are found: {found} of {}", Sabotage::ALL.len());
-    ExitCode::from(u8::from(found < Sabotage::ALL.len()))
+    println!("planted faults that are found: {found} of {}", meant.len());
+    ExitCode::from(u8::from(found < meant.len()))
 }
 
 /// Simulated hours of a large cluster for each hour that it takes.
@@ -128,7 +135,9 @@ fn measure() -> ExitCode {
         }
     }
     let (hours, rate) = (simulated / 3_600_000, u128::from(simulated) / begun.elapsed().as_millis().max(1));
-    println!("5 nodes, 50 resources, {hours} hours, {faults} faults: {rate} simulated hours in an hour of one core");
+    println!(
+        "5 nodes, 50 resources, {hours} hours, {faults} faults: {rate} simulated hours in an hour of one core"
+    );
     ExitCode::SUCCESS
 }
 

@@ -144,7 +144,8 @@ fn a_sound_cluster_survives_storms_and_each_seed_is_one_story() {
 
 #[test]
 fn a_storm_that_is_not_survived_shrinks_to_its_cause() {
-    let cluster = cluster(3, &format!("{FENCE}<primitive id='batch' class='ocf' provider='x' type='y'/>"), "");
+    let cluster =
+        cluster(3, &format!("{FENCE}<primitive id='batch' class='ocf' provider='x' type='y'/>"), "");
     let mut storms = (1..20).map(|seed| cluster.storm(seed));
     let storm = storms.find(|storm| !cluster.weather(storm).is_survived()).expect("batch has no monitor");
     let fewest: Vec<String> = cluster.minimise(&storm).iter().map(ToString::to_string).collect();

@@ -39,7 +39,8 @@ impl Hosts {
 /// The text of a file, or without one the running cluster's CIB.
 pub fn read(file: Option<&Path>) -> Result<String, Problem> {
     let Some(path) = file else { return Ok(Session::open(None)?.cib()?.to_string()) };
-    text_file::read(path).map_err(|error| Problem::new(exit::NO_INPUT, format!("cannot read {}: {error}", path.display())))
+    text_file::read(path)
+        .map_err(|error| Problem::new(exit::NO_INPUT, format!("cannot read {}: {error}", path.display())))
 }
 
 /// The cluster of a CIB at rest, and what was assumed.
@@ -48,7 +49,8 @@ pub fn begin(cib: &str, hosts: &Hosts) -> Result<(Rehearsal, Vec<String>), Strin
     let (typed, _) = Cib::from_document(&document);
     let mut durations = view::preview::measured(&document);
     // the status has only the last operation of a resource on each node: a stop is rarely among them, nor a probe that found it
-    let starts = durations.iter().filter_map(|(key, time)| Some((key.strip_suffix(":start")?.to_owned(), *time)));
+    let starts =
+        durations.iter().filter_map(|(key, time)| Some((key.strip_suffix(":start")?.to_owned(), *time)));
     for (resource, time) in starts.collect::<Vec<_>>() {
         durations.entry(format!("{resource}:stop")).or_insert(time);
         durations.entry(format!("{resource}:monitor")).or_insert(time.min(USUAL_MONITOR_TIME));
@@ -89,11 +91,17 @@ fn noticed_after(nodes: usize, token: Option<u64>) -> (u64, String) {
 }
 
 /// Does so many trials on all processors, with progress on a terminal. The results are in order.
-pub fn try_all<T: Send>(begun: &Rehearsal, count: usize, what: &str, trial: impl Fn(&Rehearsal, usize) -> T + Sync) -> Vec<T> {
+pub fn try_all<T: Send>(
+    begun: &Rehearsal,
+    count: usize,
+    what: &str,
+    trial: impl Fn(&Rehearsal, usize) -> T + Sync,
+) -> Vec<T> {
     let workers = std::thread::available_parallelism().map_or(1, usize::from).min(count);
     let (next, is_shown) = (AtomicUsize::new(0), std::io::stderr().is_terminal());
     let work = |own: Rehearsal| -> Vec<(usize, T)> {
-        let indices = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed)).take_while(|index| *index < count);
+        let indices = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed))
+            .take_while(|index| *index < count);
         let one = |index| {
             if is_shown {
                 eprint!("\r{index} of {count} {what} tried ");
@@ -105,7 +113,10 @@ pub fn try_all<T: Send>(begun: &Rehearsal, count: usize, what: &str, trial: impl
     let found: BTreeMap<usize, T> = std::thread::scope(|scope| {
         let copies = std::iter::repeat_n(begun, workers).cloned();
         let threads: Vec<_> = copies.map(|own| scope.spawn(|| work(own))).collect();
-        threads.into_iter().flat_map(|thread| thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))).collect()
+        threads
+            .into_iter()
+            .flat_map(|thread| thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+            .collect()
     });
     if is_shown {
         eprint!("\r\x1b[K");

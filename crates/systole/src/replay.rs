@@ -50,7 +50,9 @@ fn moment(text: &str) -> Result<i64, String> {
         .or_else(|| last(text.parse().ok()?))
         .or_else(|| now.checked_sub(text.parse::<jiff::Span>().ok()?.abs()).ok());
     let found = text.parse::<jiff::Timestamp>().ok().or(zoned.map(|time| time.timestamp()));
-    found.map(|time| time.as_millisecond()).ok_or_else(|| "write 03:10, '2026-12-24 03:10' or '20m ago'".to_owned())
+    found
+        .map(|time| time.as_millisecond())
+        .ok_or_else(|| "write 03:10, '2026-12-24 03:10' or '20m ago'".to_owned())
 }
 
 pub fn run(arguments: &Arguments) -> ExitCode {
@@ -69,13 +71,19 @@ fn replay(arguments: &Arguments) -> Result<ExitCode, Problem> {
                 Some(at) => format!("It was replayed up to {}", clock::precise(at)),
                 None => "Nothing of it was replayed".to_owned(),
             };
-            eprintln!("systole replay: {}: {}. {rest}; other files do not depend on it", path.display(), plain(&problem));
+            eprintln!(
+                "systole replay: {}: {}. {rest}; other files do not depend on it",
+                path.display(),
+                plain(&problem)
+            );
             code = exit::DATA;
         }
     }
     match player.replay.filter(|_| arguments.cib) {
         Some(replay) => println!("{}", replay.node().cib_text()),
-        None if code == 0 && !player.has_shown => return Err(Problem::new(exit::NO_INPUT, "no event was recorded in that time")),
+        None if code == 0 && !player.has_shown => {
+            return Err(Problem::new(exit::NO_INPUT, "no event was recorded in that time"));
+        }
         None => {}
     }
     Ok(ExitCode::from(code))
@@ -85,7 +93,8 @@ fn replay(arguments: &Arguments) -> Result<ExitCode, Problem> {
 fn files(arguments: &Arguments) -> Result<Vec<PathBuf>, Problem> {
     let path = arguments.path.clone().unwrap_or_else(own_directory);
     let unreadable = |error| {
-        let text = format!("cannot read {}: {error}. Recordings are on each node, for root alone", path.display());
+        let text =
+            format!("cannot read {}: {error}. Recordings are on each node, for root alone", path.display());
         Problem::new(exit::NO_INPUT, text)
     };
     let mut files = if path.is_file() { vec![path.clone()] } else { list(&path).map_err(unreadable)? };
@@ -137,7 +146,8 @@ impl Player<'_> {
     fn play(&mut self, path: &Path) -> Result<(), String> {
         self.reached = None;
         let (replay, mut batches) = open(path)?;
-        let mut screen = Screen { arguments: self.arguments, node: replay.node().status().name, path, day: None };
+        let mut screen =
+            Screen { arguments: self.arguments, node: replay.node().status().name, path, day: None };
         let replay = self.replay.insert(replay);
         while let Some(batch) = batches.read().map_err(|error| error.to_string())? {
             for line in lines(&batch) {

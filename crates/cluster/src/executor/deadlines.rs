@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde::{Deserialize, Serialize};
+
 /// Widest distance of the moments at which recurring operations begin, in milliseconds.
 const WIDEST_TICK: u64 = 250;
 
@@ -18,7 +20,7 @@ pub(super) fn next_run(now: u64, interval: u64) -> u64 {
 }
 
 /// Moments in monotonic milliseconds, one for each resource at most.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Deadlines {
     of: BTreeMap<String, u64>,
     in_order: BTreeSet<(u64, String)>,

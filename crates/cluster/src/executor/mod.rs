@@ -6,6 +6,8 @@
 mod deadlines;
 mod order;
 mod slot;
+use serde::{Deserialize, Serialize};
+
 #[cfg(test)]
 mod tests;
 
@@ -33,7 +35,7 @@ const METADATA_AGE: u64 = 10_000;
 const PAUSE: u64 = 1000;
 
 /// All operations of one node.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Executor {
     node: String,
     next_id: u64,
@@ -41,6 +43,7 @@ pub struct Executor {
     resources: BTreeMap<String, Slot>,
     /// The resource of each run.
     runs: BTreeMap<OperationId, String>,
+    #[serde(with = "crate::text::pairs")]
     metadata: BTreeMap<AgentName, Metadata>,
     fetching: BTreeMap<OperationId, AgentName>,
     /// Results that wait for their agent's metadata.
@@ -57,7 +60,7 @@ pub struct Executor {
     deadlines: Deadlines,
 }
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 struct Metadata {
     known: Option<AgentMetadata>,
     at: u64,

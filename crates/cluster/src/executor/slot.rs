@@ -3,12 +3,14 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
+
 use super::order::Order;
 use crate::fencing;
 use crate::interface::{Outbox, Output};
 use crate::operation::{ExecutionStatus, OperationId};
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Slot {
     pub(super) running: Option<Running>,
     pub(super) queue: VecDeque<Queued>,
@@ -16,7 +18,7 @@ pub(super) struct Slot {
 }
 
 /// An order that waits for its turn.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Queued {
     pub(super) order: Arc<Order>,
     /// When it came.
@@ -25,7 +27,7 @@ pub(super) struct Queued {
     pub(super) not_before: u64,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Running {
     pub(super) id: OperationId,
     pub(super) what: What,
@@ -44,7 +46,7 @@ pub(super) struct Running {
     pub(super) again: Option<u64>,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum What {
     Order(Arc<Order>),
     /// A recurring operation that was due, with the order that asked for it again meanwhile.
@@ -56,7 +58,7 @@ pub(super) enum What {
     },
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Recurring {
     pub(super) order: Arc<Order>,
     /// When the next run is due; none while it runs.

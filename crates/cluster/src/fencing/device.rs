@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use cib::value::parse_interval;
+use serde::{Deserialize, Serialize};
 
 use super::{WATCHDOG_AGENT, WATCHDOG_DEVICE};
 
 /// How it is found out whether a device can fence a node (rule 4.8.3).
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum HostCheck {
     None,
     Static,
@@ -16,7 +17,7 @@ pub enum HostCheck {
 }
 
 /// A stonith resource that may be used.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Device {
     pub id: String,
     /// File name of the agent.

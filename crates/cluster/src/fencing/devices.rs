@@ -8,12 +8,13 @@ use cib::pattern::Pattern;
 use cib::rule::RuleInput;
 use cib::text::Text;
 use cib::value::{HealthScores, Score};
+use serde::{Deserialize, Serialize};
 
 use super::device::Device;
 use super::{WATCHDOG_AGENT, WATCHDOG_DEVICE};
 
 /// What is configured for fencing.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Devices {
     /// In document order.
     pub devices: Vec<Device>,
@@ -26,7 +27,7 @@ pub struct Devices {
 }
 
 /// Devices that are used together for a target (rule 4.52.1).
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Level {
     pub target: FencingTarget,
     pub index: u8,

@@ -1,6 +1,8 @@
 //! The executor's side of fencing: one order at a time for each device, with its delays and repetitions
 //! (rules 4.7.6, 4.54, 4.61).
 
+use serde::{Deserialize, Serialize};
+
 use super::FenceOrder;
 use super::device::Device;
 use super::devices::Devices;
@@ -18,14 +20,14 @@ const PAUSE: u64 = 1000;
 const SWITCH_ON: &str = "/on/";
 
 /// Orders under way on this node.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct FenceExecutor {
     jobs: Vec<Job>,
     /// Random delays: a small generator, seeded once.
     random: u64,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 struct Job {
     order: FenceOrder,
     device: Device,
@@ -40,7 +42,7 @@ struct Job {
     is_split: bool,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 enum State {
     Metadata,
     Delay(u64),

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde::{Deserialize, Serialize};
+
 use super::{FenceOrder, FenceRecord, FenceState};
 use crate::operation::ExecutionStatus;
 
@@ -12,7 +14,7 @@ const MOST: usize = 500;
 const KEPT: usize = 250;
 
 /// The records, oldest first, and how often fencing of each target failed in a row.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FenceHistory {
     records: Vec<FenceRecord>,
     failures: BTreeMap<String, u32>,

@@ -5,6 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde::{Deserialize, Serialize};
+
 use super::Offer;
 use super::device::{Device, HostCheck, agent_input, parse_hosts, port_parameter};
 use super::devices::Devices;
@@ -22,7 +24,7 @@ const LIST_AGE: u64 = 60_000;
 pub const METADATA_AGE: u64 = 60_000;
 
 /// What is asked of this node's devices.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Inquiries {
     open: Vec<Inquiry>,
     lists: BTreeMap<String, HostList>,
@@ -33,7 +35,7 @@ pub struct Inquiries {
     asking: BTreeMap<OperationId, Question>,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 struct Inquiry {
     operation: String,
     target: String,
@@ -45,13 +47,13 @@ struct Inquiry {
     told: bool,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 struct HostList {
     hosts: Vec<String>,
     at: u64,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 struct Question {
     device: String,
     /// The target that `status` is about; `list` has none.

@@ -1,6 +1,8 @@
 //! The owner's side of a fencing operation: hearing who could use what, ordering one use of a device after
 //! the other, and knowing when it is over (rules 4.51 to 4.54).
 
+use serde::{Deserialize, Serialize};
+
 use super::devices::Devices;
 use super::walk::{Offers, Verdict, Walk};
 use super::{FenceOrder, FenceRecord, Offer, WATCHDOG_DEVICE};
@@ -9,7 +11,7 @@ use crate::operation::ExecutionStatus;
 use crate::request::{FenceRequest, RequestId};
 
 /// Who waits for the result beside the journal.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Waiting {
     /// An action of the DC's transition.
     Action(u64, u32),
@@ -29,7 +31,7 @@ pub struct Context<'a> {
 }
 
 /// A fencing operation at its owner.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct FenceOperation {
     pub record: FenceRecord,
     pub request: FenceRequest,
@@ -50,7 +52,7 @@ pub struct FenceOperation {
     is_withdrawn: bool,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Awaited {
     attempt: u32,
     /// `None`: the target's watchdog is waited for.

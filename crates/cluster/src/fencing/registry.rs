@@ -67,7 +67,7 @@ impl fmt::Display for RegistryChange {
 }
 
 /// What is registered, on top of what is configured.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Registry {
     configured: Devices,
     devices: BTreeMap<String, Device>,

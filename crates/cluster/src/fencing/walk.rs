@@ -3,18 +3,20 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use serde::{Deserialize, Serialize};
+
 use super::{Offer, WATCHDOG_DEVICE};
 use crate::membership::NodeId;
 
 /// What the members offered.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Offers {
     nodes: BTreeMap<NodeId, NodeOffers>,
     /// The member that is to be acted on, if it is one.
     pub target: Option<NodeId>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct NodeOffers {
     devices: Vec<Offer>,
     complete: bool,
@@ -119,7 +121,7 @@ pub enum Verdict {
 }
 
 /// A way through the devices.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Walk {
     Nodes(NodeWalk),
     Levels(LevelWalk),
@@ -184,7 +186,7 @@ impl Walk {
 }
 
 /// One node after the other tries all devices it has (rule 4.51.4).
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeWalk {
     action: String,
     tried: Vec<NodeId>,
@@ -256,7 +258,7 @@ impl NodeWalk {
 }
 
 /// One level after the other, in each one device after the other (rule 4.52.3).
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LevelWalk {
     levels: Vec<Vec<Step>>,
     level: usize,
@@ -265,7 +267,7 @@ pub struct LevelWalk {
     tried: Vec<NodeId>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Step {
     device: String,
     action: String,

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
+
 use crate::attributes::{Attributes, Flush, Updated};
 use crate::request::AttributeUpdate;
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct NodeAttributes {
     table: Attributes,
     write_at: BTreeMap<String, u64>,

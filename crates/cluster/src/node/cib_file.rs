@@ -1,12 +1,14 @@
 //! The stored configuration: when it is written, and what becomes of writes that fail.
 
+use serde::{Deserialize, Serialize};
+
 use crate::event::Severity;
 use crate::interface::CibWriteError;
 
 /// Milliseconds after which a configuration that could not be written is written again.
 const RETRY_DELAY: u64 = 10_000;
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct CibFile {
     /// Number of the last write.
     serial: u64,

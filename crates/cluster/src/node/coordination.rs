@@ -4,6 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
+
 use super::Node;
 use super::joining::modify;
 use super::runner::{LOW_PRIORITY_WAIT, Resolution, Runner, Steps, Surroundings};
@@ -32,7 +34,7 @@ const BETWEEN_COMPARISONS: u64 = 1000;
 const MOST_ATTEMPTS: usize = 4;
 
 /// What the DC keeps beside what every node has.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Dc {
     /// No plan before this moment: nodes may still be starting, or quorum was just gained.
     hold_until: Option<u64>,
@@ -312,7 +314,8 @@ impl Node {
             let actions = planned.graph.actions().filter(|action| operations.contains(&&*action.operation));
             actions.filter_map(in_flight_key).map(|key| (key.node, key.resource)).collect()
         };
-        let (stopped, changed) = (resources_with(&["stop"]), resources_with(&["stop", "start", "promote", "demote"]));
+        let (stopped, changed) =
+            (resources_with(&["stop"]), resources_with(&["stop", "start", "promote", "demote"]));
         let synapses = planned.graph.synapses.iter();
         let triggers: Triggers<'_> =
             synapses.map(|synapse| (synapse.action.id, synapse.triggers.as_slice())).collect();

@@ -2,12 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use serde::{Deserialize, Serialize};
+
 use crate::membership::{NodeId, View};
 
 /// How long a member whose last run was fenced has to present another one, in milliseconds.
 const PATIENCE: u64 = 1_000;
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct FencedHosts {
     hosts: BTreeSet<NodeId>,
     /// When the join round goes on without those of them that say nothing.

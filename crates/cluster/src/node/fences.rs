@@ -9,6 +9,8 @@ mod scene;
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
+
 use super::Node;
 use super::commands::refused;
 use crate::event::{Asker, EventKind, Severity};
@@ -33,7 +35,7 @@ use scene::{Host, Scene};
 const NOT_WANTED: &str = "it is not wanted any more";
 
 /// Everything a node keeps about fencing.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Fencing {
     devices: OwnDevices,
     history: FenceHistory,

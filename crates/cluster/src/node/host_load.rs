@@ -1,8 +1,10 @@
 //! How busy this host is, and what it has said of that.
 
+use serde::{Deserialize, Serialize};
+
 use crate::load::{Load, Sample};
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct HostLoad {
     /// What was measured last.
     sample: Option<Sample>,

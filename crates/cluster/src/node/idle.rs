@@ -1,8 +1,10 @@
 //! Whether the cluster has nothing to do, and who wants to be told when it has not.
 
+use serde::{Deserialize, Serialize};
+
 use crate::request::RequestId;
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Idle {
     is_idle: bool,
     waiting: Vec<RequestId>,

@@ -5,6 +5,8 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde::{Deserialize, Serialize};
+
 use super::Node;
 use super::members::Members;
 use crate::event::Severity;
@@ -21,7 +23,7 @@ const PATIENCE: u64 = 1_000;
 const MOST_UNKNOWN: usize = 20;
 
 /// Hosts from which something came that cannot be read.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Incompatible {
     /// What came last, and in which view.
     heard: BTreeMap<NodeId, (ViewId, PeerProtocol)>,

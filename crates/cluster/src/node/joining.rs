@@ -351,7 +351,10 @@ impl Node {
     /// whole cluster (rule 4.22.9).
     fn drop_stale_status(&mut self, out: &mut Outbox) {
         for ticket in self.replica.typed().status.tickets.iter().filter(|ticket| ticket.granted) {
-            let text = format!("ticket {} may have been revoked while these nodes were away: it must be granted again", ticket.id);
+            let text = format!(
+                "ticket {} may have been revoked while these nodes were away: it must be granted again",
+                ticket.id
+            );
             self.notice(Severity::Warning, text, out);
         }
         let stale = ["/cib/status/tickets", "/cib/status/node_state[@remote_node='true']"];

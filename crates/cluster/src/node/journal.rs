@@ -2,16 +2,19 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use serde::{Deserialize, Serialize};
+
 use crate::event::EventId;
 use crate::history::InFlightKey;
 
 /// How many events are remembered as possible reasons of plans.
 const MOST_REASONS: usize = 256;
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Journal {
     last: u64,
     /// The event that stands for the hand-out of each operation under way.
+    #[serde(with = "crate::text::pairs")]
     starts: BTreeMap<InFlightKey, EventId>,
     /// The event of the current plan.
     plan: Option<EventId>,

@@ -1,6 +1,8 @@
 //! This node's wish to leave the cluster (rule 4.34).
 
-#[derive(Clone, Debug, Default)]
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Leaving {
     /// Epoch seconds of the wish.
     since: Option<i64>,

@@ -2,12 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
+
 use crate::join::{Decision, Hello, latest_runs};
 use crate::load::Load;
 use crate::membership::NodeId;
 use crate::protocol::Levels;
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Members {
     accepted: BTreeMap<NodeId, Member>,
     /// The latest known run of each node's daemon, lost ones included.
@@ -15,7 +17,7 @@ pub(super) struct Members {
     dc: Option<NodeId>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Member {
     name: String,
     feature_set: String,

@@ -64,13 +64,14 @@ use quorum::Quorum;
 use remotes::Remotes;
 use repeats::Repeats;
 use round::Round;
+use serde::{Deserialize, Serialize};
 use tools::Tools;
 
 /// Most commands that may wait while a join round is under way; further client requests are refused.
 const MOST_WAITING: usize = 1024;
 
 /// A cluster node. See the crate documentation for the calling discipline.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Node {
     config: Config,
     #[serde(skip)]

@@ -3,12 +3,14 @@
 
 use std::collections::VecDeque;
 
+use serde::{Deserialize, Serialize};
+
 use crate::message::{Body, ResultMessage};
 
 /// Longest delay of non-urgent results and of work for busy nodes, so that they share a message, in milliseconds.
 pub(super) const BATCH_DELAY: u64 = 10;
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Outgoing {
     /// Sent and not yet delivered here, oldest first.
     sent: VecDeque<Body>,

@@ -1,6 +1,8 @@
 //! What this node remembers of quorum.
 
-#[derive(Clone, Debug, Default)]
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Quorum {
     /// The cluster had it in the last join round that was completed, or has gained it since.
     is_there: bool,

@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 
 use cib::status::NodeState;
+use serde::{Deserialize, Serialize};
 
 use super::Node;
 use super::joining::{delete, modify_scope, modify_status};
@@ -30,7 +31,7 @@ use crate::time::Now;
 const TOLERANCE: i64 = 20;
 
 /// What this node has to do with remote hosts.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Remotes {
     /// By the names of their nodes, which are those of the connections.
     all: BTreeMap<String, Remote>,
@@ -40,7 +41,7 @@ pub struct Remotes {
     executors: u64,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 struct Remote {
     connection: Host,
     executor: Executor,

@@ -5,6 +5,8 @@
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
+
 use crate::history::{Entry, InFlightKey};
 
 /// So often in a row something is repeated without a pause if it does not fail: people change their minds.
@@ -21,12 +23,13 @@ const IN_A_ROW: u64 = 5_000;
 const WORTH_TELLING: u64 = 2_000;
 
 /// One-time operations by how often they ended in a row.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Repeats {
+    #[serde(with = "crate::text::pairs")]
     known: BTreeMap<InFlightKey, Repeat>,
 }
 
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 struct Repeat {
     times: u32,
     failed: bool,

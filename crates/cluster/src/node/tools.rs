@@ -3,6 +3,8 @@
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
+
 use super::Node;
 use crate::interface::{Outbox, Output};
 use crate::membership::NodeId;
@@ -21,18 +23,20 @@ const FIRST: u64 = 1 << 62;
 const MOST_SESSIONS: usize = 256;
 
 /// Who is being served.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Tools {
     /// By remote node and session.
+    #[serde(with = "crate::text::pairs")]
     sessions: BTreeMap<(String, String), Server>,
     /// The sessions that watch the CIB, with the version that each knows.
+    #[serde(with = "crate::text::pairs")]
     watchers: BTreeMap<(String, String), Version>,
     waiting: BTreeMap<u64, Waiting>,
     last: u64,
 }
 
 /// A request of a tool that is under way.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 struct Waiting {
     node: String,
     said: Said,

@@ -5,6 +5,8 @@
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
+
 use super::frame::{Reader, Records};
 use super::message::{Answer, Command, Notice, RELEASE, Registered, Reply, Run, RunResult, VERSION, errno};
 use super::proxy::Proxy;
@@ -61,7 +63,7 @@ pub struct Outcome {
 }
 
 /// A connection that stands.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Connection {
     /// Tells the operations of this connection from others on the same host.
     name: String,
@@ -78,7 +80,7 @@ pub struct Connection {
     broken: bool,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 enum Awaited {
     Registration,
     /// The operation's number of its call; its result comes by itself.

@@ -4,6 +4,8 @@
 
 use std::fmt;
 
+use serde::{Deserialize, Serialize};
+
 /// Length of a header.
 const HEADER: usize = 40;
 
@@ -79,7 +81,7 @@ impl fmt::Display for FrameError {
 impl std::error::Error for FrameError {}
 
 /// Puts messages together from bytes as they come.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Reader {
     bytes: Vec<u8>,
     /// What of them has been read.

@@ -3,6 +3,8 @@
 //!
 //! Nobody outside runs an agent for them. Links, moments and operations come in, orders for links and results go out.
 
+use serde::{Deserialize, Serialize};
+
 use super::connection::{Broken, Connection, News, Outcome};
 use super::link::{LinkEnd, LinkEvent, LinkId, LinkOrder};
 use super::message::Registered;
@@ -55,7 +57,7 @@ pub enum Effect {
 }
 
 /// The connection to a remote host, made or not.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Host {
     /// Tells this connection from others to the same host.
     client: String,
@@ -70,7 +72,7 @@ pub struct Host {
     taken: bool,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 enum State {
     Down,
     /// To be tried again then.
@@ -85,7 +87,7 @@ enum State {
 }
 
 /// An operation and when its time is up.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 struct Ordered {
     operation: AgentRun,
     until: u64,

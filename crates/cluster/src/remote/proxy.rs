@@ -1,6 +1,7 @@
 //! Tools on a remote host speak to the cluster through its connection (rule 4.96): sessions with one of the cluster's
 //! servers, whose messages are XML of that server.
 
+use serde::{Deserialize, Serialize};
 use xml::{Document, Element};
 
 use super::message::{set, text_of};
@@ -42,7 +43,7 @@ pub enum Proxy {
 }
 
 /// What a tool asks.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Request {
     pub session: String,
     pub number: String,

@@ -3,6 +3,7 @@
 //! Only XML is turned into requests here, and results into XML: who may do what is decided where the requests are carried
 //! out.
 
+use serde::{Deserialize, Serialize};
 use xml::{Document, Element, NodeId};
 
 use super::message::{number, set, text_of};
@@ -16,7 +17,7 @@ use crate::request::{
 use crate::text::Fragment;
 
 /// A server that tools connect to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Server {
     Cib,
     Attributes,
@@ -79,7 +80,7 @@ pub enum Wish {
 }
 
 /// How the reply to a request is written.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Form {
     Cib(CibCall),
     /// The same, with a list of paths.
@@ -87,7 +88,7 @@ pub enum Form {
     Acknowledgement,
     /// An event that follows an acknowledgement.
     Controller {
-        task: &'static str,
+        task: String,
         reference: String,
     },
     Fencing(CibCall),
@@ -124,7 +125,7 @@ impl Form {
 }
 
 /// What an answer repeats of its question.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CibCall {
     operation: String,
     call: String,
@@ -296,7 +297,7 @@ fn read_controller(root: Element<'_>) -> Wish {
     let reference = text_of(root, "reference");
     if let Some(request) = read_history_request(&task, data) {
         let task = if task == "reprobe" { "reprobe" } else { "lrm_invoke" };
-        return Wish::Ask(request, Form::Controller { task, reference });
+        return Wish::Ask(request, Form::Controller { task: task.to_owned(), reference });
     }
     let of_node = |name: &str| {
         let given = root.attr(name).or_else(|| data.and_then(|data| data.attr(name)));

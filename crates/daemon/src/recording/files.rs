@@ -114,7 +114,10 @@ mod tests {
                 fs::write(path, damaged).unwrap();
                 let mut batches = Batches::open(path).unwrap();
                 let read: Vec<_> = std::iter::from_fn(|| batches.read().ok()?).collect();
-                assert!(written.starts_with(&read) && (at <= whole.len() / 2 || !read.is_empty()), "byte {at}");
+                assert!(
+                    written.starts_with(&read) && (at <= whole.len() / 2 || !read.is_empty()),
+                    "byte {at}"
+                );
             }
         }
     }

@@ -47,7 +47,8 @@ struct OpenFile {
 impl Recorder {
     /// Nothing if the host's settings switch recording off.
     pub fn new(directory: PathBuf) -> Option<Recorder> {
-        let is_wanted = std::env::var("SYSTOLE_RECORD").map_or(true, |value| cib::value::is_true(Some(&value)));
+        let is_wanted =
+            std::env::var("SYSTOLE_RECORD").map_or(true, |value| cib::value::is_true(Some(&value)));
         is_wanted.then(|| Recorder { directory, file: None, paused_until: 0, lines: Vec::new(), due: None })
     }
 
@@ -96,7 +97,9 @@ impl Recorder {
         self.due = None;
         let lines = std::mem::take(&mut self.lines);
         if !lines.is_empty() && self.file.as_ref().is_none_or(|file| file.batches.try_send(lines).is_err()) {
-            tracing::warn!("the recording for 'systole replay' pauses for a minute: the disk does not take it");
+            tracing::warn!(
+                "the recording for 'systole replay' pauses for a minute: the disk does not take it"
+            );
             (self.file, self.paused_until) = (None, now + PAUSE);
         }
     }

@@ -8,14 +8,14 @@ mod strike;
 
 pub use fault::{Edition, Fault};
 pub(crate) use plan::shrink;
-pub use remote::RemoteFault;
 pub use plan::{Plan, Step, Surroundings};
+pub use remote::RemoteFault;
 
 use crate::configuration::Configuration;
 use crate::demo;
 use crate::invariants::{
-    attributes_converge, is_at_fixed_point, ticket_stays_revoked, changes_are_kept, group_runs_once, promoted_once, quorum_is_shown, replicas_agree, runs_everywhere,
-    stays_at_rest, wishes_are_obeyed,
+    attributes_converge, changes_are_kept, group_runs_once, is_at_fixed_point, promoted_once,
+    quorum_is_shown, replicas_agree, runs_everywhere, stays_at_rest, ticket_stays_revoked, wishes_are_obeyed,
 };
 use crate::world::{AgentRules, MakePlanner, World};
 

@@ -37,7 +37,8 @@ pub fn attributes_converge(world: &mut World) -> Result<(), String> {
     let mut first = None;
     for (name, run) in hosts {
         let all = world.attributes_at(&name);
-        let shown = all.iter().find(|one| one.name == COUNTER && one.node == name).map_or("0", |one| &one.value);
+        let shown =
+            all.iter().find(|one| one.name == COUNTER && one.node == name).map_or("0", |one| &one.value);
         let counted = world.watch.counters.0.get(&run).copied().unwrap_or(0);
         if shown != counted.to_string() {
             return Err(format!("{name} has counted {counted} times, and its attribute says {shown}"));

@@ -54,7 +54,9 @@ impl World {
     /// Whether a node is still in this view, with quorum, and no member hangs.
     pub(super) fn is_still_together(&self, node: NodeId, view: ViewId) -> bool {
         let now = self.hosts.get(&node).and_then(|host| Some(host.node.as_ref()?.status().view));
-        now.is_some_and(|now| now.id == view && now.quorate && !now.members.iter().any(|id| self.bus.frozen.contains(id)))
+        now.is_some_and(|now| {
+            now.id == view && now.quorate && !now.members.iter().any(|id| self.bus.frozen.contains(id))
+        })
     }
 
     /// Looks which of them are settled: answered, and the members still together.

@@ -11,7 +11,8 @@ pub fn is_at_fixed_point(world: &World) -> Result<(), String> {
     let planned = SchedulerPlanner.plan(&node.cib(), world.now(0).local());
     let wants = |work| planned.graph.actions().any(|action| action.work() == work);
     // fencing that keeps failing is given up until the next recheck (rule 4.55.1)
-    let has_given_up = wants(Work::Fence) && node.status().fencing.iter().any(|one| one.state == FenceState::Failed);
+    let has_given_up =
+        wants(Work::Fence) && node.status().fencing.iter().any(|one| one.state == FenceState::Failed);
     // when a failure expires depends on clocks that may have jumped
     if has_given_up || wants(Work::ClearFailCount) || !wants(Work::Operation) && !wants(Work::Fence) {
         return Ok(());

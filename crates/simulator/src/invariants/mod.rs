@@ -10,27 +10,27 @@ mod fencing;
 mod fixed_point;
 mod order;
 mod overlap;
-mod ticket;
 mod placement;
 mod quorum;
-mod replicas;
 mod replay;
+mod replicas;
 mod rest;
+mod ticket;
 mod whereabouts;
 mod wishes;
 
 use cluster::{Event, NodeId};
 
 pub use attributes::{Counters, attributes_converge};
-pub use fixed_point::is_at_fixed_point;
-pub use ticket::{Ticket, ticket_stays_revoked};
 pub use changes::{Changes, changes_are_kept};
+pub use fixed_point::is_at_fixed_point;
 pub use order::Order;
 pub use placement::{group_runs_once, promoted_once, runs_everywhere};
 pub use quorum::quorum_is_shown;
-pub use replicas::replicas_agree;
 pub use replay::Replays;
+pub use replicas::replicas_agree;
 pub use rest::stays_at_rest;
+pub use ticket::{Ticket, ticket_stays_revoked};
 pub use whereabouts::Whereabouts;
 pub use wishes::wishes_are_obeyed;
 

@@ -17,8 +17,17 @@ pub struct Replays(BTreeMap<(NodeId, u32), (Replay, usize)>);
 
 impl Replays {
     /// Lets the node and its replay take a step. The error is how they differ.
-    pub fn step(&mut self, run: (NodeId, u32), node: &mut Node, now: Now, inputs: Vec<Input>, outbox: &mut Outbox) -> Result<(), String> {
-        if self.0.get(&run).is_none_or(|(_, steps)| *steps >= STEPS) && let Some(lines) = recording::beginning(node) {
+    pub fn step(
+        &mut self,
+        run: (NodeId, u32),
+        node: &mut Node,
+        now: Now,
+        inputs: Vec<Input>,
+        outbox: &mut Outbox,
+    ) -> Result<(), String> {
+        if self.0.get(&run).is_none_or(|(_, steps)| *steps >= STEPS)
+            && let Some(lines) = recording::beginning(node)
+        {
             if lines.len() > LARGEST_STATE {
                 return Err(format!("the state of node{} has grown to {} bytes", run.0, lines.len()));
             }
@@ -31,6 +40,10 @@ impl Replays {
         let (replay, steps) = self.0.get_mut(&run).ok_or("a new node cannot be recorded")?;
         *steps += 1;
         let again: Vec<Output> = replay.take(replay.read(&line)?);
-        if again == *outbox { Ok(()) } else { Err(format!("node{} did {outbox:?}, its replay {again:?}", run.0)) }
+        if again == *outbox {
+            Ok(())
+        } else {
+            Err(format!("node{} did {outbox:?}, its replay {again:?}", run.0))
+        }
     }
 }

@@ -43,7 +43,10 @@ pub fn ticket_stays_revoked(world: &World) -> Result<(), String> {
     for node in world.hosts.values().filter_map(|host| host.node.as_ref()) {
         let status = node.status();
         let decides = status.phase == Phase::Joined && status.view.quorate && status.view.id >= since;
-        if decides && node.dc() == Some(&status.name) && node.cib().status.tickets.iter().any(|ticket| ticket.granted) {
+        if decides
+            && node.dc() == Some(&status.name)
+            && node.cib().status.tickets.iter().any(|ticket| ticket.granted)
+        {
             return Err(format!("{} holds a ticket that was revoked", status.name));
         }
     }

@@ -172,8 +172,12 @@ impl Rehearsal {
     /// Lets something fail. The membership has not noticed yet that a host is cut off.
     fn strike(&mut self, failure: &Failure) {
         match failure {
-            Failure::Device(device) => self.world.agents.codes.extend(device_actions(device).map(|key| (key, 1))),
-            Failure::Power(host) if self.world.remotes.contains_key(host) => self.world.power_off_remote(host),
+            Failure::Device(device) => {
+                self.world.agents.codes.extend(device_actions(device).map(|key| (key, 1)))
+            }
+            Failure::Power(host) if self.world.remotes.contains_key(host) => {
+                self.world.power_off_remote(host)
+            }
             Failure::Power(host) => self.world.power_off(host),
             Failure::Cut(host) => drop(self.cut_off.insert(host.clone())),
             Failure::Service(part) => self.break_part(part),
@@ -183,7 +187,9 @@ impl Rehearsal {
     /// Takes a failure back. A host is switched on, and the cluster is started there.
     fn mend(&mut self, failure: &Failure) {
         match failure {
-            Failure::Device(device) => self.world.agents.codes.retain(|key, _| !device_actions(device).contains(key)),
+            Failure::Device(device) => {
+                self.world.agents.codes.retain(|key, _| !device_actions(device).contains(key))
+            }
             Failure::Power(host) if self.world.remotes.contains_key(host) => self.world.power_on_remote(host),
             Failure::Power(host) | Failure::Cut(host) => {
                 if self.cut_off.remove(host) {

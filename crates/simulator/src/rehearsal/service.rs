@@ -196,7 +196,10 @@ pub(super) fn leave_out(document: &mut Document, cib: &Cib) -> Vec<String> {
 /// Guest nodes with the resources that start them. Each is found by its name: addresses go from the configuration.
 pub(super) fn guests(document: &mut Document) -> Vec<(String, String)> {
     let named = |name| -> Vec<_> {
-        document.descendants(document.root()).filter(|node| document.attribute(*node, "name") == Some(name)).collect()
+        document
+            .descendants(document.root())
+            .filter(|node| document.attribute(*node, "name") == Some(name))
+            .collect()
     };
     let guest = |pair| {
         let launcher = document.ancestors(pair).find(|above| document.name(*above) == "primitive")?;

@@ -89,7 +89,9 @@ impl Rehearsal {
                 (0, _) => (Kind::Crash(host), SLICE),
                 (1, lasts) => (Kind::Restart(host), lasts),
                 (2..=4, _) => (Kind::Failure(random.pick(&services)?.clone()), 0),
-                (_, lasts) => (Kind::Failure(random.pick(&others)?.clone()), lasts + self.conditions.noticed_after),
+                (_, lasts) => {
+                    (Kind::Failure(random.pick(&others)?.clone()), lasts + self.conditions.noticed_after)
+                }
             };
             let fault = Fault { at, lasts, kind };
             let longest = if random.chance(40) { 15 } else { 180 };
@@ -220,15 +222,21 @@ impl Storm {
             }
         }
         self.cluster.set_attributes(None);
-        let parts = self.cluster.services.iter().flat_map(|service| {
-            service.running_parts().filter_map(|part| service.interval(&part))
-        });
+        let parts = self
+            .cluster
+            .services
+            .iter()
+            .flat_map(|service| service.running_parts().filter_map(|part| service.interval(&part)));
         let patience = PATIENCE + parts.max().unwrap_or(0);
         if self.cluster.violations().is_empty() {
             self.cluster.settle(&mut self.watch, patience);
         }
         self.narrate();
-        Aftermath { outages: self.watch.outages(&self.cluster), cluster: self.cluster, timeline: self.timeline }
+        Aftermath {
+            outages: self.watch.outages(&self.cluster),
+            cluster: self.cluster,
+            timeline: self.timeline,
+        }
     }
 
     fn note(&mut self, text: String) {

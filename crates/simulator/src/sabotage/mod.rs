@@ -8,7 +8,7 @@ mod plans;
 mod results;
 mod rounds;
 
-use cluster::{Input, Message, OperationResult, Planner, ViewId};
+use cluster::{Input, Message, OperationResult, Planner};
 
 /// Where the known seed does not find a planted fault any more, so many others are tried, counted from 1.
 pub const WITHIN: u64 = 400;
@@ -39,7 +39,7 @@ macro_rules! planted {
 planted! {
     // what the planner sees
     /// A lost node counts as down before it is fenced.
-    LostNodesAreDown = 27,
+    LostNodesAreDown = 20,
     /// A partition plans as if it had quorum.
     QuorumIsTakenForGranted = 4,
     /// `no-quorum-policy` is read as `ignore`.
@@ -47,25 +47,25 @@ planted! {
     /// Fencing counts as switched off.
     FencingIsOff = 3,
     /// Nodes that were never seen count as down.
-    UnseenNodesAreDown = 68,
+    UnseenNodesAreDown = 31,
     /// Ordering constraints are forgotten.
     OrderIsForgotten = 1,
     /// Colocation constraints are forgotten.
     ColocationIsForgotten = 1,
     /// A node in standby is given services.
-    StandbyIsForgotten = 16,
+    StandbyIsForgotten = 6,
     /// Services are touched in maintenance.
-    MaintenanceIsForgotten = 10,
+    MaintenanceIsForgotten = 28,
     /// A service that is to be stopped runs.
-    StoppedRoleIsForgotten = 31,
+    StoppedRoleIsForgotten = 62,
     /// A revoked ticket still counts.
-    TicketsStayGranted = 90,
+    TicketsStayGranted = 26,
     /// A failed stop counts as done.
-    FailedStopCountsAsDone = 12,
+    FailedStopCountsAsDone = 31,
     /// A failed start counts as done.
-    FailedStartCountsAsDone = 1,
+    FailedStartCountsAsDone = 37,
     /// What a recurring monitor found is forgotten.
-    MonitorFailuresAreForgotten = 1,
+    MonitorFailuresAreForgotten = 13,
     /// Promotion scores are lost.
     PromotionScoresAreLost = 1,
     /// A node that has joined late is left without work.
@@ -73,9 +73,9 @@ planted! {
     /// The history of all nodes but the first is forgotten.
     HistoryIsForgotten = 1,
     /// A wish to leave is not heard.
-    ShutdownsAreForgotten = 1,
+    ShutdownsAreForgotten = 51,
     /// A remote node that cannot be reached counts as down without fencing.
-    RemoteNodesAreNotFenced = 1,
+    RemoteNodesAreNotFenced = 19,
     // what comes out of it
     /// Services start before the fence is confirmed.
     StartBeforeFence = 3,
@@ -84,7 +84,7 @@ planted! {
     /// A service starts before it is known where it runs.
     StartBeforeProbe = 6,
     /// An instance is promoted before the other one is demoted.
-    PromoteBeforeDemote = 163,
+    PromoteBeforeDemote = 275,
     /// What is ordered after something starts before it.
     ThenBeforeFirst = 1,
     /// What something else needs stops first.
@@ -94,33 +94,29 @@ planted! {
     /// Nothing is watched after it has started.
     NothingIsWatched = 10,
     /// A plan that fences starts nothing any more.
-    RecoveryEndsWithFencing = 504,
+    RecoveryEndsWithFencing = 104,
     /// What a failure stopped is not started again.
     StoppedForGood = 9,
     // join rounds
     /// Node attributes are lost in a round.
     AttributesAreLost = 1,
     /// The oldest CIB wins.
-    OldestCibWins = 3,
+    OldestCibWins = 1,
     /// Operations under way are forgotten when the DC dies.
-    OperationsAreForgotten = 12,
+    OperationsAreForgotten = 45,
     /// Whoever is away counts as down after a round.
-    AwayMeansDown = 60,
+    AwayMeansDown = 22,
     /// The status of a node that was cut off wins, with a ticket that was revoked meanwhile.
-    StaleStatusWins = 1,
+    StaleStatusWins = 45,
     // what nodes hear
     /// The loss of a remote connection goes unseen.
-    RemoteLossIsUnseen = 1,
+    RemoteLossIsUnseen = 6,
     /// A remote node that connects anew is taken to have kept its services.
-    RemoteNodesAreNotProbed = 1,
+    RemoteNodesAreNotProbed = 6,
     /// The quorum of the old ring is acted on.
     OldRingHasQuorum = 4,
     /// Every partition hears that it has quorum.
     QuorumForAll = 4,
-    /// Messages of an old view are acted on.
-    OldViewIsHeard = 1,
-    /// Messages of an old round are acted on.
-    OldRoundIsHeard = 1,
     // what is made of agents' results
     /// A fence agent that failed counts as success.
     FailedFenceCounts = 1,
@@ -156,9 +152,9 @@ impl Sabotage {
         rounds::misspeak(self, message);
     }
 
-    /// What a node hears. `spoke_in`: the view and round in which it spoke last; `had_quorum`: before this.
-    pub fn mishear(self, spoke_in: (ViewId, u32), had_quorum: bool, input: &mut Input) {
-        rounds::mishear(self, spoke_in, had_quorum, input);
+    /// What a node hears. `had_quorum`: before this.
+    pub fn mishear(self, had_quorum: bool, input: &mut Input) {
+        rounds::mishear(self, had_quorum, input);
     }
 
     /// What a node is told of an agent's end.

@@ -140,7 +140,8 @@ fn spoil(planted: Sabotage, graph: &mut Graph) {
         }
         Sabotage::NobodyIsFenced => leave_out(graph, |synapse| synapse.action.work() == Work::Fence),
         Sabotage::RemoteNodesAreNotFenced => leave_out(graph, |synapse| {
-            synapse.action.work() == Work::Fence && synapse.action.node.as_ref().is_some_and(|node| node.id == node.name)
+            synapse.action.work() == Work::Fence
+                && synapse.action.node.as_ref().is_some_and(|node| node.id == node.name)
         }),
         Sabotage::NothingIsWatched => {
             leave_out(graph, |synapse| {

@@ -1,7 +1,7 @@
 //! What nodes say and hear of each other.
 
 use cluster::join::Hello;
-use cluster::{Body, Input, Message, ViewId};
+use cluster::{Body, Input, Message};
 
 use super::Sabotage;
 
@@ -28,23 +28,10 @@ fn misintroduce(planted: Sabotage, hello: &mut Hello) {
     }
 }
 
-pub fn mishear(planted: Sabotage, spoke_in: (ViewId, u32), had_quorum: bool, input: &mut Input) {
+pub fn mishear(planted: Sabotage, had_quorum: bool, input: &mut Input) {
     match input {
         Input::View(view) if planted == Sabotage::QuorumForAll => view.quorate = true,
         Input::View(view) if planted == Sabotage::OldRingHasQuorum => view.quorate |= had_quorum,
-        Input::Message(message) if !is_of_a_round(&message.body) => {
-            let is_old_view = message.view < spoke_in.0;
-            let is_old_round = message.view == spoke_in.0 && message.round < spoke_in.1;
-            if planted == Sabotage::OldViewIsHeard && is_old_view
-                || planted == Sabotage::OldRoundIsHeard && is_old_round
-            {
-                (message.view, message.round) = spoke_in;
-            }
-        }
         _ => {}
     }
-}
-
-fn is_of_a_round(body: &Body) -> bool {
-    matches!(body, Body::Hello(_) | Body::CibCopy { .. } | Body::Proceed { .. })
 }

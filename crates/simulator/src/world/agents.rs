@@ -79,7 +79,9 @@ impl World {
         if let Some(duration) = self.agents.quirk(host).duration(action) {
             return duration;
         }
-        if !self.agents.durations.is_empty() && let Some(fixed) = self.agents.durations.get(&format!("{resource}:{action}")) {
+        if !self.agents.durations.is_empty()
+            && let Some(fixed) = self.agents.durations.get(&format!("{resource}:{action}"))
+        {
             return *fixed;
         }
         if self.agents.hangs > 0 && self.random.chance(self.agents.hangs) {

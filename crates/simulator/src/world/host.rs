@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cluster::{Config, Input, Leftover, Levels, Node, NodeId, OperationId, Restored, ViewId};
+use cluster::{Config, Input, Leftover, Levels, Node, NodeId, OperationId, Restored};
 
 use super::World;
 use super::agents::Process;
@@ -51,8 +51,8 @@ pub struct Host {
     pub clock: i64,
     /// Since when its daemon has known that there is no quorum.
     pub without_quorum_since: Option<u64>,
-    /// View and round in which its daemon spoke last.
-    pub(super) spoke_in: (ViewId, u32),
+    /// Its daemon has had a membership view.
+    pub(super) has_view: bool,
     /// Fence devices that have switched off its power supplies.
     pub(super) supplies_off: BTreeSet<String>,
 }
@@ -83,7 +83,7 @@ impl Host {
             paused_at: None,
             clock: 0,
             without_quorum_since: None,
-            spoke_in: (ViewId::default(), 0),
+            has_view: false,
             supplies_off: BTreeSet::new(),
         }
     }
@@ -146,7 +146,7 @@ impl World {
         host.ended = None;
         host.known_active.clear();
         host.without_quorum_since = None;
-        host.spoke_in = (ViewId::default(), 0);
+        host.has_view = false;
         let mut config = Config::plain(id.0, name, &peers);
         config.incarnation = host.incarnation();
         config.have_watchdog = self.watchdog_bound.is_some();

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::{
     AlertRun, Client, Event, Input, Node, NodeId, Now, Output, PROTOCOL, PeerProtocol, Phase, Planner, Reply,
-    Request, RequestId, ViewId,
+    Request, RequestId,
 };
 
 pub use agents::AgentRules;
@@ -198,18 +198,21 @@ impl World {
             return;
         }
         for input in &mut inputs {
-            let had_quorum = host.spoke_in.0 != ViewId::default() && host.without_quorum_since.is_none();
+            let had_quorum = host.has_view && host.without_quorum_since.is_none();
             if let Input::View(view) = &input {
+                host.has_view = true;
                 let since = host.without_quorum_since.unwrap_or(self.time);
                 host.without_quorum_since = (!view.quorate).then_some(since);
             }
             if let Some(planted) = self.planted {
-                planted.mishear(host.spoke_in, had_quorum, input);
+                planted.mishear(had_quorum, input);
             }
         }
         let mut outbox = Vec::new();
         match &mut self.watch.replays {
-            Some(replays) => self.violations.extend(replays.step((id, host.runs), node, now, inputs, &mut outbox).err()),
+            Some(replays) => {
+                self.violations.extend(replays.step((id, host.runs), node, now, inputs, &mut outbox).err())
+            }
             None => node.step_all(now, inputs, &mut outbox),
         }
         host.deadline = node.next_deadline();
@@ -374,9 +377,6 @@ impl World {
             Output::Broadcast(mut message) => {
                 if let Some(planted) = self.planted {
                     planted.misspeak(&mut message);
-                }
-                if let Some(host) = self.hosts.get_mut(&id) {
-                    host.spoke_in = (message.view, message.round);
                 }
                 if cfg!(debug_assertions) {
                     let bytes = message.encode();

@@ -38,7 +38,9 @@ impl Quirk {
     pub(super) fn duration(self, action: &str) -> Option<u64> {
         match (self, action) {
             (Quirk::Slow, "start" | "stop") => Some(15_000),
-            (Quirk::MonitorsHang, "monitor") | (Quirk::DevicesOutOfReach, "off" | "reboot" | "on") => Some(FOR_EVER),
+            (Quirk::MonitorsHang, "monitor") | (Quirk::DevicesOutOfReach, "off" | "reboot" | "on") => {
+                Some(FOR_EVER)
+            }
             _ => None,
         }
     }

@@ -28,7 +28,7 @@ fn all_that_is_announced_happens_and_nothing_else() {
 fn several_changes(seed: u64) -> usize {
     let mut random = Random::new(seed);
     let hosts = random.between(2, 4) as u32;
-    let configuration = Configuration::draw(hosts, &mut random);
+    let configuration = Configuration::draw(simulator::faults::Edition::Clusters, hosts, &mut random);
     let mut world = World::new(hosts, seed, planner);
     world.agents.longest = 5;
     (1..=hosts).for_each(|number| world.start(&format!("node{number}")));

@@ -44,7 +44,8 @@ fn fixed_and_fresh_seeds_end_well() {
 #[test]
 fn seeds_of_small_clusters_end_well() {
     for seed in (1..5).chain(SMALL) {
-        run(seed, &Plan::of_edition(Edition::Demo, seed), planner).unwrap_or_else(|problem| panic!("{problem}"));
+        run(seed, &Plan::of_edition(Edition::Demo, seed), planner)
+            .unwrap_or_else(|problem| panic!("{problem}"));
     }
 }
 

@@ -41,11 +41,13 @@ fn simulate(arguments: &Arguments) -> Result<ExitCode, Problem> {
     let is_cib = text.trim_start_matches('\u{feff}').trim_start().starts_with('<');
     let misused = |text: &str| Err(Problem::new(exit::USAGE, text));
     match arguments.file.as_deref().filter(|_| !is_cib) {
-        Some(_) if arguments.storms.are_given() => {
-            misused("a scenario says itself what happens and when: it takes no options but --record and --check")
-        }
+        Some(_) if arguments.storms.are_given() => misused(
+            "a scenario says itself what happens and when: it takes no options but --record and --check",
+        ),
         Some(file) => play_scenario(file, text, arguments),
-        None if arguments.record || arguments.check => misused("--record and --check need a scenario, and this is a CIB"),
+        None if arguments.record || arguments.check => {
+            misused("--record and --check need a scenario, and this is a CIB")
+        }
         None => storms::run(&text, &arguments.storms),
     }
 }

@@ -34,7 +34,11 @@ pub struct Options {
 
 impl Options {
     pub fn are_given(&self) -> bool {
-        self.seeds.is_some() || self.seed.is_some() || self.minimise || self.hosts.are_given() || self.format.is_json()
+        self.seeds.is_some()
+            || self.seed.is_some()
+            || self.minimise
+            || self.hosts.are_given()
+            || self.format.is_json()
     }
 }
 
@@ -59,16 +63,22 @@ struct Moment {
 }
 
 pub fn run(cib: &str, options: &Options) -> Result<ExitCode, Problem> {
-    let (begun, assumed) = rehearsal::begin(cib, &options.hosts).map_err(|text| Problem::new(exit::DATA, text))?;
+    let (begun, assumed) =
+        rehearsal::begin(cib, &options.hosts).map_err(|text| Problem::new(exit::DATA, text))?;
     let storms = match options.seed {
         Some(seed) => vec![play(&begun, seed, options.minimise)],
         None => play_many(&begun, options),
     };
     let not_running = rehearsal::not_running(&begun);
     if options.format.is_json() {
-        println!("{:#}", serde_json::json!({ "assumed": assumed, "not_running": not_running, "storms": storms }));
+        println!(
+            "{:#}",
+            serde_json::json!({ "assumed": assumed, "not_running": not_running, "storms": storms })
+        );
     } else {
-        let idle = not_running.iter().map(|(id, why)| format!("{id} does not run although nothing has failed: {why}"));
+        let idle = not_running
+            .iter()
+            .map(|(id, why)| format!("{id} does not run although nothing has failed: {why}"));
         let assumed = assumed.iter().map(|text| format!("Assumed: {text}"));
         let lines = idle.chain(storms.iter().flat_map(timeline)).chain(verdict(&storms)).chain(assumed);
         lines.for_each(|line| println!("{}", plain(&line)));
@@ -94,11 +104,17 @@ fn play(begun: &Rehearsal, seed: u64, minimise: bool) -> Storm {
         end = begun.weather(&faults);
     }
     let survived = end.is_survived();
-    let cause = if begun.is_fencing() { "this must never happen, please report it" } else { "fencing is off" };
+    let cause =
+        if begun.is_fencing() { "this must never happen, please report it" } else { "fencing is off" };
     let runs_twice = end.cluster.violations().first().map(|violation| format!("{violation}: {cause}"));
     // such a storm was not played to its end
-    let outages = if runs_twice.is_some() { Vec::new() } else { rehearsal::interruptions(&end.cluster, end.outages) };
-    let timeline = end.timeline.into_iter().map(|it| Moment { milliseconds: it.at, is_fault: it.is_fault, text: it.text });
+    let outages =
+        if runs_twice.is_some() { Vec::new() } else { rehearsal::interruptions(&end.cluster, end.outages) };
+    let timeline = end.timeline.into_iter().map(|it| Moment {
+        milliseconds: it.at,
+        is_fault: it.is_fault,
+        text: it.text,
+    });
     let faults = faults.iter().map(ToString::to_string).collect();
     Storm { seed, survived, faults, outages, runs_twice, timeline: timeline.collect() }
 }
@@ -116,7 +132,11 @@ fn timeline(storm: &Storm) -> Vec<String> {
 
 fn verdict(storms: &[Storm]) -> Vec<String> {
     if let [storm] = storms {
-        let end = if storm.survived { "The cluster survives this storm." } else { "The cluster does not survive this storm." };
+        let end = if storm.survived {
+            "The cluster survives this storm."
+        } else {
+            "The cluster does not survive this storm."
+        };
         let twice = storm.runs_twice.iter().map(|text| format!("RUNS TWICE: {text}"));
         return twice.chain(storm.outages.iter().map(interruption)).chain([end.to_owned()]).collect();
     }
@@ -135,14 +155,19 @@ fn downtimes(storms: &[Storm]) -> Vec<String> {
     let mut times: BTreeMap<&str, Vec<(u64, u64)>> = BTreeMap::new();
     for storm in storms {
         for outage in &storm.outages {
-            times.entry(&outage.service).or_default().extend(outage.milliseconds.map(|time| (time, storm.seed)));
+            times
+                .entry(&outage.service)
+                .or_default()
+                .extend(outage.milliseconds.map(|time| (time, storm.seed)));
         }
     }
     let line = |(service, mut times): (&str, Vec<(u64, u64)>)| {
         times.sort_unstable();
         let ((longest, seed), count) = (*times.last()?, times.len());
         let (median, longest, all) = (duration(times[count / 2].0), duration(longest), storms.len());
-        Some(format!("{service} is interrupted in {count} of {all} storms: typically for {median}, at worst for {longest} (seed {seed})"))
+        Some(format!(
+            "{service} is interrupted in {count} of {all} storms: typically for {median}, at worst for {longest} (seed {seed})"
+        ))
     };
     times.into_iter().filter_map(line).collect()
 }

@@ -10,7 +10,9 @@ use crate::host::{Host, wait};
 fn a_replay_shows_what_the_node_did_as_far_as_its_recording_is_whole() {
     let host = Host::start(CONFIGURATION);
     let replayed = |text: &str| {
-        wait("the recording", || Some(run(&host, "systole replay")).filter(|it| it.code == 0 && it.out.contains(text)))
+        wait("the recording", || {
+            Some(run(&host, "systole replay")).filter(|it| it.code == 0 && it.out.contains(text))
+        })
     };
     replayed("probe A on node1");
     says(&run(&host, "attrd_updater -n rack -U seventeen"), 0, "");

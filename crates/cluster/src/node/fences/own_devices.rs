@@ -13,8 +13,9 @@ use crate::interface::Outbox;
 use crate::message::Body;
 use crate::operation::{ExecutionStatus, OperationResult};
 use cib::options::ClusterOptions;
+use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct OwnDevices {
     /// Fence devices and levels that only this node has.
     registry: Registry,

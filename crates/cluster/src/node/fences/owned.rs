@@ -3,6 +3,8 @@
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
+
 use super::scene::Scene;
 use crate::fencing::devices::Devices;
 use crate::fencing::owner::{Context, FenceOperation, Next};
@@ -13,7 +15,7 @@ use crate::message::Body;
 use crate::operation::ExecutionStatus;
 use crate::request::FenceRequest;
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Owned {
     /// By the id of their records.
     operations: BTreeMap<String, FenceOperation>,

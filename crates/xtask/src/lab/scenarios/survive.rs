@@ -35,10 +35,14 @@ pub fn forecast(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     let seen = (0..REPEATS).map(|_| play(cluster, kind, name)).collect::<io::Result<Vec<_>>>()?;
     let story = format!("{kind} of {name}: foretold {foretold:.1?}, seen {seen:.1?}");
     println!("    {story}");
-    let verdict = |outages: &Outages| -> Vec<_> { outages.iter().map(|(id, time)| (id.clone(), time.is_some())).collect() };
+    let verdict = |outages: &Outages| -> Vec<_> {
+        outages.iter().map(|(id, time)| (id.clone(), time.is_some())).collect()
+    };
     let is_near = |(id, time): (&String, &Option<f64>)| {
         let times = || seen.iter().filter_map(|outages| outages[id]);
-        time.is_none_or(|time| times().any(|one| one * (1.0 - MARGIN) <= time) && times().any(|one| time <= one * (1.0 + MARGIN)))
+        time.is_none_or(|time| {
+            times().any(|one| one * (1.0 - MARGIN) <= time) && times().any(|one| time <= one * (1.0 + MARGIN))
+        })
     };
     if seen.iter().all(|outages| verdict(outages) == verdict(&foretold)) && foretold.iter().all(is_near) {
         return Ok(Vec::new());
@@ -49,10 +53,13 @@ pub fn forecast(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
 /// Loads a drawn configuration. Returns the site's node.
 fn configure(cluster: &Cluster, random: &mut Random) -> io::Result<&'static str> {
     const NODES: [&str; 3] = ["node1", "node2", "node3"];
-    let [d1, d2, d3, d4] = ["d1", "d2", "d3", "d4"].map(|id| cluster.agents.slow(id, random.between(100, 900)));
+    let [d1, d2, d3, d4] =
+        ["d1", "d2", "d3", "d4"].map(|id| cluster.agents.slow(id, random.between(100, 900)));
     let device = cluster.fence_device(random.word(&["", "", "1s"]));
     cluster.replace("resources", &format!("<group id='site'>{d1}{d2}</group>{d3}{d4}{device}"))?;
-    let location = |id: &str, node: &str, score: &str| format!("<rsc_location id='{id}-{node}' rsc='{id}' node='{node}' score='{score}'/>");
+    let location = |id: &str, node: &str, score: &str| {
+        format!("<rsc_location id='{id}-{node}' rsc='{id}' node='{node}' score='{score}'/>")
+    };
     let (home, only) = (random.word(&NODES), random.word(&NODES));
     let mut constraints = location("site", home, "500") + &location("d3", random.word(&NODES), "100");
     let elsewhere = random.word(&["-100", "-INFINITY"]);
@@ -71,10 +78,18 @@ fn configure(cluster: &Cluster, random: &mut Random) -> io::Result<&'static str>
 fn foretold(cluster: &Cluster, kind: &str, name: &str) -> io::Result<Outages> {
     let output = cluster.tool("node1", &["survive", "--json", "--token", "1000", "--fence-time", "50"])?;
     let answer: Value = serde_json::from_slice(&output.stdout)?;
-    let is_meant = |course: &&Value| course["failures"][0]["kind"] == kind && course["failures"][0]["name"] == name;
+    let is_meant =
+        |course: &&Value| course["failures"][0]["kind"] == kind && course["failures"][0]["name"] == name;
     let course = answer["failures"].as_array().into_iter().flatten().find(is_meant);
-    let outages = course.and_then(|course| course["outages"].as_array()).ok_or_else(|| io::Error::other("no forecast"))?;
-    let outage = |one: &Value| (one["service"].as_str().unwrap_or_default().to_owned(), one["milliseconds"].as_f64().map(|it| it / 1e3));
+    let outages = course
+        .and_then(|course| course["outages"].as_array())
+        .ok_or_else(|| io::Error::other("no forecast"))?;
+    let outage = |one: &Value| {
+        (
+            one["service"].as_str().unwrap_or_default().to_owned(),
+            one["milliseconds"].as_f64().map(|it| it / 1e3),
+        )
+    };
     Ok(outages.iter().map(outage).collect())
 }
 
@@ -84,7 +99,8 @@ fn play(cluster: &mut Cluster, kind: &str, name: &str) -> io::Result<Outages> {
         "power" => cluster.power_off(name)?,
         "network" => cluster.hosts.cut(name)?,
         _ => {
-            let host = cluster.places(name).pop().ok_or_else(|| io::Error::other(format!("{name} does not run")))?;
+            let host =
+                cluster.places(name).pop().ok_or_else(|| io::Error::other(format!("{name} does not run")))?;
             std::fs::write(cluster.hosts.inside(&host, &format!("/run/doomed-{name}"))?, "")?;
             wait("the service's end", || cluster.places(name).is_empty())?;
         }
@@ -103,7 +119,8 @@ fn watch(cluster: &Cluster, lost: &str) -> io::Result<Outages> {
     let down = || {
         let (looked, times) = &mut *state.borrow_mut();
         let passed = std::mem::replace(looked, Instant::now()).elapsed().as_secs_f64();
-        let down: Vec<&str> = SERVICES.iter().filter(|(_, parts)| !parts.iter().all(runs)).map(|(id, _)| *id).collect();
+        let down: Vec<&str> =
+            SERVICES.iter().filter(|(_, parts)| !parts.iter().all(runs)).map(|(id, _)| *id).collect();
         down.iter().for_each(|id| *times.entry(*id).or_insert(0.0) += passed);
         std::thread::sleep(Duration::from_millis(20));
         down
@@ -111,5 +128,10 @@ fn watch(cluster: &Cluster, lost: &str) -> io::Result<Outages> {
     wait("the site", || !down().contains(&"site"))?;
     let _ = wait_up_to(AFTER_THE_SITE, "all services", || down().is_empty());
     let down = down();
-    Ok(state.into_inner().1.into_iter().map(|(id, time)| (id.to_owned(), (!down.contains(&id)).then_some(time))).collect())
+    Ok(state
+        .into_inner()
+        .1
+        .into_iter()
+        .map(|(id, time)| (id.to_owned(), (!down.contains(&id)).then_some(time)))
+        .collect())
 }
