@@ -43,7 +43,7 @@ impl Markup {
     pub fn text(&mut self, name: &str, attributes: &[(&str, &str)], text: &str) {
         self.start(name, attributes);
         self.text.push('>');
-        escape(text, false, &mut self.text);
+        self.text.push_str(&xml::escape_text(text));
         self.text.push_str(&format!("</{name}>\n"));
     }
 
@@ -102,7 +102,7 @@ impl Markup {
         self.text.push_str(name);
         for (name, value) in attributes {
             self.text.push_str(&format!(" {name}=\""));
-            escape(value, true, &mut self.text);
+            xml::write_attribute(value, &mut self.text);
             self.text.push('"');
         }
     }
@@ -126,22 +126,6 @@ pub fn boolean(value: bool) -> &'static str {
     if value { "true" } else { "false" }
 }
 
-fn escape(text: &str, attribute: bool, into: &mut String) {
-    for character in text.chars() {
-        match character {
-            '<' => into.push_str("&lt;"),
-            '>' => into.push_str("&gt;"),
-            '&' => into.push_str("&amp;"),
-            '"' if attribute => into.push_str("&quot;"),
-            '\n' if attribute => into.push_str("&#10;"),
-            '\t' if attribute => into.push_str("&#9;"),
-            '\r' => into.push_str("&#13;"),
-            // no XML can say these
-            '\0'..='\x08' | '\x0b' | '\x0c' | '\x0e'..='\x1f' => into.push('\u{fffd}'),
-            other => into.push(other),
-        }
-    }
-}
 
 #[cfg(test)]
 mod tests {

@@ -1,5 +1,7 @@
 //! The status as a page for browsers (rule 5b.13).
 
+use xml::escape_text;
+
 use super::monitor::{Part, Section};
 use super::text::Entry;
 use super::{NodeStatus, Status, grouped};
@@ -36,7 +38,7 @@ const STYLE: &str = ".bold { font-weight: bold }
 pub fn page(sections: &[Section], status: &Status, page: &Page) -> String {
     let mut body = String::new();
     let mut add = |title: &str, items: Vec<String>| {
-        body.push_str(&format!("<h2>{}</h2>\n{}\n", escaped(title), block("ul", &items)));
+        body.push_str(&format!("<h2>{}</h2>\n{}\n", escape_text(title), block("ul", &items)));
     };
     for section in sections {
         let items = match section.part {
@@ -64,7 +66,7 @@ pub fn page(sections: &[Section], status: &Status, page: &Page) -> String {
 /// The lines of a text answer as a page.
 #[must_use]
 pub fn lines(text: &str, page: &Page) -> String {
-    let items: Vec<String> = text.lines().map(|line| format!("<li>{}</li>", escaped(line))).collect();
+    let items: Vec<String> = text.lines().map(|line| format!("<li>{}</li>", escape_text(line))).collect();
     around(&format!("<ul>\n{}\n</ul>\n", items.join("\n")), page)
 }
 
@@ -75,7 +77,7 @@ fn around(body: &str, page: &Page) -> String {
     }
     text.push_str("<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n");
     let title = page.title.as_deref().unwrap_or("Cluster Status");
-    text.push_str(&format!("<title>{}</title>\n<meta charset=\"utf-8\">\n", escaped(title)));
+    text.push_str(&format!("<title>{}</title>\n<meta charset=\"utf-8\">\n", escape_text(title)));
     if let Some(seconds) = page.refresh {
         text.push_str(&format!("<meta http-equiv=\"refresh\" content=\"{seconds}\">\n"));
     }
@@ -83,7 +85,7 @@ fn around(body: &str, page: &Page) -> String {
     if let Some(address) = &page.style_sheet {
         text.push_str(&format!(
             "<link rel=\"stylesheet\" href=\"{}\">\n",
-            escaped(address).replace('"', "&quot;")
+            xml::escape_attribute(address)
         ));
     }
     text + "</head>\n<body>\n" + body + "</body>\n</html>\n"
@@ -100,7 +102,7 @@ fn block(tag: &str, children: &[String]) -> String {
 
 fn span(class: &str, text: &str) -> String {
     let class = if class.is_empty() { String::new() } else { format!(" class=\"{class}\"") };
-    format!("<span{class}>{}</span>", escaped(text))
+    format!("<span{class}>{}</span>", escape_text(text))
 }
 
 /// Lists as nested elements.
@@ -112,7 +114,7 @@ fn list(entries: &[Entry]) -> Vec<String> {
         let below = entries[at + 1..].iter().take_while(|next| next.level > entry.level).count();
         let children = list(&entries[at + 1..at + 1 + below]);
         if entry.is_title {
-            let heading = format!("<h3>{}</h3>", escaped(&title(&entry.text)));
+            let heading = format!("<h3>{}</h3>", escape_text(&title(&entry.text)));
             items.push(block("li", &[heading, block("ul", &children)]));
         } else {
             items.push(block("li", &[line(entry)]));
@@ -132,7 +134,7 @@ fn line(entry: &Entry) -> String {
     match (&entry.markup, entry.class) {
         (Some(markup), _) => markup.clone(),
         (None, Some(class)) => span(class, &entry.text),
-        (None, None) => escaped(&entry.text),
+        (None, None) => escape_text(&entry.text),
     }
 }
 
@@ -157,7 +159,7 @@ fn summary(section: &Section, status: &Status) -> (Vec<String>, Vec<String>) {
         } else if text.ends_with(" configured") {
             items.push(block("li", &[span("", text)]));
         } else {
-            options.push(block("li", &[escaped(text)]));
+            options.push(block("li", &[escape_text(text)]));
         }
     }
     if !section.after.is_empty() {
@@ -248,23 +250,9 @@ fn nodes_with_resources(section: &Section, status: &Status, detail: bool) -> Vec
         // what it runs belongs to the item of its state, as the field has it
         let state = block("li", &[status + &list(&entries[start + 1..end]).concat()]);
         let name = grouped::display_name(node, detail);
-        items.push(block("li", &[format!("<h3>{}:</h3>", escaped(&name)), block("ul", &[state])]));
+        items.push(block("li", &[format!("<h3>{}:</h3>", escape_text(&name)), block("ul", &[state])]));
     }
     items
-}
-
-/// A text that cannot be taken for markup.
-pub(super) fn escaped(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    for character in text.chars() {
-        match character {
-            '&' => out.push_str("&amp;"),
-            '<' => out.push_str("&lt;"),
-            '>' => out.push_str("&gt;"),
-            other => out.push(other),
-        }
-    }
-    out
 }
 
 #[cfg(test)]
@@ -273,7 +261,7 @@ mod tests {
 
     #[test]
     fn names_are_no_markup() {
-        assert_eq!(escaped("<b>&"), "&lt;b&gt;&amp;");
+        assert_eq!(escape_text("<b>&"), "&lt;b&gt;&amp;");
         let entry = |level, text: &str, is_title| Entry {
             level,
             text: text.into(),

@@ -419,7 +419,7 @@ fn attributes(status: &Status, sections: &Sections, items: &mut Items) {
         items.list(&format!("Node: {}", grouped::display_name(node, sections.detail)), |items| {
             for (name, value) in shown {
                 let (words, markup) = connectivity(expected(status, node, name), value);
-                let plain = html::escaped(&format!("{name}: {value}"));
+                let plain = xml::escape_text(&format!("{name}: {value}"));
                 let markup = if status.pings.iter().any(|ping| ping.attribute == *name) {
                     format!("<span>{plain}</span>{markup}")
                 } else {
