@@ -163,6 +163,14 @@ impl Node {
         dc.delay_until = (delay > 0).then_some(now + delay);
     }
 
+    /// The same during the DC's own turn, after which no input may come.
+    pub(super) fn plan_again(&mut self, what: &str, cause: EventId) {
+        self.trigger(what, Some(cause));
+        if let Some(dc) = &mut self.dc {
+            dc.delay_until.get_or_insert(self.now.monotonic);
+        }
+    }
+
     /// The DC's turn at the end of each step.
     pub(super) fn coordinate(&mut self, out: &mut Outbox) {
         if !self.is_joined() || self.dc.is_none() {

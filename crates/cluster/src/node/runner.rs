@@ -107,6 +107,9 @@ pub struct Ending {
     pub incomplete: usize,
     /// They wait for nothing: a bug (rule 4.31.8).
     pub is_stuck: bool,
+    /// It demoted more than it promoted. Where instances change their nodes, the scheduler finds their promotion scores only
+    /// in the plan after.
+    pub lacks_promotion: bool,
 }
 
 /// What a result was for a plan.
@@ -466,7 +469,11 @@ impl Runner {
             return None;
         }
         self.ended = true;
+        let count = |name: &str| {
+            self.walker.graph().actions().filter(|action| !action.is_pseudo() && &*action.operation == name).count()
+        };
         Some(Ending {
+            lacks_promotion: count("demote") > count("promote"),
             is_complete: progress == Progress::Complete,
             incomplete: self.walker.waiting().count(),
             is_stuck: progress == Progress::Stuck,

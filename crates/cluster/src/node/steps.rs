@@ -98,6 +98,9 @@ impl Node {
             complete: ending.is_complete,
             incomplete_actions: ending.incomplete,
         };
-        self.event(kind, None, self.journal.plan(), out);
+        let event = self.event(kind, None, self.journal.plan(), out);
+        if ending.is_complete && ending.lacks_promotion {
+            self.plan_again("a demoted instance has no successor", event);
+        }
     }
 }

@@ -4,8 +4,8 @@ use simulator::faults::{Edition, Plan, run};
 
 use super::planner;
 
-/// Seeds that are always run.
-const FIXED: std::ops::Range<u64> = 1..9;
+/// Seeds that are always run; the last one with replays.
+const FIXED: std::ops::Range<u64> = 29..33;
 
 /// Seeds that have broken something. 177: an operation under way was handed out again after its result. To 5,001,929: what a
 /// service needs was stopped while the service was starting; from 5,011,480 on: while it was stopping. 5,001,075: a failure
@@ -16,6 +16,10 @@ const MENDED: [u64; 11] = [
     177, 5_000_430, 5_000_594, 5_001_929, 5_001_075, 5_011_480, 5_011_491, 5_012_618, 5_013_330, 5_200_047,
     6_000_121,
 ];
+
+/// The same of today's edition. 680, 702, 1108, 1568: a service was started while it might run on a remote node that nobody could
+/// reach. 795, 1400: a restarted service ran without its monitor. 1735: a recovered database stayed unpromoted.
+const MENDED_SINCE: [u64; 7] = [680, 702, 795, 1108, 1400, 1568, 1735];
 
 /// Seeds of small clusters that have broken something: a service ran twice, or the cluster never came to rest. Their
 /// stories are in `lost_nodes`.
@@ -31,7 +35,7 @@ fn fixed_and_fresh_seeds_end_well() {
         (Some(one), None) => vec![one],
         (first, count) => {
             let fresh = first.unwrap_or_else(fresh_seed);
-            FIXED.chain((0..count.unwrap_or(0)).map(|step| fresh + step)).collect()
+            FIXED.chain(MENDED_SINCE).chain((0..count.unwrap_or(0)).map(|step| fresh + step)).collect()
         }
     };
     for seed in seeds {
