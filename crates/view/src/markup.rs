@@ -126,7 +126,6 @@ pub fn boolean(value: bool) -> &'static str {
     if value { "true" } else { "false" }
 }
 
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -470,7 +470,11 @@ impl Runner {
         }
         self.ended = true;
         let count = |name: &str| {
-            self.walker.graph().actions().filter(|action| !action.is_pseudo() && &*action.operation == name).count()
+            self.walker
+                .graph()
+                .actions()
+                .filter(|action| !action.is_pseudo() && &*action.operation == name)
+                .count()
         };
         Some(Ending {
             lacks_promotion: count("demote") > count("promote"),

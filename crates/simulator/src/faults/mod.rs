@@ -113,8 +113,20 @@ fn check(world: &World) -> Result<(), String> {
     replicas_agree(world)
 }
 
+/// Runs until a cluster that nothing disturbs is at rest, at most so many milliseconds. One that goes round in circles is not
+/// given all that time.
+fn run_to_rest(world: &mut World, most: u64, is_at_rest: fn(&World) -> bool) -> bool {
+    const MOST_MESSAGES: usize = 4000;
+    let limit = world.bus.said + MOST_MESSAGES;
+    let has_ended = world.run_while(most, |world| is_at_rest(world) || world.bus.said > limit);
+    if world.bus.said > limit {
+        world.violations.push(format!("the cluster is not at rest after {MOST_MESSAGES} messages"));
+    }
+    has_ended
+}
+
 fn settle(world: &mut World, most: u64) -> Result<(), String> {
-    let settled = world.run_while(most, World::is_settled);
+    let settled = run_to_rest(world, most, World::is_settled);
     check(world)?;
     quorum_is_shown(world)?;
     if settled { Ok(()) } else { Err(format!("not settled after {most} ms")) }

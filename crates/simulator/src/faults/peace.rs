@@ -38,7 +38,7 @@ fn keep_up(world: &mut World, names: &[String]) {
         for remote in remotes(world) {
             RemoteFault::Repair.strike(world, &remote, "");
         }
-        if world.run_while(30_000, is_whole) {
+        if super::run_to_rest(world, 30_000, is_whole) || !world.violations.is_empty() {
             return;
         }
     }

@@ -83,10 +83,7 @@ fn around(body: &str, page: &Page) -> String {
     }
     text.push_str(&format!("<style>{STYLE}</style>\n"));
     if let Some(address) = &page.style_sheet {
-        text.push_str(&format!(
-            "<link rel=\"stylesheet\" href=\"{}\">\n",
-            xml::escape_attribute(address)
-        ));
+        text.push_str(&format!("<link rel=\"stylesheet\" href=\"{}\">\n", xml::escape_attribute(address)));
     }
     text + "</head>\n<body>\n" + body + "</body>\n</html>\n"
 }

@@ -201,6 +201,10 @@ impl Node {
         } else {
             state.attribute("crmd", 0).attribute("join", "down").attribute("expected", "down");
         }
+        // its wish to leave goes too, so the plan that fenced it cannot have connected to it again
+        if self.replica.is_remote(&id) && !self.attributes.table().names("", Some(&name)).is_empty() {
+            self.trigger(&format!("the attributes of {name} are gone"), None);
+        }
         self.attributes.forget_node(&name);
         let lost = self.history.forget_node(&AnyNode::from_id(&id));
         let mut changes = Vec::new();
