@@ -19,7 +19,7 @@ use std::time::{Duration, Instant};
 
 use cluster::{Planner, SchedulerPlanner};
 use simulator::World;
-use simulator::faults::{Plan, run, verdict};
+use simulator::faults::{Edition, Plan, run, verdict};
 use simulator::sabotage::{Sabotage, WITHIN};
 
 /// A third of the time would go into getting and giving back memory.
@@ -104,12 +104,13 @@ fn play_planted(names: &[&str]) -> ExitCode {
     let meant: Vec<Sabotage> = Sabotage::ALL.iter().filter(is_meant).copied().collect();
     let mut found = 0;
     for planted in &meant {
-        let breaks = |seed: u64| {
-            let plan = Plan::draw(seed);
+        let breaks = |(edition, seed)| {
+            let plan = Plan::of_edition(edition, seed);
             let problem = verdict(seed, &plan.clone().planting(*planted), planner).err()?;
             verdict(seed, &plan, planner).is_ok().then_some((seed, problem))
         };
-        match std::iter::once(planted.found_by()).chain(1..=WITHIN).find_map(breaks) {
+        let known = [Edition::Remotes, Edition::Hosts].map(|edition| (edition, planted.found_by()));
+        match known.into_iter().chain((1..=WITHIN).map(|seed| (Edition::Remotes, seed))).find_map(breaks) {
             Some((seed, _)) if seed == planted.found_by() => found += 1,
             Some((seed, problem)) => {
                 found += 1;

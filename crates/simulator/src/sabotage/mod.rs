@@ -25,7 +25,7 @@ macro_rules! planted {
             /// All of them.
             pub const ALL: &[Sabotage] = &[$(Sabotage::$name),+];
 
-            /// A seed that finds it.
+            /// A seed that finds it, in this edition of faults or the one before.
             #[must_use]
             pub fn found_by(self) -> u64 {
                 match self {
@@ -61,7 +61,7 @@ planted! {
     /// A revoked ticket still counts.
     TicketsStayGranted = 26,
     /// A failed stop counts as done.
-    FailedStopCountsAsDone = 31,
+    FailedStopCountsAsDone = 75,
     /// A failed start counts as done.
     FailedStartCountsAsDone = 37,
     /// What a recurring monitor found is forgotten.
@@ -119,25 +119,25 @@ planted! {
     QuorumForAll = 4,
     // what is made of agents' results
     /// A fence agent that failed counts as success.
-    FailedFenceCounts = 1,
+    FailedFenceCounts = 17,
     /// A fence agent that took too long counts as success.
-    LateFenceCounts = 1,
+    LateFenceCounts = 130,
     /// A stop that failed counts as success.
-    FailedStopCounts = 12,
+    FailedStopCounts = 75,
     /// A stop that took too long counts as success.
     LateStopCounts = 203,
     /// A check that took too long means that the service does not run.
-    LateProbeMeansStopped = 1,
+    LateProbeMeansStopped = 287,
     /// Every check is good.
     ChecksAreGood = 1,
     // what outlives a daemon or a host
     /// Agents that a killed daemon left behind are not waited for.
-    LeftoversAreForgotten = 1,
+    LeftoversAreForgotten = 273,
     /// The configuration is never stored.
-    NothingIsStored = 1,
+    NothingIsStored = 3,
     // what people ask for
     /// The constraint that moved a service stays after the move.
-    MovesStay = 1,
+    MovesStay = 6,
 }
 
 impl Sabotage {
