@@ -39,6 +39,7 @@ cargo xtask COMMAND
   soak [--minutes N] [--seeds N] [--first SEED]
                               random runs of simulated clusters, going on where the last ones stopped; a seed
                               that breaks something is told with its timeline
+  soak NAME...                long live tests (root), but for those that this build has passed; 'live' is all
   lab [--short] [--reference] [--only SCENARIO] [--runs N]
                               clusters on hosts made on this machine that really fail (root);
                               --reference: alternate with the reference stack, and print both;
@@ -91,6 +92,9 @@ fn main() -> ExitCode {
         ),
         Some((&"bench", ["console"])) => report::exit(console::bench(&test::workspace_root()).map(|()| true)),
         Some((&"dist", options)) => dist::run(&test::workspace_root(), options),
+        Some((&"soak", names @ [first, ..])) if !first.starts_with('-') => {
+            report::exit(soak::rows::run(&test::workspace_root(), names))
+        }
         Some((&"soak", options)) => match soak::Options::parse(options) {
             Ok(options) => soak::run(&test::workspace_root(), &options),
             Err(message) => usage(&message),

@@ -54,22 +54,33 @@ type Scenario = fn(&Path, &mut Report);
 const SCENARIOS: [(&str, Scenario); 4] =
     [("agents", agents::run), ("tools", tools::run), ("crmsh", clients::crmsh), ("pcs", clients::pcs)];
 
+/// The names of all rows. Those that are no part of every run are for `cargo xtask soak NAME`.
+pub fn rows() -> Vec<&'static str> {
+    let (own, machines) = (SCENARIOS.map(|row| row.0), setup::ROWS.map(|row| row.0));
+    [&["tutorial", "systemd"][..], &own, &machines, &remote::ROWS.map(|row| row.0)].concat()
+}
+
+/// Plays one row.
+pub fn play(row: &str, root: &Path, binary: &Path, report: &mut Report) {
+    if let Some((_, scenario)) = SCENARIOS.iter().find(|(name, _)| *name == row) {
+        return scenario(binary, report);
+    }
+    match row {
+        "tutorial" => tutorial::run(binary, report),
+        "systemd" => systemd::run(root, binary, report),
+        row if setup::has_row(row) => setup::run(row, root, binary, report),
+        row if remote::has_row(row) => remote::run(row, binary, report),
+        _ => report.fail(format!("no live row {row:?}; there are: {}", rows().join(", ")), 1),
+    }
+}
+
 /// Runs every live scenario, or says why it cannot.
 pub fn run(root: &Path, report: &mut Report) {
     match prepare(root, &[]) {
-        Ok(binary) => {
-            let only = std::env::var("LIVE_ONLY").unwrap_or_default();
-            if let Some((_, scenario)) = SCENARIOS.iter().find(|(name, _)| *name == only) {
-                return scenario(&binary, report);
-            }
-            match &*only {
-                "tutorial" => tutorial::run(&binary, report),
-                "systemd" => systemd::run(root, &binary, report),
-                row if setup::has_row(row) => setup::run(row, root, &binary, report),
-                row if remote::has_row(row) => remote::run(row, &binary, report),
-                _ => everything(root, &binary, report),
-            }
-        }
+        Ok(binary) => match std::env::var("LIVE_ONLY").ok().filter(|row| !row.is_empty()) {
+            Some(row) => play(&row, root, &binary, report),
+            None => everything(root, &binary, report),
+        },
         Err(Unready::Skip(why)) => report.skip("live tests", why),
         Err(Unready::Fail(why)) => report.fail(format!("live: {why}"), 1),
     }

@@ -12,7 +12,7 @@ use crate::report::Report;
 use script::Lab;
 
 /// A row's name for `LIVE_ONLY`, its script, and the script's `$PEER`: whose daemon or cluster is on the other side.
-const ROWS: [(&str, &str, &str); 14] = [
+pub const ROWS: [(&str, &str, &str); 14] = [
     ("remote", "node", "systole"),
     ("remote-2.1.5", "node", "2.1.5"),
     ("remote-3.0.0", "node", "3.0.0"),

@@ -1,6 +1,8 @@
 //! `cargo xtask soak`: the simulator's random runs, for as long as is given, going on where they stopped. What it
 //! counts begins anew when something that decides has changed.
 
+pub mod rows;
+
 use std::collections::BTreeSet;
 use std::fs;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -156,8 +158,19 @@ fn soak(root: &Path, tally: &mut Tally, last: u64, time: Duration) -> Result<()>
 fn build(root: &Path) -> Result<PathBuf> {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     // with the program: alone it would have other features, and everything below it would be built twice
-    let arguments =
-        ["build", "--quiet", "--release", "-p", "systole", "-p", "simulator", "--example", "seeds"];
+    let arguments = [
+        "build",
+        "--quiet",
+        "--release",
+        "-p",
+        "systole",
+        "-p",
+        "simulator",
+        "--example",
+        "seeds",
+        "--bin",
+        "systole",
+    ];
     let status = Command::new(cargo).args(arguments).current_dir(root).status()?;
     if !status.success() {
         return Err(Error::other(format!("cargo build: {status}")));
