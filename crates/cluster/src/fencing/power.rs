@@ -55,7 +55,7 @@ impl Device {
 }
 
 /// The devices that together have been proven to cut a host's power.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PowerLevel {
     pub devices: Vec<Device>,
     /// The value of [`PROVEN`].

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
+
 use super::Node;
 use crate::event::Severity;
 use crate::interface::{Outbox, Output};
@@ -9,7 +11,7 @@ use crate::membership::{NodeId, View};
 use crate::ring::{RingEvent, RingTimes, seconds};
 use crate::silences::{Silence, Silences};
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Hearing {
     /// `None` on a messaging layer that reports no silences.
     times: Option<RingTimes>,

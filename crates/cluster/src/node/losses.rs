@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
+
 use super::Node;
 use crate::event::{EventKind, Severity};
 use crate::failover::Loss;
@@ -10,7 +12,7 @@ use crate::interface::Outbox;
 use crate::membership::NodeId;
 use crate::ring::RingTimes;
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Losses {
     /// Recoveries under way, with the moment of the host's last packet.
     open: BTreeMap<NodeId, (u64, Loss)>,

@@ -3,8 +3,8 @@
 mod agents;
 mod disk;
 mod host;
-mod ring;
 mod quirk;
+mod ring;
 mod timeline;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,8 +17,8 @@ use cluster::{
 pub use agents::AgentRules;
 pub use disk::{Damage, Disk};
 pub use host::Host;
-pub use ring::Ring;
 pub use quirk::Quirk;
+pub use ring::Ring;
 
 use crate::bus::{Bus, Delivery};
 use crate::invariants::{self, Watch};

@@ -6,7 +6,7 @@ pub use super::sections::Sections;
 use super::text::Entry;
 use super::text::{self, Items};
 use super::{Failure, NodeStatus, Ping, PrimitiveStatus, ResourceStatus, Status};
-use super::{grouped, html, words};
+use super::{grouped, words};
 use cib::options::{ClusterOptions, NoQuorumPolicy};
 use cib::value::readable_duration;
 use scheduler::model::{Model, ResourceId};

@@ -9,6 +9,8 @@ mod watch;
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
+
 use crate::event::Severity;
 use crate::fencing::executor::switch_on;
 use crate::fencing::power::{EARLY_CLIENT, FoundOff, Power, PowerCheck, PowerLevel};
@@ -27,7 +29,7 @@ use watch::{Answer, Watch};
 /// How many nodes ask about a host.
 const ASKERS: usize = 2;
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Early {
     /// The other nodes that have a proven power level.
     watches: BTreeMap<NodeId, Watch>,
@@ -36,6 +38,7 @@ pub(super) struct Early {
     /// Agents that run, with their devices; they may outlive their watch.
     runs: BTreeMap<OperationId, String>,
     /// The latest checks of all members, by target and asker.
+    #[serde(with = "crate::text::pairs")]
     checks: BTreeMap<(NodeId, NodeId), PowerCheck>,
     hurry: Hurry,
     deadline: Option<u64>,

@@ -3,12 +3,14 @@
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
+
 use crate::interface::{Outbox, Output};
 use crate::membership::{NodeId, View};
 use crate::node::Node;
 use crate::ring::RingTimes;
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Hurry {
     /// The hosts for which the present ring was hurried.
     without: Vec<NodeId>,

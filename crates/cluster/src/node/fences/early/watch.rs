@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use serde::{Deserialize, Serialize};
+
 use crate::executor::Executor;
 use crate::fencing::device::Device;
 use crate::fencing::inquiry::{agent, agent_run};
@@ -21,7 +23,7 @@ const RETRY: u64 = 60_000;
 /// Milliseconds by which the second asker follows the first.
 const TURN: u64 = 1_000;
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Watch {
     pub target: String,
     pub run: String,
@@ -37,7 +39,7 @@ pub(super) struct Watch {
     said_off: Option<u64>,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 struct Question {
     begun: u64,
     /// By then the devices are free again for ordinary fencing.
