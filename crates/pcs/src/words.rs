@@ -386,7 +386,7 @@ mod tests {
 
     #[test]
     fn an_option_stands_there_once_and_may_be_shortened() {
-        let (options, _) = split(&line("config --coro=a")).expect("fine");
+        let (options, _) = split(&line("config --corosync_c=a")).expect("fine");
         assert_eq!(options.corosync_conf.as_deref(), Some("a"));
         let twice = split(&line("status --full --full")).unwrap_err();
         assert_eq!(twice.message, "--full can only be used once");
