@@ -89,9 +89,17 @@ fn access(cluster: &Cluster) -> io::Result<()> {
     cluster.shows("node1", &bob("cibadmin --query"), "secret-of-r1")?;
     // writing, each where it is granted and nowhere else
     cluster.refuses("node1", &alice("crm_attribute -n cluster-delay -v 70s"), "Permission denied")?;
-    cluster.refuses("node1", &alice("crm_resource -r r1 --meta -p priority -v 1"), "Permission denied")?;
+    cluster.refuses(
+        "node1",
+        &alice("crm_resource -r r1 --meta -p priority -v 1"),
+        "Insufficient privileges",
+    )?;
     cluster.run("node1", &bob("crm_resource -r r1 --meta -p priority -v 7"))?;
-    cluster.refuses("node1", &bob("crm_resource -r r2 --meta -p priority -v 7"), "Permission denied")?;
+    cluster.refuses(
+        "node1",
+        &bob("crm_resource -r r2 --meta -p priority -v 7"),
+        "Insufficient privileges",
+    )?;
     cluster.run("node1", &bob("crm_attribute -N node2 -n rack -v 7"))?;
     cluster.refuses("node1", &bob("crm_attribute -n enable-acl -v false"), "Permission denied")?;
     cluster.shows("node1", "crm_resource -r r1 --meta -g priority", "7")?;
