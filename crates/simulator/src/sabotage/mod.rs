@@ -94,7 +94,7 @@ planted! {
     /// Nothing is watched after it has started.
     NothingIsWatched = 10,
     /// A plan that fences starts nothing any more.
-    RecoveryEndsWithFencing = 104,
+    RecoveryEndsWithFencing = 85,
     /// What a failure stopped is not started again.
     StoppedForGood = 9,
     // join rounds
@@ -103,14 +103,14 @@ planted! {
     /// The oldest CIB wins.
     OldestCibWins = 1,
     /// Operations under way are forgotten when the DC dies.
-    OperationsAreForgotten = 45,
+    OperationsAreForgotten = 93,
     /// Whoever is away counts as down after a round.
     AwayMeansDown = 22,
     /// The status of a node that was cut off wins, with a ticket that was revoked meanwhile.
     StaleStatusWins = 45,
     // what nodes hear
     /// The loss of a remote connection goes unseen.
-    RemoteLossIsUnseen = 6,
+    RemoteLossIsUnseen = 19,
     /// A remote node that connects anew is taken to have kept its services.
     RemoteNodesAreNotProbed = 6,
     /// The quorum of the old ring is acted on.
