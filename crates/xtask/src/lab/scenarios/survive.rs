@@ -95,6 +95,8 @@ fn foretold(cluster: &Cluster, kind: &str, name: &str) -> io::Result<Outages> {
 
 /// Lets it fail, watches the services until the cluster has dealt with that, and repairs it.
 fn play(cluster: &mut Cluster, kind: &str, name: &str) -> io::Result<Outages> {
+    // taking a host away may take a second of its own
+    let mut failed = Instant::now();
     match kind {
         "power" => cluster.power_off(name)?,
         "network" => cluster.hosts.cut(name)?,
@@ -102,20 +104,20 @@ fn play(cluster: &mut Cluster, kind: &str, name: &str) -> io::Result<Outages> {
             let host =
                 cluster.places(name).pop().ok_or_else(|| io::Error::other(format!("{name} does not run")))?;
             std::fs::write(cluster.hosts.inside(&host, &format!("/run/doomed-{name}"))?, "")?;
-            wait("the service's end", || cluster.places(name).is_empty())?;
+            failed = wait("the service's end", || cluster.places(name).is_empty())?;
         }
     }
-    let outages = watch(cluster, name)?;
+    let outages = watch(cluster, name, failed)?;
     if kind == "service" { cluster.settle() } else { cluster.bring_back(name) }?;
     Ok(outages)
 }
 
 /// `lost`: a host whose services nobody reaches.
-fn watch(cluster: &Cluster, lost: &str) -> io::Result<Outages> {
+fn watch(cluster: &Cluster, lost: &str, failed: Instant) -> io::Result<Outages> {
     /// What is not back so long after the site is stays down.
     const AFTER_THE_SITE: Duration = Duration::from_secs(4);
     let runs = |part: &&str| cluster.places(part).iter().any(|host| host != lost);
-    let state = RefCell::new((Instant::now(), BTreeMap::new()));
+    let state = RefCell::new((failed, BTreeMap::new()));
     let down = || {
         let (looked, times) = &mut *state.borrow_mut();
         let passed = std::mem::replace(looked, Instant::now()).elapsed().as_secs_f64();
