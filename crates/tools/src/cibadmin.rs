@@ -295,6 +295,14 @@ fn send(session: &mut Session, change: &CibChange, out: &mut Output) -> Result<(
             if change.operation == CibOperation::Create && [EXISTS, INVALID].contains(&problem.code) {
                 show(&failed_update(session, change, &problem), out);
             }
+            // pcs and crmsh pass this on to a person, who has no other way to find the mistake
+            let schema = format!("{}: ", cib::refusal::RefusalCode::Schema.text());
+            if session.is_live()
+                && !commands::hint::is_read()
+                && let Some((_, reasons)) = problem.message.split_once(&schema)
+            {
+                out.fail(reasons);
+            }
             return Err(refused(problem));
         }
     };
