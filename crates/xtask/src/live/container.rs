@@ -132,13 +132,20 @@ impl Container {
 
     /// Takes its power away.
     pub fn cut(&self) {
-        self.leader.store(0, Ordering::SeqCst);
+        let leader = self.leader.swap(0, Ordering::SeqCst);
         let running = self.running.lock().unwrap_or_else(PoisonError::into_inner).take();
         if let Some(mut running) = running {
             if running.guard.take().is_none() {
                 let _ = running.child.kill();
             }
             let _ = running.child.wait();
+        }
+        // its first process ends after all others; a fence agent that answered before would lie
+        let lives =
+            || fs::read_to_string(format!("/proc/{leader}/stat")).is_ok_and(|stat| !stat.contains(") Z "));
+        let begun = Instant::now();
+        while lives() && begun.elapsed() < Duration::from_secs(10) {
+            sleep(Duration::from_millis(10));
         }
     }
 
