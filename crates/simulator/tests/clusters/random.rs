@@ -19,8 +19,9 @@ const MENDED: [u64; 11] = [
 
 /// The same of today's edition. 680, 702, 1108, 1568: a service was started while it might run on a remote node that nobody could
 /// reach. 795, 1400: a restarted service ran without its monitor. 1735: a recovered database stayed unpromoted. 2861, 3210: a remote
-/// node that was fenced while it left was not connected again.
-const MENDED_SINCE: [u64; 9] = [680, 702, 795, 1108, 1400, 1568, 1735, 2861, 3210];
+/// node that was fenced while it left was not connected again. 10,486: the late result of a fencing counted for a remote
+/// node that was back.
+const MENDED_SINCE: [u64; 10] = [680, 702, 795, 1108, 1400, 1568, 1735, 2861, 3210, 10_486];
 
 /// Seeds of small clusters that have broken something: a service ran twice, or the cluster never came to rest. Their
 /// stories are in `lost_nodes`.
