@@ -150,6 +150,9 @@ pub struct CibChange {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[cfg_attr(feature = "openapi", schema(no_recursion))]
     pub steps: Vec<CibChange>,
+    /// The version that the change was made for: refused if the configuration has changed since. `num_updates` is ignored.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expect: Option<Version>,
     /// Check everything, change nothing.
     #[serde(default)]
     pub dry_run: bool,
@@ -171,6 +174,7 @@ impl CibChange {
             delete_all: false,
             force: false,
             steps: Vec::new(),
+            expect: None,
             dry_run: false,
             client: String::new(),
         }

@@ -58,10 +58,13 @@ impl Mixer {
 
     fn text(&mut self, text: &str) {
         self.number(text.len() as u64);
-        for chunk in text.as_bytes().chunks(8) {
-            let mut bytes = [0; 8];
-            bytes[..chunk.len()].copy_from_slice(chunk);
-            self.number(u64::from_le_bytes(bytes));
+        let mut rest = text.as_bytes();
+        while let Some((chunk, after)) = rest.split_first_chunk() {
+            self.number(u64::from_le_bytes(*chunk));
+            rest = after;
+        }
+        if !rest.is_empty() {
+            self.number(rest.iter().rfold(0, |number, byte| number << 8 | u64::from(*byte)));
         }
     }
 

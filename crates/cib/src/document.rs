@@ -157,16 +157,13 @@ impl CibDocument {
 
     /// The document as a file keeps it: with an empty `status` (rule 4.23.5).
     pub fn without_status(&self) -> CibDocument {
-        let mut document = self.document.clone();
-        if let Some(status) = document.child(document.root(), "status") {
-            document.clear_children(status);
-        }
-        document.compact();
-        CibDocument { document }
+        let root = self.document.root();
+        CibDocument { document: self.document.extract_without(root, self.document.child(root, "status")) }
     }
 
     /// Applies a request, completely or not at all (rule 5c.9.2).
     pub fn apply(&mut self, operation: &Edit, origin: &Origin) -> Result<Applied, Refusal> {
+        operation.check_version(self.version().into())?;
         let prepared = Prepared::new(operation)?;
         if origin.restricted.is_none() && !origin.in_file && prepared.is_safe_in_place() {
             return self.apply_in_place(&prepared);

@@ -574,3 +574,14 @@ proptest! {
         prop_assert_eq!(&CibDocument::parse(&cib.to_file()).expect("still a CIB"), &cib);
     }
 }
+
+#[test]
+fn a_change_for_another_configuration_is_refused() {
+    let mut cib = start();
+    let change = Edit::Expecting(Version::new(0, 7, 0).into(), Box::new(Edit::Bump));
+    assert_eq!(cib.apply(&change, &origin()).expect("only the status has changed").after.epoch, 8);
+    for stale in [change.clone(), Edit::Transaction(vec![Edit::Erase, change])] {
+        assert_eq!(cib.apply(&stale, &origin()).expect_err("made for epoch 7").code, RefusalCode::OldVersion);
+    }
+    assert_eq!(cib.version().epoch, 8);
+}

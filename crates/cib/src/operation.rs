@@ -33,12 +33,17 @@ pub enum Edit {
     Patch { xml: String },
     /// All or none, with one step of the version.
     Transaction(Vec<Edit>),
+    /// Only if the configuration has not changed since this version.
+    Expecting(api::Version, Box<Edit>),
 }
 
 impl Edit {
     /// What a request of the node's interface asks for; nothing if it needs XML and has none.
     #[must_use]
-    pub fn of(change: api::CibChange) -> Option<Edit> {
+    pub fn of(mut change: api::CibChange) -> Option<Edit> {
+        if let Some(version) = change.expect.take() {
+            return Some(Edit::Expecting(version, Box::new(Edit::of(change)?)));
+        }
         let api::CibChange { section: scope, xpath, xml, .. } = change;
         Some(match change.operation {
             CibOperation::Create => Edit::Create { scope, xpath, xml: xml? },
@@ -59,6 +64,26 @@ impl Edit {
                 Edit::Transaction(change.steps.into_iter().map(Edit::of).collect::<Option<_>>()?)
             }
         })
+    }
+
+    /// Refuses a request that was made for another configuration than that of `current`.
+    pub(crate) fn check_version(&self, current: api::Version) -> Result<(), Refusal> {
+        let epochs = |version: &api::Version| format!("{}.{}", version.admin_epoch, version.epoch);
+        match self {
+            Edit::Expecting(version, edit) if epochs(version) == epochs(&current) => {
+                edit.check_version(current)
+            }
+            Edit::Expecting(version, _) => Err(Refusal::new(
+                RefusalCode::OldVersion,
+                format!(
+                    "the configuration has changed from {} to {} meanwhile: nothing was done",
+                    epochs(version),
+                    epochs(&current)
+                ),
+            )),
+            Edit::Transaction(steps) => steps.iter().try_for_each(|step| step.check_version(current)),
+            _ => Ok(()),
+        }
     }
 }
 
@@ -124,6 +149,7 @@ impl Prepared {
                 xpath: XPath::compile(xpath)?,
                 all: *all,
             },
+            Edit::Expecting(_, edit) => Prepared::new(edit)?,
             Edit::Erase => Prepared::Erase,
             Edit::Bump => Prepared::Bump,
             Edit::Upgrade => Prepared::Upgrade,

@@ -1,5 +1,7 @@
 //! The whole input of the scheduler in typed form.
 
+use std::sync::Arc;
+
 use crate::config::{Configuration, unique_child};
 use crate::notice::{Notice, Place, Severity};
 use crate::nvpair::{self, BOOTSTRAP_OPTIONS, Values};
@@ -17,7 +19,7 @@ use xml::Element;
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Cib {
     pub root: Root,
-    pub configuration: Configuration,
+    pub configuration: Arc<Configuration>,
     pub status: Status,
 }
 
@@ -48,6 +50,27 @@ impl Cib {
     /// A document without a known `validate-with` is reported as an error and read as it is: whoever
     /// must refuse such documents asks [`upgrade::declared_schema`] first.
     pub fn from_document(document: &xml::Document) -> (Cib, Vec<Notice>) {
+        Cib::upgrade_and_read(document, unique_child(document.root_element(), "status"))
+    }
+
+    /// As [`Cib::from_document`], with an empty status.
+    pub fn without_status(document: &xml::Document) -> Cib {
+        Cib::upgrade_and_read(document, None).0
+    }
+
+    /// This configuration with the root and status of a document that has the same one. Only the nodes whose ids
+    /// `has_history` accepts get their histories, which are most of a CIB.
+    pub fn with_status(&self, document: &xml::Document, has_history: &dyn Fn(&str) -> bool) -> Cib {
+        let root = document.root_element();
+        let mut reader = Reader::new(unique_child(root, "configuration").unwrap_or(root));
+        Cib {
+            root: Root { validate_with: self.root.validate_with.clone(), ..reader.cib_root(root) },
+            configuration: self.configuration.clone(),
+            status: unique_child(root, "status").map(|it| reader.status(it, has_history)).unwrap_or_default(),
+        }
+    }
+
+    fn upgrade_and_read(document: &xml::Document, status: Option<Element<'_>>) -> (Cib, Vec<Notice>) {
         let declared = upgrade::declared_schema(document).map(str::to_owned);
         match (declared, document.child(document.root(), "configuration")) {
             (Ok(schema), Some(configuration))
@@ -55,14 +78,15 @@ impl Cib {
             {
                 let mut configuration = document.extract(configuration);
                 let changes = upgrade::upgrade_configuration(&mut configuration, &schema, upgrade::NEWEST);
-                let (mut cib, mut notices) = Cib::read(document, Some(configuration.root_element()));
+                let (mut cib, mut notices) = Cib::read(document, Some(configuration.root_element()), status);
                 let lost = changes.into_iter().filter(upgrade::Change::loses_service);
                 notices.extend(lost.map(|change| Notice::new(Severity::Error, change.place, change.text)));
                 cib.root.validate_with = Text::from(upgrade::NEWEST);
                 (cib, notices)
             }
             (declared, _) => {
-                let (cib, mut notices) = Cib::from_current_document(document);
+                let configuration = unique_child(document.root_element(), "configuration");
+                let (cib, mut notices) = Cib::read(document, configuration, status);
                 match declared {
                     Err(error) => {
                         notices.insert(0, root_notice(document, Severity::Error, error.to_string()))
@@ -80,10 +104,15 @@ impl Cib {
     /// Types a document that already conforms to the newest schema (or to `none`). Whatever is
     /// ignored or replaced by a default is in the notices; nothing fails as a whole.
     pub fn from_current_document(document: &xml::Document) -> (Cib, Vec<Notice>) {
-        Cib::read(document, unique_child(document.root_element(), "configuration"))
+        let part = |name| unique_child(document.root_element(), name);
+        Cib::read(document, part("configuration"), part("status"))
     }
 
-    fn read<'a>(document: &'a xml::Document, configuration: Option<Element<'a>>) -> (Cib, Vec<Notice>) {
+    fn read<'a>(
+        document: &'a xml::Document,
+        configuration: Option<Element<'a>>,
+        status: Option<Element<'a>>,
+    ) -> (Cib, Vec<Notice>) {
         let root = document.root_element();
         let mut reader = Reader::new(configuration.unwrap_or(root));
         if let Some(problem) = root.attr("crm_feature_set").and_then(too_new) {
@@ -91,14 +120,8 @@ impl Cib {
         }
         let cib = Cib {
             root: reader.cib_root(root),
-            configuration: match configuration {
-                Some(configuration) => reader.configuration(configuration),
-                None => Configuration::default(),
-            },
-            status: match unique_child(root, "status") {
-                Some(status) => reader.status(status),
-                None => Status::default(),
-            },
+            configuration: Arc::new(configuration.map(|it| reader.configuration(it)).unwrap_or_default()),
+            status: status.map(|it| reader.status(it, &|_| true)).unwrap_or_default(),
         };
         (cib, reader.notices)
     }

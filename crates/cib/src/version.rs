@@ -26,6 +26,12 @@ pub const VERSION_ATTRIBUTES: [&str; 3] = ["admin_epoch", "epoch", "num_updates"
 /// lives, and a version that could not be raised any more would make every later change disappear.
 pub const MAX_COUNTER: u32 = i32::MAX as u32;
 
+impl From<Version> for api::Version {
+    fn from(Version { admin_epoch, epoch, num_updates }: Version) -> api::Version {
+        api::Version { admin_epoch: admin_epoch.into(), epoch: epoch.into(), num_updates: num_updates.into() }
+    }
+}
+
 impl Version {
     pub fn new(admin_epoch: u32, epoch: u32, num_updates: u32) -> Version {
         Version { admin_epoch, epoch, num_updates }

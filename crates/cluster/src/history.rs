@@ -411,6 +411,7 @@ impl ResourceHistory {
             container: self.container.as_deref().map(Into::into),
             shutdown_lock: self.shutdown_lock.filter(|lock| *lock != 0),
             is_stopping: false,
+            is_starting: false,
             other_attributes: Vec::new(),
             entries: self.entries.iter().map(|(slot, entry)| entry.typed(slot)).collect(),
             line: 0,
@@ -478,15 +479,42 @@ impl History {
     /// connection is a resource with the name of the remote node.
     #[must_use]
     pub fn executor_of(&self, node: &AnyNode) -> Option<NodeId> {
-        let name = match node {
-            AnyNode::Cluster(id) => return Some(*id),
-            AnyNode::Remote(name) => name,
-        };
-        let members = self.nodes.iter().filter_map(|(node, all)| match node {
+        match node {
+            AnyNode::Cluster(id) => Some(*id),
+            AnyNode::Remote(name) => self.connections(name).map(|(id, _)| id).next(),
+        }
+    }
+
+    /// Whether a remote node has one connection, and that works.
+    #[must_use]
+    pub fn is_connected(&self, name: &str) -> bool {
+        let mut all = self.connections(name);
+        all.next().is_some_and(|(_, one)| one.works(name)) && all.next().is_none()
+    }
+
+    /// The members on which the connection to a remote node is active: after a split there may be several.
+    fn connections(&self, name: &str) -> impl Iterator<Item = (NodeId, &ResourceHistory)> {
+        let members = self.nodes.iter().filter_map(move |(node, all)| match node {
             AnyNode::Cluster(id) => Some((*id, all.get(name)?)),
             AnyNode::Remote(_) => None,
         });
-        members.filter(|(_, history)| history.is_active(name)).map(|(id, _)| id).next()
+        members.filter(move |(_, history)| history.is_active(name))
+    }
+
+    /// Forgets a migration that is over: the target has the resource, and the source has stopped it. Once the target lost its
+    /// history, only the two hosts' clocks could tell that (rule 1.14.2), and they may differ.
+    pub fn end_migration(&mut self, source: &AnyNode, resource: &str) {
+        let [to, from] = ["to", "from"].map(|end| format!("{resource}_migrate_{end}_0"));
+        let stopped = self.resource(source, resource).filter(|history| history.has_ended(resource));
+        let Some(sent) = stopped.and_then(|history| history.entries.get(&to)) else { return };
+        let mut received = self.nodes.values().filter_map(|all| all.get(resource)?.entries.get(&from));
+        let is_over =
+            !sent.is_failure() && received.any(|one| one.migration == sent.migration && !one.is_failure());
+        if let Some(history) =
+            self.nodes.get_mut(source).and_then(|all| all.get_mut(resource)).filter(|_| is_over)
+        {
+            history.entries.remove(&to);
+        }
     }
 
     /// Forgets all of a node that is down. What it carried out on remote nodes is interrupted. Returns those

@@ -95,8 +95,9 @@ pub enum Body {
     Unknown { kind: String },
     /// The sender is connected to a remote node from now on.
     RemoteUp(RemoteUp),
-    /// The sender has ended its connection to a remote node as it was told.
-    RemoteDown { name: String },
+    /// The sender has ended its connection to a remote node as it was told. `is_vacated`: the plan had stopped all
+    /// that ran there.
+    RemoteDown { name: String, is_vacated: bool },
     /// Remote nodes are in maintenance from now on, or not any more.
     RemoteMaintenance { nodes: Vec<(String, bool)> },
 }

@@ -63,18 +63,22 @@ pub fn view_for_planner(cib: &mut cib::Cib, history: &History, assumed: &[InFlig
         let id = node.to_string();
         let Some(state) = cib.status.nodes.iter_mut().find(|state| *state.id == *id) else { continue };
         let mut confirmed = history.resource(node, resource).cloned();
-        let mut is_stopping = false;
+        let (mut is_starting, mut is_stopping) = (false, false);
         for key in keys {
             let Some(operation) = history.in_flight.get(key) else { continue };
             if assumed.contains(key) {
                 assume(operation, resource, &mut confirmed);
+                is_starting |= operation.entry.operation == "start";
             } else {
                 is_stopping |= operation.entry.operation == "stop";
             }
         }
         let position = state.history.iter().position(|known| *known.id == *resource);
-        let typed =
-            confirmed.map(|confirmed| status::ResourceHistory { is_stopping, ..confirmed.typed(resource) });
+        let typed = confirmed.map(|confirmed| status::ResourceHistory {
+            is_starting,
+            is_stopping,
+            ..confirmed.typed(resource)
+        });
         match (position, typed) {
             (Some(at), Some(typed)) => state.history[at] = typed,
             (Some(at), None) => {

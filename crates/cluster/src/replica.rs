@@ -42,10 +42,15 @@ pub struct Replica {
     /// The typed form, made when asked for; forgotten with each change.
     #[serde(skip)]
     typed: OnceCell<Arc<cib::Cib>>,
+    /// The same without histories.
+    #[serde(skip)]
+    states: OnceCell<Arc<cib::Cib>>,
     /// The digest, likewise.
     #[serde(skip)]
     digest: OnceCell<String>,
     /// What depends on the configuration only.
+    #[serde(skip)]
+    configured: OnceCell<cib::Cib>,
     #[serde(skip)]
     settings: OnceCell<Settings>,
     #[serde(skip)]
@@ -128,7 +133,9 @@ impl Replica {
                 document,
                 behind: BTreeMap::new(),
                 typed: OnceCell::new(),
+                states: OnceCell::new(),
                 digest: OnceCell::new(),
+                configured: OnceCell::new(),
                 settings: OnceCell::new(),
                 names: OnceCell::new(),
                 words: OnceCell::new(),
@@ -211,16 +218,25 @@ impl Replica {
     /// The typed form of the whole document.
     #[must_use]
     pub fn typed(&self) -> Arc<cib::Cib> {
-        self.typed.get_or_init(|| Arc::new(cib::Cib::from_document(self.shown().document()).0)).clone()
+        self.typed.get_or_init(|| Arc::new(self.with_histories_of(&|_| true))).clone()
     }
 
-    /// A typed form whose configuration is right; its status may be older.
-    fn configured(&self) -> Arc<cib::Cib> {
-        if self.is_up_to_date() {
-            return self.typed();
-        }
-        let known = self.typed.get().cloned();
-        known.unwrap_or_else(|| Arc::new(cib::Cib::from_document(self.document.document()).0))
+    /// The same without any history: states and attributes of nodes, and tickets.
+    #[must_use]
+    pub fn states(&self) -> Arc<cib::Cib> {
+        self.states.get_or_init(|| Arc::new(self.with_histories_of(&|_| false))).clone()
+    }
+
+    /// The same with the histories of some nodes, by their ids.
+    #[must_use]
+    pub fn with_histories_of(&self, is_wanted: &dyn Fn(&str) -> bool) -> cib::Cib {
+        self.configured().with_status(self.shown().document(), is_wanted)
+    }
+
+    /// The typed form without a status.
+    #[must_use]
+    pub fn configured(&self) -> &cib::Cib {
+        self.configured.get_or_init(|| cib::Cib::without_status(self.document.document()))
     }
 
     /// The root and the configuration, without the status.
@@ -263,13 +279,7 @@ impl Replica {
             all => self.shown_mut().apply(&Edit::Transaction(all.to_vec()), &origin),
         };
         let applied = outcome.map_err(|refusal| refusal.to_string())?;
-        if applied.changed() {
-            self.forget(
-                applied.before.epoch != applied.after.epoch
-                    || applied.touched.configuration
-                    || applied.touched.root,
-            );
-        }
+        self.forget_after(&applied);
         Ok(())
     }
 
@@ -362,9 +372,7 @@ impl Replica {
             return Ok(Changed { would_be: Some(copy.to_file()), ..Changed::default() });
         }
         let applied = self.shown_mut().apply(&change.operation, &origin).map_err(refusal)?;
-        if applied.changed() {
-            self.forget(true);
-        }
+        self.forget_after(&applied);
         let warnings = applied.warnings.iter().map(ToString::to_string).collect();
         Ok(Changed { would_be: None, warnings, root: applied.touched.root })
     }
@@ -372,7 +380,7 @@ impl Replica {
     /// Names and values in the configuration that are probably mistakes.
     #[must_use]
     pub fn typos(&self, now: DateTime) -> cib::verify::Typos {
-        cib::verify::typos(&self.typed(), now)
+        cib::verify::typos(self.configured(), now)
     }
 
     /// Answers a query.
@@ -429,7 +437,7 @@ impl Replica {
     /// Fence devices and topology.
     #[must_use]
     pub fn devices(&self, now: DateTime) -> Devices {
-        Devices::read(&self.configured(), &RuleInput::at(now))
+        Devices::read(self.configured(), &RuleInput::at(now))
     }
 
     /// The alerts of the configuration, going on from those before.
@@ -535,10 +543,19 @@ impl Replica {
         })
     }
 
+    fn forget_after(&mut self, applied: &cib::Applied) {
+        if applied.changed() {
+            let touched = applied.touched;
+            self.forget(applied.before.epoch != applied.after.epoch || touched.configuration || touched.root);
+        }
+    }
+
     fn forget(&mut self, configuration: bool) {
         self.typed = OnceCell::new();
         self.digest = OnceCell::new();
+        self.states = OnceCell::new();
         if configuration {
+            self.configured = OnceCell::new();
             self.settings = OnceCell::new();
             self.names = OnceCell::new();
             self.words = OnceCell::new();

@@ -76,7 +76,8 @@ impl Fragment {
 pub fn printable<'a>(value: impl Into<Cow<'a, str>>) -> Cow<'a, str> {
     let value = value.into();
     let is_no_xml = |character| !xml::is_xml_char(character);
-    if value.contains(is_no_xml) { Cow::Owned(value.replace(is_no_xml, "?")) } else { value }
+    let is_plain = value.bytes().fold(true, |plain, byte| plain & (0x20..0x80).contains(&byte));
+    if is_plain { value } else { Cow::Owned(value.replace(is_no_xml, "?")) }
 }
 
 /// An id made from any text: characters not allowed in XML ids become dots (rule 4.26.2).

@@ -20,6 +20,8 @@ enum Source {
 /// One command's access to a CIB.
 pub struct Session {
     source: Source,
+    /// See [`Session::strict`].
+    is_strict: bool,
 }
 
 /// How often a change is tried again when another one came between reading and writing.
@@ -29,24 +31,34 @@ impl Session {
     /// The file that is named, else `CIB_file`, else the shadow copy `CIB_shadow`, else the live cluster.
     pub fn open(file: Option<&str>) -> Result<Session, Problem> {
         if let Some(path) = file.map(PathBuf::from).or_else(file_from_environment) {
-            return Ok(Session { source: Source::File(copies::instead_of(path)?) });
+            return Ok(Session::new(Source::File(copies::instead_of(path)?)));
         }
         let client = Client::connect(Client::default_socket())?;
-        Ok(Session { source: Source::Live(Box::new(client)) })
+        Ok(Session::new(Source::Live(Box::new(client))))
     }
 
     /// What a shadow copy is a copy of: `CIB_file`, else the live cluster.
     pub fn original() -> Result<Session, Problem> {
         if let Some(path) = variable("CIB_file") {
-            return Ok(Session { source: Source::File(copies::instead_of(path.into())?) });
+            return Ok(Session::new(Source::File(copies::instead_of(path.into())?)));
         }
         let client = Client::connect(Client::default_socket())?;
-        Ok(Session { source: Source::Live(Box::new(client)) })
+        Ok(Session::new(Source::Live(Box::new(client))))
     }
 
     /// The live cluster, over a connection that is open already.
     pub fn of(client: Client) -> Session {
-        Session { source: Source::Live(Box::new(client)) }
+        Session::new(Source::Live(Box::new(client)))
+    }
+
+    fn new(source: Source) -> Session {
+        Session { source, is_strict: false }
+    }
+
+    /// For edits that depend on the whole configuration: they are made again after any change in between, not only after
+    /// one that conflicts.
+    pub fn strict(self) -> Session {
+        Session { is_strict: true, ..self }
     }
 
     pub fn is_live(&self) -> bool {
@@ -183,6 +195,7 @@ impl Session {
                     return Ok(());
                 };
                 let mut change = api::CibChange::new(api::CibOperation::Patch);
+                change.expect = self.is_strict.then(|| cib::Version::of(before).into());
                 change.xml = Some(patch.to_document().to_string());
                 change.client = client_name.to_owned();
                 tell(&client.change_cib(&change)?.warnings, edited);

@@ -67,6 +67,7 @@ pub(crate) enum Ending {
 pub(crate) struct Driver {
     pub node: Node,
     pub recorder: Option<Recorder>,
+    pub trimmer: crate::memory::Trimmer,
     pub engine: Arc<dyn Engine>,
     pub journal: Arc<Journal>,
     pub orders: mpsc::UnboundedSender<Job>,
@@ -269,10 +270,11 @@ impl Driver {
             recorder.note(&self.node, now, &inputs);
         }
         self.node.step_all(now, inputs, &mut outbox);
+        let had_events = outbox.iter().any(|output| matches!(output, Output::Event(_)));
         if let Some(recorder) = &mut self.recorder {
-            recorder
-                .after_step(now.monotonic, outbox.iter().any(|output| matches!(output, Output::Event(_))));
+            recorder.after_step(now.monotonic, had_events);
         }
+        self.trimmer.after_step(now.monotonic, had_events);
         let mut ending = None;
         for output in outbox {
             tracing::trace!(?output, "output");

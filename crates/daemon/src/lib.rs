@@ -21,6 +21,7 @@ mod event_log;
 mod journal;
 mod load;
 mod mark;
+mod memory;
 pub mod pacemaker;
 mod paths;
 mod program;

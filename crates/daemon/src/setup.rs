@@ -274,6 +274,7 @@ async fn serve(
             start,
             waiting: BTreeMap::new(),
             next_request: 0,
+            trimmer: Default::default(),
             watchdog: protection.watchdog,
             pacemaker,
             complaints: BTreeMap::new(),

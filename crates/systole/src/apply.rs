@@ -54,7 +54,7 @@ pub fn run(arguments: &Arguments) -> ExitCode {
 fn apply(arguments: &Arguments) -> Result<Vec<Difference>, Problem> {
     let text = read_file(Path::new(&arguments.file))?;
     let wanted = wanted(&arguments.file, &text)?;
-    Session::open(None)?.edit("systole", |configuration: &mut Configuration| {
+    Session::open(None)?.strict().edit("systole", |configuration: &mut Configuration| {
         let before = configuration.document.clone();
         reach(configuration, &wanted, arguments.prune).map_err(|text| Problem::new(exit::DATA, text))?;
         refuse_errors(&before, &configuration.document)?;

@@ -588,10 +588,20 @@ impl Document {
 
     /// A new document with a copy of this subtree as its root.
     pub fn extract(&self, id: NodeId) -> Document {
-        let mut copy = Document::empty();
-        copy.names = Arc::clone(&self.names);
+        self.extract_without(id, None)
+    }
+
+    /// As [`extract`](Self::extract), with one of the children left empty.
+    pub fn extract_without(&self, id: NodeId, emptied: Option<NodeId>) -> Document {
+        let mut copy = Document { names: Arc::clone(&self.names), ..Document::empty() };
         let top = copy.copy_node(self, id);
-        copy.copy_children(top, self, id);
+        for child in self.nodes(id) {
+            let new = copy.copy_node(self, child);
+            copy.link_last(top, new);
+            if Some(child) != emptied {
+                copy.copy_children(new, self, child);
+            }
+        }
         copy
     }
 

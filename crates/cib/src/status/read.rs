@@ -7,12 +7,12 @@ use crate::value::{is_true, parse_boolean, parse_integer, parse_unsigned};
 use xml::Element;
 
 impl<'a> Reader<'a> {
-    /// Everything below `status`.
-    pub(crate) fn status(&mut self, section: Element<'a>) -> Status {
+    /// Everything below `status`; histories only of the nodes whose ids `has_history` accepts.
+    pub(crate) fn status(&mut self, section: Element<'a>, has_history: &dyn Fn(&str) -> bool) -> Status {
         let mut status = Status { present: true, ..Status::default() };
         for element in section.children() {
             match element.name() {
-                "node_state" => status.nodes.extend(self.node_state(element)),
+                "node_state" => status.nodes.extend(self.node_state(element, has_history)),
                 "tickets" => {
                     status.tickets.extend(
                         children_named(element, "ticket_state")
@@ -25,7 +25,7 @@ impl<'a> Reader<'a> {
         status
     }
 
-    fn node_state(&mut self, element: Element<'a>) -> Option<NodeState> {
+    fn node_state(&mut self, element: Element<'a>, has_history: &dyn Fn(&str) -> bool) -> Option<NodeState> {
         let id = self.required_id(element)?;
         let nonzero = |name: &str| element.attr(name).and_then(parse_integer).is_some_and(|value| value != 0);
         let mut state = NodeState {
@@ -45,7 +45,9 @@ impl<'a> Reader<'a> {
             state.transient_attributes = self.blocks(transient, "instance_attributes");
             state.transient_utilization = self.blocks(transient, "utilization");
         }
-        if let Some(list) = element.child("lrm").and_then(|lrm| lrm.child("lrm_resources")) {
+        if let Some(list) =
+            element.child("lrm").filter(|_| has_history(&state.id)).and_then(|lrm| lrm.child("lrm_resources"))
+        {
             state.history.reserve_exact(children_named(list, "lrm_resource").count());
             for resource in children_named(list, "lrm_resource") {
                 state.history.extend(self.resource_history(resource));
@@ -63,6 +65,7 @@ impl<'a> Reader<'a> {
             container: None,
             shutdown_lock: None,
             is_stopping: false,
+            is_starting: false,
             other_attributes: Vec::new(),
             entries: self.history_entries(element),
             line: element.line(),

@@ -86,7 +86,7 @@ impl Node {
             }
             Body::GuestFenced { name, at } => self.note_node_down(&name, at),
             Body::RemoteUp(up) => self.on_remote_up(from, &up, out),
-            Body::RemoteDown { name } => self.on_remote_down(&name, out),
+            Body::RemoteDown { name, is_vacated } => self.on_remote_down(&name, is_vacated, out),
             Body::RemoteMaintenance { nodes } => self.on_remote_maintenance(&nodes),
         }
     }
@@ -369,12 +369,14 @@ impl Node {
             let Task::Run(order) = &item.task else { continue };
             let key = in_flight_key(&item.node, order);
             let entry = order.pending_entry(plan.at);
+            let is_remote_change = matches!(item.node, AnyNode::Remote(_)) && entry.changes_state();
             let operation = InFlight {
                 executor: item.executor,
                 agent: order.agent.clone(),
                 digest: entry.digests.all.clone(),
                 entry,
-                recorded: order.records_pending(),
+                // the CIB is all that tells of a start on a remote node once its connection is lost
+                recorded: order.records_pending() || is_remote_change,
                 anonymous: order.anonymous,
             };
             let (node, resource) = (key.node.clone(), key.resource.clone());
@@ -524,6 +526,9 @@ impl Node {
             history.shutdown_lock = Some(0);
         }
         history.record(&result.resource, &result.entry);
+        if result.entry.operation == "stop" {
+            self.history.end_migration(&result.node, &result.resource);
+        }
         self.show_history(&result.node, &result.resource);
     }
 
@@ -747,6 +752,7 @@ fn touches_node_states(operation: &Edit) -> bool {
         }
         Edit::Delete { scope, .. } => scope.as_deref() == Some("status"),
         Edit::Erase => true,
+        Edit::Expecting(_, edit) => touches_node_states(edit),
         Edit::Transaction(all) => all.iter().any(touches_node_states),
         _ => false,
     }

@@ -295,10 +295,9 @@ impl Node {
 
     /// Plans as if operations under way had not begun; what the plan does not want is planned around.
     fn plan_around_operations(&mut self) -> (Planned, Vec<InFlightKey>) {
-        let present = self.replica.typed();
         let mut assumed: Vec<InFlightKey> = Vec::new();
         loop {
-            let mut cib = cib::Cib::clone(&present);
+            let mut cib = self.replica.with_histories_of(&|_| true);
             cib.root.no_quorum_panic = self.quorum.all_had() && !self.view.quorate;
             view_for_planner(&mut cib, &self.history, &assumed);
             let planned = self.planner.plan(&cib, self.now.local());

@@ -143,16 +143,12 @@ impl Node {
     fn is_out_of_sight(&self, node: &AnyNode) -> bool {
         let is_there = match node {
             AnyNode::Cluster(id) => {
-                let cib = self.replica.typed();
+                let cib = self.replica.states();
                 let state = cib.status.node(&id.to_string());
                 self.members.contains(*id)
                     && state.is_some_and(|state| state.expected.as_deref() == Some("member"))
             }
-            AnyNode::Remote(name) => {
-                let executor = self.history.executor_of(node);
-                let connection = executor.and_then(|id| self.history.resource(&id.into(), name));
-                connection.is_some_and(|connection| connection.works(name))
-            }
+            AnyNode::Remote(name) => self.history.is_connected(name),
         };
         !is_there || self.attributes.table().get(SHUTDOWN, &self.name_of_any(node)).is_some()
     }
@@ -172,7 +168,7 @@ impl Node {
     fn is_looked_for(&self, resource: &str, node: &str) -> bool {
         let plain = resource.split_once(':').map_or(resource, |(plain, _)| plain);
         let contains = |id: &str| self.replica.executor_ids(id).iter().any(|one| one == plain);
-        let configuration = &self.replica.typed().configuration;
+        let configuration = &self.replica.configured().configuration;
         let means = |id: &str| {
             let tag = configuration.tags.iter().find(|tag| *tag.id == *id);
             contains(id) || tag.is_some_and(|tag| tag.members.iter().any(|member| contains(member)))

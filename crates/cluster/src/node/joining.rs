@@ -204,7 +204,7 @@ impl Node {
         let is_down = |state: &NodeState| {
             state.member != MemberState::Unknown && state.expected.as_deref() != Some("member")
         };
-        let cib = self.replica.typed();
+        let cib = self.replica.states();
         let states = cib.status.nodes.iter().filter(|state| !state.remote_node);
         states.filter_map(|state| Some((NodeId(state.id.parse().ok()?), is_down(state)))).collect()
     }
@@ -350,7 +350,7 @@ impl Node {
     /// No member knows what the last partition with quorum did: tickets and remote nodes are unknown, as after a start of the
     /// whole cluster (rule 4.22.9).
     fn drop_stale_status(&mut self, out: &mut Outbox) {
-        for ticket in self.replica.typed().status.tickets.iter().filter(|ticket| ticket.granted) {
+        for ticket in self.replica.states().status.tickets.iter().filter(|ticket| ticket.granted) {
             let text = format!(
                 "ticket {} may have been revoked while these nodes were away: it must be granted again",
                 ticket.id
@@ -398,12 +398,10 @@ impl Node {
 
     /// Of remote nodes to which no member is connected the CIB tells what was known last (rule 4.73.4).
     fn take_remote_history(&mut self) {
-        let cib = self.replica.typed();
+        let cib =
+            self.replica.with_histories_of(&|id| self.history.executor_of(&AnyNode::from_id(id)).is_none());
         for state in cib.status.nodes.iter().filter(|state| !state.history.is_empty()) {
             let node = AnyNode::from_id(&state.id);
-            if matches!(node, AnyNode::Cluster(_)) || self.history.executor_of(&node).is_some() {
-                continue;
-            }
             let known = state.history.iter();
             let known = known.filter_map(|shown| Some((shown.id.to_string(), ResourceHistory::read(shown)?)));
             self.history.nodes.insert(node, known.collect());
@@ -418,8 +416,8 @@ impl Node {
     ) -> Vec<(NodeId, String, ResourceHistory)> {
         let fresh = |id: &&NodeId| hellos.get(id).is_some_and(|hello| hello.fresh);
         let mut locked = Vec::new();
-        let cib = self.replica.typed();
         for id in decision.members.iter().filter(fresh) {
+            let cib = self.replica.with_histories_of(&|known| known.parse() == Ok(id.0));
             let state = cib.status.node(&id.to_string());
             for resource in state.iter().flat_map(|state| &state.history) {
                 let (Some(lock), Some(agent)) = (resource.shutdown_lock, AgentName::read(resource)) else {
@@ -468,7 +466,7 @@ impl Node {
         dc: &Hello,
         hellos: &BTreeMap<NodeId, Hello>,
     ) -> Vec<Edit> {
-        let cib = self.replica.typed();
+        let cib = self.replica.states();
         let mut changes = vec![modify(root_text(dc, cib.root.feature_set.as_deref()))];
         changes.extend(self.configuration_changes(decision, dc, hellos));
         for hello in decision.members.iter().filter_map(|id| hellos.get(id)) {
@@ -489,6 +487,7 @@ impl Node {
             changes.push(modify_status(out.finish()));
         }
         changes.extend(self.changes_of_lost(decision, dc, hellos));
+        changes.extend(self.states_of_connected(dc.now));
         let ids = self.node_ids(&cib);
         let flush = self.attributes.flush_all(&|name| ids(name));
         changes.extend(flush.modify.into_iter().map(modify_status));
@@ -504,7 +503,7 @@ impl Node {
         hellos: &BTreeMap<NodeId, Hello>,
     ) -> Vec<Edit> {
         let ends = known_ends(decision.members.iter().filter_map(|id| hellos.get(id)));
-        let cib = self.replica.typed();
+        let cib = self.replica.states();
         let mut names: BTreeMap<String, String> = self.replica.cluster_nodes().into_iter().collect();
         let states = cib.status.nodes.iter().filter(|state| !state.remote_node);
         names.extend(
@@ -641,7 +640,7 @@ impl Node {
     /// at once: its node is not given up before it has had the time to (rule 4.38.1). Its resources run on
     /// meanwhile, so nothing of them may be started elsewhere either.
     fn return_hold(&self) -> Option<u64> {
-        let cib = self.replica.typed();
+        let cib = self.replica.states();
         let vanished = |id: &NodeId| {
             let state = cib.status.node(&id.to_string());
             state.is_some_and(|state| state.expected.as_deref() == Some("member"))
@@ -652,7 +651,7 @@ impl Node {
 
     /// Nodes that were never seen may still be starting (rules 4.21.2 and 4.41.1).
     fn start_hold(&self) -> Option<u64> {
-        let cib = self.replica.typed();
+        let cib = self.replica.states();
         let seen = |id: &str| cib.status.nodes.iter().any(|state| *state.id == *id);
         let missing = self.replica.cluster_nodes().iter().any(|(id, _)| !seen(id));
         let age = u64::try_from(self.now.epoch_ms - self.started.unwrap_or(self.now.epoch_ms)).unwrap_or(0);

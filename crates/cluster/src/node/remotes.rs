@@ -23,12 +23,15 @@ use crate::remote::host::{self, Effect, Host};
 use crate::remote::message::Registered;
 use crate::remote::{LinkEvent, LinkId};
 use crate::replica::node_state_path;
-use crate::request::RunningOperation;
+use crate::request::{Edit, RunningOperation};
 use crate::text::{Fragment, as_id};
 use crate::time::Now;
 
 /// By how much moments of two hosts may differ that are one, in seconds (rule 4.73.6).
 const TOLERANCE: i64 = 20;
+
+/// Parameter of a connection's stop after which its plan has nothing more to do about the remote node.
+pub(super) const VACATED: &str = "CRM_meta_vacated";
 
 /// What this node has to do with remote hosts.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -45,15 +48,20 @@ pub struct Remotes {
 struct Remote {
     connection: Host,
     executor: Executor,
+    /// The last operation of the connection had [`VACATED`].
+    is_vacated: bool,
+}
+
+impl Remote {
+    fn next_deadline(&self) -> Option<u64> {
+        self.connection.next_deadline().into_iter().chain(self.executor.next_deadline()).min()
+    }
 }
 
 impl Remotes {
     /// When something of them is due.
     pub fn next_deadline(&self) -> Option<u64> {
-        let of = |one: &Remote| {
-            one.connection.next_deadline().into_iter().chain(one.executor.next_deadline()).min()
-        };
-        self.all.values().filter_map(of).min()
+        self.all.values().filter_map(Remote::next_deadline).min()
     }
 
     /// The executor of a remote node that this node is or was connected to.
@@ -107,10 +115,11 @@ impl Node {
         if !self.remotes.all.contains_key(&name) {
             let connection = Host::new(format!("{} {}", self.config.name, self.config.incarnation));
             let executor = Executor::new(&name, Vec::new());
-            self.remotes.all.insert(name.clone(), Remote { connection, executor });
+            self.remotes.all.insert(name.clone(), Remote { connection, executor, is_vacated: false });
         }
         let Some(remote) = self.remotes.all.get_mut(&name) else { return };
         let mut effects = Vec::new();
+        remote.is_vacated = operation.parameters.contains_key(VACATED);
         remote.connection.order(operation, self.now.monotonic, &mut self.remotes.links, &mut effects);
         self.take_effects(&name, effects, out);
     }
@@ -149,7 +158,12 @@ impl Node {
     /// Does what is due.
     pub(super) fn check_remotes(&mut self, out: &mut Outbox) {
         let now = self.now;
-        let names: Vec<String> = self.remotes.all.keys().cloned().collect();
+        let due = self
+            .remotes
+            .all
+            .iter()
+            .filter(|(_, one)| one.next_deadline().is_some_and(|at| at <= now.monotonic));
+        let names: Vec<String> = due.map(|(name, _)| name.clone()).collect();
         for name in names {
             let Some(remote) = self.remotes.all.get_mut(&name) else { continue };
             if remote.connection.next_deadline().is_some_and(|at| at <= now.monotonic) {
@@ -307,7 +321,8 @@ impl Node {
         let reason = format!("the connection to {name} was ended");
         self.give_up_remotely(name, running, ExecutionStatus::Refused, &reason, out);
         if !handed_over {
-            self.send(Body::RemoteDown { name: name.to_owned() }, out);
+            let is_vacated = self.remotes.all.get(name).is_some_and(|one| one.is_vacated);
+            self.send(Body::RemoteDown { name: name.to_owned(), is_vacated }, out);
         }
     }
 
@@ -367,8 +382,7 @@ impl Node {
     }
 
     pub(super) fn remote_state(&self, name: &str) -> Option<NodeState> {
-        let cib = self.replica.typed();
-        cib.status.node(name).cloned()
+        self.replica.states().status.node(name).cloned()
     }
 
     /// The result of a monitor of the connection: its loss is no failure while the remote node is in maintenance.
@@ -386,7 +400,7 @@ impl Node {
         let finished = self.executor.forget(name, out);
         self.tell_results(finished);
         self.tell_of_connection(name, ("stop", 0), "", out);
-        self.send(Body::RemoteDown { name: name.to_owned() }, out);
+        self.send(Body::RemoteDown { name: name.to_owned(), is_vacated: false }, out);
     }
 
     /// A remote node was fenced: the connection to it is of no use any more, and is made again (rule 4.57.5).
@@ -404,11 +418,7 @@ impl Node {
         } else {
             let state = self.remote_state(name);
             self.forget_remote(name, state.as_ref().is_some_and(|state| has_run_since(state, up)));
-            let mut state = Fragment::new();
-            state.open("node_state").attribute("id", name).attribute("uname", name);
-            state.attribute("remote_node", true).attribute("in_ccm", up.at).attribute("node_fenced", 0);
-            state.attribute("expected", "member").attribute("crm-debug-origin", "remote");
-            self.write_status(&[modify_status(state.finish())]);
+            self.write_status(&[connected_state(name, up.at)]);
             self.set_start_state(up);
         }
         let event =
@@ -470,36 +480,34 @@ impl Node {
     }
 
     /// Everybody learns that a remote node's connection was ended (rule 4.73.2): what ran there stays known.
-    pub(super) fn on_remote_down(&mut self, name: &str, out: &mut Outbox) {
+    /// It is expected to be down only if nothing can run there that no history shows (rule 4.73.10).
+    pub(super) fn on_remote_down(&mut self, name: &str, is_vacated: bool, out: &mut Outbox) {
         self.forget_remote_attributes(name);
-        let mut state = Fragment::new();
-        state.open("node_state").attribute("id", name).attribute("uname", name);
-        state.attribute("remote_node", true).attribute("in_ccm", 0);
-        state.attribute("expected", if self.may_run_unseen(name) { "member" } else { "down" });
-        self.write_status(&[modify_status(state.finish())]);
+        let was_down =
+            |state: NodeState| state.was_in_maintenance || state.expected.as_deref() == Some("down");
+        let is_down =
+            is_vacated && self.history.is_connected(name) || self.remote_state(name).is_some_and(was_down);
+        let expected = if is_down { "down" } else { "member" };
+        self.write_status(&[state_change(name, &[("in_ccm", "0"), ("expected", expected)])]);
         let event = self.notice(Severity::Info, format!("{name} is not connected any more"), out);
         self.trigger(&format!("{name} was disconnected"), Some(event));
     }
 
-    /// Whether a remote node whose connection ends now may run resources that no history shows (rule 4.73.10).
-    fn may_run_unseen(&self, name: &str) -> bool {
-        let executor = self.history.executor_of(&AnyNode::Remote(name.to_owned()));
-        let connection = executor.and_then(|id| self.history.resource(&id.into(), name));
-        let is_down =
-            |state: NodeState| state.was_in_maintenance || state.expected.as_deref() == Some("down");
-        !connection.is_some_and(|connection| connection.works(name))
-            && !self.remote_state(name).is_some_and(is_down)
+    /// The states of remote nodes to which a member is connected, where the CIB that won a join round does not say so.
+    pub(super) fn states_of_connected(&self, at: i64) -> Vec<Edit> {
+        let is_shown = |state: NodeState| state.remote_node && state.expected.as_deref() == Some("member");
+        let names = self.replica.all_nodes().into_iter().map(|(id, _)| id);
+        let connected = names.filter(|id| self.replica.is_remote(id) && self.history.is_connected(id));
+        let unknown = connected.filter(|name| !self.remote_state(name).is_some_and(is_shown));
+        unknown.map(|name| connected_state(&name, at)).collect()
     }
 
     /// No device can fence this node. If it is a remote one, only its history counts from now on: a connection with a wrong
     /// address must not hold up the whole cluster (rule 4.73.10).
     pub(super) fn give_up_remote(&mut self, name: &str) {
         if self.replica.is_remote(name) {
-            let mut state = Fragment::new();
-            state.open("node_state").attribute("id", name).attribute("uname", name);
-            state.attribute("remote_node", true).attribute("expected", "down");
             let before = self.replica.version();
-            self.write_status(&[modify_status(state.finish())]);
+            self.write_status(&[state_change(name, &[("expected", "down")])]);
             if self.replica.version() != before {
                 self.trigger(&format!("{name} has no fence device"), None);
             }
@@ -508,15 +516,29 @@ impl Node {
 
     /// Everybody learns which remote nodes are in maintenance (rule 3.43.10).
     pub(super) fn on_remote_maintenance(&mut self, nodes: &[(String, bool)]) {
-        let changes = nodes.iter().map(|(name, on)| {
-            let mut state = Fragment::new();
-            state.open("node_state").attribute("id", name).attribute("uname", name);
-            state.attribute("remote_node", true).attribute("node_in_maintenance", u8::from(*on));
-            modify_status(state.finish())
-        });
-        let changes: Vec<_> = changes.collect();
-        self.write_status(&changes);
+        let change = |(name, on): &(String, bool)| {
+            state_change(name, &[("node_in_maintenance", if *on { "1" } else { "0" })])
+        };
+        self.write_status(&nodes.iter().map(change).collect::<Vec<_>>());
     }
+}
+
+/// Sets attributes of a remote node's state.
+fn state_change(name: &str, attributes: &[(&str, &str)]) -> Edit {
+    let mut state = Fragment::new();
+    state.open("node_state").attribute("id", name).attribute("uname", name).attribute("remote_node", true);
+    for (name, value) in attributes {
+        state.attribute(name, value);
+    }
+    modify_status(state.finish())
+}
+
+fn connected_state(name: &str, at: i64) -> Edit {
+    let since = at.to_string();
+    state_change(
+        name,
+        &[("in_ccm", &since), ("node_fenced", "0"), ("expected", "member"), ("crm-debug-origin", "remote")],
+    )
 }
 
 /// Whether the remote host's daemon has run since before the last connection to it, and so nothing of the host was lost

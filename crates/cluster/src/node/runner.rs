@@ -9,6 +9,7 @@ use transition::{Action, Limits, Outcome, Progress, Walker, Work as Kind};
 
 use super::members::{Member, Members};
 use super::outgoing::BATCH_DELAY;
+use super::remotes::VACATED;
 use super::repeats::Repeats;
 use crate::executor::Order;
 use crate::history::InFlightKey;
@@ -18,6 +19,7 @@ use crate::membership::{AnyNode, NodeId};
 use crate::message::{Forget, PlanNotice, Task, Work};
 use crate::operation::AgentName;
 use crate::planner::{Planned, executor_key, in_flight_key};
+use crate::remote::host::is_connection;
 use crate::request::TransitionStatus;
 
 /// Time limit of a one-time operation that has none, in milliseconds: about when the DC gives up waiting for it.
@@ -619,11 +621,29 @@ impl Runner {
         self.set_deadline(action, Some(key.clone()), around);
         if !is_adopted {
             self.awaited.insert(key, action.id);
-            let order =
+            let mut order =
                 Order { awaited: self.walker.is_waited_for(action.id), ..order(action, self.id, around.run) };
+            if order.operation == "stop" && is_connection(&order.agent) && self.vacates(&order.resource) {
+                order.parameters.insert(VACATED.to_owned(), true.to_string());
+            }
             steps.work.push(work(action, executor, Task::Run(Box::new(order))));
         }
         true
+    }
+
+    /// Whether the plan neither connects to a remote node again nor has anything left to do there, fencing included.
+    fn vacates(&self, name: &str) -> bool {
+        let concerns = |action: &&Action| {
+            let is_there = action.node.as_ref().is_some_and(|node| *node.id == *name);
+            let connects =
+                &*action.operation == "start" && action.primitive.as_ref().is_some_and(|it| *it.id == *name);
+            connects || is_there && matches!(action.work(), Kind::Operation | Kind::Fence)
+        };
+        self.walker
+            .graph()
+            .actions()
+            .filter(concerns)
+            .all(|action| self.walker.outcome(action.id) == Some(Outcome::Done))
     }
 
     fn cancel(

@@ -135,6 +135,11 @@ fn edit(operation: &Edit, flags: u32) -> Result<Call, Refusal> {
         Edit::DeleteXpath { xpath, all } => {
             Ok(cib_at("cib_delete", flags | flag(options::ALL_MATCHES, *all), None, Some(xpath), None))
         }
+        Edit::Expecting(..) => Err(Refusal {
+            code: RefusalCode::Invalid,
+            message: "this cluster cannot tie a change to a version: make the change on a cluster node"
+                .to_owned(),
+        }),
         Edit::Erase => Ok(cib("cib_erase", flags, &[], None)),
         Edit::Bump => Ok(cib("cib_bump", flags, &[], None)),
         Edit::Upgrade => Ok(cib("cib_upgrade", flags, &[], None)),

@@ -14,7 +14,7 @@ pub mod text;
 mod wish;
 
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use api::Operation;
@@ -40,9 +40,6 @@ const LONGEST_JOB: Duration = Duration::from_secs(3600);
 /// How long a fenced host may stay in the membership.
 const VANISHES_WITHIN: Duration = Duration::from_secs(60);
 
-/// Held from the check of a preview until its change is made.
-static TURN: Mutex<()> = Mutex::new(());
-
 fn refusal(text: impl Into<String>) -> Problem {
     Problem::new(1, text)
 }
@@ -54,7 +51,6 @@ fn refusal(text: impl Into<String>) -> Problem {
 pub fn apply(account: &Arc<Account>, wishes: &[Wish], promise: &str, from: IpAddr) -> Result<(), Problem> {
     let cluster = &account.cluster;
     let mut client = client_for(cluster, wishes)?;
-    let turn = crate::lock(&TURN);
     let scene = cluster.scene()?;
     if let Some(reason) = obstacle(&scene, wishes) {
         return Err(refusal(reason));
@@ -72,7 +68,6 @@ pub fn apply(account: &Arc<Account>, wishes: &[Wish], promise: &str, from: IpAdd
     tracing::info!(user = account.user, command, "a change is requested");
     client.set_command(&command);
     configure(cluster, &scene, wishes, &mut client)?;
-    drop(turn);
     client.set_timeout(LONGEST_JOB);
     let operated = operate(&scene, wishes, &mut client);
     if has_job {
@@ -123,7 +118,8 @@ fn configure(
         notes.extend(edit::edit(&mut after, wish, cluster)?);
     }
     notes.extend(cib::fit::fit(before, &mut after.document));
-    notes.extend(target.patch(before, &after.document)?);
+    let expect = target.is_shared().then(|| scene.live.as_ref().map(|live| live.version)).flatten();
+    notes.extend(target.patch(before, &after.document, expect)?);
     Ok(notes)
 }
 

@@ -46,7 +46,7 @@ pub fn finish(wishes: &[Wish], target: &mut dyn Target) -> Result<(), Problem> {
                 change::moves::remove(&mut after, &place.id());
             }
         }
-        target.patch(&before, &after.document).map(drop)
+        target.patch(&before, &after.document, None).map(drop)
     };
     remove().map_err(|problem| {
         refusal(format!(

@@ -12,12 +12,26 @@ pub trait Target {
     fn change(&mut self, change: &CibChange) -> Result<CibChanged, Problem>;
     fn operate(&mut self, operation: &Operation) -> Result<(), Problem>;
 
-    /// Sends the difference of two documents as one change, and gives its warnings.
-    fn patch(&mut self, before: &Document, after: &Document) -> Result<Vec<String>, Problem> {
+    /// Whether others may change it meanwhile.
+    fn is_shared(&self) -> bool {
+        false
+    }
+
+    /// Sends the difference of two documents as one change, and gives its warnings. `expect`: see [`CibChange::expect`].
+    fn patch(
+        &mut self,
+        before: &Document,
+        after: &Document,
+        expect: Option<api::Version>,
+    ) -> Result<Vec<String>, Problem> {
         let Some(patch) = Patchset::compare(before, after, Options::default()) else { return Ok(Vec::new()) };
         let xml = Some(patch.to_document().to_string());
-        let change =
-            CibChange { xml, client: super::CLIENT.to_owned(), ..CibChange::new(CibOperation::Patch) };
+        let change = CibChange {
+            xml,
+            expect,
+            client: super::CLIENT.to_owned(),
+            ..CibChange::new(CibOperation::Patch)
+        };
         Ok(self.change(&change)?.warnings)
     }
 }
@@ -37,6 +51,10 @@ impl Target for Copy {
 }
 
 impl Target for Client {
+    fn is_shared(&self) -> bool {
+        true
+    }
+
     fn document(&mut self) -> Result<Document, Problem> {
         commands::files::parse(self.cib(&CibQuery::default())?)
     }

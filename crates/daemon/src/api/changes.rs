@@ -38,7 +38,9 @@ pub(super) async fn undo(caller: Caller, Sent(undo): Sent<Undo>) -> Answer<Json<
         return Err(Problem::new("failed", 70, "the node gave no CIB").into());
     };
     let mut change = CibChange::new(CibOperation::Patch);
-    change.xml = Some(without(&text, found)?);
+    let now = Document::parse(&text).map_err(|error| Problem::new("failed", 70, error.to_string()))?;
+    change.expect = Some(cib::Version::of(&now).into());
+    change.xml = Some(without(now, found)?);
     change.dry_run = undo.dry_run;
     change_cib(caller, Sent(change)).await
 }
@@ -51,14 +53,13 @@ async fn known(caller: &Caller, after: u64) -> Result<Vec<ConfigurationChange>, 
 }
 
 /// The patch set that takes the change back from this CIB.
-fn without(text: &str, change: &ConfigurationChange) -> Result<String, Problem> {
+fn without(now: Document, change: &ConfigurationChange) -> Result<String, Problem> {
     let conflict = |text: String| Problem::new("patch-failed", 1, text);
     let parse = |text: &str| Document::parse(text).map_err(|error| conflict(error.to_string()));
     let patch = |text: &str| Patchset::parse(&parse(text)?).map_err(|refusal| conflict(refusal.to_string()));
     let patches = change.patches.as_ref().ok_or_else(|| {
         conflict(format!("change {} was too large to be kept: it cannot be taken back", change.number))
     })?;
-    let now = parse(text)?;
     let mut configuration = Configuration::new(now.clone());
     let undone =
         change::undo::undo(&mut configuration, &patch(&patches.forward)?, &patch(&patches.backward)?);

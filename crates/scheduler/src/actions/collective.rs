@@ -14,6 +14,19 @@ pub(super) fn create(model: &mut Model<'_>, resource: ResourceId) {
         ResourceKind::Clone(_) => create_clone(model, resource),
         ResourceKind::Bundle(_) => create_bundle(model, resource),
     }
+    await_starts(model, resource);
+}
+
+/// A collective runs only when the starts under way in it have ended.
+fn await_starts(model: &mut Model<'_>, collective: ResourceId) {
+    if !model.resources[collective].children.iter().any(|child| model.resources[*child].is_starting) {
+        return;
+    }
+    model.resources[collective].is_starting = true;
+    for action in model.resources[collective].actions.clone() {
+        let action = &mut model.actions[action];
+        action.force_graphed |= action.task == Task::Started;
+    }
 }
 
 /// Rule 3.7.1.

@@ -53,7 +53,7 @@ impl Plan {
     /// Any cluster of two to seven hosts, with any of the configurations and all kinds of faults.
     #[must_use]
     pub fn draw(seed: u64) -> Plan {
-        Plan { is_replayed: seed.is_multiple_of(32), ..Plan::of_edition(Edition::Remotes, seed) }
+        Plan { is_replayed: seed % 128 == 32, ..Plan::of_edition(Edition::Remotes, seed) }
     }
 
     /// What a seed means in an edition.

@@ -5,6 +5,9 @@ use transition::Work;
 
 use crate::world::World;
 
+/// More milliseconds than any clock is wrong by.
+const BEFORE_ALL_CLOCKS: i64 = 86_400_000;
+
 /// Plans once more for a settled whole cluster.
 pub fn is_at_fixed_point(world: &World) -> Result<(), String> {
     let Some(node) = world.hosts.values().find_map(|host| host.node.as_ref()) else { return Ok(()) };
@@ -15,6 +18,11 @@ pub fn is_at_fixed_point(world: &World) -> Result<(), String> {
         wants(Work::Fence) && node.status().fencing.iter().any(|one| one.state == FenceState::Failed);
     // when a failure expires depends on clocks that may have jumped
     if has_given_up || wants(Work::ClearFailCount) || !wants(Work::Operation) && !wants(Work::Fence) {
+        return Ok(());
+    }
+    // a failed probe has no count, so its expiry is noticed only at the next recheck
+    let before_expiry = world.now(-BEFORE_ALL_CLOCKS - world.time as i64).local();
+    if SchedulerPlanner.plan(&node.cib(), before_expiry).graph.actions().all(|action| action.is_pseudo()) {
         return Ok(());
     }
     Err(format!("the cluster is idle, and the scheduler wants: {}", planned.summary.join(", ")))

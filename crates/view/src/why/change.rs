@@ -15,8 +15,8 @@ impl Remedy {
     pub fn apply(&self, cib: &mut Cib) {
         match self {
             Remedy::Wait => {}
-            Remedy::AddFenceDevice { .. } => cib.configuration.resources.push(fence_device()),
-            Remedy::Option { name, value } => set(&mut cib.configuration.cluster_properties, name, value),
+            Remedy::AddFenceDevice { .. } => configuration(cib).resources.push(fence_device()),
+            Remedy::Option { name, value } => set(&mut configuration(cib).cluster_properties, name, value),
             Remedy::Quorum { missing, unblock } => {
                 cib.root.have_quorum = true;
                 missing.iter().filter(|_| !unblock).for_each(|node| start(cib, node));
@@ -50,10 +50,10 @@ impl Remedy {
             }
             Remedy::Capacity { node, attribute, more } => add_capacity(cib, node, attribute, *more),
             Remedy::RemoveConstraint { constraint, .. } => {
-                cib.configuration.constraints.retain(|it| **it.id() != **constraint);
+                configuration(cib).constraints.retain(|it| **it.id() != **constraint);
             }
             Remedy::Allow { resource, node, exclusive } => {
-                cib.configuration.constraints.push(allowed(resource, node, *exclusive));
+                configuration(cib).constraints.push(allowed(resource, node, *exclusive));
             }
             Remedy::Health { node, attributes } => {
                 attributes.iter().for_each(|name| remove_attribute(cib, node, name));
@@ -115,13 +115,13 @@ fn resource_mut<'c>(resources: &'c mut [Resource], id: &str) -> Option<&'c mut R
 }
 
 fn set_meta(cib: &mut Cib, resource: &str, name: &str, value: &str) {
-    if let Some(found) = resource_mut(&mut cib.configuration.resources, resource) {
+    if let Some(found) = resource_mut(&mut configuration(cib).resources, resource) {
         set(&mut found.meta, name, value);
     }
 }
 
 fn more_instances(cib: &mut Cib, resource: &str, setting: &str, value: i32) {
-    let Some(found) = resource_mut(&mut cib.configuration.resources, resource) else { return };
+    let Some(found) = resource_mut(&mut configuration(cib).resources, resource) else { return };
     match &mut found.kind {
         ResourceKind::Bundle(bundle) => {
             if let Some(container) = &mut bundle.container {
@@ -172,7 +172,7 @@ fn bring_back(cib: &mut Cib, node: &str, state: NodeTrouble) {
 fn remove_attribute(cib: &mut Cib, node: &str, name: &str) {
     let of_it =
         |it: &&mut cib::config::Node| it.uname.as_deref().unwrap_or(&it.id).eq_ignore_ascii_case(node);
-    if let Some(configured) = cib.configuration.nodes.iter_mut().find(of_it) {
+    if let Some(configured) = configuration(cib).nodes.iter_mut().find(of_it) {
         remove(&mut configured.instance_attributes, name);
     }
     remove(&mut state_of(cib, node).transient_attributes, name);
@@ -196,7 +196,7 @@ fn forget(state: &mut NodeState, resource: &str) {
 }
 
 fn add_capacity(cib: &mut Cib, node: &str, attribute: &str, more: i32) {
-    let mut nodes = cib.configuration.nodes.iter_mut();
+    let mut nodes = configuration(cib).nodes.iter_mut();
     let Some(found) = nodes.find(|it| it.uname.as_deref().unwrap_or(&it.id).eq_ignore_ascii_case(node))
     else {
         return;
@@ -226,4 +226,8 @@ fn unlock(cib: &mut Cib, resource: &str) {
     histories
         .filter(|history| base_name(&history.id) == resource)
         .for_each(|history| history.shutdown_lock = None);
+}
+
+fn configuration(cib: &mut Cib) -> &mut cib::config::Configuration {
+    std::sync::Arc::make_mut(&mut cib.configuration)
 }
