@@ -279,6 +279,11 @@ impl ResourceHistory {
                 self.entries.remove(slot);
             }
         }
+        if entry.changes_state() && entry.call_id > 0 {
+            // what the DC said on behalf of the node would count as the latest result for ever
+            let unnumbered = self.entries.values_mut().filter(|earlier| earlier.call_id < 0);
+            unnumbered.for_each(|earlier| earlier.call_id = entry.call_id - 1);
+        }
         for slot in entry.slots(resource) {
             self.entries.insert(slot, entry.clone());
         }
@@ -411,7 +416,6 @@ impl ResourceHistory {
             container: self.container.as_deref().map(Into::into),
             shutdown_lock: self.shutdown_lock.filter(|lock| *lock != 0),
             is_stopping: false,
-            is_starting: false,
             other_attributes: Vec::new(),
             entries: self.entries.iter().map(|(slot, entry)| entry.typed(slot)).collect(),
             line: 0,

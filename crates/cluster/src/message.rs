@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::event::Asker;
-use crate::executor::Order;
+use crate::executor::Job;
 use crate::fencing::{FenceOrder, FenceRecord, Offer};
 use crate::history::{Entry, InFlightKey};
 use crate::join::Hello;
@@ -159,7 +159,7 @@ pub struct Work {
 /// What is to be done.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Task {
-    Run(Box<Order>),
+    Run(Box<Job>),
     Cancel {
         resource: String,
         key: String,

@@ -63,22 +63,18 @@ pub fn view_for_planner(cib: &mut cib::Cib, history: &History, assumed: &[InFlig
         let id = node.to_string();
         let Some(state) = cib.status.nodes.iter_mut().find(|state| *state.id == *id) else { continue };
         let mut confirmed = history.resource(node, resource).cloned();
-        let (mut is_starting, mut is_stopping) = (false, false);
+        let mut is_stopping = false;
         for key in keys {
             let Some(operation) = history.in_flight.get(key) else { continue };
             if assumed.contains(key) {
                 assume(operation, resource, &mut confirmed);
-                is_starting |= operation.entry.operation == "start";
             } else {
                 is_stopping |= operation.entry.operation == "stop";
             }
         }
         let position = state.history.iter().position(|known| *known.id == *resource);
-        let typed = confirmed.map(|confirmed| status::ResourceHistory {
-            is_starting,
-            is_stopping,
-            ..confirmed.typed(resource)
-        });
+        let typed =
+            confirmed.map(|confirmed| status::ResourceHistory { is_stopping, ..confirmed.typed(resource) });
         match (position, typed) {
             (Some(at), Some(typed)) => state.history[at] = typed,
             (Some(at), None) => {
@@ -136,7 +132,8 @@ pub struct SchedulerPlanner;
 
 impl Planner for SchedulerPlanner {
     fn plan(&mut self, cib: &cib::Cib, now: DateTime) -> Planned {
-        let plan = scheduler::plan(cib, now.into(), scheduler::model::PlanOptions::default());
+        let options = scheduler::model::PlanOptions { is_executed: true, ..Default::default() };
+        let plan = scheduler::plan(cib, now.into(), options);
         let world = scheduler::graph::world(&plan.model);
         let violations = transition::check(&plan.graph, &world);
         let changes = plan.graph.actions().filter(|action| !action.is_pseudo()).map(in_words);

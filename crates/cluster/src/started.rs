@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::executor::Order;
+use crate::executor::Job;
 use crate::operation::{ExecutionStatus, OperationResult};
 
 /// Instance parameters by resource. Lost when the node restarts: then the current ones are used.
@@ -17,7 +17,7 @@ pub struct Started {
 impl Started {
     /// Remembers what a start, a reload or a probe that found the resource was given; a stop that succeeded
     /// ends the memory.
-    pub fn learn(&mut self, order: &Order, result: &OperationResult) {
+    pub fn learn(&mut self, order: &Job, result: &OperationResult) {
         let runs = result.status == ExecutionStatus::Done && matches!(result.exit_code, 0 | 8 | 190 | 191);
         match order.operation.as_str() {
             "start" | "reload" | "reload-agent" | "monitor" if runs && order.interval == 0 => {
@@ -41,7 +41,7 @@ impl Started {
     }
 
     /// What the agent gets: for a stop what the resource was started with, and the order's meta attributes.
-    pub fn parameters(&self, order: &Order) -> BTreeMap<String, String> {
+    pub fn parameters(&self, order: &Job) -> BTreeMap<String, String> {
         let given = &order.parameters;
         match self.parameters.get(&order.resource) {
             Some(started) if order.operation == "stop" => {

@@ -289,6 +289,7 @@ impl Driver {
             Output::Broadcast(message) => return self.broadcast(&message),
             Output::Run(operation) => self.order(Task::Run(operation)),
             Output::Cancel(id) => self.order(Task::Cancel(id)),
+            Output::Fence(run) if self.pacemaker.spares(&run) => {}
             Output::Fence(run) => self.order(Task::Fence(run)),
             Output::FetchMetadata { id, agent } => self.order(Task::FetchMetadata { id, agent }),
             Output::Remote { link, order } => self.order(Task::Remote { link, order }),

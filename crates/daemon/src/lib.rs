@@ -144,6 +144,8 @@ impl DaemonError {
         const NO_RIGHTS: u8 = 4;
         match self {
             DaemonError::File { source, .. } if source.kind() == ErrorKind::PermissionDenied => NO_RIGHTS,
+            // starting again would not help (rule 4.38.3)
+            DaemonError::Messaging(messaging::OpenError::NotConfigured) => 100,
             _ => 1,
         }
     }

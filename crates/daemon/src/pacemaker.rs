@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ::api::Severity;
-use cluster::{Input, NodeId, View};
+use cluster::{ExecutionStatus, FenceRun, Input, NodeId, OperationResult, View};
 use messaging::Engine;
 use tokio::sync::{mpsc, watch};
 use tokio::task::spawn_blocking;
@@ -76,6 +76,17 @@ fn reason_to_leave(engine: &dyn Engine, found: &BTreeSet<u32>) -> String {
 pub(crate) struct Evicted(watch::Sender<BTreeMap<NodeId, String>>);
 
 impl Evicted {
+    /// Gives the message.
+    fn add(&self, engine: &dyn Engine, id: u32) -> String {
+        let text = format!(
+            "Pacemaker was started on {}, and would run all resources a second time, so Corosync is stopped there: \
+             install Systole on that host",
+            name(engine, id)
+        );
+        self.0.send_modify(|evicted| drop(evicted.insert(NodeId(id), text.clone())));
+        text
+    }
+
     pub fn problems(&self) -> Vec<String> {
         self.0.borrow().values().cloned().collect()
     }
@@ -87,20 +98,41 @@ pub(crate) struct Guard {
     /// The latest view, from the first one with quorum on.
     view: watch::Sender<Option<View>>,
     evicted: Evicted,
+    results: mpsc::Sender<Input>,
 }
 
 impl Guard {
     /// Also starts the task that watches for a Pacemaker that comes later.
-    pub fn start(engine: Arc<dyn Engine>, journal: Arc<Journal>, commands: mpsc::Sender<Command>) -> Guard {
+    pub fn start(
+        engine: Arc<dyn Engine>,
+        journal: Arc<Journal>,
+        commands: mpsc::Sender<Command>,
+        results: mpsc::Sender<Input>,
+    ) -> Guard {
         let ((view, views), evicted) = (watch::channel(None), Evicted::default());
         tokio::spawn(
             Watch { engine: engine.clone(), journal, commands, evicted: evicted.clone() }.run(views),
         );
-        Guard { engine, view, evicted }
+        Guard { engine, view, evicted, results }
     }
 
     pub fn evicted(&self) -> Evicted {
         self.evicted.clone()
+    }
+
+    /// Lets the use of a device fail if Pacemaker was found on its target. Resources wait then, as they may still run there.
+    pub fn spares(&self, run: &FenceRun) -> bool {
+        let Some(target) = run.target.as_ref().filter(|_| !matches!(&*run.action, "status" | "on")) else {
+            return false;
+        };
+        if !self.evicted.0.borrow().keys().any(|id| name(&*self.engine, id.0).eq_ignore_ascii_case(target)) {
+            return false;
+        }
+        let reason = format!(
+            "{target} runs Pacemaker and is not fenced: install Systole there, or switch it off and run 'pcs stonith confirm {target}'"
+        );
+        let result = OperationResult::plain(run.id, ExecutionStatus::Error, 1, &reason);
+        self.results.try_send(Input::FenceDone(result)).is_ok()
     }
 
     /// Why the node must end without seeing these inputs: it would act at once on the quorum of a Pacemaker cluster.
@@ -118,6 +150,7 @@ impl Guard {
             if !found.is_empty() && !stays(view.members.len(), found.len(), false) {
                 return Some(reason_to_leave(&*self.engine, &found));
             }
+            found.into_iter().for_each(|id| drop(self.evicted.add(&*self.engine, id)));
         }
         if is_established || view.quorate {
             self.evicted.0.send_modify(|evicted| evicted.retain(|id, _| !view.members.contains(id)));
@@ -155,13 +188,7 @@ impl Watch {
 
     async fn evict(&self, found: BTreeSet<u32>) {
         for id in &found {
-            let text = format!(
-                "Pacemaker was started on {}, and would run all resources a second time, so Corosync is stopped there: \
-                 install Systole on that host",
-                name(&*self.engine, *id)
-            );
-            self.journal.daemon(Severity::Error, text.clone());
-            self.evicted.0.send_modify(|evicted| drop(evicted.insert(NodeId(*id), text)));
+            self.journal.daemon(Severity::Error, self.evicted.add(&*self.engine, *id));
         }
         // time for the other nodes to see it too, so that the status names it everywhere
         tokio::time::sleep(INTERVAL * 2).await;

@@ -235,10 +235,11 @@ async fn serve(
         tokio::spawn(shutdown::watch(commands_in.clone()));
     }
     tokio::spawn(executor.serve(orders));
-    let storage = start_storage(paths, saves, results_in, journal.clone())?;
+    let storage = start_storage(paths, saves, results_in.clone(), journal.clone())?;
     tokio::spawn(crate::event_log::keep(journal.clone(), paths.state.clone()));
 
-    let pacemaker = crate::pacemaker::Guard::start(engine.clone(), journal.clone(), commands_in.clone());
+    let pacemaker =
+        crate::pacemaker::Guard::start(engine.clone(), journal.clone(), commands_in.clone(), results_in);
     let context = api::Context {
         commands: commands_in.clone(),
         journal: journal.clone(),

@@ -3,8 +3,8 @@
 use language::{Agents, Existing, object, objects, put, show, statements};
 use xml::Document;
 
-use crate::random::Random;
 use crate::target::{Features, template};
+use random::Random;
 
 pub(crate) struct Nobody;
 
@@ -100,7 +100,7 @@ const WORDS: [&str; 40] = [
 pub(crate) fn mutate(parents: &[Vec<u8>], random: &mut Random) -> Vec<u8> {
     let mut words: Vec<String> = Vec::new();
     for _ in 0..=random.below(4) {
-        let parent = random.one(parents).cloned().unwrap_or_default();
+        let parent = random.pick(parents).cloned().unwrap_or_default();
         let text = match Document::parse_bytes(&parent) {
             Ok(cib) => shown(&cib),
             Err(_) => String::from_utf8_lossy(&parent).into_owned(),
@@ -116,7 +116,7 @@ pub(crate) fn mutate(parents: &[Vec<u8>], random: &mut Random) -> Vec<u8> {
         match random.below(5) {
             0 => drop(words.remove(at)),
             1 => words.insert(at, word),
-            2 => words[at] = random.one(&words).cloned().unwrap_or_default(),
+            2 => words[at] = random.pick(&words).cloned().unwrap_or_default(),
             3 => words[at] = WORDS[random.below(WORDS.len())].to_owned(),
             _ => {
                 let cut = word.char_indices().map(|(at, _)| at).nth(random.below(word.len().max(1)));

@@ -16,7 +16,6 @@ pub mod memory;
 pub mod minimize;
 pub mod mutate;
 pub mod nets;
-pub mod random;
 pub mod run;
 pub mod target;
 

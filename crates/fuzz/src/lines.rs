@@ -4,7 +4,7 @@
 use std::panic::catch_unwind;
 
 use crate::crm::Nobody;
-use crate::random::Random;
+use random::Random;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Dialect {

@@ -141,7 +141,7 @@ fn cuts(arguments: &Arguments) -> bool {
     let mut number = 0;
     let mut found = 0;
     while begun.elapsed().as_secs() < arguments.seconds.unwrap_or(60) {
-        let mut random = fuzz::random::Random::new(arguments.seed.wrapping_mul(77_777).wrapping_add(number));
+        let mut random = random::Random::new(arguments.seed.wrapping_mul(77_777).wrapping_add(number));
         let input = fuzz::mutate::mutate(Target::Plan, &parents, &mut random);
         number += 1;
         for cut in target::cuts_of_valid(&input).into_iter().take(1) {

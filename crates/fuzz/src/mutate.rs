@@ -3,19 +3,19 @@
 
 use xml::{Document, NodeId};
 
-use crate::random::Random;
 use crate::target::Target;
+use random::Random;
 
 /// A changed copy of one of `parents`.
 pub fn mutate(target: Target, parents: &[Vec<u8>], random: &mut Random) -> Vec<u8> {
-    let parent = random.one(parents).cloned().unwrap_or_default();
+    let parent = random.pick(parents).cloned().unwrap_or_default();
     if target == Target::Crm {
         return crate::crm::mutate(parents, random);
     }
     let tree_edits = if target == Target::Xml { random.below(4) == 0 } else { random.below(40) != 0 };
     match std::str::from_utf8(&parent).ok().and_then(|text| Document::parse(text).ok()) {
         Some(document) if tree_edits => {
-            let other = random.one(parents).and_then(|other| Document::parse_bytes(other).ok());
+            let other = random.pick(parents).and_then(|other| Document::parse_bytes(other).ok());
             mutate_tree(document, other.as_ref(), random).to_string().into_bytes()
         }
         _ => mutate_bytes(parent, parents, random),
@@ -81,9 +81,9 @@ fn mutate_tree(mut document: Document, other: Option<&Document>, random: &mut Ra
 
 fn edit(document: &mut Document, other: Option<&Document>, random: &mut Random) {
     let all: Vec<NodeId> = document.descendants(document.root()).collect();
-    let (Some(&id), Some(&place)) = (random.one(&all), random.one(&all)) else { return };
+    let (Some(&id), Some(&place)) = (random.pick(&all), random.pick(&all)) else { return };
     let names: Vec<String> = document.attributes(id).map(|(name, _)| name.to_owned()).collect();
-    let name = random.one(&names).map(String::as_str);
+    let name = random.pick(&names).map(String::as_str);
     match (random.below(14), name) {
         (0, Some(name)) => {
             document.remove_attribute(id, name);
@@ -122,7 +122,7 @@ fn borrow_value(document: &mut Document, all: &[NodeId], id: NodeId, name: &str,
         .filter(|(other, _)| any || *other == name || (is_reference(name) && *other == "id"))
         .map(|(_, value)| value.to_owned())
         .collect();
-    if let Some(value) = random.one(&values) {
+    if let Some(value) = random.pick(&values) {
         document.set_attribute(id, name, value);
     }
 }
@@ -135,7 +135,7 @@ fn is_reference(name: &str) -> bool {
 fn graft(document: &mut Document, other: Option<&Document>, place: NodeId, random: &mut Random) {
     let Some(other) = other else { return };
     let parts: Vec<NodeId> = other.descendants(other.root()).collect();
-    let Some(part) = random.one(&parts).filter(|part| other.subtree(**part).count() < 200) else { return };
+    let Some(part) = random.pick(&parts).filter(|part| other.subtree(**part).count() < 200) else { return };
     document.import(place, None, other, *part);
 }
 
@@ -203,21 +203,21 @@ const OPTIONS: [(&str, &[&str]); 40] = [
 
 /// Sets an option where one of its kind is, in a valid way more often than not.
 fn configure(document: &mut Document, all: &[NodeId], random: &mut Random) {
-    let Some((name, values)) = random.one(&OPTIONS) else { return };
-    let value = random.one(values).copied().unwrap_or_default();
+    let Some((name, values)) = random.pick(&OPTIONS) else { return };
+    let value = random.pick(values).copied().unwrap_or_default();
     let hosts: Vec<NodeId> = (all.iter().copied())
         .filter(|id| {
             let kind = document.name(*id);
             ["cluster_property_set", "meta_attributes", "instance_attributes"].contains(&kind)
         })
         .collect();
-    let host = match random.one(&hosts) {
+    let host = match random.pick(&hosts) {
         Some(host) if random.below(3) > 0 => *host,
         _ => {
             let owners = ["primitive", "clone", "group", "master", "node", "bundle"];
             let owners: Vec<NodeId> =
                 all.iter().copied().filter(|id| owners.contains(&document.name(*id))).collect();
-            let Some(&owner) = random.one(&owners) else { return };
+            let Some(&owner) = random.pick(&owners) else { return };
             let kind = if document.name(owner) == "node" { "instance_attributes" } else { "meta_attributes" };
             let block = document.insert_element(owner, 0, kind);
             document.set_attribute(block, "id", &format!("made-{}", random.below(1 << 30)));
@@ -284,7 +284,7 @@ fn mutate_bytes(mut input: Vec<u8>, parents: &[Vec<u8>], random: &mut Random) ->
                 input.splice(target..target, piece);
             }
             4 => {
-                let other = random.one(parents).cloned().unwrap_or_default();
+                let other = random.pick(parents).cloned().unwrap_or_default();
                 let from = random.below(other.len() + 1);
                 input.truncate(at);
                 input.extend_from_slice(&other[from..]);

@@ -3,7 +3,7 @@
 
 use std::fmt::Write;
 
-use crate::random::Random;
+use random::Random;
 
 /// Scores at and beside bounds, and such whose products are.
 const SCORES: &[&str] = &[
@@ -62,7 +62,7 @@ pub fn cluster(random: &mut Random) -> String {
 }
 
 fn score<'s>(random: &mut Random) -> &'s str {
-    random.one(SCORES).copied().unwrap_or("0")
+    random.pick(SCORES).copied().unwrap_or("0")
 }
 
 fn primitive(id: &str, meta: &str) -> String {
@@ -110,7 +110,7 @@ fn constraint(random: &mut Random, number: usize, count: usize, nodes: usize, ou
             1 + random.below(nodes)
         ),
         2 | 3 => {
-            let kind = random.one(&["Mandatory", "Optional", "Serialize"]).unwrap_or(&"Mandatory");
+            let kind = random.pick(&["Mandatory", "Optional", "Serialize"]).unwrap_or(&"Mandatory");
             write!(out, "<rsc_order id='o{number}' first='r{one}' then='r{other}' kind='{kind}'/>")
         }
         4 => {

@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 use crate::cpu::Stopwatch;
 use crate::memory;
 use crate::mutate::mutate;
-use crate::random::Random;
 use crate::target::{Features, Target};
+use random::Random;
 
 /// What one input may take.
 #[derive(Clone, Copy, Debug)]

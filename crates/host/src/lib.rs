@@ -32,6 +32,7 @@ mod secret;
 pub mod secrets;
 pub mod self_fencing;
 pub mod service;
+pub mod sites;
 mod tls;
 mod units;
 pub mod wire;

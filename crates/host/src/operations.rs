@@ -42,6 +42,14 @@ pub fn perform(places: &Places, request: Request) -> Reply {
         Request::PutBooth(booth) => Ok(booth.write(places).map(|()| Answer::Done)?),
         Request::FetchSecrets => Ok(Answer::Secrets(secrets::read(places)?)),
         Request::PutSecrets(all) => Ok(secrets::write(places, &all).map(|()| Answer::Done)?),
+        Request::RemoveSecrets { resource, names } => {
+            Ok(secrets::remove(places, &resource, &names).map(|()| Answer::Done)?)
+        }
+        Request::PutSites(sites) => Ok(crate::sites::write(places, sites.as_ref()).map(|()| Answer::Done)?),
+        Request::Status { full, hide_inactive } => {
+            let options = [full.then_some("--full"), hide_inactive.then_some("--hide-inactive")];
+            said(itself(&["pcs", "status"]).args(options.into_iter().flatten())).map(Answer::Note)
+        }
         Request::Certificate(job) => Ok(Answer::Content(qdevice::perform(places, job)?)),
         Request::Report { from, to, masks, with_logs } => report(places, &from, &to, &masks, with_logs),
         Request::OpenPorts => Ok(firewall::open().map_or(Answer::Done, Answer::Note)),

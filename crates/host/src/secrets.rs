@@ -25,10 +25,7 @@ pub fn read(places: &Places) -> io::Result<Secrets> {
 
 /// Adds or replaces these; others stay.
 pub fn write(places: &Places, secrets: &Secrets) -> io::Result<()> {
-    let mut names = secrets.keys().chain(secrets.values().flat_map(BTreeMap::keys));
-    if let Some(name) = names.find(|name| !is_name(name)) {
-        return Err(io::Error::other(format!("{name:?} is not the name of a resource or parameter")));
-    }
+    check(secrets.keys().chain(secrets.values().flat_map(BTreeMap::keys)).map(String::as_str))?;
     for (resource, parameters) in secrets {
         let folder = places.secrets().join(resource);
         fs::DirBuilder::new().recursive(true).mode(0o700).create(&folder)?;
@@ -37,6 +34,18 @@ pub fn write(places: &Places, secrets: &Secrets) -> io::Result<()> {
         }
     }
     Ok(())
+}
+
+pub fn remove(places: &Places, resource: &str, names: &[String]) -> io::Result<()> {
+    check(names.iter().map(String::as_str).chain([resource]))?;
+    names.iter().try_for_each(|name| files::remove(&places.secrets().join(resource).join(name)))
+}
+
+fn check<'n>(mut names: impl Iterator<Item = &'n str>) -> io::Result<()> {
+    match names.find(|name| !is_name(name)) {
+        Some(name) => Err(io::Error::other(format!("{name:?} is not the name of a resource or parameter"))),
+        None => Ok(()),
+    }
 }
 
 fn is_name(name: &str) -> bool {
@@ -67,6 +76,7 @@ mod tests {
         };
         write(&places, &one("db", "password")).unwrap();
         assert!(write(&places, &one("..", "a")).is_err() && write(&places, &one("db", "a/b")).is_err());
+        assert!(remove(&places, "db", &["../db/password".to_owned()]).is_err());
         assert_eq!(read(&places).unwrap(), one("db", "password"));
     }
 }

@@ -72,6 +72,17 @@ pub enum Request {
     PutBooth(Booth),
     FetchSecrets,
     PutSecrets(Secrets),
+    RemoveSecrets {
+        resource: String,
+        names: Vec<String>,
+    },
+    /// Store the sites of `pcs dr`, or forget them.
+    PutSites(Option<crate::sites::Sites>),
+    /// What `pcs status` prints there.
+    Status {
+        full: bool,
+        hide_inactive: bool,
+    },
     /// One step of giving the cluster a certificate for its quorum device.
     Certificate(CertificateJob),
     /// This host's part of a support bundle, as a compressed archive.
@@ -286,6 +297,10 @@ impl fmt::Display for Request {
             Request::Run(Job::StartRemote) => "enable and start the remote daemon",
             Request::Run(Job::StopRemote) => "stop and disable the remote daemon, and remove its key",
             Request::FetchSecrets => "read the secret parameters",
+            Request::RemoveSecrets { .. } => "remove a secret parameter",
+            Request::PutSites(Some(_)) => "write the disaster-recovery configuration",
+            Request::PutSites(None) => "remove the disaster-recovery configuration",
+            Request::Status { .. } => "show the cluster's status",
             Request::PutSecrets(_) => "write the secret parameters",
             Request::Certificate(CertificateJob::Remove) => "remove the quorum device's certificate",
             Request::Certificate(_) => "set up the quorum device's certificate",

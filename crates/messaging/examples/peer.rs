@@ -113,12 +113,6 @@ fn rubbish(engine: &dyn Engine, kept: &[Vec<u8>]) -> Result<(), String> {
 
 /// Bytes without meaning, the same for the same seed.
 fn noise(seed: u64) -> Vec<u8> {
-    let mut state = seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1;
-    let next = |_| {
-        state ^= state << 13;
-        state ^= state >> 7;
-        state ^= state << 17;
-        state.to_le_bytes()[3]
-    };
-    (0..200).map(next).collect()
+    let mut random = random::Random::new(seed);
+    (0..200).map(|_| random.draw() as u8).collect()
 }

@@ -137,7 +137,7 @@ fn dispatch(options: &Options, words: &[String]) -> Result<ExitCode> {
         "booth" => context.booth(rest),
         "qdevice" => qdevice::run(options, &strs(rest)),
         "client" => hosts::client(options, &strs(rest)),
-        "dr" => hosts::recovery(&strs(rest)),
+        "dr" => hosts::recovery::run(options, &strs(rest)),
         _ => Err(Failure::words()),
     }
 }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use cluster::{Message, NodeId, View, ViewId};
 
-use crate::random::Random;
+use random::Random;
 
 /// What a node gets from the bus.
 #[derive(Clone, Debug, PartialEq)]

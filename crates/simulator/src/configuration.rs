@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use crate::demo;
 use crate::faults::Edition;
 use crate::invariants::{Order, Watch};
-use crate::random::Random;
+use random::Random;
 
 /// A service that needs a ticket.
 pub const TICKETED: &str = "lease";

@@ -13,7 +13,6 @@ pub mod demo;
 pub mod faults;
 pub mod invariants;
 pub mod next_release;
-pub mod random;
 pub mod rehearsal;
 pub mod remote;
 pub mod sabotage;

@@ -35,6 +35,7 @@ pub struct Arguments {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Answer browsers of other machines, over TLS; members of group haclient sign in (systole-console.service runs this)
+    #[command(after_help = "Example:\n  systole console serve --certificate node1.pem --key node1.key")]
     Serve {
         /// Address to listen on
         #[arg(long, default_value = "::")]
@@ -52,6 +53,7 @@ enum Command {
         hsts: bool,
     },
     /// Print the SHA-256 fingerprint of the certificate that the console has made, to compare with what a browser shows
+    #[command(after_help = "Example:\n  systole console fingerprint")]
     Fingerprint,
 }
 

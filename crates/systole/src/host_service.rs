@@ -26,18 +26,21 @@ pub struct Arguments {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Answer other hosts (systole-host.service runs this)
+    #[command(after_help = "Example:\n  systole host serve --port 2225")]
     Serve {
         /// TCP port
         #[arg(long, default_value_t = PORT)]
         port: u16,
     },
     /// Print an invitation: one further host joins with it, once
+    #[command(after_help = "Example:\n  systole host invite --for 10m")]
     Invite {
         /// How long it is valid: 90s, 10m, 1h, 1d
         #[arg(long = "for", default_value = "1h", value_parser = span)]
         lifetime: i64,
     },
     /// Show the known hosts
+    #[command(after_help = "Example:\n  systole host status")]
     Status,
     /// Send this host's corosync.conf, keys and secret parameters to nodes that have missed a change
     #[command(after_help = "Example:\n  systole host sync --dry-run")]
@@ -50,6 +53,7 @@ enum Command {
         dry_run: bool,
     },
     /// No longer trust a host
+    #[command(after_help = "Example:\n  systole host forget node3")]
     Forget { host: String },
 }
 

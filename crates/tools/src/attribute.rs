@@ -370,12 +370,7 @@ fn show(pair: &Pair, subject: &Subject, out: &mut Output) {
 
 /// A value on a line with others: markup characters as in XML (rule 5a.6.3).
 fn escaped(value: &str) -> String {
-    value
-        .replace('&', "&amp;")
-        .replace('<', "&lt;")
-        .replace('>', "&gt;")
-        .replace('"', "&quot;")
-        .replace('\n', "\\n")
+    xml::escape_text(value).replace('"', "&quot;").replace('\n', "\\n")
 }
 
 fn tell_matches(pairs: &[Pair], subject: &Subject, out: &mut Output) {

@@ -1,4 +1,4 @@
-# Functions of figures.test.
+# Functions of figures.txt.
 : "${REMOTES:=200}"
 
 start_many() {
@@ -31,7 +31,7 @@ configure_many() {
   configure "$(statements)" >/tmp/said 2>&1 || { cat /tmp/said; return 1; }
   begun=$(date +%s)
   until [ "$(grep -c ' start far' "$ROOM/record")" -ge $((REMOTES * 10)) ]; do sleep 1; done
-  echo "  $REMOTES remote nodes and $((REMOTES * 10)) services started in $(($(date +%s) - begun)) s"
+  echo "figure: $REMOTES remote nodes and $((REMOTES * 10)) services started in $(($(date +%s) - begun)) s"
   until crmadmin -S "$(crmadmin -Dq)" | grep -q S_IDLE; do sleep 2; done
 }
 
@@ -47,12 +47,12 @@ at_rest() {
   sleep 60
   percent=$(awk "BEGIN { printf \"%.2f\", ($(ticks) - $before) / 60 }")
   memory="$(mebibytes status VmRSS) MiB resident ($(mebibytes smaps_rollup Pss) proportional), peak $(mebibytes status VmHWM) MiB"
-  echo "  $(hostname) (DC: $(crmadmin -Dq)): $(ss -Htn state established | wc -l) connections, $percent % of a core, $memory"
+  echo "figure: $(hostname) (DC: $(crmadmin -Dq)): $(ss -Htn state established | wc -l) connections, $percent % of a core, $memory"
 }
 
 recovery() {
   stamp=$(grep -m 1 -E 'connection to node5 was lost|Result of monitor operation for node5.*(Timed|Error)' "$LOG" | sed 's/^\([^.]*\.[0-9]*Z*\).*/\1/')
   awk -v lost="$(date -d "$stamp" +%s%3N)" '!at[$3] { at[$3] = $1 } END {
-    printf "  declared lost after %d ms; from then, fenced after %d ms and running elsewhere after %d ms\n",
+    printf "figure: declared lost after %d ms; from then, fenced after %d ms and running elsewhere after %d ms\n",
       lost - at["cut"], at["fence"] - lost, at["start"] - lost }' "$ROOM/record"
 }

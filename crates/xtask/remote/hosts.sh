@@ -111,6 +111,16 @@ issue_certificates() (
   done
 )
 
+revoke_certificate() (
+  cd "$ROOM"
+  printf '%s\n' '[ca]' default_ca=own '[own]' database=index crlnumber=number default_md=sha256 default_crl_days=1 >ca.conf
+  : >index
+  echo 01 >number
+  authority() { openssl ca -config ca.conf -cert right-ca.pem -keyfile right-ca.key "$@"; }
+  authority -revoke right.pem
+  authority -gencrl -out revoked.pem
+)
+
 # use_certificate right|wrong: it trusts only the right authority
 use_certificate() {
   for part in pem key; do install -m 644 "$ROOM/$1.$part" "/run/own.$part"; done

@@ -7,7 +7,8 @@ use crate::report::Report;
 
 /// Crates that decide: no IO, no clock, no randomness, no async. Clippy forbids the effects; these are the dependencies that
 /// each may have. `scheduler` sees typed values, so it has no `xml`.
-const PURE: [(&str, &[&str]); 11] = [
+const PURE: [(&str, &[&str]); 12] = [
+    ("random", &[]),
     ("api", &["serde", "utoipa"]),
     ("xml", &["uppsala"]),
     ("cib", &["api", "xml", "md-5", "strsim", "thiserror", "serde", "regex-lite", "indexmap", "rustc-hash"]),
@@ -16,7 +17,7 @@ const PURE: [(&str, &[&str]); 11] = [
         "scheduler",
         &["cib", "transition", "smallvec", "fixedbitset", "rustc-hash", "indexmap", "regex-lite", "md-5"],
     ),
-    ("cluster", &["xml", "cib", "transition", "scheduler", "md-5", "serde", "serde_json"]),
+    ("cluster", &["xml", "cib", "transition", "scheduler", "random", "md-5", "serde", "serde_json"]),
     (
         "view",
         &["xml", "cib", "scheduler", "transition", "cluster", "serde", "serde_json", "indexmap", "strsim"],
@@ -24,7 +25,7 @@ const PURE: [(&str, &[&str]); 11] = [
     ("change", &["xml", "cib"]),
     ("language", &["xml", "cib", "saphyr-parser"]),
     ("wizards", &["change"]),
-    ("simulator", &["xml", "cib", "cluster", "language", "transition", "serde_json"]),
+    ("simulator", &["xml", "cib", "cluster", "language", "random", "transition", "serde_json"]),
 ];
 
 /// Crates that must not depend on others, which would compile: dialects are each complete in themselves, and a

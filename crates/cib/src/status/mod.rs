@@ -115,8 +115,6 @@ pub struct ResourceHistory {
     pub shutdown_lock: Option<Timestamp>,
     /// A stop is under way there: whoever plans has to reckon with the resource until that has ended. No document says so.
     pub is_stopping: bool,
-    /// A start is under way there: what comes after its group or clone waits for it too.
-    pub is_starting: bool,
     /// Other XML attributes in document order.
     pub other_attributes: Vec<(Text, Text)>,
     /// `lrm_rsc_op` elements in document order.

@@ -65,7 +65,6 @@ impl<'a> Reader<'a> {
             container: None,
             shutdown_lock: None,
             is_stopping: false,
-            is_starting: false,
             other_attributes: Vec::new(),
             entries: self.history_entries(element),
             line: element.line(),
@@ -204,7 +203,7 @@ mod tests {
 
     fn status(text: &str) -> Status {
         let document = xml::Document::parse(text).expect("well-formed");
-        Reader::new(document.root_element()).status(document.root_element())
+        Reader::new(document.root_element()).status(document.root_element(), &|_| true)
     }
 
     #[test]

@@ -4,7 +4,7 @@
 //! It decides nothing about resources: it carries out orders and reports what became of them.
 
 mod deadlines;
-mod order;
+mod job;
 mod slot;
 use serde::{Deserialize, Serialize};
 
@@ -25,7 +25,7 @@ use crate::request::RunningOperation;
 use crate::started::Started;
 use crate::time::Now;
 use deadlines::Deadlines;
-pub use order::{Finished, Order};
+pub use job::{Finished, Job};
 use slot::{Queued, Recurring, Running, Slot, What};
 
 /// How old an agent's metadata may be when a start is about to use them, in milliseconds.
@@ -47,7 +47,7 @@ pub struct Executor {
     metadata: BTreeMap<AgentName, Metadata>,
     fetching: BTreeMap<OperationId, AgentName>,
     /// Results that wait for their agent's metadata.
-    held: Vec<(Arc<Order>, OperationResult, i64)>,
+    held: Vec<(Arc<Job>, OperationResult, i64)>,
     /// Fence devices that were started here: their probes find them. Whatever carries out fencing dies with this
     /// memory, so that what comes after it finds them not running and has them started again (rule 4.8.8).
     devices: BTreeMap<String, bool>,
@@ -154,7 +154,7 @@ impl Executor {
     /// resources beside each other (rule 4.10.1). A change of the resource's state ends its recurring operations
     /// first (rule 4.10.5); a recurring operation that is known goes on under the new order (rule 4.10.4). Returns
     /// what needed no agent.
-    pub fn order(&mut self, order: Order, now: Now, out: &mut Outbox) -> Vec<Finished> {
+    pub fn order(&mut self, order: Job, now: Now, out: &mut Outbox) -> Vec<Finished> {
         let order = Arc::new(order);
         let resource = order.resource.clone();
         let mut finished = Vec::new();
@@ -188,7 +188,7 @@ impl Executor {
     /// The answer to an order that this node does not carry out: it leaves no trace, and the DC plans anew
     /// (rule 4.10.9).
     #[must_use]
-    pub fn refuse(&self, order: Order, reason: &str, now: Now) -> Finished {
+    pub fn refuse(&self, order: Job, reason: &str, now: Now) -> Finished {
         let result = OperationResult::plain(OperationId(0), ExecutionStatus::Refused, 1, reason);
         let entry = self.entry(&order, &result, -1, now.epoch());
         Finished { order: Arc::new(order), entry, repeated: false }
@@ -228,7 +228,7 @@ impl Executor {
     fn end(&mut self, resource: &str, which: impl Fn(&str) -> bool, out: &mut Outbox) -> Vec<Finished> {
         let slot = self.resources.get_mut(resource);
         let mut ended = slot.map(|slot| slot.end_recurring(&which, out)).unwrap_or_default();
-        let of_these = |order: &Order| order.resource == resource && order.interval > 0 && which(&order.key);
+        let of_these = |order: &Job| order.resource == resource && order.interval > 0 && which(&order.key);
         for (order, ..) in self.held.extract_if(.., |(order, ..)| of_these(order)) {
             ended.push(order);
         }
@@ -237,9 +237,9 @@ impl Executor {
     }
 
     /// Results of recurring operations that were ended before they had any.
-    fn cancelled(&self, orders: Vec<Arc<Order>>) -> Vec<Finished> {
+    fn cancelled(&self, orders: Vec<Arc<Job>>) -> Vec<Finished> {
         let result = OperationResult::plain(OperationId(0), ExecutionStatus::Cancelled, 0, "");
-        let finished = |order: Arc<Order>| {
+        let finished = |order: Arc<Job>| {
             let entry = self.entry(&order, &result, -1, 0);
             Finished { order, entry, repeated: false }
         };
@@ -268,8 +268,8 @@ impl Executor {
             What::Leftover { .. } => Vec::new(),
             What::Repeat(_, again) if running.cancelled => self.cancelled(again.into_iter().collect()),
             What::Repeat(key, _) => self.repeated(&resource, &key, &result, now),
-            What::Order(order) if running.cancelled && order.interval > 0 => self.cancelled(vec![order]),
-            What::Order(order) => self.conclude(order, result, running.since_epoch, now),
+            What::Job(order) if running.cancelled && order.interval > 0 => self.cancelled(vec![order]),
+            What::Job(order) => self.conclude(order, result, running.since_epoch, now),
         };
         finished.append(&mut self.advance(&resource, now, out));
         finished
@@ -285,7 +285,7 @@ impl Executor {
         let (ready, held) =
             std::mem::take(&mut self.held).into_iter().partition(|(order, _, _)| order.agent == agent);
         self.held = held;
-        let ready: Vec<(Arc<Order>, OperationResult, i64)> = ready;
+        let ready: Vec<(Arc<Job>, OperationResult, i64)> = ready;
         ready.into_iter().map(|(order, result, at)| self.finish(order, &result, at, now)).collect()
     }
 
@@ -399,7 +399,7 @@ impl Executor {
         if running.cancelled {
             self.release_device(resource);
             let orders = match running.what {
-                What::Order(order) => vec![order],
+                What::Job(order) => vec![order],
                 What::Repeat(_, again) => again.into_iter().collect(),
                 What::Leftover { .. } => Vec::new(),
             };
@@ -432,7 +432,7 @@ impl Executor {
         let running = |(resource, slot): (&String, &Slot)| {
             let running = slot.running.as_ref()?;
             let (action, interval) = match &running.what {
-                What::Order(order) => (order.operation.clone(), order.interval),
+                What::Job(order) => (order.operation.clone(), order.interval),
                 What::Repeat(key, _) => slot
                     .recurring
                     .get(key)
@@ -479,7 +479,7 @@ impl Executor {
                 if let Some(result) = self.without_agent(&order) {
                     finished.append(&mut self.conclude(order, result, now.epoch(), now));
                 } else {
-                    self.start(resource, What::Order(order), since, now, out);
+                    self.start(resource, What::Job(order), since, now, out);
                 }
             } else if let Some(key) = slot.due_key(now.monotonic).cloned() {
                 let due = slot.recurring.get(&key).and_then(|one| one.due).unwrap_or(now.monotonic);
@@ -494,7 +494,7 @@ impl Executor {
     }
 
     /// Results of fence devices that need no agent: probe and stop (rule 4.8.6).
-    fn without_agent(&mut self, order: &Order) -> Option<OperationResult> {
+    fn without_agent(&mut self, order: &Job) -> Option<OperationResult> {
         if !order.is_fencing() {
             return None;
         }
@@ -518,7 +518,7 @@ impl Executor {
     /// `since`: when its turn could have come.
     fn start(&mut self, resource: &str, what: What, since: u64, now: Now, out: &mut Outbox) {
         let order = match &what {
-            What::Order(order) => order.clone(),
+            What::Job(order) => order.clone(),
             What::Repeat(key, _) => {
                 let slot = self.resources.get_mut(resource);
                 let Some(recurring) = slot.and_then(|slot| slot.recurring.get_mut(key)) else { return };
@@ -553,7 +553,7 @@ impl Executor {
         out.push(self.run(id, &order));
     }
 
-    fn run(&self, id: OperationId, order: &Order) -> Output {
+    fn run(&self, id: OperationId, order: &Job) -> Output {
         if order.is_fencing() {
             return device_monitor(id, order, device_timeout(order));
         }
@@ -572,7 +572,7 @@ impl Executor {
     }
 
     /// The action the agent knows for a reload (rule 4.3.10); others unchanged.
-    fn agent_action(&self, order: &Order) -> String {
+    fn agent_action(&self, order: &Job) -> String {
         let known = match order.operation.as_str() {
             "reload" | "reload-agent" => self.agent_metadata(&order.agent).and_then(reload_action),
             _ => None,
@@ -583,7 +583,7 @@ impl Executor {
     /// The end of an ordered run: remembers recurring ones, waits for metadata if they are on their way.
     fn conclude(
         &mut self,
-        order: Arc<Order>,
+        order: Arc<Job>,
         result: OperationResult,
         started: i64,
         now: Now,
@@ -600,7 +600,7 @@ impl Executor {
         vec![self.finish(order, &result, started, now)]
     }
 
-    fn finish(&mut self, order: Arc<Order>, result: &OperationResult, started: i64, now: Now) -> Finished {
+    fn finish(&mut self, order: Arc<Job>, result: &OperationResult, started: i64, now: Now) -> Finished {
         let call = self.next_call;
         self.next_call += 1;
         if order.interval > 0 {
@@ -616,10 +616,10 @@ impl Executor {
     }
 
     /// The place for a recurring operation, unless something that ends it waits already.
-    fn keep(&mut self, order: &Order) -> Option<&mut Slot> {
+    fn keep(&mut self, order: &Job) -> Option<&mut Slot> {
         let slot = self.resources.entry(order.resource.clone()).or_default();
         let ended = slot.queue.iter().any(|queued| queued.order.changes_state())
-            || matches!(&slot.running, Some(Running { what: What::Order(running), .. }) if running.changes_state());
+            || matches!(&slot.running, Some(Running { what: What::Job(running), .. }) if running.changes_state());
         (!ended).then_some(slot)
     }
 
@@ -650,7 +650,7 @@ impl Executor {
         call
     }
 
-    fn entry(&self, order: &Order, result: &OperationResult, call: i64, at: i64) -> Entry {
+    fn entry(&self, order: &Job, result: &OperationResult, call: i64, at: i64) -> Entry {
         let failed_reload = !succeeded(result);
         let operation = match order.operation.as_str() {
             "reload" | "reload-agent" if failed_reload => "monitor",
@@ -688,14 +688,14 @@ impl Executor {
         entry
     }
 
-    fn digests(&self, order: &Order) -> Digests {
+    fn digests(&self, order: &Job) -> Digests {
         let metadata = if order.operation == "stop" { None } else { self.agent_metadata(&order.agent) };
         digests(&order.parameters, order.interval, metadata)
     }
 }
 
 /// The monitor that a fence device's start and monitor are (rule 4.8.6). `timeout`: in milliseconds.
-fn device_monitor(id: OperationId, order: &Order, timeout: u64) -> Output {
+fn device_monitor(id: OperationId, order: &Job, timeout: u64) -> Output {
     let word = fencing::device::word(&order.parameters, "monitor");
     Output::Fence(FenceRun {
         id,
@@ -709,7 +709,7 @@ fn device_monitor(id: OperationId, order: &Order, timeout: u64) -> Output {
 }
 
 /// Milliseconds for all attempts of a fence device's monitor (rule 4.8.1); of other operations their own limit.
-fn device_timeout(order: &Order) -> u64 {
+fn device_timeout(order: &Job) -> u64 {
     let own = order.parameters.get("pcmk_monitor_timeout").filter(|_| order.is_fencing());
     own.and_then(|text| cib::value::parse_interval(text)).unwrap_or(order.timeout)
 }
@@ -735,7 +735,7 @@ fn essence(result: &OperationResult) -> (ExecutionStatus, i32) {
 
 /// Immediate "pending" result for a recurring operation whose first run is far off, so that the DC does not wait
 /// (rule 4.10.8).
-fn postponed(order: Arc<Order>, now: Now) -> Vec<Finished> {
+fn postponed(order: Arc<Job>, now: Now) -> Vec<Finished> {
     if !order.is_postponed() {
         return Vec::new();
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::order::Order;
+use super::job::Job;
 use crate::fencing;
 use crate::interface::{Outbox, Output};
 use crate::operation::{ExecutionStatus, OperationId};
@@ -20,7 +20,7 @@ pub(super) struct Slot {
 /// An order that waits for its turn.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Queued {
-    pub(super) order: Arc<Order>,
+    pub(super) order: Arc<Job>,
     /// When it came.
     pub(super) since: u64,
     /// It waits until then, and so does all that came after it (rule 4.10.2).
@@ -48,9 +48,9 @@ pub(super) struct Running {
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum What {
-    Order(Arc<Order>),
+    Job(Arc<Job>),
     /// A recurring operation that was due, with the order that asked for it again meanwhile.
-    Repeat(String, Option<Arc<Order>>),
+    Repeat(String, Option<Arc<Job>>),
     /// From an earlier run of the daemon, until the moment given.
     Leftover {
         action: String,
@@ -60,7 +60,7 @@ pub(super) enum What {
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Recurring {
-    pub(super) order: Arc<Order>,
+    pub(super) order: Arc<Job>,
     /// When the next run is due; none while it runs.
     pub(super) due: Option<u64>,
     /// What was told last; nothing if the next result is to be told whatever it is.
@@ -70,11 +70,7 @@ pub(super) struct Recurring {
 impl Slot {
     /// Ends recurring operations with such keys: forgets them, and kills their run if there is one (rule 4.10.6).
     /// Returns the orders of those that still waited for their first run.
-    pub(super) fn end_recurring(
-        &mut self,
-        which: impl Fn(&str) -> bool,
-        out: &mut Outbox,
-    ) -> Vec<Arc<Order>> {
+    pub(super) fn end_recurring(&mut self, which: impl Fn(&str) -> bool, out: &mut Outbox) -> Vec<Arc<Job>> {
         self.recurring.retain(|key, _| !which(key));
         let (dropped, kept): (VecDeque<Queued>, VecDeque<Queued>) = std::mem::take(&mut self.queue)
             .into_iter()
@@ -96,7 +92,7 @@ impl Slot {
 
     /// Lets a recurring operation that waits or runs already go on under an order that asks for just the same
     /// (rule 4.10.4). False if there is none.
-    pub(super) fn adopt(&mut self, order: &Arc<Order>) -> bool {
+    pub(super) fn adopt(&mut self, order: &Arc<Job>) -> bool {
         if let Some(queued) = self.queue.iter_mut().find(|queued| queued.order.asks_the_same(order)) {
             queued.order = order.clone();
             return true;
@@ -111,7 +107,7 @@ impl Slot {
         }
         let Some(running) = self.running.as_mut().filter(|running| !running.cancelled) else { return false };
         match &mut running.what {
-            What::Order(known) if known.asks_the_same(order) => *known = order.clone(),
+            What::Job(known) if known.asks_the_same(order) => *known = order.clone(),
             What::Repeat(key, again) => {
                 let known = self.recurring.get_mut(key).filter(|one| one.order.asks_the_same(order));
                 let Some(known) = known else { return false };
@@ -169,9 +165,9 @@ impl Slot {
 
 impl Running {
     /// What it was ordered to do.
-    pub(super) fn order(&self, slot: &Slot) -> Option<Arc<Order>> {
+    pub(super) fn order(&self, slot: &Slot) -> Option<Arc<Job>> {
         match &self.what {
-            What::Order(order) => Some(order.clone()),
+            What::Job(order) => Some(order.clone()),
             What::Repeat(key, _) => slot.recurring.get(key).map(|one| one.order.clone()),
             What::Leftover { .. } => None,
         }
@@ -181,7 +177,7 @@ impl Running {
     fn recurs(&self, which: impl Fn(&str) -> bool) -> bool {
         match &self.what {
             What::Repeat(key, _) => which(key),
-            What::Order(order) => order.interval > 0 && which(&order.key),
+            What::Job(order) => order.interval > 0 && which(&order.key),
             What::Leftover { .. } => false,
         }
     }

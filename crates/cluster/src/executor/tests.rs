@@ -1,7 +1,7 @@
 use super::*;
 
-fn order(operation: &str, interval: u64) -> Order {
-    Order {
+fn order(operation: &str, interval: u64) -> Job {
+    Job {
         resource: "web".to_owned(),
         agent: AgentName { class: "lsb".to_owned(), provider: None, agent_type: "web".to_owned() },
         operation: operation.to_owned(),
@@ -48,7 +48,7 @@ fn rule_4_10_1_resources_do_not_wait_for_each_other() {
     let mut out = Vec::new();
     for number in 0..50 {
         let resource = format!("r{number}");
-        executor.order(Order { resource, ..order("start", 0) }, at(0), &mut out);
+        executor.order(Job { resource, ..order("start", 0) }, at(0), &mut out);
     }
     assert_eq!(runs(&mut out).len(), 50);
 }
@@ -57,7 +57,7 @@ fn rule_4_10_1_resources_do_not_wait_for_each_other() {
 fn rule_4_10_2_a_delay_holds_back_what_came_later() {
     let mut executor = Executor::new("node1", Vec::new());
     let mut out = Vec::new();
-    let delayed = Order { start_delay: 3000, ..order("monitor", 10_000) };
+    let delayed = Job { start_delay: 3000, ..order("monitor", 10_000) };
     executor.order(delayed, at(0), &mut out);
     executor.order(order("notify", 0), at(1000), &mut out);
     assert!(runs(&mut out).is_empty());
@@ -100,7 +100,7 @@ fn rule_4_10_3_another_reason_alone_is_no_news() {
 
 #[test]
 fn rule_4_10_4_what_recurs_already_goes_on_under_the_new_order() {
-    let again = |key: &str| Order { transition_key: key.to_owned(), ..order("monitor", 10_000) };
+    let again = |key: &str| Job { transition_key: key.to_owned(), ..order("monitor", 10_000) };
     let mut executor = Executor::new("node1", Vec::new());
     let mut out = Vec::new();
     executor.order(again("1"), at(0), &mut out);
@@ -142,7 +142,7 @@ fn rule_4_10_5_a_change_of_state_ends_what_recurs_wherever_it_is() {
     let mut out = Vec::new();
     executor.order(order("start", 0), at(0), &mut out);
     executor.order(order("monitor", 10_000), at(0), &mut out);
-    executor.order(Order { start_delay: 60_000, ..order("monitor", 20_000) }, at(0), &mut out);
+    executor.order(Job { start_delay: 60_000, ..order("monitor", 20_000) }, at(0), &mut out);
     let start = runs(&mut out)[0].0;
     // a probe and a notification end nothing
     for operation in ["monitor", "notify"] {
@@ -192,7 +192,7 @@ fn rule_4_10_6_what_waits_for_metadata_can_be_cancelled() {
     let mut out = Vec::new();
     let agent =
         AgentName { class: "ocf".to_owned(), provider: Some("x".to_owned()), agent_type: "y".to_owned() };
-    executor.order(Order { agent, ..order("monitor", 10_000) }, at(0), &mut out);
+    executor.order(Job { agent, ..order("monitor", 10_000) }, at(0), &mut out);
     let Output::FetchMetadata { id: metadata, .. } = out[0] else { panic!("{out:?}") };
     let run = runs(&mut out)[0].0;
     assert!(executor.done(ended(run, 0), at(1), &mut out).is_empty());
@@ -204,7 +204,7 @@ fn rule_4_10_6_what_waits_for_metadata_can_be_cancelled() {
 
 #[test]
 fn rule_4_10_8_nobody_waits_for_a_first_run_that_lies_far_ahead() {
-    let delayed = |start_delay| Order { start_delay, ..order("monitor", 10_000) };
+    let delayed = |start_delay| Job { start_delay, ..order("monitor", 10_000) };
     let mut executor = Executor::new("node1", Vec::new());
     let mut out = Vec::new();
     assert!(executor.order(delayed(300_000), at(0), &mut out).is_empty());
@@ -271,7 +271,7 @@ fn rule_4_3_10_the_announced_version_decides_how_an_agent_reloads() {
             ..AgentMetadata::default()
         };
         executor.metadata.insert(agent.clone(), Metadata { known: Some(known), at: 0, failures: 0 });
-        executor.order(Order { agent: agent.clone(), ..order("reload-agent", 0) }, at(0), &mut out);
+        executor.order(Job { agent: agent.clone(), ..order("reload-agent", 0) }, at(0), &mut out);
         let (run, action) = runs(&mut out).remove(0);
         asked.push(action);
         executor.done(ended(run, 0), at(1), &mut out);
@@ -375,7 +375,7 @@ fn results_wait_for_the_metadata_their_digests_need() {
     let mut out = Vec::new();
     let agent =
         AgentName { class: "ocf".to_owned(), provider: Some("x".to_owned()), agent_type: "y".to_owned() };
-    let mut start = Order { agent, ..order("start", 0) };
+    let mut start = Job { agent, ..order("start", 0) };
     start.parameters.insert("password".to_owned(), "secret".to_owned());
     executor.order(start, at(0), &mut out);
     let Output::FetchMetadata { id: metadata, .. } = out[0] else { panic!("{out:?}") };
@@ -395,7 +395,7 @@ fn rule_4_3_5_only_the_expected_exit_code_is_a_success_and_notifications_always_
     let mut executor = Executor::new("node1", Vec::new());
     let mut out = Vec::new();
     let mut end = |operation: &str, interval: u64, expected: i32, code: i32| {
-        let order = Order { expected, ..order(operation, interval) };
+        let order = Job { expected, ..order(operation, interval) };
         executor.order(order, at(0), &mut out);
         let run = runs(&mut out)[0].0;
         executor.done(ended(run, code), at(1), &mut out).remove(0).entry
@@ -437,7 +437,7 @@ fn rule_4_10_12_nothing_recurs_after_the_node_has_left() {
 fn rule_4_7_6_a_device_is_asked_again_before_its_monitor_fails() {
     let agent = AgentName { class: "stonith".to_owned(), provider: None, agent_type: "fence_x".to_owned() };
     let with = |operation: &str, interval: u64, retries: &str| {
-        let mut order = Order { agent: agent.clone(), ..order(operation, interval) };
+        let mut order = Job { agent: agent.clone(), ..order(operation, interval) };
         order.parameters.insert("pcmk_monitor_retries".to_owned(), retries.to_owned());
         order
     };
@@ -494,7 +494,7 @@ fn rule_4_7_2_a_device_may_have_another_word_for_its_monitor() {
     let agent = AgentName { class: "stonith".to_owned(), provider: None, agent_type: "fence_x".to_owned() };
     let mut executor = Executor::new("node1", Vec::new());
     let mut out = Vec::new();
-    let mut start = Order { agent, ..order("start", 0) };
+    let mut start = Job { agent, ..order("start", 0) };
     start.parameters.insert("pcmk_monitor_action".to_owned(), "metadata".to_owned());
     executor.order(start, at(0), &mut out);
     let Some(Output::Fence(run)) = out.pop() else { panic!("{out:?}") };

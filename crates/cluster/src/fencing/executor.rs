@@ -22,13 +22,13 @@ const SWITCH_ON: &str = "/on/";
 /// Orders under way on this node.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct FenceExecutor {
-    jobs: Vec<Job>,
+    jobs: Vec<FenceJob>,
     /// Random delays: a small generator, seeded once.
     random: u64,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-struct Job {
+struct FenceJob {
     order: FenceOrder,
     device: Device,
     state: State,
@@ -78,14 +78,14 @@ impl FenceExecutor {
             ));
         };
         let is_split = splits && order.action == "reboot" && device.reboots_by_off_and_on();
-        self.jobs.push(Job { is_split, ..Job::new(order, device.clone(), State::Metadata) });
+        self.jobs.push(FenceJob { is_split, ..FenceJob::new(order, device.clone(), State::Metadata) });
         self.metadata(agents, now, out);
         None
     }
 
     /// The operation is over: what has not begun of it does no harm any more, and what runs is not repeated.
     pub fn forget(&mut self, operation: &str, agents: &mut Executor) {
-        let mut forgotten = |job: &mut Job| {
+        let mut forgotten = |job: &mut FenceJob| {
             job.is_wanted &= job.order.operation != operation;
             !job.is_wanted && !matches!(job.state, State::Running(_))
         };
@@ -99,7 +99,7 @@ impl FenceExecutor {
     /// Nobody wants the operation any more: a device that has not begun does not, which is told; one that runs is not run
     /// again.
     pub fn withdraw(&mut self, operation: &str, reason: &str, agents: &mut Executor) -> Vec<Body> {
-        let mut left = |job: &mut Job| {
+        let mut left = |job: &mut FenceJob| {
             let is_meant = job.order.operation == operation && !job.order.has_begun;
             job.is_wanted &= !is_meant;
             is_meant && !matches!(job.state, State::Running(_))
@@ -130,7 +130,7 @@ impl FenceExecutor {
     }
 
     /// Milliseconds to wait before an off or reboot (rule 4.54.1).
-    fn delay(&mut self, job: &Job) -> u64 {
+    fn delay(&mut self, job: &FenceJob) -> u64 {
         let Some(requested) = job.order.delay.filter(|_| job.order.action != "on") else { return 0 };
         let (base, max) = job.device.delays(&job.order.target);
         // whole seconds
@@ -152,7 +152,7 @@ impl FenceExecutor {
                 let FenceOrder { operation, executor, target, timeout, .. } = &job.order;
                 let on = switch_on(operation, *executor, &device, target, *timeout);
                 // before any `off` that waits for the device
-                self.jobs.insert(0, Job::new(on, job.device, State::Waiting));
+                self.jobs.insert(0, FenceJob::new(on, job.device, State::Waiting));
             }
             return Some(all);
         }
@@ -177,7 +177,7 @@ impl FenceExecutor {
     /// Orders that wait to do what has just been done have succeeded too (rule 4.61.2), unless the target has come
     /// back since.
     fn merge(&mut self, order: &FenceOrder) -> Vec<Body> {
-        let same = |job: &Job| {
+        let same = |job: &FenceJob| {
             matches!(job.state, State::Waiting | State::Delay(_))
                 && (&job.order.device, &job.order.target, &job.order.action)
                     == (&order.device, &order.target, &order.action)
@@ -185,7 +185,7 @@ impl FenceExecutor {
         };
         let (merged, kept) = std::mem::take(&mut self.jobs).into_iter().partition(same);
         self.jobs = kept;
-        let merged: Vec<Job> = merged;
+        let merged: Vec<FenceJob> = merged;
         merged.iter().map(|job| told(&job.order, ExecutionStatus::Done, "")).collect()
     }
 
@@ -210,27 +210,25 @@ impl FenceExecutor {
     /// When [`FenceExecutor::deadline`] has something to do.
     #[must_use]
     pub fn next_deadline(&self) -> Option<u64> {
-        let of = |job: &Job| match job.state {
+        let of = |job: &FenceJob| match job.state {
             State::Delay(until) | State::Pause(until) => Some(until),
             _ => None,
         };
         self.jobs.iter().filter_map(of).min()
     }
 
-    /// A pseudo-random number (splitmix64).
     fn draw(&mut self) -> u64 {
-        self.random = self.random.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut mixed = self.random;
-        mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        mixed ^ (mixed >> 31)
+        let mut random = random::Random::new(self.random);
+        let number = random.draw();
+        self.random = random.state();
+        number
     }
 }
 
-impl Job {
-    fn new(order: FenceOrder, device: Device, state: State) -> Job {
+impl FenceJob {
+    fn new(order: FenceOrder, device: Device, state: State) -> FenceJob {
         let budget = device.timeout(&order.action, order.timeout);
-        Job { order, device, state, until: 0, budget, runs: 0, is_wanted: true, is_split: false }
+        FenceJob { order, device, state, until: 0, budget, runs: 0, is_wanted: true, is_split: false }
     }
 
     /// Delays are over: acts as soon as the device is free.

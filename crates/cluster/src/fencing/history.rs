@@ -165,6 +165,14 @@ impl FenceHistory {
         self.records.iter().filter(waits).cloned().collect()
     }
 
+    /// Operations that ended in one partition while others began to wait for them in another.
+    #[must_use]
+    pub fn ended_with_followers(&self) -> Vec<FenceRecord> {
+        let waiting = self.records.iter().filter(|record| record.state == FenceState::Duplicate);
+        let awaited = waiting.filter_map(|record| self.get(record.merged_into.as_deref()?));
+        awaited.filter(|record| !record.state.is_pending()).cloned().collect()
+    }
+
     /// Failures in a row of a target (rule 4.55.2).
     #[must_use]
     pub fn failures(&self, target: &str) -> u32 {

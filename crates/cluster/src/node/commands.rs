@@ -24,7 +24,7 @@ use crate::alerts::Occasion;
 use crate::attributes::{AttributeChange, Updated};
 use crate::changes::Made;
 use crate::event::{Asker, EventKind, Severity};
-use crate::executor::Order;
+use crate::executor::Job;
 use crate::history::{Entry, InFlight, InFlightKey};
 use crate::interface::{Outbox, Output};
 use crate::join::FEATURE_SET;
@@ -736,7 +736,7 @@ impl Node {
     }
 }
 
-fn in_flight_key(node: &AnyNode, order: &Order) -> InFlightKey {
+fn in_flight_key(node: &AnyNode, order: &Job) -> InFlightKey {
     InFlightKey { node: node.clone(), resource: order.resource.clone(), key: order.key.clone() }
 }
 

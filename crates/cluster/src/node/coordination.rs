@@ -16,6 +16,7 @@ use crate::membership::{AnyNode, NodeId};
 use crate::message::{Body, Forget, ResultMessage};
 use crate::operation::ExecutionStatus;
 use crate::planner::{Planned, in_flight_key, view_for_planner};
+use crate::remote::host::is_connection;
 use crate::replica::Version;
 use crate::request::{AttributeUpdate, TransitionStatus};
 use crate::text::Fragment;
@@ -487,10 +488,17 @@ impl Node {
         // a result that the plan expects changes nothing (rule 4.33.3); what is no longer configured has a history again
         let expected = match resolution {
             Resolution::Awaited => !failed,
-            Resolution::PlannedAround => !failed && self.replica.is_configured(&result.resource),
+            Resolution::PlannedAround => {
+                !failed && self.replica.is_configured(&result.resource) && !is_connection(&result.agent)
+            }
             _ => false,
         };
-        if !expected && result.entry.status != ExecutionStatus::Cancelled {
+        let is_news = match result.entry.status {
+            // with a connection that has moved: nobody else orders it again
+            ExecutionStatus::Cancelled => was_in_flight && matches!(result.node, AnyNode::Remote(_)),
+            _ => !expected,
+        };
+        if is_news {
             self.trigger(&what, None);
         }
     }
@@ -560,17 +568,15 @@ impl Node {
 /// What each action of a plan waits for, by its number.
 type Triggers<'a> = BTreeMap<u32, &'a [Arc<transition::Head>]>;
 
-/// Whether something else on the action's node is restarted, or demoted and promoted, before it: what is starting there
-/// already has to end before that.
+/// Whether something else is restarted, or demoted and promoted, before the action: a start that is under way has
+/// to end before that.
 fn comes_after_restart(triggers: &Triggers<'_>, action: &transition::Action) -> bool {
     let (mut seen, mut next) = (BTreeSet::from([action.id]), vec![action.id]);
     let mut operations = BTreeSet::new();
     while let Some(id) = next.pop() {
         for first in triggers.get(&id).into_iter().copied().flatten().filter(|first| seen.insert(first.id)) {
             next.push(first.id);
-            let is_here =
-                first.node.as_ref().map(|node| &node.id) == action.node.as_ref().map(|node| &node.id);
-            if is_here && !first.is_pseudo() {
+            if !first.is_pseudo() {
                 operations.insert(first.key.to_string());
             }
         }

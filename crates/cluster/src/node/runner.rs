@@ -11,7 +11,7 @@ use super::members::{Member, Members};
 use super::outgoing::BATCH_DELAY;
 use super::remotes::VACATED;
 use super::repeats::Repeats;
-use crate::executor::Order;
+use crate::executor::Job;
 use crate::history::InFlightKey;
 use crate::join::FEATURE_SET;
 use crate::load::{self, Load};
@@ -622,7 +622,7 @@ impl Runner {
         if !is_adopted {
             self.awaited.insert(key, action.id);
             let mut order =
-                Order { awaited: self.walker.is_waited_for(action.id), ..order(action, self.id, around.run) };
+                Job { awaited: self.walker.is_waited_for(action.id), ..order(action, self.id, around.run) };
             if order.operation == "stop" && is_connection(&order.agent) && self.vacates(&order.resource) {
                 order.parameters.insert(VACATED.to_owned(), true.to_string());
             }
@@ -703,12 +703,12 @@ struct Bounds {
 }
 
 /// The order for a planned operation, with the exit code that the plan expects of it (rule 4.3.5).
-pub fn order(action: &Action, transition: u64, incarnation: &str) -> Order {
+pub fn order(action: &Action, transition: u64, incarnation: &str) -> Job {
     let primitive = action.primitive.as_ref();
     let text = |value: Option<&transition::Name>| value.map(ToString::to_string);
     let pairs = action.attributes.iter().chain(&action.numbered);
     let expected = action.expected_status();
-    Order {
+    Job {
         resource: primitive.map(|one| one.id.to_string()).unwrap_or_default(),
         agent: AgentName {
             class: primitive.and_then(|one| text(one.class.as_ref())).unwrap_or_default(),

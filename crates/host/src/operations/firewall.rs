@@ -2,8 +2,8 @@
 
 use std::process::Command;
 
-/// Services of firewalld: the field's own, and the one that comes with the package.
-const SERVICES: [&str; 2] = ["high-availability", "systole-host"];
+/// For firewalld. The host service goes by its port: the package's service file is unknown until a reload, which drops runtime rules.
+const RULES: [&str; 2] = ["--add-service=high-availability", "--add-port=2225/tcp"];
 
 /// For ufw: host service, remote nodes, quorum device, DLM; Corosync.
 const PORTS: [&str; 5] = ["2225/tcp", "3121/tcp", "5403/tcp", "21064/tcp", "5404:5412/udp"];
@@ -11,11 +11,8 @@ const PORTS: [&str; 5] = ["2225/tcp", "3121/tcp", "5403/tcp", "21064/tcp", "5404
 /// Opens them; says what was done, or what the user has to do.
 pub fn open() -> Option<String> {
     if runs("firewall-cmd", &["--state"]) {
-        let services: Vec<String> = SERVICES.iter().map(|name| format!("--add-service={name}")).collect();
-        let services: Vec<&str> = services.iter().map(String::as_str).collect();
-        let now = runs("firewall-cmd", &services);
-        let later = runs("firewall-cmd", &[&["--permanent"], &services[..]].concat());
-        return Some(told(now && later, "firewalld"));
+        let add = |rule: &&str| runs("firewall-cmd", &[rule]) && runs("firewall-cmd", &["--permanent", rule]);
+        return Some(told(RULES.iter().all(add), "firewalld"));
     }
     let state = Command::new("ufw").arg("status").output().ok()?;
     let is_on = String::from_utf8_lossy(&state.stdout).contains("Status: active");

@@ -6,6 +6,7 @@ pub mod corosync_conf;
 mod nodes;
 mod power;
 pub mod reconfigure;
+pub mod recovery;
 mod setup;
 mod uidgid;
 mod voice;
@@ -19,7 +20,6 @@ use host::cluster::{self, Failure as HostFailure};
 use host::fleet::Fleet;
 use host::plan::Plan;
 
-use super::wording::Told;
 use super::words::{Failure, Options, Result};
 use corosync_conf as file;
 use voice::Lines;
@@ -113,20 +113,6 @@ pub fn client(_: &Options, words: &[&str]) -> Result<ExitCode> {
             "client local-auth",
             "there is no pcsd here that would carry out commands of other users; run them as root, or give the user \
              rights with 'pcs acl'",
-        )),
-        _ => Err(Failure::words()),
-    }
-}
-
-/// `pcs dr …`: no cluster here knows of a second site.
-pub fn recovery(words: &[&str]) -> Result<ExitCode> {
-    match words {
-        ["config" | "status" | "destroy"] => {
-            Err(Told::default().refuse("Disaster-recovery is not configured"))
-        }
-        ["set-recovery-site", _] => Err(missing(
-            "dr set-recovery-site",
-            "look at the other cluster on one of its own nodes; booth moves services between sites ('pcs booth')",
         )),
         _ => Err(Failure::words()),
     }

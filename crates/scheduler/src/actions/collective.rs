@@ -14,19 +14,18 @@ pub(super) fn create(model: &mut Model<'_>, resource: ResourceId) {
         ResourceKind::Clone(_) => create_clone(model, resource),
         ResourceKind::Bundle(_) => create_bundle(model, resource),
     }
-    await_starts(model, resource);
+    // rule 3.8.7
+    if model.plan_options.is_executed && is_starting(model, resource) {
+        for action in model.resources[resource].actions.clone() {
+            let action = &mut model.actions[action];
+            action.force_graphed |= action.task == Task::Started;
+        }
+    }
 }
 
-/// A collective runs only when the starts under way in it have ended.
-fn await_starts(model: &mut Model<'_>, collective: ResourceId) {
-    if !model.resources[collective].children.iter().any(|child| model.resources[*child].is_starting) {
-        return;
-    }
-    model.resources[collective].is_starting = true;
-    for action in model.resources[collective].actions.clone() {
-        let action = &mut model.actions[action];
-        action.force_graphed |= action.task == Task::Started;
-    }
+fn is_starting(model: &Model<'_>, resource: ResourceId) -> bool {
+    let it = &model.resources[resource];
+    it.start_pending || it.children.iter().any(|child| is_starting(model, *child))
 }
 
 /// Rule 3.7.1.

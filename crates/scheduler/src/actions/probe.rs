@@ -13,6 +13,9 @@ pub(super) fn schedule(model: &mut Model<'_>) {
         return;
     }
     for node in model.node_order.clone() {
+        if model.plan_options.is_executed {
+            await_launcher(model, node);
+        }
         let it = &model.nodes[node];
         if !it.online {
             let is_lost = it.is_remote() && is_lost(model, node);
@@ -23,6 +26,35 @@ pub(super) fn schedule(model: &mut Model<'_>) {
             for index in 0..model.top.len() {
                 probe(model, model.top[index], node);
             }
+        }
+    }
+}
+
+/// What may run in a guest starts nowhere while a probe may still find the guest (rule 3.8.7).
+fn await_launcher(model: &mut Model<'_>, node: NodeId) {
+    let Some(guest) = state::launcher_of_node(model, node) else { return };
+    let is_unknown = |host: &NodeId| {
+        let it = &model.nodes[*host];
+        it.online && !it.is_pacemaker_remote() && !state::is_probed(model, guest, *host)
+    };
+    let is_in_bundle = model.resources[model.top_of(guest)].bundle().is_some();
+    if is_in_bundle
+        || model.resources[guest].current_role != Role::Stopped
+        || !model.node_order.iter().any(is_unknown)
+    {
+        return;
+    }
+    if let Some(connection) = model.nodes[node].connection {
+        let (first, then) = (Side::task(guest, Task::Monitor), Side::task(connection, Task::Stop));
+        order(model, first, then, Properties::PLAIN | Properties::GUEST_ALLOWED, Cause::Launcher(guest));
+    }
+    for top in model.top.clone() {
+        if top != model.top_of(guest)
+            && !cannot_be_behind_a_connection(model, top, node)
+            && may_be_discovered(model, top, node)
+        {
+            let (first, then) = (Side::task(guest, Task::Monitor), Side::task(top, Task::Start));
+            order(model, first, then, Properties::PLAIN, Cause::Launcher(guest));
         }
     }
 }

@@ -55,6 +55,8 @@ pub struct PlanOptions {
     pub record_reasons: bool,
     /// Input is a saved file, not the live cluster: rule 3.15.8 compares secure digests.
     pub sanitized_input: bool,
+    /// The graph will be carried out: it gets the further waits of rule 3.8.7.
+    pub is_executed: bool,
 }
 
 /// One scheduling run.

@@ -170,8 +170,6 @@ pub struct Resource {
     pub stop_required: bool,
     pub failure_ignored: bool,
     pub start_pending: bool,
-    /// A start of it, or of something in it, is under way in a live cluster.
-    pub is_starting: bool,
     pub reloading: bool,
     pub stop_unexpected: bool,
     pub restarting: bool,

@@ -101,14 +101,18 @@ fn on_remote(model: &mut Model<'_>, action: ActionId, node: NodeId, connection: 
             if task == Task::Monitor && connection_is == ConnectionState::Failed {
                 fence(model, node, "resources are in unknown state and connection is unrecoverable");
             }
-            let active = state::current_node(model, connection).is_some();
-            if active && connection_is == ConnectionState::Stopped {
+            if is_leaving(model, node, connection) {
                 before_stop(model, connection, action, Properties::FIRST_GATES_THEN);
             } else {
                 after_start(model, connection, action, none);
             }
         }
     }
+}
+
+fn is_leaving(model: &Model<'_>, node: NodeId, connection: ResourceId) -> bool {
+    state::current_node(model, connection).is_some()
+        && connection_state(model, node) == ConnectionState::Stopped
 }
 
 /// Rule 3.31.5.
@@ -136,6 +140,10 @@ fn on_guest(
         }
         Task::Monitor if recurring => after_start(model, connection, action, Properties::FIRST_PULLS_THEN),
         _ if recurring => {}
+        // rule 3.8.7
+        Task::Monitor if model.plan_options.is_executed && is_leaving(model, node, connection) => {
+            before_stop(model, connection, action, Properties::NONE);
+        }
         _ => after_start(model, connection, action, Properties::NONE),
     }
 }

@@ -428,7 +428,6 @@ fn blank(id: Name, configured_id: Name, kind: ResourceKind) -> Resource {
         stop_required: false,
         failure_ignored: false,
         start_pending: false,
-        is_starting: false,
         reloading: false,
         stop_unexpected: false,
         restarting: false,

@@ -7,8 +7,8 @@ use cluster::NodeId;
 use super::remote::RemoteFault;
 use crate::bus::Loss;
 use crate::demo;
-use crate::random::Random;
 use crate::world::{Damage, Quirk};
+use random::Random;
 
 /// Which kinds of faults and configurations are drawn. New kinds come with a new edition, so that a seed that found a bug
 /// keeps its meaning.

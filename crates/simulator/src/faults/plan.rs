@@ -5,8 +5,8 @@ use std::fmt;
 use super::fault::{Edition, Fault};
 use super::remote::RemoteFault;
 use crate::configuration::Configuration;
-use crate::random::Random;
 use crate::sabotage::Sabotage;
+use random::Random;
 
 /// A run.
 #[derive(Clone, Debug)]

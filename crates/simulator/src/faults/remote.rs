@@ -3,8 +3,8 @@
 use cluster::Request;
 
 use super::strike::{change, fence};
-use crate::random::Random;
 use crate::world::World;
+use random::Random;
 
 /// One thing that happens to a remote or guest node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

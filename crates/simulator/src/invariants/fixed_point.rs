@@ -22,7 +22,12 @@ pub fn is_at_fixed_point(world: &World) -> Result<(), String> {
     }
     // a failed probe has no count, so its expiry is noticed only at the next recheck
     let before_expiry = world.now(-BEFORE_ALL_CLOCKS - world.time as i64).local();
-    if SchedulerPlanner.plan(&node.cib(), before_expiry).graph.actions().all(|action| action.is_pseudo()) {
+    if SchedulerPlanner
+        .plan(&node.cib(), before_expiry)
+        .graph
+        .actions()
+        .all(|action| !matches!(action.work(), Work::Operation | Work::Fence))
+    {
         return Ok(());
     }
     Err(format!("the cluster is idle, and the scheduler wants: {}", planned.summary.join(", ")))

@@ -7,8 +7,8 @@ use cluster::Input;
 
 use super::{Failure, Outage, PATIENCE, Rehearsal, SLICE, Watch};
 use crate::faults::shrink;
-use crate::random::Random;
 use crate::scenario::Narrator;
+use random::Random;
 
 /// Faults of one storm.
 const FAULTS: usize = 6;

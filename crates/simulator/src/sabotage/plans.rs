@@ -36,7 +36,7 @@ impl Planner for Saboteur {
 }
 
 fn misread(planted: Sabotage, cib: &mut cib::Cib) {
-    let constraints = &mut cib.configuration.constraints;
+    let constraints = &mut Arc::make_mut(&mut cib.configuration).constraints;
     match planted {
         Sabotage::LostNodesAreDown => lost_nodes_are_down(cib),
         Sabotage::QuorumIsTakenForGranted => cib.root.have_quorum = true,
@@ -51,7 +51,9 @@ fn misread(planted: Sabotage, cib: &mut cib::Cib) {
         Sabotage::ShutdownsAreForgotten => forget_attributes(cib, "shutdown"),
         Sabotage::PromotionScoresAreLost => forget_attributes(cib, "master-"),
         Sabotage::MaintenanceIsForgotten => set_property(cib, "maintenance-mode", "false"),
-        Sabotage::StoppedRoleIsForgotten => cib.configuration.resources.iter_mut().for_each(forget_role),
+        Sabotage::StoppedRoleIsForgotten => {
+            Arc::make_mut(&mut cib.configuration).resources.iter_mut().for_each(forget_role)
+        }
         Sabotage::TicketsStayGranted => cib.status.tickets.iter_mut().for_each(|one| one.granted = true),
         Sabotage::FailedStopCountsAsDone => {
             reinterpret(cib, |entry| entry.operation() == Some("stop"));
@@ -85,7 +87,7 @@ fn lost_nodes_are_down(cib: &mut cib::Cib) {
 }
 
 fn blocks(cib: &mut cib::Cib) -> impl Iterator<Item = &mut Block> {
-    cib.configuration.cluster_properties.iter_mut()
+    Arc::make_mut(&mut cib.configuration).cluster_properties.iter_mut()
 }
 
 /// Gives a property that is set another value.
@@ -103,7 +105,8 @@ fn add_property(cib: &mut cib::Cib, name: &str, value: &str) {
 
 /// Forgets attributes of nodes whose names begin like this.
 fn forget_attributes(cib: &mut cib::Cib, prefix: &str) {
-    let permanent = cib.configuration.nodes.iter_mut().flat_map(|node| &mut node.instance_attributes);
+    let permanent =
+        Arc::make_mut(&mut cib.configuration).nodes.iter_mut().flat_map(|node| &mut node.instance_attributes);
     let transient = cib.status.nodes.iter_mut().flat_map(|state| &mut state.transient_attributes);
     permanent.chain(transient).for_each(|block| block.pairs.retain(|pair| !pair.name.starts_with(prefix)));
 }

@@ -23,9 +23,9 @@ pub use ring::Ring;
 use crate::bus::{Bus, Delivery};
 use crate::invariants::{self, Watch};
 use crate::next_release;
-use crate::random::Random;
 use crate::remote::RemoteHost;
 use crate::sabotage::Sabotage;
+use random::Random;
 
 /// The epoch second at which every simulation starts.
 pub const START: i64 = 1_800_000_000;

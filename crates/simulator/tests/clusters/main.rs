@@ -10,6 +10,7 @@ mod early_fencing;
 mod fencing_aftermath;
 mod fencing_rules;
 mod histories;
+mod incompatible;
 mod joins;
 mod lifecycle;
 mod limits;
@@ -22,7 +23,6 @@ mod remote;
 mod repeats;
 mod requests;
 mod rights;
-mod strangers;
 
 use cluster::{CibChange, Edit, Planner, Reply, Request, SchedulerPlanner};
 use simulator::World;

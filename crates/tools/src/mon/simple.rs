@@ -2,6 +2,7 @@
 
 use std::process::ExitCode;
 
+use change::Configuration;
 use commands::Session;
 use commands::outlook::Outlook;
 
@@ -9,9 +10,9 @@ use commands::outlook::Outlook;
 pub fn run() -> ExitCode {
     let outcome = Session::open(None)
         .and_then(|mut session| session.cib())
-        .and_then(|document| Outlook::current(&document));
-    let outlook = match outcome {
-        Ok(outlook) => outlook,
+        .and_then(|document| Ok((Outlook::current(&document)?, Configuration::new(document))));
+    let (outlook, configuration) = match outcome {
+        Ok(both) => both,
         Err(problem) => {
             println!("CLUSTER CRIT: Connection to cluster failed: {problem}");
             return ExitCode::from(2);
@@ -24,8 +25,11 @@ pub fn run() -> ExitCode {
     }
     let offline = nodes.iter().filter(|node| !node.online).map(|node| format!("offline node: {}", node.name));
     let standby = nodes.iter().filter(|node| node.online && node.standby);
-    let wrong: Vec<String> =
+    let mut wrong: Vec<String> =
         offline.chain(standby.map(|node| format!("standby node: {}", node.name))).collect();
+    if outlook.fencing_enabled && !can_fence(&configuration) {
+        wrong.push("no fence device: no resource is started".to_owned());
+    }
     if wrong.is_empty() {
         let (online, instances) = (nodes.len(), outlook.status.counts.instances);
         let plural = |count: usize| if count == 1 { "" } else { "s" };
@@ -38,4 +42,10 @@ pub fn run() -> ExitCode {
     }
     println!("CLUSTER WARN: {}", wrong.join(", "));
     ExitCode::from(1)
+}
+
+fn can_fence(configuration: &Configuration) -> bool {
+    let now = cib::rule::RuleInput::at(commands::clock::now());
+    configuration.resources().into_iter().any(|it| configuration.is_fence_device(it))
+        || cib::Cib::without_status(&configuration.document).cluster_options(&now).options.have_watchdog
 }

@@ -1,4 +1,5 @@
-//! Copying secrets to the other nodes with ssh. A node that cannot be reached is a warning: it gets them later.
+//! Copying secrets to the other nodes: through the host service, and with ssh to hosts that it does not know.
+//! A node that cannot be reached is a warning: it gets them later.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -6,6 +7,7 @@ use std::process::{Command, Stdio};
 use client::{Client, shell_word};
 use commands::output::Output;
 use commands::{Problem, Session};
+use host::{Places, fleet::Fleet, wire::Request};
 
 use super::store::Store;
 
@@ -24,9 +26,16 @@ pub fn one(store: &Store, resource: &str, parameter: &str, session: Option<&Sess
     let names = [parameter.to_owned(), format!("{parameter}.sign")];
     let present: Vec<&str> =
         names.iter().map(String::as_str).filter(|name| folder.join(name).exists()).collect();
+    let request = |mut secrets: host::secrets::Secrets| match secrets.remove_entry(resource) {
+        Some((resource, mut files)) if !present.is_empty() => {
+            files.retain(|name, _| names.contains(name));
+            Request::PutSecrets([(resource, files)].into())
+        }
+        _ => Request::RemoveSecrets { resource: resource.to_owned(), names: names.to_vec() },
+    };
     let result = peers().and_then(|peers| {
-        installed()?;
-        for peer in peers {
+        for peer in send_to_known(store, peers, request, out) {
+            installed()?;
             let done = if present.is_empty() {
                 delete(&peer, &folder, &names)
             } else {
@@ -50,14 +59,34 @@ pub fn all(store: &Store, out: &mut Output) -> Result<(), Problem> {
         return Ok(());
     }
     let peers = peers()?;
-    installed()?;
     if peers.is_empty() {
         out.info("there are no other nodes");
     }
-    for peer in peers {
+    for peer in send_to_known(store, peers, Request::PutSecrets, out) {
+        installed()?;
         report(&peer, copy(&peer, &store.directory, &["."]), out);
     }
     Ok(())
+}
+
+/// Sends a request about this host's secrets to those peers that are known hosts. Gives the others.
+fn send_to_known(
+    store: &Store,
+    peers: Vec<String>,
+    request: impl FnOnce(host::secrets::Secrets) -> Request,
+    out: &mut Output,
+) -> Vec<String> {
+    let places = Places::system();
+    if store.directory != places.secrets() || !places.identity().exists() {
+        return peers;
+    }
+    let (Ok(fleet), Ok(secrets)) = (Fleet::open(&places), host::secrets::read(&places)) else { return peers };
+    let (known, others): (Vec<String>, _) =
+        peers.into_iter().partition(|peer| fleet.identity().others().contains(peer));
+    for (peer, answer) in fleet.ask_all(&known, &request(secrets)) {
+        report(&peer, answer.map(drop).map_err(|trouble| trouble.to_string()), out);
+    }
+    others
 }
 
 /// The other nodes of the cluster.

@@ -299,6 +299,7 @@ impl Run<'_> {
             show_scores: self.options.show_scores,
             show_utilization: self.options.show_utilization,
             record_reasons: false,
+            is_executed: false,
             sanitized_input: !self.options.live,
         }
     }

@@ -9,7 +9,6 @@ mod make;
 mod minimise;
 mod mutate;
 mod outcome;
-pub mod random;
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use xml::{Document, NodeId};
 
-use super::random::Random;
+use random::Random;
 
 /// New names of options that older versions of the reference do not know.
 const OLDER: &[(&str, &str)] = &[
@@ -36,7 +36,7 @@ pub fn document(folder: &Path, only: Option<&str>, seed: u64) -> Result<Option<(
     }
     // seeds of the first round leave the inputs as they are
     if seed as usize >= files.len() {
-        for _ in 0..random.between(1, 3) {
+        for _ in 0..random.count(1, 3) {
             change(&mut document, &mut random);
         }
     }
@@ -60,7 +60,7 @@ fn change(document: &mut Document, random: &mut Random) {
         0 => lose_node(document, random),
         1 => {
             let root = document.root();
-            let quorum = *random.pick(&["0", "1"]);
+            let quorum = *random.choose(&["0", "1"]);
             document.set_attribute(root, "have-quorum", quorum);
         }
         2 => set_option(document, random),
@@ -80,7 +80,7 @@ fn all(document: &Document, names: &[&str]) -> Vec<NodeId> {
 fn remove_one(document: &mut Document, random: &mut Random, names: &[&str]) {
     let found = all(document, names);
     if !found.is_empty() {
-        document.remove(*random.pick(&found));
+        document.remove(*random.choose(&found));
     }
 }
 
@@ -89,7 +89,7 @@ fn lose_node(document: &mut Document, random: &mut Random) {
     if states.is_empty() {
         return;
     }
-    let state = *random.pick(&states);
+    let state = *random.choose(&states);
     if random.chance(30) {
         document.remove(state);
         return;
@@ -114,8 +114,8 @@ fn set_option(document: &mut Document, random: &mut Random) {
         ("symmetric-cluster", &["true", "false"]),
         ("stop-orphan-resources", &["true", "false"]),
     ];
-    let (name, values) = *random.pick(OPTIONS);
-    let value = *random.pick(values);
+    let (name, values) = *random.choose(OPTIONS);
+    let value = *random.choose(values);
     let pairs = all(document, &["nvpair"]);
     if let Some(pair) = pairs.into_iter().find(|pair| document.attribute(*pair, "name") == Some(name)) {
         document.set_attribute(pair, "value", value);
@@ -139,8 +139,8 @@ fn node_attribute(document: &mut Document, random: &mut Random) {
     if nodes.is_empty() {
         return;
     }
-    let node = *random.pick(&nodes);
-    let name = *random.pick(&["standby", "maintenance"]);
+    let node = *random.choose(&nodes);
+    let name = *random.choose(&["standby", "maintenance"]);
     let block = match document.child(node, "instance_attributes") {
         Some(block) => block,
         None => {
@@ -176,9 +176,9 @@ fn meta(document: &mut Document, random: &mut Random) {
     if resources.is_empty() {
         return;
     }
-    let resource = *random.pick(&resources);
-    let (name, values) = *random.pick(META);
-    let value = *random.pick(values);
+    let resource = *random.choose(&resources);
+    let (name, values) = *random.choose(META);
+    let value = *random.choose(values);
     let block = match document.child(resource, "meta_attributes") {
         Some(block) => block,
         None => {
@@ -199,8 +199,8 @@ fn fail_operation(document: &mut Document, random: &mut Random) {
     if operations.is_empty() {
         return;
     }
-    let operation = *random.pick(&operations);
-    let code = *random.pick(&["0", "1", "7", "5", "8", "9"]);
+    let operation = *random.choose(&operations);
+    let code = *random.choose(&["0", "1", "7", "5", "8", "9"]);
     document.set_attribute(operation, "rc-code", code);
     let key = document.attribute(operation, "transition-key").unwrap_or_default().to_owned();
     document.set_attribute(operation, "transition-magic", &format!("0:{code};{key}"));

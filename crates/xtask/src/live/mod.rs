@@ -13,6 +13,7 @@ pub mod fence_agent;
 pub mod hosts;
 mod machines;
 mod remote;
+mod script;
 mod setup;
 mod systemd;
 mod tools;

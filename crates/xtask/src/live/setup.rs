@@ -1,6 +1,5 @@
-//! Clusters of machines that start from the built packages. Each row is a script in `crates/xtask/machines`.
-
-mod script;
+//! Clusters of machines that start from the built packages. Each row is a script in `crates/xtask/machines`; its hosts
+//! may also be `all`, or `here` for this machine.
 
 use std::io;
 use std::path::Path;
@@ -9,10 +8,10 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use super::machines::Machines;
+use super::script::{self, Line, Typed};
 use super::trees::Kind;
 use super::{adopt, documents};
 use crate::report::Report;
-use script::{Expect, Line, Typed};
 
 const FOLDER: &str = "crates/xtask/machines";
 
@@ -98,7 +97,7 @@ impl Session<'_> {
         std::fs::copy(folder.join("functions.sh"), self.machines.shared().join("functions.sh"))?;
         self.machines.everywhere(". /shared/functions.sh; prepare")?;
         let text = std::fs::read_to_string(folder.join(format!("{row}.txt")))?;
-        for (title, lines) in script::parse(&text).map_err(io::Error::other)? {
+        for (title, lines) in script::parse(&text)? {
             let begun = Instant::now();
             for line in &lines {
                 if let Err(error) = self.obey(line) {
@@ -117,12 +116,19 @@ impl Session<'_> {
 
     fn obey(&self, line: &Line) -> io::Result<()> {
         match line {
-            Line::Page(page) if page == adopt::PAGE => adopt::change_over(self.root, self.machines),
-            Line::Page(page) => documents::read(self.root, self.machines, page),
-            Line::OtherPages => self.other_pages(),
-            Line::StartPacemaker => adopt::start(self.machines),
+            Line::Directive(words) => match words[..] {
+                ["page", adopt::PAGE] => adopt::change_over(self.root, self.machines),
+                ["page", page] => documents::read(self.root, self.machines, page),
+                ["other", "pages"] => self.other_pages(),
+                ["start", "pacemaker"] => adopt::start(self.machines),
+                _ => Err(script::unknown(words)),
+            },
             Line::Typed(typed) => thread::scope(|scope| {
-                let hosts = if typed.hosts == ["all"] { self.machines.names() } else { typed.hosts.clone() };
+                let hosts = if typed.hosts == ["all"] {
+                    self.machines.names()
+                } else {
+                    typed.hosts.iter().map(ToString::to_string).collect()
+                };
                 let typing: Vec<_> =
                     hosts.into_iter().map(|host| scope.spawn(move || self.type_on(&host, typed))).collect();
                 typing
@@ -145,27 +151,13 @@ impl Session<'_> {
     }
 
     fn type_on(&self, host: &str, typed: &Typed) -> io::Result<()> {
-        let line = format!(". /shared/functions.sh; {}", typed.command);
-        let result = match (&typed.expect, host) {
-            (Expect::Eventually(words), _) => return self.machines.until(host, &line, words),
-            (_, "here") => std::process::Command::new("bash")
+        typed.check(host, || match host {
+            "here" => std::process::Command::new("bash")
                 .args(["-ec", &typed.command])
                 .current_dir(self.machines.shared())
                 .output(),
-            _ => self.machines.line(host, &line),
-        }?;
-        let said = String::from_utf8_lossy(&[result.stdout, result.stderr].concat()).into_owned();
-        said.lines()
-            .filter_map(|line| line.strip_prefix("figure: "))
-            .for_each(|figure| println!("  {figure}"));
-        match &typed.expect {
-            Expect::Success(words) if result.status.success() && said.contains(words) => Ok(()),
-            Expect::Refusal(words) if !result.status.success() && said.contains(words) => Ok(()),
-            expect => Err(io::Error::other(format!(
-                "{host}: {}: expected {expect:?}, got {}:\n{said}",
-                typed.command, result.status
-            ))),
-        }
+            _ => self.machines.line(host, &format!(". /shared/functions.sh; {}", typed.command)),
+        })
     }
 
     /// With `LIVE_HOLD` set, keeps the machines up after a failure; gives whether to go on.

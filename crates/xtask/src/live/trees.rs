@@ -35,7 +35,7 @@ corosync-qdevice corosync-qnetd
 ";
 
 /// More for machines with Pacemaker: its clients.
-const CLIENTS: &str = "crmsh booth-pacemaker resource-agents-paf prometheus-hacluster-exporter\n";
+const CLIENTS: &str = "crmsh booth-pacemaker resource-agents-paf prometheus-hacluster-exporter\nfirewalld\n";
 
 /// A machine of somebody who has used Debian's cluster so far.
 const PACEMAKER: &str = r#"set -e

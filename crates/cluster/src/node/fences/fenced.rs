@@ -158,6 +158,9 @@ impl Node {
             self.forget_devices_of(&record.id);
             self.tell_waiting(&record, out);
         }
+        for record in self.fencing.history.ended_with_followers() {
+            self.end_merged(&record, out);
+        }
         self.fencing.forget_plans();
     }
 

@@ -142,7 +142,6 @@ fn replay_resource<'a>(
     if history.is_stopping {
         outcome::finish_stop(model, resource, node);
     }
-    model.resources[resource].is_starting |= history.is_starting;
     apply_target_role(model, resource);
     let it = &mut model.resources[resource];
     it.current_role = it.current_role.max(previous);

@@ -10,13 +10,13 @@ impl Maker {
         if self.named.is_empty() {
             return out;
         }
-        for _ in 0..self.random.between(0, 3) {
+        for _ in 0..self.random.count(0, 3) {
             out += &self.location();
         }
-        for _ in 0..if self.colocations { self.random.between(0, 3) } else { 0 } {
+        for _ in 0..if self.colocations { self.random.count(0, 3) } else { 0 } {
             out += &self.colocation();
         }
-        for _ in 0..self.random.between(0, 3) {
+        for _ in 0..self.random.count(0, 3) {
             out += &self.order();
         }
         if self.random.chance(12) {
@@ -35,7 +35,7 @@ impl Maker {
             return (self.templates[0].clone(), Kind::Primitive);
         }
         loop {
-            let (id, kind) = self.random.pick(&self.named).clone();
+            let (id, kind) = self.random.choose(&self.named).clone();
             let seldom = matches!(kind, Kind::Member | Kind::Fencing | Kind::Remote);
             let all_seldom = self
                 .named
@@ -82,7 +82,7 @@ impl Maker {
         };
         let percent = if kind == Kind::Promotable { 55 } else { 5 };
         if self.random.chance(percent) {
-            format!(" {attribute}=\"{}\"", self.random.pick(roles))
+            format!(" {attribute}=\"{}\"", self.random.choose(roles))
         } else {
             String::new()
         }
@@ -93,8 +93,8 @@ impl Maker {
         let (id, kind) = self.target();
         let mut names = self.nodes.clone();
         names.extend(self.remotes.iter().chain(&self.guests).cloned());
-        let node = self.random.pick(&names).clone();
-        let score = *self.random.pick(SCORES);
+        let node = self.random.choose(&names).clone();
+        let score = *self.random.choose(SCORES);
         let role = self.role(kind, "role");
         let discovery = if self.random.chance(10) {
             format!(" resource-discovery=\"{}\"", self.random.word(&["always", "never", "exclusive"]))
@@ -129,10 +129,10 @@ impl Maker {
         let score = if self.random.chance(20) {
             "score-attribute=\"power\"".to_owned()
         } else {
-            format!("score=\"{}\"", self.random.pick(SCORES))
+            format!("score=\"{}\"", self.random.choose(SCORES))
         };
         let operation = self.random.word(&["and", "or"]);
-        let mut conditions: String = (0..self.random.between(1, 2)).map(|_| self.node_condition()).collect();
+        let mut conditions: String = (0..self.random.count(1, 2)).map(|_| self.node_condition()).collect();
         if self.random.chance(12) {
             let inner = self.number();
             let (one, other) = (self.node_condition(), self.node_condition());
@@ -183,7 +183,7 @@ impl Maker {
 
     fn colocation(&mut self) -> String {
         let number = self.number();
-        let score = *self.random.pick(SCORES);
+        let score = *self.random.choose(SCORES);
         let influence = if self.random.chance(10) { " influence=\"false\"" } else { "" };
         if self.random.chance(15) {
             let order = self.random.clone().chance(50);
@@ -236,7 +236,7 @@ impl Maker {
         };
         let percent = if kind == Kind::Promotable { 60 } else { 12 };
         if self.random.chance(percent) {
-            format!(" {attribute}=\"{}\"", self.random.pick(actions))
+            format!(" {attribute}=\"{}\"", self.random.choose(actions))
         } else {
             String::new()
         }
@@ -244,9 +244,9 @@ impl Maker {
 
     fn sets(&mut self, order: bool) -> String {
         let targets = self.several_targets(5);
-        let split = self.random.between(1, targets.len().max(1));
+        let split = self.random.count(1, targets.len().max(1));
         let (one, other) = targets.split_at(split.min(targets.len()));
-        let (other, third) = other.split_at(self.random.between(0, other.len()));
+        let (other, third) = other.split_at(self.random.count(0, other.len()));
         [one, other, third]
             .into_iter()
             .filter(|set| !set.is_empty())
@@ -294,7 +294,7 @@ impl Maker {
         let policies: &[&str] =
             if self.fencing { &["stop", "demote", "freeze", "fence"] } else { &["stop", "demote", "freeze"] };
         let policy = if self.random.chance(70) {
-            format!(" loss-policy=\"{}\"", self.random.pick(policies))
+            format!(" loss-policy=\"{}\"", self.random.choose(policies))
         } else {
             String::new()
         };

@@ -26,7 +26,7 @@ impl Maker {
         let nodes: String = (self.nodes.iter().enumerate())
             .map(|(index, name)| format!("<node id=\"{}\" uname=\"{name}\"/>\n", index + 1))
             .collect();
-        let ids: Vec<String> = (0..self.random.between(2, 6)).map(|number| format!("p{number}")).collect();
+        let ids: Vec<String> = (0..self.random.count(2, 6)).map(|number| format!("p{number}")).collect();
         let device = if self.fencing { self.fence_device(0) } else { String::new() };
         let resources: String = ids.iter().map(|id| self.wild_resource(id)).collect();
         let defaults = self.defaults();
@@ -112,20 +112,20 @@ impl Maker {
         let mut out =
             format!("<lrm_resource id=\"{id}\" type=\"Dummy\" class=\"ocf\" provider=\"pacemaker\">\n");
         let mut used: Vec<String> = Vec::new();
-        for _ in 0..self.random.between(1, 4) {
-            let (task, intervals) = *self.random.pick(TASKS);
-            let interval = *self.random.pick(intervals);
+        for _ in 0..self.random.count(1, 4) {
+            let (task, intervals) = *self.random.choose(TASKS);
+            let interval = *self.random.choose(intervals);
             let usual = if task == "monitor" && interval == 0 { 7 } else { 0 };
-            let expected = if self.random.chance(85) { usual } else { *self.random.pick(&[8, 7, -1, 1]) };
+            let expected = if self.random.chance(85) { usual } else { *self.random.choose(&[8, 7, -1, 1]) };
             let code = match self.random.below(10) {
                 0..=4 => expected.max(0),
-                5 | 6 => *self.random.pick(&[0, 7, 8]),
-                _ => *self.random.pick(&[1, 2, 3, 4, 5, 6, 9, 124, 189, 190, 191, 193]),
+                5 | 6 => *self.random.choose(&[0, 7, 8]),
+                _ => *self.random.choose(&[1, 2, 3, 4, 5, 6, 9, 124, 189, 190, 191, 193]),
             };
             let status = match self.random.below(20) {
                 0..=13 => 0,
                 14 | 15 => -1,
-                _ => *self.random.pick(&[1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]),
+                _ => *self.random.choose(&[1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]),
             };
             let failed = code != expected && self.random.chance(70);
             let entry = match (failed, interval) {
@@ -138,11 +138,11 @@ impl Maker {
             }
             used.push(entry.clone());
             let call = if status == -1 && self.random.chance(80) { -1 } else { self.number() as i64 };
-            let transition = self.random.between(1, 4);
-            let changed = NOW - *self.random.pick(&[5, 40, 500, 5_000, 100_000]);
+            let transition = self.random.count(1, 4);
+            let changed = NOW - *self.random.choose(&[5, 40, 500, 5_000, 100_000]);
             let more = if task.starts_with("migrate") {
                 // an operation is recorded on its own side
-                let other = self.random.pick(&self.nodes).as_str();
+                let other = self.random.choose(&self.nodes).as_str();
                 let (source, target) = if task == "migrate_to" { (node, other) } else { (other, node) };
                 format!(" migrate_source=\"{source}\" migrate_target=\"{target}\"")
             } else {

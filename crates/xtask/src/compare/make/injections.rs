@@ -9,7 +9,7 @@ impl Maker {
         if !self.random.chance(25) {
             return words;
         }
-        for _ in 0..self.random.between(1, 2) {
+        for _ in 0..self.random.count(1, 2) {
             let (option, value) = self.injection();
             words.extend([option.to_owned(), value]);
         }
@@ -17,7 +17,7 @@ impl Maker {
     }
 
     fn injection(&mut self) -> (&'static str, String) {
-        let node = self.random.pick(&self.nodes).clone();
+        let node = self.random.choose(&self.nodes).clone();
         match self.random.below(16) {
             0 => (
                 "-t",
@@ -26,7 +26,7 @@ impl Maker {
             1 => ("-q", self.random.word(&["true", "false"]).into()),
             // with it the reference makes cluster nodes of remote nodes as soon as they execute anything
             2 if self.remotes.is_empty() && self.guests.is_empty() && !self.has_bundles() => {
-                ("-u", self.random.pick(&[node, "node9".to_owned()]).clone())
+                ("-u", self.random.choose(&[node, "node9".to_owned()]).clone())
             }
             3 | 4 => ("-d", node),
             5 => ("-f", node),
@@ -46,9 +46,9 @@ impl Maker {
     /// A result of an operation: `RESOURCE_TASK_INTERVAL@NODE=CODE`.
     fn operation(&mut self, tasks: &[(&str, u32)]) -> String {
         let names: Vec<String> = self.leaves.iter().map(|leaf| leaf.id.clone()).collect();
-        let name = if names.is_empty() { "none".to_owned() } else { self.random.pick(&names).clone() };
-        let (task, interval) = self.random.pick(tasks);
-        let node = self.random.pick(&self.nodes).clone();
+        let name = if names.is_empty() { "none".to_owned() } else { self.random.choose(&names).clone() };
+        let (task, interval) = self.random.choose(tasks);
+        let node = self.random.choose(&self.nodes).clone();
         let code = self.random.word(&["0", "1", "5", "7", "8", "9"]);
         format!("{name}_{task}_{interval}@{node}={code}")
     }

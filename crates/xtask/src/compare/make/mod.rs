@@ -9,7 +9,7 @@ mod options;
 mod resources;
 mod status;
 
-use super::random::Random;
+use random::Random;
 
 /// The moment of all made-up clusters, seconds since the epoch.
 pub const NOW: i64 = 1_700_000_000;
@@ -150,7 +150,7 @@ impl Maker {
         if pairs.len() < 2 || !self.random.chance(15) {
             return self.block("meta_attributes", pairs);
         }
-        let (one, other) = pairs.split_at(self.random.between(1, pairs.len() - 1));
+        let (one, other) = pairs.split_at(self.random.count(1, pairs.len() - 1));
         let number = self.number();
         let rule = if self.random.chance(60) {
             format!("<rule id=\"r{number}\" score=\"0\">{}</rule>", self.date_condition())
@@ -190,7 +190,7 @@ impl Maker {
 /// run.
 pub fn document(seed: u64, colocations: bool) -> (String, Vec<String>) {
     let mut random = Random::new(seed);
-    let count = *random.pick(&[1, 2, 2, 3, 3, 3, 4, 5]);
+    let count = *random.choose(&[1, 2, 2, 3, 3, 3, 4, 5]);
     let nodes = (1..=count).map(|number| format!("node{number}")).collect();
     let fencing = random.chance(60);
     let mut maker = Maker {

@@ -61,7 +61,7 @@ impl Maker {
         let mut pairs = vec![("stonith-enabled".to_owned(), self.fencing.to_string())];
         for (name, values, percent) in OPTIONS {
             if self.random.chance(*percent) {
-                pairs.push(((*name).to_owned(), (*self.random.pick(values)).to_owned()));
+                pairs.push(((*name).to_owned(), (*self.random.choose(values)).to_owned()));
             }
         }
         self.block("cluster_property_set", &pairs)
@@ -82,12 +82,12 @@ impl Maker {
 
     fn default_blocks(&mut self, choices: &[(&str, &[&str])], operations: bool) -> String {
         let mut out = String::new();
-        for _ in 0..self.random.between(1, 2) {
+        for _ in 0..self.random.count(1, 2) {
             let rule = if self.random.chance(40) { self.default_rule(operations) } else { String::new() };
             let mut pairs = String::new();
-            for _ in 0..self.random.between(1, 2) {
-                let (name, values) = *self.random.pick(choices);
-                let value = *self.random.pick(values);
+            for _ in 0..self.random.count(1, 2) {
+                let (name, values) = *self.random.choose(choices);
+                let value = *self.random.choose(values);
                 pairs += &self.pair(name, value);
             }
             let score = if self.random.chance(30) {
@@ -145,7 +145,7 @@ impl Maker {
             ),
             3 => format!(
                 "<date_expression id=\"x{number}\" operation=\"date_spec\"><date_spec id=\"s{number}\" {}/></date_expression>",
-                self.random.pick(&[
+                self.random.choose(&[
                     "hours=\"8-17\"",
                     "weekdays=\"2\"",
                     "months=\"11\"",

@@ -27,11 +27,11 @@ impl Maker {
             out += &self.template();
         }
         if self.fencing {
-            for number in 0..self.random.between(0, 2) {
+            for number in 0..self.random.count(0, 2) {
                 out += &self.fence_device(number);
             }
         }
-        for number in 0..self.random.between(1, 6) {
+        for number in 0..self.random.count(1, 6) {
             out += &match self.random.below(20) {
                 0..=6 => self.lone_primitive(number),
                 7..=10 => self.group(number),
@@ -53,7 +53,7 @@ impl Maker {
         let mut pairs = Vec::new();
         for (name, values, percent) in META {
             if self.random.chance(*percent) {
-                pairs.push(((*name).to_owned(), (*self.random.pick(values)).to_owned()));
+                pairs.push(((*name).to_owned(), (*self.random.choose(values)).to_owned()));
             }
         }
         pairs
@@ -75,7 +75,7 @@ impl Maker {
         let mut monitors = Vec::new();
         let failure = |maker: &mut Maker, choices: &[&str]| {
             if maker.random.chance(22) {
-                format!(" on-fail=\"{}\"", maker.random.pick(choices))
+                format!(" on-fail=\"{}\"", maker.random.choose(choices))
             } else {
                 String::new()
             }
@@ -340,7 +340,7 @@ impl Maker {
 
     fn members(&mut self, group: &str, known: Known, promotable: bool) -> String {
         let mut out = String::new();
-        for member in 0..self.random.between(1, 3) {
+        for member in 0..self.random.count(1, 3) {
             let id = format!("{group}m{member}");
             if known.instances == 0 {
                 self.named.push((id.clone(), Kind::Member));
@@ -358,7 +358,7 @@ impl Maker {
         let mut add = |name: &str, value: &str| meta.push((name.to_owned(), value.to_owned()));
         let mut known = Known { instances: self.nodes.len(), ..Known::default() };
         if self.random.chance(25) {
-            let most = self.random.between(0, 4);
+            let most = self.random.count(0, 4);
             known.instances = most.max(1);
             add("clone-max", &most.to_string());
         }
@@ -401,7 +401,7 @@ impl Maker {
     fn bundle(&mut self, number: usize) -> String {
         let id = format!("u{number}");
         self.named.push((id.clone(), Kind::Bundle));
-        let replicas = self.random.between(1, 3);
+        let replicas = self.random.count(1, 3);
         let promoted = if self.random.chance(40) { 1 } else { 0 };
         let container = self.random.word(&["docker", "podman"]);
         let promoted_max = if promoted > 0 { " promoted-max=\"1\"" } else { "" };
@@ -548,7 +548,7 @@ impl Maker {
                 matches!(kind, Kind::Primitive | Kind::Group | Kind::Clone | Kind::Promotable | Kind::Bundle)
             })
             .map(|(id, _)| format!("<obj_ref id=\"{id}\"/>"))
-            .take(self.random.between(1, 3))
+            .take(self.random.count(1, 3))
             .collect();
         if !members.is_empty() {
             self.tags.push(format!("<tag id=\"tag1\">{}</tag>\n", members.concat()));

@@ -308,13 +308,13 @@ impl Maker {
             37 => {
                 self.count_failure(id, "start", attributes);
                 vec![
-                    Entry { status: 0, ..entry("start", 0, *self.random.pick(&[1, 5, 6]), 0) },
+                    Entry { status: 0, ..entry("start", 0, *self.random.choose(&[1, 5, 6]), 0) },
                     entry("stop", 0, 0, 0),
                 ]
             }
             38 => vec![Entry { status: -1, ..entry("monitor", 0, 193, 7) }],
             _ => {
-                let target = self.random.pick(&self.nodes).clone();
+                let target = self.random.choose(&self.nodes).clone();
 
                 vec![
                     Entry {
@@ -361,45 +361,45 @@ impl Maker {
             0 => {
                 self.count_failure(id, "start", attributes);
                 entries = vec![Entry {
-                    status: *self.random.pick(&[0, 2, 4]),
-                    ..entry("start", 0, *self.random.pick(&[1, 5]), 0)
+                    status: *self.random.choose(&[0, 2, 4]),
+                    ..entry("start", 0, *self.random.choose(&[1, 5]), 0)
                 }];
             }
             1..=3 => {
                 self.count_failure(id, "monitor", attributes);
-                let code = *self.random.pick(&[1, 7, 9, 8, 5]);
+                let code = *self.random.choose(&[1, 7, 9, 8, 5]);
                 entries.push(Entry {
-                    status: *self.random.pick(&[0, 0, 2, 4]),
+                    status: *self.random.choose(&[0, 0, 2, 4]),
                     ..entry("monitor", 10_000, code, 0)
                 });
             }
             4 => {
                 self.count_failure(id, "stop", attributes);
-                entries.push(Entry { status: *self.random.pick(&[0, 2]), ..entry("stop", 0, 1, 0) });
+                entries.push(Entry { status: *self.random.choose(&[0, 2]), ..entry("stop", 0, 1, 0) });
             }
             5 => entries = vec![Entry { status: -1, ..entry("start", 0, 193, 0) }],
             6 => entries.push(Entry { status: -1, ..entry("stop", 0, 193, 0) }),
             7 => entries = vec![entry("monitor", 0, if promoted { 8 } else { 0 }, 7)],
             8 if leaf.promotable => entries.push(Entry { status: 0, ..entry("promote", 0, 1, 0) }),
             9 if leaf.promotable => {
-                entries.push(Entry { status: 0, ..entry("demote", 0, *self.random.pick(&[0, 1]), 0) })
+                entries.push(Entry { status: 0, ..entry("demote", 0, *self.random.choose(&[0, 1]), 0) })
             }
             14 => entries.extend(self.failed_long_ago(attributes, id)),
             10 | 11 => {
-                let target = self.random.pick(&self.nodes).clone();
+                let target = self.random.choose(&self.nodes).clone();
                 let more = format!(" migrate_source=\"{node}\" migrate_target=\"{target}\"");
                 entries.push(Entry {
                     more,
-                    status: *self.random.pick(&[0, 0, -1, 4]),
-                    ..entry("migrate_to", 0, *self.random.pick(&[0, 0, 1]), 0)
+                    status: *self.random.choose(&[0, 0, -1, 4]),
+                    ..entry("migrate_to", 0, *self.random.choose(&[0, 0, 1]), 0)
                 });
             }
             12 => {
                 let more = format!(" migrate_source=\"node1\" migrate_target=\"{node}\"");
                 entries = vec![Entry {
                     more,
-                    status: *self.random.pick(&[0, -1, 4]),
-                    ..entry("migrate_from", 0, *self.random.pick(&[0, 0, 1]), 0)
+                    status: *self.random.choose(&[0, -1, 4]),
+                    ..entry("migrate_from", 0, *self.random.choose(&[0, 0, 1]), 0)
                 }];
             }
             13 => {

@@ -2,6 +2,7 @@
 
 mod early;
 mod fences;
+mod incompatible;
 mod kills;
 mod links;
 mod load;
@@ -9,7 +10,6 @@ mod loss;
 mod members;
 mod quorum;
 mod services;
-mod strangers;
 mod survive;
 
 use std::io;
@@ -72,10 +72,10 @@ pub const ALL: [Scenario; 49] = [
     three("hanging-agent", false, hanging_agent),
     three("rolling-restart", false, rolling_restart),
     three("taken-out", true, members::taken_out),
-    three("wrong-key", true, strangers::wrong_key),
-    three("wrong-configuration", false, strangers::wrong_configuration),
-    three("same-name", true, strangers::same_name),
-    three("bad-peer", true, strangers::bad_peer),
+    three("wrong-key", true, incompatible::wrong_key),
+    three("wrong-configuration", false, incompatible::wrong_configuration),
+    three("same-name", true, incompatible::same_name),
+    three("bad-peer", true, incompatible::bad_peer),
     Scenario {
         name: "wait-for-all",
         hosts: 3,

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::super::cluster::{Cluster, Stack, wait, wait_up_to};
 use super::Figure;
-use crate::compare::random::Random;
+use random::Random;
 
 /// How often the failure is played.
 const REPEATS: usize = 5;
@@ -53,8 +53,7 @@ pub fn forecast(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
 /// Loads a drawn configuration. Returns the site's node.
 fn configure(cluster: &Cluster, random: &mut Random) -> io::Result<&'static str> {
     const NODES: [&str; 3] = ["node1", "node2", "node3"];
-    let [d1, d2, d3, d4] =
-        ["d1", "d2", "d3", "d4"].map(|id| cluster.agents.slow(id, random.between(100, 900)));
+    let [d1, d2, d3, d4] = ["d1", "d2", "d3", "d4"].map(|id| cluster.agents.slow(id, random.count(100, 900)));
     let device = cluster.fence_device(random.word(&["", "", "1s"]));
     cluster.replace("resources", &format!("<group id='site'>{d1}{d2}</group>{d3}{d4}{device}"))?;
     let location = |id: &str, node: &str, score: &str| {

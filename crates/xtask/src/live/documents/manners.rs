@@ -109,10 +109,26 @@ const MANNERS: &[Manner] = &[
         )],
         ..PLAIN
     },
-    Manner { page: "docs/preview.md", begins: "property: {", file: Some("/root/wanted.yaml"), ..PLAIN },
+    Manner {
+        page: "docs/preview.md",
+        begins: "property: {",
+        file: Some("/root/wanted.yaml"),
+        after: &[(
+            "node1",
+            "cibadmin --empty >e.xml; export CIB_file=e.xml; pcs property set stonith-enabled=false; pcs resource create ip ocf:heartbeat:Dummy; pcs resource create storage ocf:heartbeat:Dummy; systole apply wanted.yaml",
+        )],
+        ..PLAIN
+    },
     // for programs that these machines do not have
     Manner { page: "docs/metrics.md", begins: "", file: Some("/root/prometheus.yml"), ..PLAIN },
-    Manner { page: "docs/scenarios.md", begins: "", file: Some("/root/scenario"), ..PLAIN },
+    Manner {
+        page: "docs/scenarios.md",
+        begins: "# What",
+        file: Some("/root/power-cut.scenario"),
+        after: &[("node1", "cibadmin -Q >my-cluster.xml; systole simulate power-cut.scenario")],
+        ..PLAIN
+    },
+    Manner { page: "docs/scenarios.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
     Manner { page: "docs/console.md", begins: "systole console", says: LINK, ..PLAIN },
     Manner { page: "docs/console.md", begins: "ssh", hosts: &["node2"], says: LINK, ..PLAIN },
     Manner { page: "docs/console.md", begins: "cibadmin", says: LINK, ..PLAIN },

@@ -168,20 +168,17 @@ fn checksum(header: &[u8]) -> u16 {
 }
 
 /// Numbers that nobody foresees, well enough for a bad cable (xorshift).
-struct Chance(u64);
+struct Chance(random::Random);
 
 impl Chance {
     fn new() -> io::Result<Chance> {
         let mut seed = [0; 8];
         File::open("/dev/urandom")?.read_exact(&mut seed)?;
-        Ok(Chance(u64::from_ne_bytes(seed) | 1))
+        Ok(Chance(random::Random::new(u64::from_ne_bytes(seed))))
     }
 
     fn below(&mut self, limit: u64) -> u64 {
-        self.0 ^= self.0 << 13;
-        self.0 ^= self.0 >> 7;
-        self.0 ^= self.0 << 17;
-        self.0 % limit
+        self.0.draw() % limit
     }
 
     fn percent(&mut self) -> u64 {
@@ -198,7 +195,7 @@ mod tests {
         let mut frame = vec![0; PAYLOAD + 100];
         frame[12..15].copy_from_slice(&[0x08, 0x00, 0x45]);
         frame[IP + 9] = 17;
-        let mut chance = Chance(7);
+        let mut chance = Chance(random::Random::new(7));
         for _ in 0..100 {
             let short = shortened(&frame, &mut chance).expect("it is a datagram");
             assert!((PAYLOAD..frame.len()).contains(&short.len()));

@@ -1,15 +1,17 @@
 //! Remote nodes, guests, bundles and booth on hosts of this machine, against Debian's own programs.
 //!
-//! The tests are scripts in `crates/xtask/remote`; [`script`] describes their form.
+//! The tests are scripts in `crates/xtask/remote`; [`script`] describes their form. A title with `[not PEER]` is left out
+//! for that peer.
 
-mod script;
+mod lab;
 
 use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use super::script;
 use crate::report::Report;
-use script::Lab;
+use lab::Lab;
 
 /// A row's name for `LIVE_ONLY`, its script, and the script's `$PEER`: whose daemon or cluster is on the other side.
 pub const ROWS: [(&str, &str, &str); 14] = [
@@ -47,15 +49,16 @@ fn play(script: &str, peer: &str, binary: &Path, report: &mut Report) -> io::Res
     if !Command::new("sh").arg(folder().join("prepare.sh")).args([script, peer]).status()?.success() {
         return Err(io::Error::other("Debian's programs could not be fetched"));
     }
-    let text = std::fs::read_to_string(folder().join(format!("{script}.test")))?;
+    let text = std::fs::read_to_string(folder().join(format!("{script}.txt")))?;
     let mut lab = Lab::new(binary, peer)?;
-    for section in script::sections(&text, peer)? {
-        if let Err(error) = lab.play(&section) {
-            println!("  FAILED: {}: {error}", section.title);
+    let left_out = format!("[not {peer}]");
+    for (title, lines) in script::parse(&text)?.iter().filter(|(title, _)| !title.contains(&left_out)) {
+        if let Err(error) = lines.iter().try_for_each(|line| lab.obey(line)) {
+            println!("  FAILED: {title}: {error}");
             lab.show_state();
-            return Err(io::Error::other(section.title));
+            return Err(io::Error::other(*title));
         }
-        println!("  ok: {}", section.title);
+        println!("  ok: {title}");
         report.pass(1);
     }
     Ok(())

@@ -1,4 +1,4 @@
-//! The simulator's own small generator, so that a seed means the same run on every machine and for ever.
+//! Seeded choices. No library is used, because a seed must mean the same on every machine and in every release.
 
 /// A splitmix64 generator.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,8 +30,33 @@ impl Random {
         self.between(1, 100) <= percent
     }
 
-    /// One of these.
+    /// From 0 to below `bound`; 0 for a bound of 0.
+    pub fn below(&mut self, bound: usize) -> usize {
+        (self.draw() % bound.max(1) as u64) as usize
+    }
+
+    /// A count from `least` to `most`, both included.
+    pub fn count(&mut self, least: usize, most: usize) -> usize {
+        least + self.below(most + 1 - least)
+    }
+
+    /// One of these, if there are any.
     pub fn pick<'a, T>(&mut self, of: &'a [T]) -> Option<&'a T> {
-        if of.is_empty() { None } else { of.get(usize::try_from(self.draw() % of.len() as u64).unwrap_or(0)) }
+        (!of.is_empty()).then(|| self.choose(of))
+    }
+
+    /// One of these, which must not be empty.
+    pub fn choose<'a, T>(&mut self, of: &'a [T]) -> &'a T {
+        &of[self.below(of.len())]
+    }
+
+    pub fn word(&mut self, of: &[&'static str]) -> &'static str {
+        of[self.below(of.len())]
+    }
+
+    /// The seed from which it goes on.
+    #[must_use]
+    pub fn state(&self) -> u64 {
+        self.0
     }
 }

@@ -13,7 +13,7 @@ const LONGEST_AWAITED_DELAY: u64 = 5 * 60 * 1000;
 
 /// An operation that a node has to carry out.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Order {
+pub struct Job {
     pub resource: String,
     pub agent: AgentName,
     pub operation: String,
@@ -42,7 +42,7 @@ pub struct Order {
     pub awaited: bool,
 }
 
-impl Order {
+impl Job {
     /// Whether it leaves traces in history (rule 4.29.7).
     #[must_use]
     pub fn is_recorded(&self) -> bool {
@@ -96,7 +96,7 @@ impl Order {
     }
 
     /// Whether it is the same recurring operation with the same parameters: what runs for one is good for both.
-    pub(super) fn asks_the_same(&self, other: &Order) -> bool {
+    pub(super) fn asks_the_same(&self, other: &Job) -> bool {
         self.interval > 0
             && self.key == other.key
             && self.agent == other.agent
@@ -117,7 +117,7 @@ impl Order {
 /// The result of an order, ready for history.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Finished {
-    pub order: Arc<Order>,
+    pub order: Arc<Job>,
     pub entry: Entry,
     /// Not the first result of a recurring operation.
     pub repeated: bool,
