@@ -6,7 +6,7 @@
 //! planned around, as if it had ended well ([`view_for_planner`]), and nothing of that resource moves before its result
 //! is there.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 
@@ -29,6 +29,10 @@ pub struct Planned {
     pub severity: Option<Severity>,
     /// Why the graph must not be executed; empty if it may be.
     pub violations: Vec<String>,
+    /// See [`scheduler::Plan::remotes_in_reach`].
+    pub remotes_in_reach: BTreeSet<String>,
+    /// Why another plan must follow even if this one ends well.
+    pub sequel: Option<&'static str>,
 }
 
 /// Makes plans. Production and simulator use the scheduler; scenario tests may use a simple one.
@@ -143,6 +147,8 @@ impl Planner for SchedulerPlanner {
             summary: changes.chain(told).collect(),
             severity: warnings.iter().map(|notice| severity(notice.severity)).max(),
             violations: violations.iter().map(ToString::to_string).collect(),
+            remotes_in_reach: plan.remotes_in_reach(),
+            sequel: sequel(&plan),
             graph: Arc::new(plan.graph),
         }
     }
@@ -150,6 +156,17 @@ impl Planner for SchedulerPlanner {
     fn another(&self) -> Box<dyn Planner> {
         Box::new(*self)
     }
+}
+
+fn sequel(plan: &scheduler::Plan<'_>) -> Option<&'static str> {
+    let count = |name: &str| {
+        plan.graph.actions().filter(|action| !action.is_pseudo() && &*action.operation == name).count()
+    };
+    if count("demote") > count("promote") {
+        // where instances change their nodes, the scheduler finds their promotion scores only in the plan after
+        return Some("a demoted instance has no successor");
+    }
+    (!plan.cuts.is_empty() && count("stop") > 0).then_some("a part of the last plan was left out")
 }
 
 /// How bad what the scheduler says is for the saved input.

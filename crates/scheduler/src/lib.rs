@@ -45,6 +45,21 @@ impl Plan<'_> {
         transition::check(&self.graph, &graph::world(&self.model))
     }
 
+    /// Ids of the remote nodes on which the plan does all that is needed: they are reached, and no action there is blocked.
+    pub fn remotes_in_reach(&self) -> BTreeSet<String> {
+        let model = &self.model;
+        let blocked = model
+            .actions
+            .values()
+            .filter(|action| !action.optional && !action.in_graph && action.interval == 0);
+        let blocked: BTreeSet<_> = blocked.filter_map(|action| action.node).collect();
+        let free =
+            model.node_order.iter().filter(|node| !blocked.contains(node)).map(|node| &model.nodes[*node]);
+        free.filter(|node| node.is_remote() && node.online && !node.unclean)
+            .map(|node| node.id.to_string())
+            .collect()
+    }
+
     /// What people must be told of the input and of the plan: each warning and error once, in the order found.
     pub fn warnings(&self) -> Vec<&Notice> {
         let mut known = BTreeSet::new();

@@ -50,6 +50,8 @@ pub struct FenceOperation {
     last_failure: Option<(ExecutionStatus, String)>,
     /// Nobody wants it any more, and no device had acted when that was said.
     is_withdrawn: bool,
+    /// Ids of the operations that have to end first.
+    after: Vec<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -96,6 +98,7 @@ impl FenceOperation {
             used_delay: false,
             last_failure: None,
             is_withdrawn: false,
+            after: Vec::new(),
             record,
             request,
         }
@@ -110,6 +113,18 @@ impl FenceOperation {
         }
     }
 
+    /// Waits for these operations, which switch the same target on, if several devices must be off together (rule 4.52.9).
+    pub fn wait_for(&mut self, earlier: Vec<String>) {
+        if self.request.takes_down() && self.topology.iter().any(|level| level.len() > 1) {
+            self.after = earlier;
+        }
+    }
+
+    /// Waits no longer for those that have ended.
+    pub fn keep_waiting(&mut self, is_pending: impl Fn(&str) -> bool) {
+        self.after.retain(|id| is_pending(id));
+    }
+
     /// Takes a member's answer (rule 4.51.2).
     pub fn offer(&mut self, node: NodeId, devices: Vec<Offer>, complete: bool) {
         self.offers.take(node, devices, complete);
@@ -117,7 +132,7 @@ impl FenceOperation {
 
     /// The next order, or the end. To be called after each answer, result, loss of a member and deadline.
     pub fn next(&mut self, context: &Context<'_>) -> Next {
-        if self.awaiting.is_some() {
+        if self.awaiting.is_some() || !self.after.is_empty() {
             return Next::Wait;
         }
         if self.walk.is_none() {
@@ -315,7 +330,7 @@ impl FenceOperation {
     /// When something has to be given up or begun.
     #[must_use]
     pub fn next_deadline(&self) -> u64 {
-        let gathering = self.walk.is_none().then_some(self.gather_until);
+        let gathering = (self.walk.is_none() && self.after.is_empty()).then_some(self.gather_until);
         let awaited = self.awaiting.as_ref().map(|awaited| awaited.until);
         [Some(self.deadline), gathering, awaited].into_iter().flatten().min().unwrap_or(self.deadline)
     }

@@ -162,6 +162,7 @@ impl Fencing {
         let timeout = request.timeout;
         if record.owner == scene.config.incarnation {
             self.owned.begin(record.clone(), request, &scene, self.devices.all());
+            self.owned.queue(record, &self.history);
         }
         let offers = self.devices.offer(record, timeout, &mut host, out);
         let mut steps: Vec<Step> = offers.into_iter().map(Step::Send).collect();
@@ -213,7 +214,11 @@ impl Fencing {
         out: &mut Outbox,
     ) -> Vec<Step> {
         self.devices.check_delays(&mut host, out);
-        if may_fence { self.owned.check_limits(&scene, self.devices.all()) } else { Vec::new() }
+        if may_fence {
+            self.owned.check_limits(&self.history, &scene, self.devices.all())
+        } else {
+            Vec::new()
+        }
     }
 }
 

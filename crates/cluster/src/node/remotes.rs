@@ -10,7 +10,7 @@ use cib::status::NodeState;
 use serde::{Deserialize, Serialize};
 
 use super::Node;
-use super::joining::{delete, modify_scope, modify_status};
+use super::joining::{SHUTDOWN, delete, modify_scope, modify_status};
 use super::pretended::Pretended;
 use crate::event::Severity;
 use crate::executor::Executor;
@@ -23,7 +23,7 @@ use crate::remote::host::{self, Effect, Host};
 use crate::remote::message::Registered;
 use crate::remote::{LinkEvent, LinkId};
 use crate::replica::node_state_path;
-use crate::request::{Edit, RunningOperation};
+use crate::request::{AttributeUpdate, Edit, RunningOperation};
 use crate::text::{Fragment, as_id};
 use crate::time::Now;
 
@@ -338,6 +338,10 @@ impl Node {
             return;
         }
         self.notice(Severity::Error, format!("the connection to {name} was lost: {reason}"), out);
+        if self.history.resource(&self.config.id.into(), name).is_none() {
+            // after a refresh no failure can be recorded, and a wish to leave would keep plans from ever looking there
+            self.send(Body::Attributes { updates: vec![AttributeUpdate::delete(name, SHUTDOWN)] }, out);
+        }
         if !self.executor.hurry(name, now) {
             self.tell_of_connection(name, ("asyncmon", 1), reason, out);
         }

@@ -57,6 +57,8 @@ pub struct Runner {
     looked_at: Option<u64>,
     /// This node's own leave, which comes last.
     leave: Option<u32>,
+    remotes_in_reach: BTreeSet<String>,
+    sequel: Option<&'static str>,
     ended: bool,
 }
 
@@ -109,9 +111,8 @@ pub struct Ending {
     pub incomplete: usize,
     /// They wait for nothing: a bug (rule 4.31.8).
     pub is_stuck: bool,
-    /// It demoted more than it promoted. Where instances change their nodes, the scheduler finds their promotion scores only
-    /// in the plan after.
-    pub lacks_promotion: bool,
+    /// See [`Planned::sequel`].
+    pub sequel: Option<&'static str>,
 }
 
 /// What a result was for a plan.
@@ -156,6 +157,8 @@ impl Runner {
             begun: BTreeMap::new(),
             looked_at: None,
             leave: None,
+            remotes_in_reach: planned.remotes_in_reach.clone(),
+            sequel: planned.sequel,
             ended: false,
         }
     }
@@ -471,15 +474,8 @@ impl Runner {
             return None;
         }
         self.ended = true;
-        let count = |name: &str| {
-            self.walker
-                .graph()
-                .actions()
-                .filter(|action| !action.is_pseudo() && &*action.operation == name)
-                .count()
-        };
         Some(Ending {
-            lacks_promotion: count("demote") > count("promote"),
+            sequel: self.sequel,
             is_complete: progress == Progress::Complete,
             incomplete: self.walker.waiting().count(),
             is_stuck: progress == Progress::Stuck,
@@ -639,11 +635,8 @@ impl Runner {
                 &*action.operation == "start" && action.primitive.as_ref().is_some_and(|it| *it.id == *name);
             connects || is_there && matches!(action.work(), Kind::Operation | Kind::Fence)
         };
-        self.walker
-            .graph()
-            .actions()
-            .filter(concerns)
-            .all(|action| self.walker.outcome(action.id) == Some(Outcome::Done))
+        let is_done = |action: &Action| self.walker.outcome(action.id) == Some(Outcome::Done);
+        self.remotes_in_reach.contains(name) && self.walker.graph().actions().filter(concerns).all(is_done)
     }
 
     fn cancel(

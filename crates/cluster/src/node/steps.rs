@@ -99,8 +99,8 @@ impl Node {
             incomplete_actions: ending.incomplete,
         };
         let event = self.event(kind, None, self.journal.plan(), out);
-        if ending.is_complete && ending.lacks_promotion {
-            self.plan_again("a demoted instance has no successor", event);
+        if let Some(reason) = ending.sequel.filter(|_| ending.is_complete) {
+            self.plan_again(reason, event);
         }
     }
 }

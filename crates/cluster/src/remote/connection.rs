@@ -73,6 +73,8 @@ pub struct Connection {
     waiting: BTreeMap<u64, (Awaited, u64)>,
     /// Operations under way.
     running: BTreeMap<OperationId, AgentRun>,
+    /// When all of them should have ended. From then on the host is poked: the connection may have no monitor.
+    results_due: u64,
     /// The resources that the remote host knows, by their agents.
     resources: BTreeMap<String, AgentName>,
     /// Until when a poke must be answered.
@@ -99,6 +101,7 @@ impl Connection {
             waiting: BTreeMap::new(),
             running: BTreeMap::new(),
             resources: BTreeMap::new(),
+            results_due: 0,
             poked_until: None,
             broken: false,
         };
@@ -132,6 +135,7 @@ impl Connection {
             mark: self.mark(id),
             parameters: operation.parameters.clone(),
         };
+        self.results_due = self.results_due.max(now.saturating_add(operation.timeout).saturating_add(REPLY));
         self.running.insert(id, operation);
         self.request(&Command::Execute(run), Some(Awaited::Run(id)), now, out);
     }
@@ -169,6 +173,10 @@ impl Connection {
 
     /// Looks whether something that was to come has not.
     pub fn deadline(&mut self, now: u64, out: &mut Outcome) {
+        if !self.running.is_empty() && self.results_due <= now {
+            self.results_due = now + REPLY;
+            self.poke(REPLY, now, out);
+        }
         if self.next_deadline().is_some_and(|at| at <= now) {
             self.fail(Broken::Silent, out);
         }
@@ -178,7 +186,8 @@ impl Connection {
     #[must_use]
     pub fn next_deadline(&self) -> Option<u64> {
         let replies = self.waiting.values().map(|(_, until)| *until);
-        replies.chain(self.poked_until).min().filter(|_| !self.broken)
+        let results = (!self.running.is_empty()).then_some(self.results_due);
+        replies.chain(results).chain(self.poked_until).min().filter(|_| !self.broken)
     }
 
     /// The operations that were under way, when the connection is gone: nobody will say what became of them.

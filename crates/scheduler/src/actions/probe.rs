@@ -14,7 +14,7 @@ pub(super) fn schedule(model: &mut Model<'_>) {
     }
     for node in model.node_order.clone() {
         if model.plan_options.is_executed {
-            await_launcher(model, node);
+            await_guest(model, node);
         }
         let it = &model.nodes[node];
         if !it.online {
@@ -31,32 +31,36 @@ pub(super) fn schedule(model: &mut Model<'_>) {
 }
 
 /// What may run in a guest starts nowhere while a probe may still find the guest (rule 3.8.7).
-fn await_launcher(model: &mut Model<'_>, node: NodeId) {
-    let Some(guest) = state::launcher_of_node(model, node) else { return };
-    let is_unknown = |host: &NodeId| {
-        let it = &model.nodes[*host];
-        it.online && !it.is_pacemaker_remote() && !state::is_probed(model, guest, *host)
+fn await_guest(model: &mut Model<'_>, node: NodeId) {
+    let Some((guest, connection)) = state::launcher_of_node(model, node).zip(model.nodes[node].connection)
+    else {
+        return;
     };
-    let is_in_bundle = model.resources[model.top_of(guest)].bundle().is_some();
-    if is_in_bundle
-        || model.resources[guest].current_role != Role::Stopped
-        || !model.node_order.iter().any(is_unknown)
-    {
+    if model.resources[model.top_of(guest)].bundle().is_some() {
         return;
     }
-    if let Some(connection) = model.nodes[node].connection {
-        let (first, then) = (Side::task(guest, Task::Monitor), Side::task(connection, Task::Stop));
-        order(model, first, then, Properties::PLAIN | Properties::GUEST_ALLOWED, Cause::Launcher(guest));
+    let (properties, cause) = (Properties::PLAIN | Properties::GUEST_ALLOWED, Cause::Launcher(guest));
+    let Some(unknown) = [guest, connection].into_iter().find(|one| may_be_found(model, *one)) else { return };
+    if unknown == guest {
+        order(model, Side::task(guest, Task::Monitor), Side::task(connection, Task::Stop), properties, cause);
     }
     for top in model.top.clone() {
         if top != model.top_of(guest)
             && !cannot_be_behind_a_connection(model, top, node)
             && may_be_discovered(model, top, node)
         {
-            let (first, then) = (Side::task(guest, Task::Monitor), Side::task(top, Task::Start));
-            order(model, first, then, Properties::PLAIN, Cause::Launcher(guest));
+            order(model, Side::task(unknown, Task::Monitor), Side::task(top, Task::Start), properties, cause);
         }
     }
+}
+
+/// Whether the resource counts as stopped only because some cluster node has not looked yet.
+fn may_be_found(model: &Model<'_>, resource: ResourceId) -> bool {
+    let is_unknown = |node: &NodeId| {
+        let it = &model.nodes[*node];
+        it.online && !it.is_pacemaker_remote() && !state::is_probed(model, resource, *node)
+    };
+    model.resources[resource].current_role == Role::Stopped && model.node_order.iter().any(is_unknown)
 }
 
 /// Whether a remote node that is offline may run resources, and no connection will find out (rule 4.73.10).

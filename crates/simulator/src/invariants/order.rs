@@ -30,7 +30,9 @@ impl Order {
 /// What is broken when the resource is started on this host now.
 pub fn broken_by_start(world: &World, id: NodeId, resource: &str) -> Vec<String> {
     let has_quorum = world.hosts.get(&id).is_some_and(|host| host.without_quorum_since.is_none());
-    if world.watch.freezes && !has_quorum {
+    // a daemon that hung obeys orders that the DC has given up long ago
+    let is_late = world.hosts.get(&id).is_some_and(|host| host.thawed_at == Some(world.time));
+    if is_late || world.watch.freezes && !has_quorum {
         return Vec::new();
     }
     let orders =
@@ -54,9 +56,9 @@ pub fn broken_by_end(world: &World, id: NodeId, action: &str, resource: &str) ->
 /// Takes what a node says has happened.
 pub fn learn(world: &mut World, event: &Event) {
     match &event.kind {
-        EventKind::OperationDone { node, resource, status, exit_code: 0 | 8, action, .. }
-            if status == "Done" =>
-        {
+        EventKind::OperationDone {
+            node, resource, status, exit_code: 0 | 8, action, interval: 0, ..
+        } if status == "Done" => {
             let id = world.id(node);
             let Some(host) = world.hosts.get_mut(&id) else { return };
             match action.as_str() {

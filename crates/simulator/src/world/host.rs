@@ -47,6 +47,8 @@ pub struct Host {
     pub off_at: Option<u64>,
     /// Since when all of it stands still.
     pub(super) paused_at: Option<u64>,
+    /// When its daemon last went on after it had hung.
+    pub thawed_at: Option<u64>,
     /// By how many milliseconds its clock is wrong.
     pub clock: i64,
     /// Since when its daemon has known that there is no quorum.
@@ -81,6 +83,7 @@ impl Host {
             lost_at: None,
             off_at: None,
             paused_at: None,
+            thawed_at: None,
             clock: 0,
             without_quorum_since: None,
             has_view: false,
@@ -248,7 +251,9 @@ impl World {
 
     /// Lets a hanging daemon go on with what came for it meanwhile.
     pub fn thaw(&mut self, name: &str) {
-        if self.bus.frozen.remove(&self.id(name)) {
+        let id = self.id(name);
+        if let Some(host) = self.hosts.get_mut(&id).filter(|_| self.bus.frozen.remove(&id)) {
+            host.thawed_at = Some(self.time);
             self.note(name, "daemon goes on");
         }
     }

@@ -23,6 +23,21 @@ const MENDED: [u64; 11] = [
 /// node that was back.
 const MENDED_SINCE: [u64; 10] = [680, 702, 795, 1108, 1400, 1568, 1735, 2861, 3210, 10_486];
 
+/// More of them, by what went wrong.
+const MENDED_KINDS: [(&str, &[u64]); 11] = [
+    ("a remote node counted as empty before it was probed or emptied", &[11_086, 31_386, 52_159]),
+    ("a service started while its guest was still looked for", &[22_226, 23_955, 47_750, 59_405]),
+    ("two reboots took turns at two power supplies, and the host never went off", &[51_394]),
+    ("a service did not wait for a start or restart of what it needs", &[20_091, 30_226]),
+    ("a finished migration was judged by a wrong clock", &[10_539]),
+    ("a connected remote node lost its state in a join round", &[10_889]),
+    ("a failure that the DC had noted stayed the latest result", &[22_168]),
+    ("a fencing request waited for one that had ended in another partition", &[23_991]),
+    ("no plan followed a change of a connection", &[30_016, 30_734]),
+    ("an operation on a dead guest had no end", &[50_274]),
+    ("no plan followed one that was cut", &[58_285]),
+];
+
 /// Seeds of small clusters that have broken something: a service ran twice, or the cluster never came to rest. Their
 /// stories are in `lost_nodes`.
 const SMALL: [u64; 4] = [700_273, 707_642, 3_007_228, 3_007_987];
@@ -43,6 +58,16 @@ fn fixed_and_fresh_seeds_end_well() {
     for seed in seeds {
         if let Err(problem) = run(seed, &Plan::draw(seed), planner) {
             panic!("{problem}\n\nrepeat with SEED={seed}");
+        }
+    }
+}
+
+#[test]
+fn mended_kinds_stay_mended() {
+    for (kind, seeds) in MENDED_KINDS {
+        for seed in seeds {
+            run(*seed, &Plan::draw(*seed), planner)
+                .unwrap_or_else(|problem| panic!("once {kind}; now {problem}"));
         }
     }
 }

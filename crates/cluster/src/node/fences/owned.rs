@@ -50,6 +50,20 @@ impl Owned {
         self.operations.insert(id, FenceOperation::new(record, request, target, &context));
     }
 
+    /// Lets a new operation wait for those that may switch its target on.
+    pub fn queue(&mut self, new: &FenceRecord, history: &FenceHistory) {
+        let may_switch_on = |one: &&FenceRecord| {
+            one.id != new.id
+                && one.state.is_pending()
+                && one.action != "off"
+                && one.target.eq_ignore_ascii_case(&new.target)
+        };
+        if let Some(operation) = self.operations.get_mut(&new.id) {
+            operation
+                .wait_for(history.records().iter().filter(may_switch_on).map(|one| one.id.clone()).collect());
+        }
+    }
+
     /// A member says which devices it could use.
     pub fn take_offer(
         &mut self,
@@ -120,13 +134,19 @@ impl Owned {
     }
 
     /// Limits of operations and attempts; executors that were lost.
-    pub fn check_limits(&mut self, scene: &Scene<'_>, devices: &Devices) -> Vec<Step> {
+    pub fn check_limits(
+        &mut self,
+        history: &FenceHistory,
+        scene: &Scene<'_>,
+        devices: &Devices,
+    ) -> Vec<Step> {
         let now = scene.now.monotonic;
         let members = scene.present();
         let ids: Vec<String> = self.operations.keys().cloned().collect();
         let mut steps = Vec::new();
         for id in ids {
             let Some(operation) = self.operations.get_mut(&id) else { continue };
+            operation.keep_waiting(|id| history.get(id).is_some_and(|record| record.state.is_pending()));
             if operation.deadline <= now {
                 let failure = (ExecutionStatus::TimedOut, "it took too long".to_owned());
                 let failure = Some(failure).filter(|_| !operation.only_optional_left());

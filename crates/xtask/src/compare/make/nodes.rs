@@ -30,7 +30,7 @@ impl Maker {
     }
 
     /// Instance attributes and utilization of a node; `special` times of a hundred something drastic.
-    fn node_attributes(&mut self, special: usize) -> String {
+    fn node_attributes(&mut self, special: u64) -> String {
         let mut pairs: Vec<(String, String)> = Vec::new();
         let mut add = |name: &str, value: &str| pairs.push((name.to_owned(), value.to_owned()));
         if self.random.chance(special) {

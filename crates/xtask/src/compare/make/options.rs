@@ -3,7 +3,7 @@
 use super::{MOMENTS, Maker};
 
 /// Name, values, and how often of a hundred the option is set.
-const OPTIONS: &[(&str, &[&str], usize)] = &[
+const OPTIONS: &[(&str, &[&str], u64)] = &[
     ("no-quorum-policy", &["stop", "freeze", "ignore", "demote", "suicide"], 40),
     ("symmetric-cluster", &["true", "false"], 12),
     ("maintenance-mode", &["true", "false"], 6),

@@ -5,7 +5,7 @@ use super::{Kind, Leaf, MOMENTS, Maker};
 /// Digest of an operation without parameters.
 const NO_PARAMETERS: &str = "f2317cad3d54cec5d7d7aa7d0bf35cf8";
 
-const META: &[(&str, &[&str], usize)] = &[
+const META: &[(&str, &[&str], u64)] = &[
     ("priority", &["1", "10", "-3", "2.0"], 12),
     ("resource-stickiness", &["0", "1", "50", "INFINITY", "-10"], 15),
     ("migration-threshold", &["1", "2", "0", "INFINITY"], 15),
