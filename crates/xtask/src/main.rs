@@ -49,6 +49,7 @@ cargo xtask COMMAND
   bench dialects [--this PROGRAM]
                               pcs and crm on a live cluster, beside Debian's on Pacemaker (root)
   bench tools [--runs N]      crm_mon, cibadmin, crm_attribute, crm_resource, side by side with the reference
+  bench builds PROGRAM        scheduler and tools, in turn with another build of systole
   golden [--reference]        the recorded cases of the tools; --reference: record them anew from the
                               reference's tools on this machine, and this program's where they differ
   dist [--out DIR]            packages of this build (target/dist): .deb, and .rpm where rpmbuild is
@@ -124,6 +125,9 @@ fn main() -> ExitCode {
             Ok(runs) => bench::tools::run(&test::workspace_root(), runs),
             Err(message) => usage(&message),
         },
+        Some((&"bench", ["builds", other])) => {
+            report::exit(bench::builds::run(&test::workspace_root(), other))
+        }
         Some((&"golden", [])) => golden(false),
         Some((&"golden", ["--reference"])) => golden(true),
         // clients of the live tests and the lab, bad cables, in a namespace of their own

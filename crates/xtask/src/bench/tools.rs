@@ -12,7 +12,7 @@ use crate::figures::median;
 const REFERENCE: &str = "/usr/sbin";
 
 /// What is measured: a tool and its words.
-const CALLS: [(&str, &[&str]); 4] = [
+pub(super) const CALLS: [(&str, &[&str]); 4] = [
     ("crm_mon", &["-1"]),
     ("cibadmin", &["-Q"]),
     ("crm_attribute", &["-n", "stonith-enabled", "-G"]),
@@ -71,7 +71,7 @@ fn measure(root: &Path, runs: usize) -> Result<bool, String> {
 }
 
 /// Milliseconds of one call, which must succeed.
-fn one(command: &mut Command, cib: &Path) -> Result<f64, String> {
+pub(super) fn one(command: &mut Command, cib: &Path) -> Result<f64, String> {
     let begun = Instant::now();
     let status = command.env("CIB_file", cib).stdout(Stdio::null()).stderr(Stdio::null()).status();
     let taken = begun.elapsed().as_secs_f64() * 1000.0;

@@ -111,6 +111,16 @@ pub fn idle(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     ])
 }
 
+/// To be compared with `idle`.
+pub fn early_idle(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
+    crate::lab::early::prepare(cluster)?;
+    let [manager, corosync] = rest(cluster)?;
+    Ok(vec![
+        ("idle with early fencing: processor of the manager on a node (% of a core)", manager.processor),
+        ("idle with early fencing: processor of Corosync on a node (% of a core)", corosync.processor),
+    ])
+}
+
 /// What some processes use while nothing happens.
 struct Use {
     /// MiB.

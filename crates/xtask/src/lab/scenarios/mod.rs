@@ -41,7 +41,7 @@ impl Scenario {
 /// What was measured, and how much. What is not in seconds says its unit in brackets at the end.
 pub type Figure = (&'static str, f64);
 
-pub const ALL: [Scenario; 49] = [
+pub const ALL: [Scenario; 50] = [
     three("cold-start", true, cold_start),
     three("fail", true, failed_resource),
     three("standby", true, standby),
@@ -70,6 +70,7 @@ pub const ALL: [Scenario; 49] = [
     three("fence-fails", true, fences::fails),
     three("fence-lies", false, fences::lies),
     three("hanging-agent", false, hanging_agent),
+    three("all-at-once", false, all_at_once),
     three("rolling-restart", false, rolling_restart),
     three("taken-out", true, members::taken_out),
     three("wrong-key", true, incompatible::wrong_key),
@@ -105,7 +106,7 @@ pub const ALL: [Scenario; 49] = [
     Scenario { name: "quorum-device", hosts: 2, quorum: &quorum::DEVICE, short: false, play: quorum::device },
     Scenario { name: "two-nodes-split", hosts: 2, quorum: &["two_node: 1"], short: true, play: even_split },
     Scenario { name: "two-of-five", hosts: 5, quorum: &[], short: false, play: two_of_five },
-    three("early-idle", false, load::idle),
+    three("early-idle", false, load::early_idle),
     three("early-dc-loss", false, early::dc),
     three("early-unclear", false, early::unclear),
     three("early-asker-killed", false, early::asker_killed),
@@ -286,16 +287,42 @@ fn hanging_agent(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     Ok(Vec::new())
 }
 
+fn stop_manager(cluster: &Cluster, name: &str) -> io::Result<()> {
+    let manager = if cluster.stack == Stack::Systole { "systole" } else { "pacemakerd" };
+    cluster.hosts.signal(name, manager, "-TERM")?;
+    wait("the manager's end", || !cluster.hosts.processes(name).iter().any(|(_, process)| process == manager))
+        .map(drop)
+}
+
+/// In maintenance mode all hosts change from the program of `--this` to this checkout's, and the service is not touched.
+fn all_at_once(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
+    let newer = crate::live::release_binary(&crate::test::workspace_root()).map_err(io::Error::other)?;
+    cluster.replace("resources", &(cluster.agents.timed("d1") + &cluster.fence_device("")))?;
+    cluster.fencing(true)?;
+    cluster.wait_running(1)?;
+    cluster.property("maintenance-mode", "true")?;
+    cluster.settle()?;
+    let since = crate::live::client::now();
+    cluster.names().iter().try_for_each(|name| stop_manager(cluster, name))?;
+    cluster.names().iter().try_for_each(|name| cluster.start_manager_from(name, &newer))?;
+    cluster.wait_online(cluster.names().len())?;
+    cluster.property("maintenance-mode", "false")?;
+    cluster.settle()?;
+    match ["start-begun", "fence-begun"]
+        .into_iter()
+        .find(|what| cluster.agents.noted(&cluster.hosts, what, since).is_some())
+    {
+        None if cluster.places("d1").len() == 1 => Ok(Vec::new()),
+        noted => Err(io::Error::other(format!("the upgrade disturbed the service: {noted:?}"))),
+    }
+}
+
 /// One node after the other leaves in an orderly way and comes back; the resource is never without a home.
 fn rolling_restart(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     place_with_fencing(cluster, "node1", "")?;
     let begun = Instant::now();
-    let manager = if cluster.stack == Stack::Systole { "systole" } else { "pacemakerd" };
     for name in cluster.names() {
-        cluster.hosts.signal(&name, manager, "-TERM")?;
-        wait("the manager's end", || {
-            !cluster.hosts.processes(&name).iter().any(|(_, process)| process == manager)
-        })?;
+        stop_manager(cluster, &name)?;
         if cluster.places("d1").len() != 1 {
             wait("d1 elsewhere", || cluster.places("d1").len() == 1)?;
         }
