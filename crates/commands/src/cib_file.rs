@@ -28,9 +28,16 @@ fn restricted() -> Option<User> {
     Some(User { name, groups })
 }
 
+fn parse(text: String) -> Result<CibDocument, Problem> {
+    xml::Document::parse_owned(text)
+        .map_err(Refusal::from)
+        .and_then(CibDocument::from_document)
+        .map_err(refused)
+}
+
 /// Answers a query from a CIB's text.
-pub fn query(text: &str, query: &CibQuery) -> Result<String, Problem> {
-    let document = CibDocument::parse(text).map_err(refused)?;
+pub fn query(text: String, query: &CibQuery) -> Result<String, Problem> {
+    let document = parse(text)?;
     let query = Query {
         scope: query.section.clone(),
         xpath: query.xpath.clone(),
@@ -43,12 +50,12 @@ pub fn query(text: &str, query: &CibQuery) -> Result<String, Problem> {
 
 /// Of a CIB's text what the user may read.
 pub fn readable(text: String) -> Result<String, Problem> {
-    if restricted().is_none() { Ok(text) } else { query(&text, &CibQuery::default()) }
+    if restricted().is_none() { Ok(text) } else { query(text, &CibQuery::default()) }
 }
 
 /// Carries out a change on a file, completely or not at all.
 pub fn change(path: &Path, change: &CibChange) -> Result<CibChanged, Problem> {
-    let mut document = CibDocument::parse(&read_cib_file(path)?).map_err(refused)?;
+    let mut document = parse(read_cib_file(path)?)?;
     let (changed, is_new) = apply(&mut document, change)?;
     if is_new && !change.dry_run {
         crate::text_file::replace(path, &document.to_file())?;

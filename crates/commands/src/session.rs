@@ -88,7 +88,7 @@ impl Session {
     pub fn query_cib(&mut self, query: &api::CibQuery) -> Result<String, Problem> {
         match &mut self.source {
             Source::Live(client) => Ok(client.cib(query)?),
-            Source::File(path) => crate::cib_file::query(&read_cib_file(path)?, query),
+            Source::File(path) => crate::cib_file::query(read_cib_file(path)?, query),
         }
     }
 

@@ -132,7 +132,7 @@ pub fn security(pair: Pair) -> Result<ServerConfig, String> {
     let first = (pair.changed(), Arc::new(pair.read()?));
     let current = Current { pair, newest: Mutex::new(first) };
     let mut config = ServerConfig::builder_with_provider(host::tls_provider())
-        .with_protocol_versions(&[&rustls::version::TLS13])
+        .with_safe_default_protocol_versions()
         .map_err(|error| error.to_string())?
         .with_no_client_auth()
         .with_cert_resolver(Arc::new(current));

@@ -123,6 +123,7 @@ impl Document {
             && self.ancestors(id).last().unwrap_or(id) == self.root()
     }
 
+    #[inline]
     pub fn kind(&self, id: NodeId) -> NodeKind {
         match self.node(id).name {
             TEXT => NodeKind::Text,
@@ -132,6 +133,7 @@ impl Document {
     }
 
     /// Element name; `#comment` and `#text` for the other kinds.
+    #[inline]
     pub fn name(&self, id: NodeId) -> &str {
         match self.node(id).name {
             TEXT => "#text",
@@ -148,6 +150,7 @@ impl Document {
     }
 
     /// Line where the parser found the node (from 1); 0 if it was made later.
+    #[inline]
     pub fn line(&self, id: NodeId) -> u32 {
         self.node(id).line
     }
@@ -173,6 +176,7 @@ impl Document {
 
     // ---- attributes
 
+    #[inline]
     pub fn attribute(&self, id: NodeId, name: &str) -> Option<&str> {
         self.attribute_slots(id)
             .iter()
@@ -188,6 +192,7 @@ impl Document {
     }
 
     /// The attribute at this position, counted from 0 in document order.
+    #[inline]
     pub fn attribute_at(&self, id: NodeId, position: usize) -> Option<(&str, &str)> {
         let slot = self.attribute_slots(id).get(position)?;
         Some((self.names.get(slot.name), self.heap_text(slot.start, slot.length)))
@@ -257,6 +262,7 @@ impl Document {
         self.tidy_heap();
     }
 
+    #[inline]
     fn attribute_slots(&self, id: NodeId) -> &[Attribute] {
         let node = self.node(id);
         if node.name == TEXT || node.name == COMMENT || node.count == 0 {
@@ -344,6 +350,7 @@ impl Document {
         self.children(id).find(|child| self.name(*child) == name)
     }
 
+    #[inline]
     pub fn parent(&self, id: NodeId) -> Option<NodeId> {
         link(self.node(id).parent)
     }
@@ -353,6 +360,7 @@ impl Document {
         std::iter::successors(self.parent(id), |ancestor| self.parent(*ancestor))
     }
 
+    #[inline]
     pub fn next_sibling(&self, id: NodeId) -> Option<NodeId> {
         link(self.node(id).next)
     }
@@ -361,6 +369,7 @@ impl Document {
         link(self.node(id).previous)
     }
 
+    #[inline]
     pub fn first_node(&self, id: NodeId) -> Option<NodeId> {
         link(self.node(id).first_child)
     }
@@ -684,6 +693,7 @@ impl Document {
 
     // ---- arena
 
+    #[inline]
     fn node(&self, id: NodeId) -> &Node {
         &self.nodes[id.0 as usize]
     }
@@ -794,6 +804,7 @@ impl Document {
 
     // ---- heap of text
 
+    #[inline]
     fn heap_text(&self, start: u32, length: u32) -> &str {
         text_at(&self.source, &self.heap, start, length)
     }
@@ -832,6 +843,7 @@ impl Document {
     }
 }
 
+#[inline]
 fn text_at<'t>(source: &'t str, heap: &'t str, start: u32, length: u32) -> &'t str {
     let (start, length) = (start as usize, length as usize);
     match start.checked_sub(source.len()) {

@@ -20,10 +20,12 @@ impl<'a> Element<'a> {
         self.id
     }
 
+    #[inline]
     pub fn name(self) -> &'a str {
         self.doc.name(self.id)
     }
 
+    #[inline]
     pub fn attr(self, name: &str) -> Option<&'a str> {
         self.doc.attribute(self.id, name)
     }

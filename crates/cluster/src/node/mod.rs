@@ -315,6 +315,11 @@ impl Node {
         cib::Cib::clone(&self.shown_replica().typed())
     }
 
+    #[must_use]
+    pub fn has_resources(&self) -> bool {
+        !self.replica.configured().configuration.resources.is_empty()
+    }
+
     /// Version and digest of the replica.
     #[must_use]
     pub fn cib_version(&self) -> (crate::replica::Version, String) {

@@ -183,7 +183,7 @@ fn refused(problem: Problem) -> client::Error {
 
 impl client::StandIn for StandIn {
     fn cib(&mut self, query: &CibQuery) -> client::Result<String> {
-        cib_file::query(&self.copy().trial.document().to_string(), query).map_err(refused)
+        cib_file::query(self.copy().trial.document().to_string(), query).map_err(refused)
     }
 
     fn change_cib(&mut self, change: &CibChange) -> client::Result<CibChanged> {

@@ -123,7 +123,10 @@ pub fn node(scene: &Scene, name: &str) -> Option<NodePage> {
         levels.map(|it| (text(it, "index"), text(it, "devices"))).collect();
     Some(NodePage {
         row: row(scene, node),
-        services: services(scene, name),
+        services: node
+            .whereabouts
+            .as_ref()
+            .map_or_else(|| services(scene, name), |it| vec![("It is", it.to_string())]),
         levels: levels.values().map(|devices| devices.split(',').map(str::to_owned).collect()).collect(),
         transient: node.attributes.iter().filter(is_shown).cloned().collect(),
         attributes,

@@ -52,7 +52,8 @@ const folder = new URL('../../assets/', import.meta.url);
 const size = (pack) => Math.round(readdirSync(folder).reduce((sum, name) => sum + pack(readFileSync(new URL(name, folder))).length, 0) / 1000);
 report('scripts, styles and page', `${size((it) => it)} kB, ${size(gzipSync)} kB compressed`);
 
-const cluster = await Cluster.start(many(Number(RESOURCES)), Number(NODES));
+// compressing the input of a plan varies by more than all consoles cost
+const cluster = await Cluster.start([...many(Number(RESOURCES)), 'property pe-input-series-max=0'], Number(NODES));
 const daemon = cluster.daemons.node1;
 const service = `service-${RESOURCES}`;
 let isRunning = true;

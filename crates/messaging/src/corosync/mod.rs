@@ -52,9 +52,9 @@ const SIGN_OF_LIFE: Duration = Duration::from_secs(1);
 
 /// Looks of the watch; how many of them one call may take before it is suspicious, and how many a new client
 /// then waits to be taken.
-const LOOK: Duration = Duration::from_millis(250);
-const SUSPICIOUS: u32 = 4;
-const SILENCE: u32 = 16;
+const LOOK: Duration = Duration::from_millis(500);
+const SUSPICIOUS: u32 = 2;
+const SILENCE: u32 = 8;
 
 /// How long to wait for a Corosync that is just starting. Without one the daemon ends, and is started again
 /// by whoever looks after it.

@@ -93,6 +93,8 @@ pub fn strike(fault: &Fault, world: &mut World, name: &str) -> bool {
             fault.strike(world, remote, name);
             return true;
         }
+        // nobody administers a node that has lost its configuration: enough changes would make the empty one win
+        _ if world.host(name).node.as_ref().is_some_and(|node| !node.has_resources()) => return false,
         asked => return runs && ask(asked, world, name),
     }
     runs

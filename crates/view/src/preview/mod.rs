@@ -9,6 +9,7 @@ mod json;
 mod measured;
 mod outage;
 mod place;
+mod remote;
 #[cfg(test)]
 mod tests;
 mod text;
@@ -146,7 +147,8 @@ impl Trial {
         for node in &injections.down {
             self.course.lose(node);
         }
-        crate::simulation::inject(&mut self.document, injections, self.now)
+        let injections = self.lose_remote_nodes(injections.clone());
+        crate::simulation::inject(&mut self.document, &injections, self.now)
     }
 
     /// A node is fenced by hand.

@@ -135,3 +135,19 @@ fn a_trial_goes_from_one_process_to_another() {
     let second = Trial::resume(serde_json::from_str(&saved).unwrap(), now).unwrap();
     assert_eq!(text(&first.finish()), text(&second.finish()));
 }
+
+#[test]
+fn the_services_of_a_remote_node_move_when_it_is_lost_or_fenced() {
+    let resources = primitive("web") + "<primitive id='far' class='ocf' provider='pacemaker' type='remote'/>";
+    let mut running = Trial::new(cluster(&resources, &location("web", "far", "100"), ""), trial().now);
+    running.settle();
+    let [mut lost, mut fenced] = [(); 2].map(|()| Trial::new(running.document.clone(), running.now));
+    lost.inject(&Injections { fail: vec!["far".to_owned()], ..Injections::default() }).unwrap();
+    fenced.fence("far", "off").unwrap();
+    for preview in [lost.finish(), fenced.finish()] {
+        let web = preview.services.iter().find(|it| it.resource == "web");
+        let has_moved =
+            |web: &Service| web.before.contains_key("far") && web.after.len() == 1 && web.after != web.before;
+        assert!(web.is_some_and(has_moved), "{preview:#?}");
+    }
+}

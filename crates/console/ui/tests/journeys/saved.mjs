@@ -42,3 +42,22 @@ journey('32 nodes and 500 resources: filter, open, back', async () => {
   await screen.runs('service-417', 'node\\d+');
   assert.equal(await screen.find('rowheader').count(), 13, 'the filter is part of the address');
 });
+
+journey('bundles, remote nodes and guests are shown', async () => {
+  const statements = [
+    'primitive far ocf:pacemaker:remote',
+    dummy('vm', 'meta remote-node=guest'),
+    dummy('web'),
+    'location there web inf: far',
+    dummy('inner'),
+    'bundle front podman image=web replicas=2 network ip-range-start=192.0.2.10 primitive inner',
+  ];
+  const screen = await Screen.open(await consoleOf(await savedCib(3, statements, [])));
+  const pages = [['', 'front'], ['nodes', 'guest'], ['node/far', 'moves from far'], ['node/guest', 'vm'], ['resource/front', 'inner'], ['resource/inner', 'front-0']];
+  for (const [number, [place, word]] of pages.entries()) {
+    await screen.go(place);
+    await screen.loaded();
+    await screen.check(`remote-${number}`);
+    await screen.sees(word);
+  }
+});

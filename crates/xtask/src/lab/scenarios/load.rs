@@ -111,7 +111,7 @@ pub fn idle(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     ])
 }
 
-/// To be compared with `idle`.
+/// To be compared with `idle`, and with `early-pings`, which has only the faster pings.
 pub fn early_idle(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     crate::lab::early::prepare(cluster)?;
     let [manager, corosync] = rest(cluster)?;

@@ -41,7 +41,7 @@ impl Scenario {
 /// What was measured, and how much. What is not in seconds says its unit in brackets at the end.
 pub type Figure = (&'static str, f64);
 
-pub const ALL: [Scenario; 50] = [
+pub const ALL: [Scenario; 51] = [
     three("cold-start", true, cold_start),
     three("fail", true, failed_resource),
     three("standby", true, standby),
@@ -106,6 +106,7 @@ pub const ALL: [Scenario; 50] = [
     Scenario { name: "quorum-device", hosts: 2, quorum: &quorum::DEVICE, short: false, play: quorum::device },
     Scenario { name: "two-nodes-split", hosts: 2, quorum: &["two_node: 1"], short: true, play: even_split },
     Scenario { name: "two-of-five", hosts: 5, quorum: &[], short: false, play: two_of_five },
+    three("early-pings", false, load::idle),
     three("early-idle", false, load::early_idle),
     three("early-dc-loss", false, early::dc),
     three("early-unclear", false, early::unclear),
