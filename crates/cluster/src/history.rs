@@ -8,6 +8,7 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use cib::live::{Attributes, HistoryChange, HistoryElement};
 use cib::status::{self, HistoryText};
@@ -258,8 +259,8 @@ pub struct ResourceHistory {
     pub container: Option<String>,
     /// Epoch seconds of the shutdown that locked it here.
     pub shutdown_lock: Option<i64>,
-    /// Confirmed results by slot.
-    pub entries: BTreeMap<String, Entry>,
+    /// Confirmed results by slot. Not inline: the map has room for eleven, and most have one or two.
+    pub entries: BTreeMap<String, Arc<Entry>>,
 }
 
 impl ResourceHistory {
@@ -282,16 +283,16 @@ impl ResourceHistory {
         if entry.changes_state() && entry.call_id > 0 {
             // what the DC said on behalf of the node would count as the latest result for ever
             let unnumbered = self.entries.values_mut().filter(|earlier| earlier.call_id < 0);
-            unnumbered.for_each(|earlier| earlier.call_id = entry.call_id - 1);
+            unnumbered.for_each(|earlier| Arc::make_mut(earlier).call_id = entry.call_id - 1);
         }
         for slot in entry.slots(resource) {
-            self.entries.insert(slot, entry.clone());
+            self.entries.insert(slot, Arc::new(entry.clone()));
         }
         gone
     }
 
     fn recurring_slots(&self) -> Vec<String> {
-        let recurring = |(slot, entry): &(&String, &Entry)| entry.interval > 0 && **slot == entry.key;
+        let recurring = |(slot, entry): &(&String, &Arc<Entry>)| entry.interval > 0 && **slot == entry.key;
         self.entries.iter().filter(recurring).map(|(slot, _)| slot.clone()).collect()
     }
 
@@ -308,7 +309,7 @@ impl ResourceHistory {
     fn last(&self, resource: &str) -> Option<&Entry> {
         let slots = ["last", "migrate_from"].map(|slot| format!("{resource}_{slot}_0"));
         let entries = slots.iter().filter_map(|slot| self.entries.get(slot));
-        entries.max_by_key(|entry| entry.turn())
+        entries.map(Arc::as_ref).max_by_key(|entry| entry.turn())
     }
 
     /// Whether it is known how the resource came to be as it is: recurring operations come after that.
@@ -354,7 +355,7 @@ impl ResourceHistory {
             migration: None,
             ..last
         };
-        self.entries.insert(format!("{resource}_last_0"), found);
+        self.entries.insert(format!("{resource}_last_0"), found.into());
     }
 
     /// Whether the last thing that was done or found out is that the resource is not active.
@@ -385,14 +386,16 @@ impl ResourceHistory {
             migration: None,
             ..interrupted.clone()
         };
-        self.entries = BTreeMap::from([(format!("{resource}_last_0"), entry)]);
+        self.entries = BTreeMap::from([(format!("{resource}_last_0"), entry.into())]);
     }
 
     /// The history of a resource that the CIB shows, if it says anything. Pending operations count as interrupted.
     #[must_use]
     pub fn read(shown: &status::ResourceHistory) -> Option<ResourceHistory> {
-        let entries =
-            shown.entries.iter().filter_map(|entry| Some((entry.id()?.to_owned(), Entry::read(entry)?)));
+        let entries = shown
+            .entries
+            .iter()
+            .filter_map(|entry| Some((entry.id()?.to_owned(), Arc::new(Entry::read(entry)?))));
         let (pending, entries): (BTreeMap<_, _>, _) =
             entries.partition(|(_, entry)| entry.status == ExecutionStatus::Pending);
         let mut history = ResourceHistory {
@@ -628,7 +631,7 @@ fn entries<'a>(
 ) -> Vec<Attributes<'a>> {
     let confirmed = confirmed.into_iter().flat_map(|history| &history.entries);
     let mut slots: BTreeMap<Cow<'a, str>, &'a Entry> =
-        confirmed.map(|(slot, entry)| (Cow::Borrowed(slot.as_str()), entry)).collect();
+        confirmed.map(|(slot, entry)| (Cow::Borrowed(slot.as_str()), &**entry)).collect();
     for operation in pending {
         let of = operation.entry.slots(resource).into_iter();
         slots.extend(of.map(|slot| (Cow::Owned(slot), &operation.entry)));

@@ -66,6 +66,10 @@ enum Content {
 }
 
 impl Content {
+    fn is_plan(&self) -> bool {
+        matches!(self, Content::Event { kind: EventKind::Planned { .. }, .. })
+    }
+
     fn message(&self) -> String {
         match self {
             Content::Text(text) => text.clone(),
@@ -84,6 +88,17 @@ impl Content {
         let mut fields = fields(kind);
         fields.extend(why.clone().map(|why| ("why".to_owned(), why)));
         fields
+    }
+}
+
+/// A plan that another one replaces keeps only its first lines: a large cluster starts with many plans of thousands of them.
+fn shorten_last_plan(entries: &mut VecDeque<Arc<Entry>>) {
+    const LINES: usize = 200;
+    let last = entries.iter_mut().rfind(|entry| entry.content.is_plan()).and_then(Arc::get_mut);
+    if let Some(Entry { content: Content::Event { kind: EventKind::Planned { summary, .. }, .. }, .. }) = last
+        && summary.len() > LINES
+    {
+        *summary = [&summary[..LINES], &[format!("and {} more", summary.len() - LINES)]].concat();
     }
 }
 
@@ -251,6 +266,9 @@ impl Journal {
             Severity::Info | Severity::Notice => tracing::info!(kind, "{}", plain(&content.message())),
         }
         let mut entries = self.lock();
+        if content.is_plan() {
+            shorten_last_plan(&mut entries);
+        }
         let sequence = entries.back().map_or(0, |entry| entry.sequence) + 1;
         if entries.len() >= KEPT {
             entries.pop_front();

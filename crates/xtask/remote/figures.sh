@@ -46,7 +46,7 @@ at_rest() {
   before=$(ticks)
   sleep 60
   percent=$(awk "BEGIN { printf \"%.2f\", ($(ticks) - $before) / 60 }")
-  memory="$(mebibytes status VmRSS) MiB resident ($(mebibytes smaps_rollup Pss) proportional), peak $(mebibytes status VmHWM) MiB"
+  memory="$(mebibytes status VmRSS) MiB resident ($(mebibytes smaps_rollup Pss) proportional, $(mebibytes status RssAnon) anonymous), peak $(mebibytes status VmHWM) MiB"
   echo "figure: $(hostname) (DC: $(crmadmin -Dq)): $(ss -Htn state established | wc -l) connections, $percent % of a core, $memory"
 }
 

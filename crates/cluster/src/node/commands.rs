@@ -591,7 +591,9 @@ impl Node {
                 operation.is_none_or(|operation| entry.operation == operation && entry.interval == interval)
             };
             let history = self.history.nodes.get_mut(&node).and_then(|all| all.get_mut(resource));
-            if let Some(history) = history.filter(|history| history.entries.get(&slot).is_some_and(meant)) {
+            if let Some(history) =
+                history.filter(|history| history.entries.get(&slot).is_some_and(|one| meant(one)))
+            {
                 history.entries.remove(&slot);
                 self.show_history(&node, resource);
             }

@@ -27,7 +27,7 @@ pub fn run() -> ExitCode {
     let standby = nodes.iter().filter(|node| node.online && node.standby);
     let mut wrong: Vec<String> =
         offline.chain(standby.map(|node| format!("standby node: {}", node.name))).collect();
-    if outlook.fencing_enabled && !can_fence(&configuration) {
+    if wrong.is_empty() && outlook.fencing_enabled && !can_fence(&configuration) {
         wrong.push("no fence device: no resource is started".to_owned());
     }
     if wrong.is_empty() {
