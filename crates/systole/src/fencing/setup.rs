@@ -140,6 +140,9 @@ fn self_fencing(method: &str, parameters: &[&str], restart: bool) -> Result<(), 
             "sbd cannot read {disk}: install sbd, and run 'pcs stonith sbd device setup device={disk}'"
         ));
     }
+    if !disks.is_empty() && agents::SearchPath::installed().fence_agent("fence_sbd").is_none() {
+        return refuse("fence_sbd is missing: install the package fence-agents on all nodes");
+    }
     const TIMEOUT: &str = "SBD_WATCHDOG_TIMEOUT=";
     let given = parameters.iter().find_map(|word| word.strip_prefix(TIMEOUT));
     let seconds = daemon::sbd::watchdog_timeout(given).map_err(|why| Problem::new(exit::USAGE, why))? / 1000;

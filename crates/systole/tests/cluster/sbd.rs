@@ -12,26 +12,7 @@ const SBD: &str = "/usr/sbin/sbd";
 const PACKAGED: &str = "SBD_PACEMAKER=yes\nSBD_STARTMODE=always\nSBD_DELAY_START=no\nSBD_WATCHDOG_DEV=/dev/watchdog\n\
                         SBD_WATCHDOG_TIMEOUT=5\nSBD_SYNC_RESOURCE_STARTUP=yes\nSBD_OPTS=\n";
 
-/// A file has no sectors, and what must not happen to this machine does not.
-const SHIM: &str = r#"
-#define _GNU_SOURCE
-#include <dlfcn.h>
-#include <linux/fs.h>
-#include <stdarg.h>
-int ioctl(int file, unsigned long request, ...) {
-    va_list rest;
-    va_start(rest, request);
-    void *argument = va_arg(rest, void *);
-    va_end(rest);
-    if (request == BLKSSZGET) {
-        *(int *)argument = 512;
-        return 0;
-    }
-    int (*real)(int, unsigned long, ...) = dlsym(RTLD_NEXT, "ioctl");
-    return real(file, request, argument);
-}
-int reboot(int how) { return how ? -1 : -1; }
-"#;
+const SHIM: &str = include_str!("../../../xtask/machines/sbd-shim.c");
 
 /// Everything ends with the first process of the namespace, sbd included.
 const NAMESPACES: &str =

@@ -16,7 +16,7 @@ use crate::report::Report;
 const FOLDER: &str = "crates/xtask/machines";
 
 /// Names, with the machines that each needs. Only the first is part of every test run.
-pub const ROWS: [(&str, Kind, usize); 12] = [
+pub const ROWS: [(&str, Kind, usize); 13] = [
     ("setup", Kind::Fresh, 3),
     ("documents", Kind::Fresh, 4),
     ("kills", Kind::Fresh, 3),
@@ -26,6 +26,7 @@ pub const ROWS: [(&str, Kind, usize); 12] = [
     ("adopt", Kind::Pacemaker, 3),
     ("mixed", Kind::Pacemaker, 3),
     ("pcsd", Kind::Pacemaker, 3),
+    ("sbd", Kind::Pacemaker, 2),
     ("packages", Kind::Pacemaker, 1),
     ("debian13", Kind::Debian13, 2),
     ("setup-time", Kind::Pacemaker, 3),
@@ -94,7 +95,9 @@ struct Session<'a> {
 impl Session<'_> {
     fn play(&self, row: &str, report: &mut Report) -> io::Result<()> {
         let folder = self.root.join(FOLDER);
-        std::fs::copy(folder.join("functions.sh"), self.machines.shared().join("functions.sh"))?;
+        for file in ["functions.sh", "sbd-shim.c"] {
+            std::fs::copy(folder.join(file), self.machines.shared().join(file))?;
+        }
         self.machines.everywhere(". /shared/functions.sh; prepare")?;
         let text = std::fs::read_to_string(folder.join(format!("{row}.txt")))?;
         for (title, lines) in script::parse(&text)? {

@@ -35,7 +35,10 @@ corosync-qdevice corosync-qnetd
 ";
 
 /// More for machines with Pacemaker: its clients.
-const CLIENTS: &str = "crmsh booth-pacemaker resource-agents-paf prometheus-hacluster-exporter\nfirewalld\n";
+const CLIENTS: &str = "crmsh booth-pacemaker resource-agents-paf prometheus-hacluster-exporter
+firewalld netbase
+fence-agents
+";
 
 /// A machine of somebody who has used Debian's cluster so far.
 const PACEMAKER: &str = r#"set -e
