@@ -53,7 +53,7 @@ journey('bundles, remote nodes and guests are shown', async () => {
     'bundle front podman image=web replicas=2 network ip-range-start=192.0.2.10 primitive inner',
   ];
   const screen = await Screen.open(await consoleOf(await savedCib(3, statements, [])));
-  const pages = [['', 'front'], ['nodes', 'guest'], ['node/far', 'moves from far'], ['node/guest', 'vm'], ['resource/front', 'inner'], ['resource/inner', 'front-0']];
+  const pages = [['', '2 of 2 started'], ['nodes', 'guest'], ['node/far', 'moves from far'], ['node/guest', 'vm'], ['resource/front', 'inner'], ['resource/inner', 'front-0']];
   for (const [number, [place, word]] of pages.entries()) {
     await screen.go(place);
     await screen.loaded();
