@@ -1,5 +1,7 @@
 //! Seeded choices. No library is used, because a seed must mean the same on every machine and in every release.
 
+#![warn(clippy::iter_over_hash_type)]
+
 /// A splitmix64 generator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Random(u64);
