@@ -65,7 +65,7 @@ fn changed(configuration: &Configuration, owner: NodeId, tag: &str, pairs: Vec<P
 fn reach_objects(configuration: &mut Configuration, wanted: &Configuration, section: &str, prune: bool) {
     let objects = wanted.section(section).map(|it| wanted.children(it)).unwrap_or_default();
     for object in &objects {
-        reach_object(configuration, wanted, section, *object);
+        reach_object(configuration, wanted, section, *object, prune);
     }
     let Some(there) = configuration.section(section).filter(|_| prune) else { return };
     let ids: Vec<&str> = objects.iter().map(|object| wanted.id(*object)).collect();
@@ -76,30 +76,59 @@ fn reach_objects(configuration: &mut Configuration, wanted: &Configuration, sect
     }
 }
 
-/// The object takes the place of the one with its id; resources in it leave where they were.
-fn reach_object(configuration: &mut Configuration, wanted: &Configuration, section: &str, object: NodeId) {
+/// The object takes the place of the one with its id; resources in it leave where they were. Without `prune` the file may be
+/// a part of the configuration, so a resource that it names alone stays in its group or clone.
+fn reach_object(
+    configuration: &mut Configuration,
+    wanted: &Configuration,
+    section: &str,
+    object: NodeId,
+    prune: bool,
+) {
     let id = wanted.id(object);
     let there = configuration.section_or_new(section);
     let old = configuration.children(there).into_iter().find(|it| configuration.id(*it) == id);
-    if let Some(old) = old {
-        if says_the_same(&configuration.document, old, &wanted.document, object) {
-            return;
-        }
+    let old =
+        old.or_else(|| (section == "resources" && !prune).then(|| configuration.resource(id)).flatten());
+    if old.is_some_and(|old| says_the_same(&configuration.document, old, &wanted.document, object)) {
+        return;
     }
-    let position = old.map(|old| {
-        let position = configuration.children(there).iter().position(|it| *it == old);
-        configuration.document.remove(old);
-        position
-    });
+    let parent = old.and_then(|old| configuration.document.parent(old)).unwrap_or(there);
+    let position = configuration.children(parent).into_iter().position(|it| Some(it) == old);
+    if let Some(old) = old {
+        remove_keeping_members(configuration, old, there, wanted, object);
+    }
     let is_resource = |it: &NodeId| RESOURCE_TAGS.contains(&wanted.name(*it));
     for inner in wanted.descendants(object).into_iter().filter(is_resource) {
         if let Some(elsewhere) = configuration.resource(wanted.id(inner)) {
-            configuration.document.remove(elsewhere);
+            remove_keeping_members(configuration, elsewhere, there, wanted, object);
         }
     }
-    let last = configuration.children(there).len();
-    let position = position.flatten().map(|position| position.min(last));
-    configuration.document.import(there, position, &wanted.document, object);
+    let parent = if configuration.document.contains(parent) { parent } else { there };
+    let last = configuration.children(parent).len();
+    configuration.document.import(parent, position.map(|it| it.min(last)), &wanted.document, object);
+}
+
+/// Members that `object` does not have go to the top of `section`: only pruning deletes a resource.
+fn remove_keeping_members(
+    configuration: &mut Configuration,
+    old: NodeId,
+    section: NodeId,
+    wanted: &Configuration,
+    object: NodeId,
+) {
+    let is_taken = |id: &str| wanted.descendants(object).into_iter().any(|it| wanted.id(it) == id);
+    for member in configuration.children(old) {
+        if !RESOURCE_TAGS.contains(&configuration.name(member)) {
+            continue;
+        }
+        if is_taken(configuration.id(member)) {
+            remove_keeping_members(configuration, member, section, wanted, object);
+        } else {
+            configuration.document.move_to(member, section, None);
+        }
+    }
+    configuration.document.remove(old);
 }
 
 fn reach_settings(
@@ -111,7 +140,7 @@ fn reach_settings(
     let sets = wanted.section(section).map(|it| wanted.children(it)).unwrap_or_default();
     let (ruled, plain): (Vec<NodeId>, Vec<NodeId>) =
         sets.into_iter().partition(|set| wanted.child(*set, "rule").is_some());
-    ruled.into_iter().for_each(|set| reach_object(configuration, wanted, section, set));
+    ruled.into_iter().for_each(|set| reach_object(configuration, wanted, section, set, prune));
     let pairs: Vec<Pair> = plain.into_iter().flat_map(|set| wanted.pairs(set)).collect();
     let Some(owner) = configuration
         .section(section)
@@ -182,6 +211,18 @@ mod tests {
         let now = cib(&(db("a", "Started") + OLD), "");
         let group = format!("<group id='g'>{}</group>", db("b", "Started"));
         assert_eq!(reached(&now, &cib(&group, ""), false), cib(&format!("{OLD}{group}"), "").to_string());
+    }
+
+    #[test]
+    fn only_pruning_deletes_a_member_or_takes_it_out_of_its_group() {
+        let group = |members: String| format!("<group id='g'>{members}</group>");
+        let now = cib(&group(db("a", "Started") + OLD), "");
+        let smaller = group(db("a", "Started"));
+        assert_eq!(reached(&now, &cib(&smaller, ""), false), cib(&(smaller.clone() + OLD), "").to_string());
+        assert_eq!(reached(&now, &cib(&smaller, ""), true), cib(&smaller, "").to_string());
+        let alone = cib(&db("a", "Stopped"), "");
+        assert_eq!(reached(&now, &alone, false), cib(&group(db("a", "Stopped") + OLD), "").to_string());
+        assert_eq!(reached(&now, &alone, true), alone.to_string());
     }
 
     #[test]

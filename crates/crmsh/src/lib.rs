@@ -28,22 +28,18 @@ use std::process::ExitCode;
 use commands::own;
 use xml::Document;
 
-/// The configuration that a text in the configure language describes, or the same as YAML, in an otherwise empty CIB.
+/// The configuration that a text in the configure language describes, or the same as YAML, in a CIB that has nothing else
+/// but the nodes of `cluster`. `is_part`: the text may name members that only `cluster` has.
 ///
 /// # Errors
 /// What is wrong with the text, and where.
-pub fn configuration(text: &str) -> Result<Document, String> {
+pub fn configuration(text: &str, cluster: &Document, is_part: bool) -> Result<Document, String> {
     let agents = lookup::Installed::default();
-    let mut document = Document::new("cib");
-    let root = document.root();
-    let top = document.append_element(root, "configuration");
-    for section in ["crm_config", "nodes", "resources", "constraints"] {
-        document.append_element(top, section);
-    }
     let read = if language::is_yaml(text) { language::from_yaml(text) } else { language::statements(text) };
     let statements = read.map_err(|fault| fault.to_string())?;
     let objects = statements.iter().map(|statement| language::object(statement, &agents));
     let objects = objects.collect::<Result<Vec<_>, _>>().map_err(|fault| fault.to_string())?;
+    let mut document = language::surroundings(cluster, if is_part { &objects } else { &[] });
     language::put_all(&mut document, objects, language::Existing::Replace)
         .map_err(|fault| fault.to_string())?;
     Ok(document)

@@ -19,7 +19,7 @@ use std::fmt;
 pub use edits::{delete, erase, erase_nodes, join_group, leave_group, rename};
 pub use merge::merge;
 pub use parse::{Agents, Object, Target, object};
-pub use put::{Existing, Note, put, put_all, release};
+pub use put::{Existing, Note, put, put_all, release, surroundings};
 pub use select::{fits, select};
 pub use show::{Listed, objects, show};
 pub use words::{Statement, Word, statements};

@@ -1,5 +1,7 @@
 //! An object takes its place in the configuration: new, or instead of the one with its id.
 
+use std::collections::BTreeSet;
+
 use xml::{Document, NodeId};
 
 use super::ids::{Ids, inherit, set_first};
@@ -46,6 +48,27 @@ pub fn put_all(
         notes.extend(put(document, object, existing)?);
     }
     Ok(notes)
+}
+
+/// A CIB into which objects can be put apart from a cluster's own: with the names of its nodes, and with those of its
+/// resources that the objects have as members and do not define.
+#[must_use]
+pub fn surroundings(cluster: &Document, objects: &[Object]) -> Document {
+    let mut document = Document::new("cib");
+    let [_, nodes, resources, _] =
+        ["crm_config", "nodes", "resources", "constraints"].map(|name| section(&mut document, name));
+    for name in configured_nodes(cluster) {
+        let node = document.append_element(nodes, "node");
+        document.set_attribute(node, "uname", &name);
+    }
+    let defined: BTreeSet<&str> = objects.iter().filter_map(Object::id).collect();
+    let members = objects.iter().flat_map(|object| &object.members).map(|word| word.text.as_str());
+    for id in members.filter(|id| !defined.contains(id)) {
+        if let Some(member) = resource(cluster, id).filter(|_| resource(&document, id).is_none()) {
+            document.import(resources, None, cluster, member);
+        }
+    }
+    document
 }
 
 /// `$id-ref=` may name an object: its own set of that kind is meant.

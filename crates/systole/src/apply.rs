@@ -53,9 +53,9 @@ pub fn run(arguments: &Arguments) -> ExitCode {
 /// What was different, and is not any more.
 fn apply(arguments: &Arguments) -> Result<Vec<Difference>, Problem> {
     let text = read_file(Path::new(&arguments.file))?;
-    let wanted = wanted(&arguments.file, &text)?;
     Session::open(None)?.strict().edit("systole", |configuration: &mut Configuration| {
         let before = configuration.document.clone();
+        let wanted = wanted(arguments, &text, &before)?;
         reach(configuration, &wanted, arguments.prune).map_err(|text| Problem::new(exit::DATA, text))?;
         refuse_errors(&before, &configuration.document)?;
         let changes = differences(&before, &configuration.document);
@@ -66,10 +66,11 @@ fn apply(arguments: &Arguments) -> Result<Vec<Difference>, Problem> {
     })
 }
 
-fn wanted(file: &str, text: &str) -> Result<Document, Problem> {
+fn wanted(arguments: &Arguments, text: &str, cluster: &Document) -> Result<Document, Problem> {
+    let file = &arguments.file;
     let unusable = |text: String| Problem::new(exit::DATA, format!("{file}: {text}; nothing was changed"));
     if !text.trim_start().starts_with('<') {
-        return crmsh::configuration(text).map_err(unusable);
+        return crmsh::configuration(text, cluster, !arguments.prune).map_err(unusable);
     }
     let document = Document::parse(text).map_err(|error| unusable(error.to_string()))?;
     let root = document.root();
