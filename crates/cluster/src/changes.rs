@@ -2,6 +2,7 @@
 //! all of them carry out every change; a join round gives the history together with the CIB that wins it.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 use cib::difference::{Difference, differences};
 use cib::patchset::{Options, Patchset};
@@ -40,7 +41,8 @@ pub struct Patches {
 /// All changes that are remembered, the oldest first.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Changes {
-    entries: VecDeque<ConfigurationChange>,
+    /// Shared, since each change hands a copy of them all to the disk.
+    entries: VecDeque<Arc<ConfigurationChange>>,
 }
 
 /// What tells two histories apart: number, time and version of the last change.
@@ -76,7 +78,7 @@ impl Changes {
         let is_short = forward.len() + backward.len() <= LONGEST_PATCH;
         let mut differences = differences(made.before, made.after);
         differences.truncate(MOST_DIFFERENCES);
-        self.entries.push_back(ConfigurationChange {
+        self.entries.push_back(Arc::new(ConfigurationChange {
             number: self.entries.back().map_or(1, |last| last.number + 1),
             at: made.at,
             user: made.client.login.clone().or_else(|| made.client.user.clone()),
@@ -86,13 +88,13 @@ impl Changes {
             version: made.version.clone(),
             differences,
             patches: is_short.then_some(Patches { forward, backward }),
-        });
+        }));
         self.forget_oldest();
         true
     }
 
     fn forget_oldest(&mut self) {
-        let size = |it: &ConfigurationChange| {
+        let size = |it: &Arc<ConfigurationChange>| {
             it.patches.as_ref().map_or(0, |patches| patches.forward.len() + patches.backward.len())
         };
         let mut bytes: usize = self.entries.iter().map(size).sum();
@@ -109,7 +111,7 @@ impl Changes {
 
     /// The changes after this number, the oldest first.
     pub fn after(&self, number: u64) -> impl Iterator<Item = &ConfigurationChange> {
-        self.entries.iter().filter(move |it| it.number > number)
+        self.entries.iter().map(Arc::as_ref).filter(move |it| it.number > number)
     }
 }
 

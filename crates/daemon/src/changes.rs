@@ -58,8 +58,7 @@ pub fn keep(state: &Path, changes: Changes) -> io::Result<()> {
 /// Replaces a file of the state directory, whole or not at all.
 pub(crate) fn replace_json(state: &Path, name: &str, value: &impl Serialize) -> io::Result<()> {
     let mut file = tempfile::NamedTempFile::new_in(state)?;
-    serde_json::to_writer(&mut file, value)?;
-    file.flush()?;
+    file.write_all(&serde_json::to_vec(value)?)?;
     file.as_file().sync_data()?;
     file.persist(state.join(name)).map_err(|error| error.error)?;
     Ok(())

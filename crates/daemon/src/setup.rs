@@ -443,7 +443,7 @@ fn start_storage(
     let (plans_in, plans) = start_plan_inputs(paths, journal).map_err(fail)?;
     let state = paths.state.clone();
     let work = move || {
-        for save in saves {
+        for save in std::iter::from_fn(|| next_saves(&saves)).flatten() {
             match save {
                 Save::Cib { serial, text, digest } => {
                     let error = storage.write(&text, &digest).err().map(CibWriteError::from);
@@ -479,6 +479,16 @@ fn start_storage(
         let _ = plans.join();
     };
     std::thread::Builder::new().name("storage".to_owned()).spawn(work).map_err(fail)
+}
+
+/// Waits for something to save, and takes all that is there. Each history of the configuration has the earlier ones in it, so
+/// only the last is written.
+fn next_saves(saves: &blocking::Receiver<Save>) -> Option<Vec<Save>> {
+    let waiting = std::iter::once(saves.recv().ok()?).chain(saves.try_iter());
+    let (mut histories, mut others): (Vec<_>, Vec<_>) =
+        waiting.partition(|save| matches!(save, Save::Changes(_)));
+    others.extend(histories.pop());
+    Some(others)
 }
 
 /// Most inputs of plans that wait for being saved.
