@@ -281,11 +281,17 @@ impl Watched {
         self.0.readable().await.map(drop)
     }
 
-    /// How our child ended, which is gone after it.
-    fn status(&self) -> io::Result<WaitIdStatus> {
-        let id = WaitId::PidFd(self.0.get_ref().as_fd());
-        let status = rustix::process::waitid(id, WaitIdOptions::EXITED | WaitIdOptions::NOHANG)?;
-        status.ok_or_else(|| io::Error::other("it has not ended"))
+    /// Waits for the end of our child, which is gone after it.
+    async fn status(&self) -> io::Result<WaitIdStatus> {
+        self.ended().await?;
+        loop {
+            let id = WaitId::PidFd(self.0.get_ref().as_fd());
+            match rustix::process::waitid(id, WaitIdOptions::EXITED | WaitIdOptions::NOHANG)? {
+                Some(status) => return Ok(status),
+                // a tracer such as `strace -f` gets the status first, and nothing signals that it has taken it
+                None => tokio::time::sleep(Duration::from_millis(1)).await,
+            }
+        }
     }
 }
 
@@ -317,8 +323,7 @@ impl Child {
 
     async fn ended(&mut self) -> io::Result<WaitIdStatus> {
         let Some(handle) = &self.handle else { return Err(io::Error::other("it has ended")) };
-        handle.ended().await?;
-        let status = handle.status();
+        let status = handle.status().await;
         self.handle = None;
         status
     }
@@ -331,8 +336,7 @@ impl Drop for Child {
         self.kill();
         if let Ok(runtime) = tokio::runtime::Handle::try_current() {
             runtime.spawn(async move {
-                let _ = handle.ended().await;
-                let _ = handle.status();
+                let _ = handle.status().await;
             });
         }
     }
