@@ -23,6 +23,28 @@ pub struct Parameter {
     pub default: Option<String>,
 }
 
+impl Parameter {
+    /// An option of the cluster in the form of an agent's parameter.
+    pub fn of_option(option: &cib::options::OptionInfo) -> Parameter {
+        Parameter {
+            name: option.name.to_owned(),
+            short: option.description.to_owned(),
+            long: format!("{}. {}", option.description, option.details).trim_end().to_owned(),
+            kind: option.kind.name().to_owned(),
+            default: option.default.map(str::to_owned),
+            advanced: option.advanced,
+            choices: option.kind.words().iter().map(|word| (*word).to_owned()).collect(),
+            ..Parameter::default()
+        }
+    }
+
+    /// What every fence device takes beside the parameters of its agent.
+    pub fn of_every_device() -> impl Iterator<Item = Parameter> {
+        let all = cib::options::FENCING_PARAMETERS.iter();
+        all.filter(|option| option.name.starts_with("pcmk_")).map(Parameter::of_option)
+    }
+}
+
 /// One action that an agent advertises, with its attributes in order.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct AdvertisedAction {

@@ -3,6 +3,7 @@
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use api::Problem;
 use http_body_util::{BodyExt, Full};
@@ -93,10 +94,21 @@ impl Connection {
         if body.is_some() {
             request = request.header("content-type", "application/json");
         }
+        let is_traced = TRACE.load(Ordering::Relaxed);
+        if is_traced {
+            eprintln!(
+                "Sending: {method} {target} {}",
+                String::from_utf8_lossy(body.as_deref().unwrap_or_default())
+            );
+        }
         let request = request
             .body(Full::new(Bytes::from(body.unwrap_or_default())))
             .map_err(|error| broken(&self.path, error))?;
-        self.sender.send_request(request).await.map_err(|error| match error.is_parse() || error.is_user() {
+        let response = self.sender.send_request(request).await;
+        if let Some(response) = response.as_ref().ok().filter(|_| is_traced) {
+            eprintln!("Answer: {}", response.status());
+        }
+        response.map_err(|error| match error.is_parse() || error.is_user() {
             true => broken(&self.path, error),
             false => broken(&self.path, UNANSWERED),
         })
@@ -134,6 +146,13 @@ static TOOL: OnceLock<String> = OnceLock::new();
 pub fn called(tool: &str) {
     // a process is one tool
     let _ = TOOL.set(tool.to_owned());
+}
+
+static TRACE: AtomicBool = AtomicBool::new(false);
+
+/// From now on each request of this process, and the status of its answer, go to standard error.
+pub fn trace() {
+    TRACE.store(true, Ordering::Relaxed);
 }
 
 /// The name by which this program was called.

@@ -13,7 +13,7 @@ mod stand_in;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-pub use connection::called;
+pub use connection::{called, trace};
 pub use events::Events;
 pub use shell::shell_word;
 pub use stand_in::{StandIn, pause, stand_in};

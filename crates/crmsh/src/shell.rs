@@ -311,7 +311,7 @@ impl Shell {
             }
             let level = self.level();
             match level.step(&word.text) {
-                Step::Below(below) => self.enter(below, word)?,
+                Step::Below(below) => self.enter(below, word, asks_for_help(statement))?,
                 Step::Up => {
                     let depth = self.path.len().saturating_sub(1);
                     return if self.back_to(depth) { Ok(true) } else { Err(Trouble::told()) };
@@ -333,9 +333,10 @@ impl Shell {
         Ok(true)
     }
 
-    fn enter(&mut self, below: Level, word: &Word) -> Done {
+    /// Help needs no cluster.
+    fn enter(&mut self, below: Level, word: &Word, for_help: bool) -> Done {
         self.accepted(&word.text, below.name, &[]);
-        if below.name == "configure" && self.work.is_none() {
+        if below.name == "configure" && self.work.is_none() && !for_help {
             self.work = Some(Work::open()?);
         }
         self.path.push(below);
@@ -429,6 +430,10 @@ fn is_idle(statement: &Statement, index: usize) -> bool {
     index == 0 && statement.words[0].text == "cd" && statement.words.len() > 1
 }
 
+fn asks_for_help(statement: &Statement) -> bool {
+    statement.words.iter().any(|word| matches!(word.text.as_str(), "help" | "--help" | "-h"))
+}
+
 /// What a command was given.
 pub struct Given<'a> {
     pub words: &'a [Word],
@@ -436,16 +441,28 @@ pub struct Given<'a> {
     /// Where the command's own word stands in the statement.
     index: usize,
     command: &'static str,
+    about: &'static str,
 }
 
 fn given<'a>(statement: &'a Statement, index: usize, command: &Command) -> Given<'a> {
-    Given { words: &statement.words[index + 1..], statement, index, command: command.name }
+    Given {
+        words: &statement.words[index + 1..],
+        statement,
+        index,
+        command: command.name,
+        about: command.about,
+    }
 }
 
 impl<'a> Given<'a> {
     /// The command's name, however it was called.
     pub fn name(&self) -> &'static str {
         self.command
+    }
+
+    /// What its help says of the command.
+    pub fn about(&self) -> &'static str {
+        self.about
     }
 
     pub fn texts(&self) -> Vec<&'a str> {

@@ -60,7 +60,11 @@ impl Ids {
                 }
                 (None, Some(base)) => {
                     let id = self.free(&base);
-                    document.set_attribute(child, "id", &id);
+                    if name == "recipient" {
+                        set_first(document, child, "id", &id);
+                    } else {
+                        document.set_attribute(child, "id", &id);
+                    }
                     id
                 }
                 (None, None) => owner.to_owned(),

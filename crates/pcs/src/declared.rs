@@ -216,7 +216,7 @@ pub fn check(options: &Options, words: &[String]) -> Result<()> {
     }
     let read = read_by(words, 1).unwrap_or("");
     let others: Vec<String> = (options.given().into_iter())
-        .filter(|name| !read.split(' ').any(|known| known == name))
+        .filter(|name| name != "--debug" && !read.split(' ').any(|known| known == name))
         .map(|name| format!("'{name}'"))
         .collect();
     match others.as_slice() {

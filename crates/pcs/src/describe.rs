@@ -62,23 +62,8 @@ pub fn metadata(catalog: &dyn Catalog, agent: &AgentName) -> Result<AgentMetadat
             parameter.replaced_with = vec!["pcmk_off_action".into(), "pcmk_reboot_action".into()];
         }
     }
-    let common = cib::options::FENCING_PARAMETERS.iter().filter(|option| option.name.starts_with("pcmk_"));
-    metadata.parameters.extend(common.map(as_parameter));
+    metadata.parameters.extend(Parameter::of_every_device());
     Ok(metadata)
-}
-
-/// An option of the cluster in the form of an agent's parameter.
-pub fn as_parameter(option: &cib::options::OptionInfo) -> Parameter {
-    Parameter {
-        name: option.name.to_owned(),
-        short: option.description.to_owned(),
-        long: format!("{}. {}", option.description, option.details).trim_end().to_owned(),
-        kind: option.kind.name().to_owned(),
-        default: option.default.map(str::to_owned),
-        advanced: option.advanced,
-        choices: option.kind.words().iter().map(|word| (*word).to_owned()).collect(),
-        ..Parameter::default()
-    }
 }
 
 fn one_line(text: &str) -> String {

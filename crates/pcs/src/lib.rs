@@ -113,6 +113,9 @@ fn dispatch(options: &Options, words: &[String]) -> Result<ExitCode> {
     {
         return Err(refusal.into());
     }
+    if options.flag("--debug") {
+        client::trace();
+    }
     check_format(options)?;
     hosts::set_request_timeout(options)?;
     if options.flag("--master") && rest.first().is_some_and(|verb| verb != "create") {

@@ -28,7 +28,7 @@ pub fn properties() -> Result<ExitCode> {
 /// `property describe --output-format=json`.
 pub fn property_metadata() -> Result<ExitCode> {
     let described = |option: &OptionInfo| {
-        parameter(&Parameter { name: property_name(option).to_owned(), ..describe::as_parameter(option) })
+        parameter(&Parameter { name: property_name(option).to_owned(), ..Parameter::of_option(option) })
     };
     let generated = CLUSTER_OPTIONS.iter().filter(|option| option.generated);
     print(&json!({

@@ -40,6 +40,14 @@ mod tests {
     use super::*;
 
     #[test]
+    fn every_command_has_an_example() {
+        let help = usage::complete();
+        let described = help.split("\n\n").filter(|entry| entry.contains("\n        "));
+        let without: Vec<&str> = described.filter(|entry| !entry.contains("Example: ")).collect();
+        assert_eq!(without, [""; 0]);
+    }
+
+    #[test]
     fn examples_are_commands_with_options_that_they_read() {
         for example in examples() {
             let typed: Vec<String> = example.split(' ').map(str::to_owned).collect();

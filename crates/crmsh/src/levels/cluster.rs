@@ -9,7 +9,7 @@ use commands::options::{NO_SHORT, Table, flag};
 use host::plan::{Action, Plan};
 use host::wire::{Job, Request};
 
-use super::{Command, command, ended};
+use super::{Command, command, ended, refused};
 use crate::hosts::{Call, DRY_RUN, call, fleet};
 use crate::shell::{Done, Given, Shell, Trouble};
 
@@ -55,9 +55,22 @@ pub const COMMANDS: &[Command] = &[
     command("enable", &[], "[--all] [NODE…]", 0, "start them at boot", services),
     command("disable", &[], "[--all] [NODE…]", 0, "do not start them at boot", services),
     command("health", &[], "", 0, "check the hosts and the cluster", health),
-    command("run", &["copy", "diff"], "…", 0, "refused: hosts give each other no shell", refuse),
+    refused("run", NO_SHELL),
+    refused("copy", NO_SHELL),
+    refused("diff", NO_SHELL),
+    refused(
+        "crash_test",
+        "not there: 'systole survive' simulates each failure, 'systole fence test NODE' resets a node",
+    ),
+    refused("geo_init", BY_PCS),
+    refused("geo_join", BY_PCS),
+    refused("geo_init_arbitrator", BY_PCS),
     command("wait_for_startup", &[], "[NODE…]", 0, "until this node is online", wait),
 ];
+
+const NO_SHELL: &str =
+    "not there: use ssh, or 'crm corosync push' and 'systole host sync' for the cluster's files";
+const BY_PCS: &str = "not there: sites are set up with 'pcs booth setup', 'sync' and 'pull'";
 
 const SERVICES: [&str; 2] = ["corosync.service", "pacemaker.service"];
 
@@ -110,13 +123,6 @@ fn health(_: &mut Shell, _: &Given<'_>) -> Done {
     let hosts = crate::own::run("host", &[]);
     println!();
     ended(hosts.max(crate::own::run("doctor", &[])))
-}
-
-fn refuse(_: &mut Shell, _: &Given<'_>) -> Done {
-    Err(Trouble::new(
-        "the host service runs no commands and copies no arbitrary files: use ssh for that, and 'crm corosync push' or \
-         'systole host sync' for the cluster's own files",
-    ))
 }
 
 fn status(_: &mut Shell, _: &Given<'_>) -> Done {

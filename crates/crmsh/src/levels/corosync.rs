@@ -6,7 +6,7 @@ mod nodes;
 use std::path::PathBuf;
 use std::process::Command as Process;
 
-use super::{Command, command};
+use super::{Command, command, refused};
 use crate::corosync_conf::{get, set as changed};
 use crate::shell::{Done, Given, Shell, Trouble};
 
@@ -21,6 +21,8 @@ pub const COMMANDS: &[Command] = &[
     command("diff", &[], "[--checksum] [NODE…]", 0, "compare the files of the nodes", nodes::diff),
     command("reload", &[], "", 0, "take the file into use on all hosts", reload),
     command("log", &[], "", 0, "its log file", log),
+    refused("add-node", "not there: run 'crm cluster join' on the new host"),
+    refused("del-node", "not there: use 'crm cluster remove NODE'"),
 ];
 
 fn path() -> PathBuf {

@@ -221,6 +221,14 @@ pub fn usage(level: Level, command: &Command) -> String {
     format!("{}   {}", words.join(" "), command.about)
 }
 
+/// The words of a command of crmsh that this shell does not carry out.
+const REFUSED: &str = "…";
+
+/// Such a command. `instead` says why, and what to use.
+const fn refused(name: &'static str, instead: &'static str) -> Command {
+    command(name, &[], REFUSED, 0, instead, |_, given| Err(Trouble::new(given.about())))
+}
+
 /// Command lines without the word `crm`.
 const EXAMPLES: &str = include_str!("examples.txt");
 
@@ -229,9 +237,19 @@ pub fn described(level: Level, command: &Command) -> String {
     let own = format!("{} {} ", level.name, command.name);
     let is_own = |line: &&str| {
         let below = line.split_once(' ').map(|(_, below)| below).filter(|_| !level.name.is_empty());
-        below.into_iter().chain([*line]).any(|text| text.starts_with(own.trim_start()))
+        below.into_iter().chain([*line]).any(|text| format!("{text} ").starts_with(own.trim_start()))
     };
-    let examples = EXAMPLES.lines().filter(is_own).map(|line| format!("\nExample: crm {line}"));
+    let mut examples: Vec<&str> = EXAMPLES.lines().filter(is_own).collect();
+    let is_outermost = level.name.is_empty() || LEVELS.iter().any(|known| known.name == level.name);
+    if examples.is_empty()
+        && is_outermost
+        && command.least == 0
+        && !command.is_object
+        && command.words != REFUSED
+    {
+        examples.push(own.trim());
+    }
+    let examples = examples.into_iter().map(|line| format!("\nExample: crm {line}"));
     std::iter::once(usage(level, command)).chain(examples).collect()
 }
 
@@ -277,6 +295,16 @@ mod tests {
             assert!((command.least..=command.most()).contains(&words.len()), "{line}");
             assert!(described(level, command).contains(line), "{line}");
         }
+    }
+
+    #[test]
+    fn every_command_has_an_example() {
+        fn without(level: Level) -> Vec<String> {
+            let own = level.commands.iter().filter(|command| command.words != REFUSED);
+            let own = own.map(|command| described(level, command)).filter(|text| !text.contains("Example: "));
+            own.chain(level.below.iter().copied().flat_map(without)).collect()
+        }
+        assert_eq!(without(ROOT), [""; 0]);
     }
 
     #[test]

@@ -63,9 +63,12 @@ fn providers(shell: &mut Shell, given: &Given<'_>) -> Done {
 fn info(shell: &mut Shell, given: &Given<'_>) -> Done {
     let name = &given.words[0].text;
     let found = shell.agents.named(name).and_then(|agent| Some((shell.agents.metadata(&agent).ok()?, agent)));
-    let (metadata, agent) = found.ok_or_else(|| {
+    let (mut metadata, agent) = found.ok_or_else(|| {
         Trouble::new(format!("{name}: got no meta-data, does this RA exist? 'ra list CLASS' has them"))
     })?;
+    if agent.class == "stonith" {
+        metadata.parameters.extend(Parameter::of_every_device());
+    }
     print!("{}", described(&agent, &metadata));
     Ok(())
 }

@@ -16,7 +16,7 @@ pub const COMMANDS: &[Command] = &[
 pub const HELP: Command = command(
     "help",
     &["?", "-h", "--help"],
-    "[LEVEL|COMMAND] [COMMAND]",
+    "[LEVEL…] [COMMAND]",
     0,
     "what there is, and what it takes",
     help,

@@ -39,6 +39,13 @@ fn permission(parser: &mut Parser<'_>, root: NodeId, tag: &str) -> Parsed<()> {
                 parser.take();
                 parser.set(permission, name, value);
             }
+            let has = |name: &str| parser.element.attribute(permission, name).is_some();
+            if !tag.is_empty() && has("attribute") && !has("object-type") {
+                return Err(Fault::new(
+                    first.place,
+                    "attribute is only valid in combination with tag/object-type",
+                ));
+            }
         }
         None => {
             let path = shortcut(&first.text).ok_or_else(|| {

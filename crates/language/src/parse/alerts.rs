@@ -62,7 +62,7 @@ fn select(parser: &mut Parser<'_>, root: NodeId) -> Parsed<()> {
     Ok(())
 }
 
-/// `to RECIPIENT` or `to { RECIPIENT [attributes …] [meta …] }`.
+/// `to RECIPIENT [attributes …] [meta …]`; in braces if sets of the alert follow.
 fn recipient(parser: &mut Parser<'_>, root: NodeId) -> Parsed<()> {
     let braced = parser.keyword("{");
     let value = parser.expect("a recipient")?;
@@ -71,11 +71,8 @@ fn recipient(parser: &mut Parser<'_>, root: NodeId) -> Parsed<()> {
     if let Some(description) = parser.option("description") {
         parser.set(recipient, "description", description);
     }
-    if !braced {
-        return Ok(());
-    }
     while sets(parser, recipient)? {}
-    closed(parser)
+    if braced { closed(parser) } else { Ok(()) }
 }
 
 fn closed(parser: &mut Parser<'_>) -> Parsed<()> {

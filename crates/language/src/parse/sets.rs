@@ -198,14 +198,17 @@ fn new_set(parser: &mut Parser<'_>, run: &Run, told: Option<&str>, detail: &str)
     let set = parser.child(root, "resource_set");
     let unordered = run.bracket.map(|_| "false".to_owned());
     let any = run.bracket.filter(|bracket| *bracket == '[').map(|_| "false".to_owned());
+    if let Some(any) = &any {
+        parser.set(set, "require-all", run.require_all.as_ref().unwrap_or(any));
+    }
     if let Some(sequential) = run.sequential.clone().or(unordered) {
         // that they come in order is what a set without this says
         if sequential != "true" {
             parser.set(set, "sequential", &sequential);
         }
     }
-    if let Some(require_all) = run.require_all.clone().or(any) {
-        parser.set(set, "require-all", &require_all);
+    if let Some(require_all) = run.require_all.as_ref().filter(|_| any.is_none()) {
+        parser.set(set, "require-all", require_all);
     }
     if let Some(told) = told {
         parser.set(set, detail, told);

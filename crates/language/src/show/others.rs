@@ -157,5 +157,13 @@ fn recipient(shown: &Shown<'_>, element: NodeId) -> String {
     let value = quoted(document.attribute(element, "value").unwrap_or_default());
     let sets: Vec<String> =
         document.children(element).map(|child| set(shown, child, document.name(child))).collect();
-    if sets.is_empty() { format!("to {value}") } else { format!("to {{ {value} {} }}", sets.join(" ")) }
+    let words = [vec![value], sets].concat().join(" ");
+    // without braces, sets of the alert that follow would be read as a recipient's
+    let parts = document.parent(element).into_iter().flat_map(|alert| document.children(alert));
+    let mut rest = parts.map(|part| document.name(part)).skip_while(|name| *name != "recipient");
+    if rest.any(|name| name.ends_with("_attributes")) {
+        format!("to {{ {words} }}")
+    } else {
+        format!("to {words}")
+    }
 }

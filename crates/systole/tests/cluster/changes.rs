@@ -76,6 +76,14 @@ fn a_file_is_reached_once() {
     );
     says(&run(&host, "systole apply wanted.yaml --exit-code"), 3, "Nothing to do");
     says(&run(&host, "cibadmin -Q | systole apply - --prune --exit-code"), 3, "Nothing to do");
+    host.tools.write("part.crm", "group G A B\n");
+    says(&run(&host, "systole apply part.crm --prune"), 65, "G refers to missing object A");
+    says(&run(&host, "systole apply part.crm"), 0, "+ group G added");
+    says(&run(&host, "systole apply wanted.yaml --exit-code"), 3, "Nothing to do");
+    host.tools.write("part.crm", "primitive F stonith:fence_sample\nfencing_topology F\n");
+    says(&run(&host, "systole apply part.crm && cibadmin -Q -o fencing-topology"), 0, "target=\"node1\"");
+    host.tools.write("part.crm", "primitive A ocf:pacemaker:Dummy\nprimitive B ocf:pacemaker:Dummy\n");
+    says(&run(&host, "systole apply part.crm --prune"), 0, "- group G removed");
     let options = "property stonith-enabled=false stop-all-resources=true";
     host.tools.write("wanted.crm", &format!("primitive A ocf:pacemaker:Dummy\n{options}\n"));
     says(&run(&host, "systole apply wanted.crm --prune"), 0, "- primitive B removed");
@@ -216,4 +224,10 @@ fn fencing_gets_another_disk_while_services_run_on() {
         "action=on devices=/a,/b",
     );
     assert!(!run(&host, "systole events").out.contains("stop A") && !host.cib().contains("maintenance"));
+}
+
+#[test]
+fn pcs_debug_shows_what_is_sent() {
+    let host = Host::start(CONFIGURATION);
+    says(&run(&host, "pcs --debug resource meta A priority=7 2>&1"), 0, "Sending: POST /v1/cib {");
 }

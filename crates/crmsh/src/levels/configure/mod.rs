@@ -8,7 +8,7 @@ mod state;
 mod timeouts;
 mod view;
 
-use super::{Command, command};
+use super::{Command, command, refused};
 use crate::shell::{Done, Given, Shell, Trouble};
 use crate::work::Work;
 use language::{Fault, Place};
@@ -139,7 +139,7 @@ pub const COMMANDS: &[Command] = &[
         "check that containers have members and ids are unique",
         state::check_structure,
     ),
-    command("rsctest", &[], "RSC…", 1, "not there: it needs a login on other hosts", absent),
+    refused("rsctest", "not there: it needs a login on other hosts; 'crm_resource --force-check' tests here"),
     command("schema", &[], "[SCHEMA]", 0, "the schema of the configuration", state::schema),
     command("upgrade", &[], "[force]", 0, "to the newest schema", state::upgrade),
     command(
@@ -151,13 +151,6 @@ pub const COMMANDS: &[Command] = &[
         state::get_property,
     ),
 ];
-
-/// What the field's shell has and this one has not.
-fn absent(_: &mut Shell, _: &Given<'_>) -> Done {
-    Err(Trouble::new(
-        "this needs a login on other hosts, which Systole has not; 'crm_resource --force-check' tests here",
-    ))
-}
 
 /// The copy that is being edited, for as long as `change` works on it.
 fn with_work<T>(

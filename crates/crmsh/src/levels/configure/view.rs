@@ -17,6 +17,8 @@ struct Chosen {
     objects: Vec<Listed>,
     /// Names of values that are shown as stars.
     hidden: Vec<String>,
+    /// Those that were named one by one, in that order.
+    named: Vec<NodeId>,
 }
 
 impl Chosen {
@@ -28,6 +30,7 @@ impl Chosen {
                 cib.ancestors(it.element).take_while(|it| RESOURCE_TAGS.contains(&cib.name(*it)));
             containers.last().unwrap_or(it.element)
         };
+        self.named.clear();
         if self.as_xml {
             let tops: Vec<NodeId> = self.objects.iter().map(top).collect();
             self.objects = language::objects(cib).into_iter().filter(|it| tops.contains(&top(it))).collect();
@@ -51,23 +54,25 @@ fn chosen(work: &Work, shell: &Shell, words: &[&str]) -> Result<Chosen, Trouble>
     if !shell.settings.sorted() {
         objects.sort_by_key(|object| (object.group, work.edited.line(object.element), object.element));
     }
-    Ok(Chosen { as_xml, objects, hidden })
+    let named = words.iter().filter_map(|word| objects.iter().find(|object| object.id == *word));
+    let named = named.map(|object| object.element).collect();
+    Ok(Chosen { as_xml, objects, hidden, named })
 }
 
 fn text(work: &Work, shell: &Shell, chosen: &Chosen, hidden: &[String]) -> String {
     if chosen.as_xml {
-        return as_xml(&work.edited, &chosen.objects, hidden);
+        return as_xml(&work.edited, chosen, hidden);
     }
     language::show(&work.edited, &chosen.objects, hidden, &shell.agents)
 }
 
 /// The whole document with the chosen objects only.
-fn as_xml(document: &Document, chosen: &[Listed], hidden: &[String]) -> String {
+fn as_xml(document: &Document, chosen: &Chosen, hidden: &[String]) -> String {
     let mut shown = document.clone();
     if let Some(status) = shown.child(shown.root(), "status") {
         shown.remove(status);
     }
-    let kept: Vec<NodeId> = chosen.iter().map(|object| object.element).collect();
+    let kept: Vec<NodeId> = chosen.objects.iter().map(|object| object.element).collect();
     let all: Vec<NodeId> = language::objects(document).into_iter().map(|object| object.element).collect();
     let is_kept = |element: NodeId| {
         let within = document.ancestors(element).any(|above| kept.contains(&above));
@@ -82,10 +87,9 @@ fn as_xml(document: &Document, chosen: &[Listed], hidden: &[String]) -> String {
         }
     }
     let configuration = shown.child(shown.root(), "configuration");
-    let is_idle = |section: &NodeId| {
-        shown.children(*section).next().is_none()
-            && !matches!(shown.name(*section), "crm_config" | "nodes" | "resources" | "constraints")
-    };
+    chosen.named.iter().for_each(|element| put_last(&mut shown, *element));
+    let is_idle =
+        |section: &NodeId| shown.children(*section).next().is_none() && is_optional(&shown, *section);
     let idle: Vec<NodeId> =
         configuration.into_iter().flat_map(|all| shown.children(all)).filter(is_idle).collect();
     idle.into_iter().for_each(|section| shown.remove(section));
@@ -96,6 +100,21 @@ fn as_xml(document: &Document, chosen: &[Listed], hidden: &[String]) -> String {
     let secrets: Vec<NodeId> = shown.subtree(shown.root()).filter(secret).collect();
     secrets.iter().for_each(|pair| shown.set_attribute(*pair, "value", "******"));
     format!("<?xml version=\"1.0\" ?>\n{}\n", shown.to_pretty())
+}
+
+fn is_optional(document: &Document, section: NodeId) -> bool {
+    !matches!(document.name(section), "crm_config" | "nodes" | "resources" | "constraints")
+}
+
+/// Moves an object, or its topmost container, to the end of its section; and an optional section behind the others.
+fn put_last(document: &mut Document, element: NodeId) {
+    let path: Vec<NodeId> = std::iter::once(element).chain(document.ancestors(element)).collect();
+    if let [.., top, section, configuration, _] = path[..] {
+        document.move_to(top, section, None);
+        if is_optional(document, section) {
+            document.move_to(section, configuration, None);
+        }
+    }
 }
 
 pub fn show(shell: &mut Shell, given: &Given<'_>) -> Done {
