@@ -126,7 +126,8 @@ impl Inputs {
 
     fn missing(&self, graph: &Graph) -> Vec<Fault> {
         let mut missing = Vec::new();
-        for (index, synapse) in graph.synapses.iter().enumerate() {
+        let synapses = graph.synapses.iter().enumerate();
+        for (index, synapse) in synapses.filter(|(index, it)| self.inputs[*index].len() < it.triggers.len()) {
             for trigger in &synapse.triggers {
                 if !self.position.contains_key(&trigger.id) {
                     let key = synapse.action.own_key().clone();

@@ -12,6 +12,7 @@ pub(super) fn schedule(model: &mut Model<'_>) {
     if !model.options.enable_startup_probes {
         return;
     }
+    let only_on: Vec<_> = model.top.iter().map(|top| discovered_only_on(model, *top)).collect();
     for node in model.node_order.clone() {
         if model.plan_options.is_executed {
             await_guest(model, node);
@@ -23,11 +24,22 @@ pub(super) fn schedule(model: &mut Model<'_>) {
                 fence_node(model, node, "the connection is unrecoverable", false);
             }
         } else if !it.unclean && it.probes_allowed {
-            for index in 0..model.top.len() {
-                probe(model, model.top[index], node);
+            for (index, only_on) in only_on.iter().enumerate() {
+                if only_on.as_ref().is_none_or(|nodes| nodes.contains(&node)) {
+                    probe(model, model.top[index], node);
+                }
             }
         }
     }
+}
+
+/// The nodes of a primitive or group with exclusive discovery. With hundreds of remote nodes it is looked at on no other.
+fn discovered_only_on(model: &Model<'_>, top: ResourceId) -> Option<Vec<NodeId>> {
+    let it = &model.resources[top];
+    (it.exclusive_discovery && (it.is_primitive() || it.is_group())).then(|| {
+        let entries = it.children.iter().chain([&top]).flat_map(|one| model.resources[*one].allowed.iter());
+        entries.filter(|entry| entry.discovery == Discovery::Exclusive).map(|entry| entry.node).collect()
+    })
 }
 
 /// What may run in a guest starts nowhere while a probe may still find the guest (rule 3.8.7).

@@ -218,6 +218,7 @@ impl Model<'_> {
 
     /// Adds `amount` on every node of the node list (rule 2.5.4).
     pub fn add_score_everywhere(&mut self, resource: ResourceId, amount: Score, cause: Cause) {
+        self.resources[resource].allowed.reserve(self.node_order.len());
         for index in 0..self.node_order.len() {
             let node = self.node_order[index];
             self.add_score(resource, node, amount, cause);

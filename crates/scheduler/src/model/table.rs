@@ -57,6 +57,11 @@ impl NodeTable {
             slot => self.entries[slot as usize - 1] = entry,
         }
     }
+    /// Makes room for entries of so many nodes in all.
+    pub fn reserve(&mut self, nodes: usize) {
+        self.entries.reserve_exact(nodes.saturating_sub(self.entries.len()));
+        self.slots.resize(nodes.max(self.slots.len()), 0);
+    }
     /// Removes the node's entry; later entries keep their order.
     pub fn remove(&mut self, node: NodeId) -> Option<NodeEntry> {
         let slot = *self.slots.get(node.index())?;

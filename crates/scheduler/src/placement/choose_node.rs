@@ -24,8 +24,13 @@ pub fn choose(model: &mut Model, resource: ResourceId, preferred: Option<NodeId>
 fn choice(model: &Model, resource: ResourceId, preferred: Option<NodeId>) -> Option<NodeId> {
     let table = &model.resources[resource].allowed;
     let current = state::current_node(model, resource);
-    let nodes = sorted(model, table, current);
-    let best = *nodes.first()?;
+    // only an order that is not total needs the whole sort
+    let is_balanced = model.options.placement_strategy == PlacementStrategy::Balanced;
+    let nodes = is_balanced.then(|| sorted(model, table, current));
+    let best = match &nodes {
+        Some(nodes) => *nodes.first()?,
+        None => table.iter().rev().min_by(|a, b| compare(model, a, b, current))?.node,
+    };
     let score_of = |node: NodeId| table.score(node).unwrap_or(Score::MINUS_INFINITY);
     let best_score = score_of(best);
     if let Some(entry) = preferred.and_then(|node| table.get(node)) {
@@ -34,11 +39,13 @@ fn choice(model: &Model, resource: ResourceId, preferred: Option<NodeId>) -> Opt
         }
     }
     let Some(current) = current else { return Some(best) };
+    let is_as_good = |node: &&NodeId| score_of(**node) == best_score;
     let stays = best_score > Score::ZERO
         && !is_in_unique_clone(model, resource)
         && model.nodes[best].is_available()
         && tables::is_usable(model, &model.base_entry(current))
-        && nodes[1..].iter().take_while(|node| score_of(**node) == best_score).any(|node| *node == current);
+        && is_as_good(&&current)
+        && nodes.is_none_or(|nodes| nodes[1..].iter().take_while(is_as_good).any(|node| *node == current));
     Some(if stays { current } else { best })
 }
 

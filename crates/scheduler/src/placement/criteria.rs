@@ -92,18 +92,14 @@ fn stick(model: &mut Model, resource: ResourceId) {
     }
 }
 
-/// Rules 2.10.3 and 2.10.5: for each node, each top-level resource.
+/// Rules 2.10.3 and 2.10.5.
 pub fn apply_thresholds_and_discovery(model: &mut Model) {
     for node in model.node_order.clone() {
-        let has_failures = model.nodes[node].attributes.keys().any(|name| name.starts_with("fail-count-"));
-        for index in 0..model.top.len() {
-            let resource = model.top[index];
-            if has_failures {
-                ban_after_failures(model, resource, node);
-            }
-            apply_exclusive_discovery(model, resource, node);
+        if model.nodes[node].attributes.keys().any(|name| name.starts_with("fail-count-")) {
+            (0..model.top.len()).for_each(|index| ban_after_failures(model, model.top[index], node));
         }
     }
+    (0..model.top.len()).for_each(|index| apply_exclusive_discovery(model, model.top[index]));
 }
 
 /// Bans every leaf below `resource` whose failures on `node` reach its threshold.
@@ -136,18 +132,21 @@ pub fn threshold_reached(model: &mut Model, resource: ResourceId, node: NodeId) 
 }
 
 /// Rule 2.10.5.
-fn apply_exclusive_discovery(model: &mut Model, resource: ResourceId, node: NodeId) {
+fn apply_exclusive_discovery(model: &mut Model, resource: ResourceId) {
     let top = model.top_of(resource);
     if !model.resources[resource].exclusive_discovery && !model.resources[top].exclusive_discovery {
         return;
     }
     for child in model.resources[resource].children.clone() {
-        apply_exclusive_discovery(model, child, node);
+        apply_exclusive_discovery(model, child);
     }
-    let entry = model.resources[resource].allowed.get(node);
-    if entry.is_some_and(|entry| entry.discovery != Discovery::Exclusive) {
-        let cause = Cause::ExclusiveDiscovery(resource);
-        tables::set_score(model, resource, node, Score::MINUS_INFINITY, cause);
+    for index in 0..model.node_order.len() {
+        let node = model.node_order[index];
+        let entry = model.resources[resource].allowed.get(node);
+        if entry.is_some_and(|entry| entry.discovery != Discovery::Exclusive) {
+            let cause = Cause::ExclusiveDiscovery(resource);
+            tables::set_score(model, resource, node, Score::MINUS_INFINITY, cause);
+        }
     }
 }
 

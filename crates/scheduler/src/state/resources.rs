@@ -214,6 +214,7 @@ fn allow_by_default(model: &mut Model, resource: ResourceId) {
     if !(symmetric || guest_connection) || (symmetric && it.exclusive_discovery) {
         return;
     }
+    model.resources[resource].allowed.reserve(model.node_order.len());
     for index in 0..model.node_order.len() {
         let node = model.node_order[index];
         if !symmetric || model.nodes[node].discovery != crate::model::Discovery::Never {
