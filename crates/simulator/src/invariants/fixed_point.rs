@@ -1,6 +1,7 @@
 //! A cluster is idle only when the scheduler has nothing to start, stop, promote or fence: no service stays down that may run.
 
-use cluster::{FenceState, Planner, SchedulerPlanner};
+use cluster::planner::Planned;
+use cluster::{FenceState, Node, Planner, SchedulerPlanner};
 use transition::Work;
 
 use crate::world::World;
@@ -13,11 +14,11 @@ pub fn is_at_fixed_point(world: &World) -> Result<(), String> {
     let Some(node) = world.hosts.values().find_map(|host| host.node.as_ref()) else { return Ok(()) };
     let planned = SchedulerPlanner.plan(&node.cib(), world.now(0).local());
     let wants = |work| planned.graph.actions().any(|action| action.work() == work);
-    // fencing that keeps failing is given up until the next recheck (rule 4.55.1)
-    let has_given_up =
-        wants(Work::Fence) && node.status().fencing.iter().any(|one| one.state == FenceState::Failed);
     // when a failure expires depends on clocks that may have jumped
-    if has_given_up || wants(Work::ClearFailCount) || !wants(Work::Operation) && !wants(Work::Fence) {
+    if has_given_up(node, &planned)
+        || wants(Work::ClearFailCount)
+        || !wants(Work::Operation) && !wants(Work::Fence)
+    {
         return Ok(());
     }
     // a failed probe has no count, so its expiry is noticed only at the next recheck
@@ -31,4 +32,10 @@ pub fn is_at_fixed_point(world: &World) -> Result<(), String> {
         return Ok(());
     }
     Err(format!("the cluster is idle, and the scheduler wants: {}", planned.summary.join(", ")))
+}
+
+/// Fencing that keeps failing is given up until the next recheck (rule 4.55.1); until then, so is what waits for it.
+pub(super) fn has_given_up(node: &Node, planned: &Planned) -> bool {
+    planned.graph.actions().any(|action| action.work() == Work::Fence)
+        && node.status().fencing.iter().any(|one| one.state == FenceState::Failed)
 }

@@ -1,7 +1,9 @@
 //! What administrators have set is obeyed once a cluster is at rest: standby, roles, tickets, maintenance.
 
 use cib::value::is_true;
+use cluster::{Planner, SchedulerPlanner};
 
+use super::fixed_point::has_given_up;
 use crate::configuration::TICKETED;
 use crate::demo;
 use crate::world::World;
@@ -13,6 +15,9 @@ pub fn wishes_are_obeyed(world: &mut World) -> Result<(), String> {
     let properties = cib.configuration.cluster_properties.iter().flat_map(|block| &block.pairs);
     if properties.rev().any(|pair| *pair.name == *"maintenance-mode" && is_true(Some(&pair.value))) {
         return nothing_is_touched(world);
+    }
+    if has_given_up(node, &SchedulerPlanner.plan(&cib, world.now(0).local())) {
+        return Ok(());
     }
     let site = cib.configuration.resources.iter().find(|resource| *resource.id == *"site");
     let mut roles = site.into_iter().flat_map(|site| &site.meta).flat_map(|block| &block.pairs);
