@@ -265,7 +265,7 @@ impl World {
     fn corosync(quorum: &[&str], count: usize) -> World {
         let mut hosts = hosts::Hosts::boot(count).unwrap();
         let quorum = quorum.iter().map(|line| (*line).to_owned()).collect();
-        let settings = corosync::Settings { token: Some(1000), quorum, quick_links: 0 };
+        let settings = corosync::Settings { token: Some(1000), quorum, ..Default::default() };
         corosync::configure(&hosts, &settings).unwrap();
         for name in hosts.names() {
             corosync::start(&mut hosts, &name).unwrap();

@@ -53,6 +53,6 @@ at_rest() {
 recovery() {
   stamp=$(grep -m 1 -E 'connection to node5 was lost|Result of monitor operation for node5.*(Timed|Error)' "$LOG" | sed 's/^\([^.]*\.[0-9]*Z*\).*/\1/')
   awk -v lost="$(date -d "$stamp" +%s%3N)" '!at[$3] { at[$3] = $1 } END {
-    printf "figure: declared lost after %d ms; from then, fenced after %d ms and running elsewhere after %d ms\n",
-      lost - at["cut"], at["fence"] - lost, at["start"] - lost }' "$ROOM/record"
+    printf "figure: declared lost after %d ms; from then, the switch asked after %d ms, fenced after %d ms, running elsewhere after %d ms\n",
+      lost - at["cut"], at["asked"] - lost, at["fence"] - lost, at["start"] - lost }' "$ROOM/record"
 }

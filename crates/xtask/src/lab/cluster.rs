@@ -437,7 +437,7 @@ impl Cluster {
 /// The lab's usual settings of Corosync, with these lines in its quorum section.
 pub fn settings(quorum: &[&str]) -> Settings {
     let quorum = quorum.iter().map(|line| (*line).to_owned()).collect();
-    Settings { token: Some(1000), quorum, quick_links: 0 }
+    Settings { token: Some(1000), quorum, ..Settings::default() }
 }
 
 /// One Dummy.

@@ -16,7 +16,8 @@ use crate::figures::median;
 use crate::live::{self, corosync::Settings};
 
 pub const HELP: &str = "
-cargo xtask lab series losses|pauses [--count N] [--token MS] [--hosts N] [--links N] [--reference] [--this PROGRAM] [--into FOLDER]
+cargo xtask lab series losses|pauses [--count N] [--token MS] [--hosts N] [--links N] [--ping MS] [--reference]
+    [--this PROGRAM] [--into FOLDER]
 
 With early fencing and a power switch that takes 0.3 s, a random host loses power, or stands still for 0.1 to 3 s, until the
 series has N results (100). No other host may be lost, nor quorum, and no paused host fenced early. Results are kept in
@@ -34,6 +35,7 @@ pub struct Series {
     token: u32,
     hosts: u32,
     links: u32,
+    ping: u32,
     stack: Stack,
     program: Option<PathBuf>,
     folder: PathBuf,
@@ -51,6 +53,7 @@ impl Series {
             token: 1000,
             hosts: 3,
             links: 1,
+            ping: 200,
             stack: Stack::Systole,
             program: None,
             folder,
@@ -68,6 +71,7 @@ impl Series {
                 "--token" => series.token = number(1000, 30_000)?,
                 "--hosts" => series.hosts = number(2, 9)?,
                 "--links" => series.links = number(1, 8)?,
+                "--ping" => series.ping = number(200, 1000)?,
                 "--reference" if series.kind == "losses" => series.stack = Stack::Reference,
                 "--this" => series.program = Some(super::program(words.next())?),
                 "--into" => series.folder = words.next().ok_or("--into needs a folder")?.into(),
@@ -88,8 +92,11 @@ impl Series {
     }
 
     fn file(&self) -> PathBuf {
-        let Series { kind, token, hosts, links, .. } = self;
-        self.folder.join(format!("{}-{kind}-token{token}-hosts{hosts}-links{links}.jsonl", self.stack.name()))
+        let Series { kind, token, hosts, links, ping, .. } = self;
+        self.folder.join(format!(
+            "{}-{kind}-token{token}-hosts{hosts}-links{links}-ping{ping}.jsonl",
+            self.stack.name()
+        ))
     }
 
     fn text(&self) -> String {
@@ -102,7 +109,8 @@ impl Series {
 
     fn on_one_cluster(&self, binary: &Path) -> io::Result<()> {
         let quorum = if self.hosts == 2 { vec!["two_node: 1".to_owned()] } else { Vec::new() };
-        let settings = Settings { token: Some(self.token), quorum, quick_links: self.links };
+        let settings =
+            Settings { token: Some(self.token), quorum, quick_links: self.links, ping: Some(self.ping) };
         let programs = Programs { own: binary, other: None };
         let mut cluster = Cluster::start_with(self.stack, programs, self.hosts as usize, settings)?;
         cluster.watch_every(Duration::from_millis(100));

@@ -16,8 +16,10 @@ pub struct Settings {
     pub token: Option<u32>,
     /// Lines of the quorum section beside the provider.
     pub quorum: Vec<String>,
-    /// So many links with a ping every 200 ms, link L at 10.77.L.K; 0 is one link with Corosync's own pings.
+    /// So many links with quick pings, link L at 10.77.L.K; 0 is one link with Corosync's own pings.
     pub quick_links: u32,
+    /// Milliseconds between those pings, if not 200.
+    pub ping: Option<u32>,
 }
 
 /// Writes the configuration and a common key to the disks of all hosts.
@@ -41,8 +43,9 @@ pub fn configure(hosts: &Hosts, settings: &Settings) -> io::Result<()> {
 fn configuration(names: &[String], settings: &Settings) -> String {
     let token = settings.token.map(|token| format!("  token: {token}\n")).unwrap_or_default();
     let quorum: String = settings.quorum.iter().map(|line| format!("  {line}\n")).collect();
+    let ping = settings.ping.unwrap_or(200);
     let interface =
-        |link| format!("  interface {{\n    linknumber: {link}\n    knet_ping_interval: 200\n  }}\n");
+        |link| format!("  interface {{\n    linknumber: {link}\n    knet_ping_interval: {ping}\n  }}\n");
     let interfaces: String = (0..settings.quick_links).map(interface).collect();
     let nodes: String = (1..)
         .zip(names)

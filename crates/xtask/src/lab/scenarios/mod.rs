@@ -34,14 +34,15 @@ impl Scenario {
     /// Hosts and Corosync's settings; neighbours in [`ALL`] with the same ones share a cluster.
     pub fn setup(&self) -> (usize, Settings) {
         let quick_links = u32::from(self.name.starts_with("early-"));
-        (self.hosts, Settings { quick_links, ..settings(self.quorum) })
+        let ping = self.name.ends_with("-400").then_some(400);
+        (self.hosts, Settings { quick_links, ping, ..settings(self.quorum) })
     }
 }
 
 /// What was measured, and how much. What is not in seconds says its unit in brackets at the end.
 pub type Figure = (&'static str, f64);
 
-pub const ALL: [Scenario; 51] = [
+pub const ALL: [Scenario; 52] = [
     three("cold-start", true, cold_start),
     three("fail", true, failed_resource),
     three("standby", true, standby),
@@ -106,6 +107,7 @@ pub const ALL: [Scenario; 51] = [
     Scenario { name: "quorum-device", hosts: 2, quorum: &quorum::DEVICE, short: false, play: quorum::device },
     Scenario { name: "two-nodes-split", hosts: 2, quorum: &["two_node: 1"], short: true, play: even_split },
     Scenario { name: "two-of-five", hosts: 5, quorum: &[], short: false, play: two_of_five },
+    three("early-idle-400", false, load::early_idle),
     three("early-pings", false, load::idle),
     three("early-idle", false, load::early_idle),
     three("early-dc-loss", false, early::dc),

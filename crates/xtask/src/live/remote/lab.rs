@@ -10,7 +10,7 @@ use crate::live::hosts::{Hosts, make_executable};
 use crate::live::script::{Line, unknown};
 
 const SWITCH: &str = r#"  monitor|status|on) ;;
-  off|reboot) . "$TESTS/hosts.sh" && switch_off "$node" ;;
+  off|reboot) . "$TESTS/hosts.sh" && record switch asked && switch_off "$node" ;;
 "#;
 
 pub struct Lab {
