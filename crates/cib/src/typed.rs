@@ -101,13 +101,6 @@ impl Cib {
         }
     }
 
-    /// Types a document that already conforms to the newest schema (or to `none`). Whatever is
-    /// ignored or replaced by a default is in the notices; nothing fails as a whole.
-    pub fn from_current_document(document: &xml::Document) -> (Cib, Vec<Notice>) {
-        let part = |name| unique_child(document.root_element(), name);
-        Cib::read(document, part("configuration"), part("status"))
-    }
-
     fn read<'a>(
         document: &'a xml::Document,
         configuration: Option<Element<'a>>,
