@@ -1,5 +1,7 @@
 //! Brings a configuration to what a file says, and changes nothing that says the same already.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use cib::difference::says_the_same;
 use xml::{Document, NodeId};
 
@@ -17,12 +19,17 @@ const SETTINGS: [(&str, &str, &str); 3] = [
 /// Sections whose elements have ids of their own.
 const OBJECTS: [&str; 6] = ["resources", "constraints", "fencing-topology", "acls", "tags", "alerts"];
 
+/// Elements whose ids are made up, or mean nothing to people.
+const PARTS: [&str; 6] =
+    ["fencing-level", "instance_attributes", "meta_attributes", "utilization", "nvpair", "op"];
+
 /// Makes all that `wanted` has; with `prune` what it does not have goes, but for nodes and what the cluster itself writes.
 ///
 /// # Errors
 /// The file names nodes that are not there.
 pub fn reach(configuration: &mut Configuration, wanted: &Document, prune: bool) -> Result<(), String> {
-    let wanted = Configuration::new(wanted.clone());
+    let mut wanted = Configuration::new(wanted.clone());
+    avoid_taken_ids(&mut wanted.document, &configuration.document);
     reach_nodes(configuration, &wanted)?;
     for section in OBJECTS {
         reach_objects(configuration, &wanted, section, prune);
@@ -31,6 +38,31 @@ pub fn reach(configuration: &mut Configuration, wanted: &Document, prune: bool) 
         reach_settings(configuration, &wanted, (section, set, id), prune);
     }
     Ok(())
+}
+
+/// A part whose id names another kind of element in the cluster gets a number, the same one each time.
+fn avoid_taken_ids(wanted: &mut Document, cluster: &Document) {
+    let values = |document: &Document, name: &str| -> Vec<(String, NodeId)> {
+        let all = document.root_element().descendants();
+        all.filter_map(|it| Some((it.attr(name)?.to_owned(), it.id()))).collect()
+    };
+    let tags: BTreeMap<String, &str> =
+        values(cluster, "id").into_iter().map(|(id, it)| (id, cluster.name(it))).collect();
+    let referred: BTreeSet<String> = values(wanted, "id-ref").into_iter().map(|(id, _)| id).collect();
+    let elements = values(wanted, "id");
+    let mut own: BTreeSet<String> = elements.iter().map(|(id, _)| id.clone()).collect();
+    for (id, element) in elements {
+        let tag = wanted.name(element);
+        let is_taken = |id: &String| tags.get(id).is_some_and(|other| *other != tag);
+        if !PARTS.contains(&tag) || !is_taken(&id) || referred.contains(&id) {
+            continue;
+        }
+        let mut numbered = (1..=tags.len() + own.len()).map(|number| format!("{id}-{number}"));
+        if let Some(free) = numbered.find(|it| !is_taken(it) && !own.contains(it)) {
+            wanted.set_attribute(element, "id", &free);
+            own.insert(free);
+        }
+    }
 }
 
 fn reach_nodes(configuration: &mut Configuration, wanted: &Configuration) -> Result<(), String> {

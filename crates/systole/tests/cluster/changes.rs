@@ -82,9 +82,12 @@ fn a_file_is_reached_once() {
     says(&run(&host, "systole apply wanted.yaml --exit-code"), 3, "Nothing to do");
     host.tools.write("part.crm", "primitive F stonith:fence_sample\nfencing_topology F\n");
     says(&run(&host, "systole apply part.crm && cibadmin -Q -o fencing-topology"), 0, "target=\"node1\"");
-    host.tools.write("part.crm", "primitive A ocf:pacemaker:Dummy\nprimitive B ocf:pacemaker:Dummy\n");
-    says(&run(&host, "systole apply part.crm --prune"), 0, "- group G removed");
+    // an option has the id that the level would get
+    says(&run(&host, "systole apply part.crm --exit-code"), 3, "Nothing to do");
     let options = "property stonith-enabled=false stop-all-resources=true";
+    let both = "primitive A ocf:pacemaker:Dummy\nprimitive B ocf:pacemaker:Dummy";
+    host.tools.write("part.crm", &format!("{both}\n{options}\n"));
+    says(&run(&host, "systole apply part.crm --prune"), 0, "- group G removed");
     host.tools.write("wanted.crm", &format!("primitive A ocf:pacemaker:Dummy\n{options}\n"));
     says(&run(&host, "systole apply wanted.crm --prune"), 0, "- primitive B removed");
     host.tools.write("bad.crm", "primitive C ocf:pacemaker:Dummy\nprimitve D x\n");
