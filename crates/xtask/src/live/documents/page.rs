@@ -27,12 +27,14 @@ pub struct Step {
 pub fn blocks(page: &str, text: &str) -> Vec<Block> {
     let (mut found, mut lines): (Vec<Block>, Vec<(usize, &str)>) = (Vec::new(), Vec::new());
     let (mut fenced, mut was_blank) = (false, true);
-    for (number, line) in (1..).zip(text.lines().chain([""])) {
+    let mut rest = (1..).zip(text.lines().chain([""])).peekable();
+    while let Some((number, line)) = rest.next() {
+        let goes_on = !lines.is_empty() && rest.peek().is_some_and(|(_, next)| next.starts_with("    "));
         let is_fence = line.trim_start().starts_with("```");
         fenced ^= is_fence;
         let inside = match line.strip_prefix("    ") {
             _ if is_fence => None,
-            _ if fenced => Some(line),
+            _ if fenced || line.is_empty() && goes_on => Some(line),
             code => code.filter(|_| was_blank || !lines.is_empty()),
         };
         match inside {
@@ -128,6 +130,13 @@ mod tests {
             found.iter().map(|block| block.steps.iter().map(|step| step.typed.as_str()).collect()).collect();
         assert_eq!(typed, [vec!["one \\\n  more", "two    # why"], vec!["say"]]);
         assert_eq!((found[0].line, found[1].steps[0].shown.as_slice()), (3, &["it took 3 s".to_owned()][..]));
+    }
+
+    #[test]
+    fn an_empty_line_does_not_end_a_block() {
+        let texts: Vec<String> =
+            blocks("p", "    one\n\n    two\n\nText\n").iter().map(Block::text).collect();
+        assert_eq!(texts, ["one\n\ntwo"]);
     }
 
     #[test]
