@@ -69,7 +69,12 @@ pub fn thousand(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
 /// Processes of the manager on each host.
 pub fn managers(cluster: &Cluster) -> BTreeMap<String, Vec<u32>> {
     let of = |host: String| {
-        let pids = processes(cluster, &host, prefix(cluster.stack));
+        let look = || processes(cluster, &host, prefix(cluster.stack));
+        let mut pids = look();
+        // an agent has the daemon's name until its program is loaded
+        sleep(Duration::from_millis(100));
+        let later = look();
+        pids.retain(|pid| later.contains(pid));
         (host, pids)
     };
     cluster.names().into_iter().map(of).collect()
