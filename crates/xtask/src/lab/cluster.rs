@@ -320,13 +320,13 @@ impl Cluster {
 
     /// Until that many nodes are online as one of them sees it.
     pub fn wait_online_on(&self, host: &str, count: usize) -> io::Result<()> {
-        wait("all nodes online", || self.online_on(host) == count).map(drop)
+        poll("all nodes online", || self.online_on(host) == count)
     }
 
     /// Until all nodes are online, or there is a reason not to wait any more.
     pub fn wait_online_unless(&self, reason: impl Fn() -> bool) -> io::Result<()> {
         let count = self.names().len();
-        wait("all nodes online", || reason() || self.online() == count).map(drop)
+        poll("all nodes online", || reason() || self.online() == count)
     }
 
     /// How many nodes are online as the first that lives sees it.
@@ -462,14 +462,23 @@ pub fn wait(what: &str, condition: impl Fn() -> bool) -> io::Result<Instant> {
     wait_up_to(PATIENCE, what, condition)
 }
 
+/// Waits at little cost, for what is not timed.
+pub fn poll(what: &str, condition: impl Fn() -> bool) -> io::Result<()> {
+    look(PATIENCE, Duration::from_millis(100), what, condition).map(drop)
+}
+
 /// Like [`wait`], with a limit of its own.
 pub fn wait_up_to(limit: Duration, what: &str, condition: impl Fn() -> bool) -> io::Result<Instant> {
+    look(limit, Duration::from_millis(3), what, condition)
+}
+
+fn look(limit: Duration, pause: Duration, what: &str, condition: impl Fn() -> bool) -> io::Result<Instant> {
     let begun = Instant::now();
     while begun.elapsed() < limit {
         if condition() {
             return Ok(Instant::now());
         }
-        sleep(Duration::from_millis(3));
+        sleep(pause);
     }
     Err(io::Error::other(format!("waited in vain for {what}")))
 }

@@ -3,11 +3,11 @@
 use std::fs;
 use std::io;
 use std::thread::sleep;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, SystemTime};
 
 use serde_json::Value;
 
-use super::cluster::{Cluster, PATIENCE, Stack};
+use super::cluster::{Cluster, Stack, poll};
 use crate::bench::live::api::Api;
 use crate::live::client::now;
 
@@ -22,23 +22,28 @@ pub struct Outcome {
     pub wrong: Vec<String>,
 }
 
-/// A resource on each host, named like it, and a proven power switch that takes 0.3 s for every answer.
-pub fn prepare(cluster: &Cluster) -> io::Result<()> {
-    let (names, is_own) = (cluster.names(), cluster.stack == Stack::Systole);
+/// A resource on each host, named like it, and a power switch with these parameters that takes 0.3 s for every answer.
+pub fn load(cluster: &Cluster, parameters: &[(&str, &str)]) -> io::Result<()> {
+    let names = cluster.names();
     cluster.agents.set_switch(&cluster.hosts, "delay=0.3")?;
-    let device =
-        cluster.fence_device_with("fence", if is_own { &[("pcmk_early_fencing", "true")] } else { &[] });
+    let device = cluster.fence_device_with("fence", parameters);
     let resources: String = names.iter().map(|name| cluster.agents.timed(&resource(name))).collect();
     cluster.replace("resources", &(resources + &device))?;
     let location = |name: &String| {
         format!("<rsc_location id=\"l-{name}\" rsc=\"{}\" node=\"{name}\" score=\"100\"/>", resource(name))
     };
     cluster.replace("constraints", &names.iter().map(location).collect::<String>())?;
-    cluster.fencing(true)?;
+    cluster.fencing(true)
+}
+
+/// The same with a proven switch and early fencing, if the stack has it.
+pub fn prepare(cluster: &Cluster) -> io::Result<()> {
+    let is_own = cluster.stack == Stack::Systole;
+    load(cluster, if is_own { &[("pcmk_early_fencing", "true")] } else { &[] })?;
     if is_own {
         // as `systole fence test` leaves it, which would cost a reboot of each host
         let proof = format!("2026-01-01T00:00:00Z off by fence on lab{}", now());
-        for name in &names {
+        for name in &cluster.names() {
             cluster.ask(&["crm_attribute", "-N", name, "-n", "fence-proven", "-v", &proof])?;
         }
         cluster.property("early-fencing", "if-off")?;
@@ -71,18 +76,6 @@ pub fn await_ready(cluster: &Cluster) -> io::Result<()> {
 pub fn status(cluster: &Cluster, host: &str) -> Value {
     let socket = cluster.hosts.inside(host, "/run/systole/api.sock").unwrap_or_default();
     Api::connect(&socket).and_then(|mut api| api.get_json("/v1/status")).unwrap_or_default()
-}
-
-/// Waits at little cost; the times come from the agents' notes.
-pub fn poll(what: &str, condition: impl Fn() -> bool) -> io::Result<()> {
-    let begun = Instant::now();
-    while !condition() {
-        if begun.elapsed() > PATIENCE {
-            return Err(io::Error::other(format!("waited in vain for {what}")));
-        }
-        sleep(Duration::from_millis(100));
-    }
-    Ok(())
 }
 
 /// Cuts a host's power, does something `meanwhile`, and waits for the recovery. The host stays off.

@@ -30,6 +30,8 @@ pub struct Options {
     short: bool,
     only: Vec<String>,
     runs: usize,
+    /// The number of the first run, from which scenarios draw.
+    first: usize,
     /// What hosts run instead of this checkout's release build.
     program: Option<PathBuf>,
     /// Another release's program, which every second host runs.
@@ -38,8 +40,7 @@ pub struct Options {
 
 impl Options {
     pub fn parse(words: &[&str]) -> Result<Options, String> {
-        let mut options =
-            Options { reference: false, short: false, only: Vec::new(), runs: 1, program: None, other: None };
+        let mut options = Options { short: false, ..Options::short() };
         let mut words = words.iter();
         while let Some(word) = words.next() {
             match *word {
@@ -52,6 +53,10 @@ impl Options {
                     let count = words.next().and_then(|count| count.parse().ok());
                     options.runs = count.filter(|count| *count > 0).ok_or("--runs needs a number")?;
                 }
+                "--first" => {
+                    let number = words.next().and_then(|number| number.parse().ok());
+                    options.first = number.ok_or("--first needs a number")?;
+                }
                 other => return Err(format!("unknown option {other:?} of lab")),
             }
         }
@@ -59,7 +64,15 @@ impl Options {
     }
 
     pub fn short() -> Options {
-        Options { reference: false, short: true, only: Vec::new(), runs: 1, program: None, other: None }
+        Options {
+            reference: false,
+            short: true,
+            only: Vec::new(),
+            runs: 1,
+            first: 0,
+            program: None,
+            other: None,
+        }
     }
 
     fn wants(&self, scenario: &Scenario) -> bool {
@@ -80,7 +93,7 @@ pub fn help() -> String {
     };
     let scenarios: String = scenarios::ALL.iter().map(scenario).collect();
     format!(
-        "cargo xtask lab [--short] [--reference] [--this PROGRAM] [--other PROGRAM] [--only SCENARIO]... [--runs N]     (as root)
+        "cargo xtask lab [--short] [--reference] [--this PROGRAM] [--other PROGRAM] [--only SCENARIO]... [--runs N] [--first N]     (as root)
 
 Makes hosts on this machine, boots Corosync and the manager on them, and has them fail. A watcher outside the cluster
 checks that nothing exclusive is active on two hosts at once. Without --only every scenario is played.
@@ -91,6 +104,7 @@ checks that nothing exclusive is active on two hosts at once. Without --only eve
   --other PROGRAM  every second host runs this one: the systole of the release before
   --only SCENARIO  this one; may be given several times
   --runs N         play each so often, and print medians
+  --first N        number the runs from N, not 0: survive draws its cluster from that number
 
 Scenarios:
 {scenarios}
@@ -174,7 +188,7 @@ pub fn play(binary: &Path, options: &Options, report: &mut Report) {
         if wanted.is_empty() {
             continue;
         }
-        for run in 0..options.runs {
+        for run in (options.first..).take(options.runs) {
             for stack in options.stacks() {
                 on_one_cluster(*stack, run, programs, &wanted, &mut figures, &mut order, report);
             }

@@ -4,8 +4,8 @@ use std::io;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use super::super::cluster::{Cluster, Stack, wait};
-use super::super::early::{Outcome, await_ready, lose, pause, poll, prepare, resource, status};
+use super::super::cluster::{Cluster, Stack, poll, wait};
+use super::super::early::{Outcome, await_ready, lose, pause, prepare, resource, status};
 use super::Figure;
 use crate::live::client::now;
 

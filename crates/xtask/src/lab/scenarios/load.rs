@@ -116,13 +116,23 @@ pub fn idle(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     ])
 }
 
-/// To be compared with `idle`, and with `early-pings`, which has only the faster pings.
-pub fn early_idle(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
+pub fn idle_with_early_fencing(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     crate::lab::early::prepare(cluster)?;
     let [manager, corosync] = rest(cluster)?;
     Ok(vec![
         ("idle with early fencing: processor of the manager on a node (% of a core)", manager.processor),
         ("idle with early fencing: processor of Corosync on a node (% of a core)", corosync.processor),
+    ])
+}
+
+/// The same services, device and pings; every release can play it.
+pub fn idle_without_early_fencing(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
+    crate::lab::early::load(cluster, &[])?;
+    cluster.settle()?;
+    let [manager, corosync] = rest(cluster)?;
+    Ok(vec![
+        ("idle without early fencing: processor of the manager on a node (% of a core)", manager.processor),
+        ("idle without early fencing: processor of Corosync on a node (% of a core)", corosync.processor),
     ])
 }
 

@@ -25,24 +25,30 @@ pub struct Scenario {
     pub hosts: usize,
     /// Lines of Corosync's quorum section.
     pub quorum: &'static [&'static str],
+    /// Corosync pings as often as early fencing needs it.
+    pub has_quick_pings: bool,
     /// Part of the short run.
     pub short: bool,
-    pub play: fn(&mut Cluster) -> io::Result<Vec<Figure>>,
+    pub play: Play,
 }
 
+type Play = fn(&mut Cluster) -> io::Result<Vec<Figure>>;
+
 impl Scenario {
+    const fn on(self, hosts: usize, quorum: &'static [&'static str]) -> Scenario {
+        Scenario { hosts, quorum, ..self }
+    }
+
     /// Hosts and Corosync's settings; neighbours in [`ALL`] with the same ones share a cluster.
     pub fn setup(&self) -> (usize, Settings) {
-        let quick_links = u32::from(self.name.starts_with("early-"));
-        let ping = self.name.ends_with("-400").then_some(400);
-        (self.hosts, Settings { quick_links, ping, ..settings(self.quorum) })
+        (self.hosts, Settings { quick_links: u32::from(self.has_quick_pings), ..settings(self.quorum) })
     }
 }
 
 /// What was measured, and how much. What is not in seconds says its unit in brackets at the end.
 pub type Figure = (&'static str, f64);
 
-pub const ALL: [Scenario; 52] = [
+pub const ALL: [Scenario; 51] = [
     three("cold-start", true, cold_start),
     three("fail", true, failed_resource),
     three("standby", true, standby),
@@ -78,60 +84,30 @@ pub const ALL: [Scenario; 52] = [
     three("wrong-configuration", false, incompatible::wrong_configuration),
     three("same-name", true, incompatible::same_name),
     three("bad-peer", true, incompatible::bad_peer),
-    Scenario {
-        name: "wait-for-all",
-        hosts: 3,
-        quorum: &["wait_for_all: 1"],
-        short: false,
-        play: quorum::wait_for_all,
-    },
-    Scenario {
-        name: "last-man",
-        hosts: 3,
-        quorum: &[
-            "wait_for_all: 1",
-            "auto_tie_breaker: 1",
-            "last_man_standing: 1",
-            "last_man_standing_window: 1500",
-        ],
-        short: false,
-        play: quorum::last_man,
-    },
-    Scenario {
-        name: "tie-breaker",
-        hosts: 2,
-        quorum: &["auto_tie_breaker: 1"],
-        short: false,
-        play: quorum::tie_breaker,
-    },
-    Scenario { name: "quorum-device", hosts: 2, quorum: &quorum::DEVICE, short: false, play: quorum::device },
-    Scenario { name: "two-nodes-split", hosts: 2, quorum: &["two_node: 1"], short: true, play: even_split },
-    Scenario { name: "two-of-five", hosts: 5, quorum: &[], short: false, play: two_of_five },
-    three("early-idle-400", false, load::early_idle),
-    three("early-pings", false, load::idle),
-    three("early-idle", false, load::early_idle),
-    three("early-dc-loss", false, early::dc),
-    three("early-unclear", false, early::unclear),
-    three("early-asker-killed", false, early::asker_killed),
-    three("early-second-pause", false, early::second_pause),
-    three("early-slow-switch", false, early::slow_switch),
-    three("early-wrong-plug", false, early::wrong_plug),
-    Scenario { name: "early-cut", hosts: 2, quorum: &["two_node: 1"], short: false, play: early::cut },
-    Scenario {
-        name: "early-quorum-device",
-        hosts: 2,
-        quorum: &quorum::DEVICE,
-        short: false,
-        play: early::dc,
-    },
+    three("wait-for-all", false, quorum::wait_for_all).on(3, &["wait_for_all: 1"]),
+    three("last-man", false, quorum::last_man).on(3, &quorum::LAST_MAN),
+    three("tie-breaker", false, quorum::tie_breaker).on(2, &["auto_tie_breaker: 1"]),
+    three("quorum-device", false, quorum::device).on(2, &quorum::DEVICE),
+    three("two-nodes-split", true, even_split).on(2, &["two_node: 1"]),
+    three("two-of-five", false, two_of_five).on(5, &[]),
+    pinging("early-idle-off", load::idle_without_early_fencing),
+    pinging("early-idle", load::idle_with_early_fencing),
+    pinging("early-dc-loss", early::dc),
+    pinging("early-unclear", early::unclear),
+    pinging("early-asker-killed", early::asker_killed),
+    pinging("early-second-pause", early::second_pause),
+    pinging("early-slow-switch", early::slow_switch),
+    pinging("early-wrong-plug", early::wrong_plug),
+    pinging("early-cut", early::cut).on(2, &["two_node: 1"]),
+    pinging("early-quorum-device", early::dc).on(2, &quorum::DEVICE),
 ];
 
-const fn three(
-    name: &'static str,
-    short: bool,
-    play: fn(&mut Cluster) -> io::Result<Vec<Figure>>,
-) -> Scenario {
-    Scenario { name, hosts: 3, quorum: &[], short, play }
+const fn three(name: &'static str, short: bool, play: Play) -> Scenario {
+    Scenario { name, hosts: 3, quorum: &[], has_quick_pings: false, short, play }
+}
+
+const fn pinging(name: &'static str, play: Play) -> Scenario {
+    Scenario { has_quick_pings: true, ..three(name, false, play) }
 }
 
 pub fn names(count: usize) -> Vec<String> {

@@ -6,6 +6,10 @@ use std::time::Instant;
 use super::super::cluster::{Cluster, Stack, dummy, wait};
 use super::{Figure, place_with_fencing, split_of_two};
 
+/// The quorum section for [`last_man`].
+pub const LAST_MAN: [&str; 4] =
+    ["wait_for_all: 1", "auto_tie_breaker: 1", "last_man_standing: 1", "last_man_standing_window: 1500"];
+
 /// Two of three have the votes, but not before all three have been seen once, or an administrator says so.
 pub fn wait_for_all(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     cluster.replace("resources", &dummy("d1", "10s"))?;

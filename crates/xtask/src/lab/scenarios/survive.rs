@@ -9,6 +9,8 @@ use serde_json::Value;
 
 use super::super::cluster::{Cluster, Stack, wait, wait_up_to};
 use super::Figure;
+use crate::figures::median;
+use crate::live::client::now;
 use random::Random;
 
 /// How often the failure is played.
@@ -31,9 +33,21 @@ pub fn forecast(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     let home = configure(cluster, &mut random)?;
     let kind = random.word(&["power", "power", "network", "service"]);
     let name = if kind == "service" { random.word(&["d1", "d2", "d3"]) } else { home };
-    let foretold = foretold(cluster, kind, name)?;
-    let seen = (0..REPEATS).map(|_| play(cluster, kind, name)).collect::<io::Result<Vec<_>>>()?;
-    let story = format!("{kind} of {name}: foretold {foretold:.1?}, seen {seen:.1?}");
+    let before = cluster.ask(&["cibadmin", "--query"])?;
+    let (mut seen, mut switched) = (Vec::new(), Vec::new());
+    for _ in 0..REPEATS {
+        let since = now();
+        seen.push(play(cluster, kind, name)?);
+        let noted = |what| cluster.agents.noted(&cluster.hosts, what, since);
+        switched.extend(noted("fence-begun").zip(noted("fence-ended")).map(|(begun, ended)| ended - begun));
+    }
+    // the lab's switch takes as long as the kernel needs to clear a host away; no configuration tells that
+    let fence_time = if switched.is_empty() { 0.0 } else { median(&switched) };
+    let foretold = foretold(cluster, &before, fence_time, kind, name)?;
+    let run = cluster.run;
+    let story = format!(
+        "{run}: {kind} of {name}, switch {fence_time:.1} s: foretold {foretold:.1?}, seen {seen:.1?}"
+    );
     println!("    {story}");
     let verdict = |outages: &Outages| -> Vec<_> {
         outages.iter().map(|(id, time)| (id.clone(), time.is_some())).collect()
@@ -74,8 +88,13 @@ fn configure(cluster: &Cluster, random: &mut Random) -> io::Result<&'static str>
     Ok(home)
 }
 
-fn foretold(cluster: &Cluster, kind: &str, name: &str) -> io::Result<Outages> {
-    let output = cluster.tool("node1", &["survive", "--json", "--token", "1000", "--fence-time", "50"])?;
+/// `fence_time`: in seconds.
+fn foretold(cluster: &Cluster, cib: &str, fence_time: f64, kind: &str, name: &str) -> io::Result<Outages> {
+    const FILE: &str = "var/lib/lab/before.xml";
+    std::fs::write(cluster.hosts.disk("node1").join(FILE), cib)?;
+    let (file, fence_time) = (format!("/{FILE}"), format!("{:.0}", fence_time * 1e3));
+    let output = cluster
+        .tool("node1", &["survive", &file, "--json", "--token", "1000", "--fence-time", &fence_time])?;
     let answer: Value = serde_json::from_slice(&output.stdout)?;
     let is_meant =
         |course: &&Value| course["failures"][0]["kind"] == kind && course["failures"][0]["name"] == name;
