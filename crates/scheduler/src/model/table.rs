@@ -32,6 +32,15 @@ pub struct NodeTable {
 }
 
 impl NodeTable {
+    /// A table of these entries, each of another one of so many nodes.
+    pub fn of(nodes: usize, entries: impl Iterator<Item = NodeEntry>) -> NodeTable {
+        let mut table = NodeTable { entries: Vec::with_capacity(nodes), slots: vec![0; nodes] };
+        for (slot, entry) in (1..).zip(entries) {
+            table.slots[entry.node.index()] = slot;
+            table.entries.push(entry);
+        }
+        table
+    }
     pub fn get(&self, node: NodeId) -> Option<&NodeEntry> {
         let slot = *self.slots.get(node.index())?;
         (slot > 0).then(|| &self.entries[slot as usize - 1])

@@ -1,8 +1,9 @@
 //! From ordering rules to relations (rule 3.22).
 
-use crate::model::book::{self, relate_because, side_resource};
+use crate::model::book::{self, Actions, relate_because, side_resource};
 use crate::model::{ActionId, Model, OrderingRule, Properties, ResourceId, Side, Task};
 use cib::value::Role;
+use smallvec::smallvec;
 
 /// Makes the relations of all rules, in creation order. Placeholders made on the way do not add rules.
 pub(super) fn relate_all(model: &mut Model<'_>) {
@@ -25,17 +26,17 @@ fn relate_rule(model: &mut Model<'_>, rule: &OrderingRule) {
 }
 
 /// The first actions, oldest first; a placeholder if there is none (rule 3.22.3).
-fn firsts(model: &mut Model<'_>, rule: &OrderingRule) -> Vec<ActionId> {
+fn firsts(model: &mut Model<'_>, rule: &OrderingRule) -> Actions {
     let found = actions_of(model, &rule.first);
     if !found.is_empty() {
         return found;
     }
-    let Side::Key { resource, task, interval } = &rule.first else { return Vec::new() };
+    let Side::Key { resource, task, interval } = &rule.first else { return Actions::new() };
     let same = side_resource(model, &rule.then) == Some(*resource);
     if same || is_done_already(model, *resource, task) {
-        return Vec::new();
+        return Actions::new();
     }
-    vec![book::request(model, *resource, task.clone(), *interval, None, true)]
+    smallvec![book::request(model, *resource, task.clone(), *interval, None, true)]
 }
 
 fn is_done_already(model: &Model<'_>, resource: ResourceId, task: &Task) -> bool {
@@ -58,11 +59,11 @@ fn properties_from(model: &Model<'_>, rule: &OrderingRule, first: ActionId) -> P
 }
 
 /// The actions that a side stands for, oldest first.
-pub(super) fn actions_of(model: &Model<'_>, side: &Side) -> Vec<ActionId> {
+pub(super) fn actions_of(model: &Model<'_>, side: &Side) -> Actions {
     match side {
-        Side::Action(action) => vec![*action],
+        Side::Action(action) => smallvec![*action],
         Side::Key { resource, task, interval } => {
-            let found: Vec<ActionId> = book::of_task(model, *resource, task, *interval).collect();
+            let found: Actions = book::of_task(model, *resource, task, *interval).collect();
             // a key that ends in `lrm_delete` is read as one of task `delete` (rules 3.2.3, 3.22.2)
             if found.is_empty() && *task == Task::LrmDelete {
                 return book::of_task(model, *resource, &Task::Delete, *interval).collect();

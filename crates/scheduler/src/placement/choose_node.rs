@@ -29,7 +29,14 @@ fn choice(model: &Model, resource: ResourceId, preferred: Option<NodeId>) -> Opt
     let nodes = is_balanced.then(|| sorted(model, table, current));
     let best = match &nodes {
         Some(nodes) => *nodes.first()?,
-        None => table.iter().rev().min_by(|a, b| compare(model, a, b, current))?.node,
+        None => {
+            // most of hundreds of nodes are banned, and come after all that are not
+            let is_open =
+                |it: &&NodeEntry| it.score > Score::MINUS_INFINITY && model.nodes[it.node].is_available();
+            let order = |a: &&NodeEntry, b: &&NodeEntry| compare(model, a, b, current);
+            let entries = || table.iter().rev();
+            entries().filter(is_open).min_by(order).or_else(|| entries().min_by(order))?.node
+        }
     };
     let score_of = |node: NodeId| table.score(node).unwrap_or(Score::MINUS_INFINITY);
     let best_score = score_of(best);

@@ -140,14 +140,8 @@ fn apply_exclusive_discovery(model: &mut Model, resource: ResourceId) {
     for child in model.resources[resource].children.clone() {
         apply_exclusive_discovery(model, child);
     }
-    for index in 0..model.node_order.len() {
-        let node = model.node_order[index];
-        let entry = model.resources[resource].allowed.get(node);
-        if entry.is_some_and(|entry| entry.discovery != Discovery::Exclusive) {
-            let cause = Cause::ExclusiveDiscovery(resource);
-            tables::set_score(model, resource, node, Score::MINUS_INFINITY, cause);
-        }
-    }
+    let cause = Cause::ExclusiveDiscovery(resource);
+    tables::ban_entries(model, resource, cause, |entry| entry.discovery != Discovery::Exclusive);
 }
 
 /// The failures that count, those of what the resource launches included (rule 2.10.4).

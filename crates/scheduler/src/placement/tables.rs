@@ -56,6 +56,26 @@ pub fn add_to_entry(model: &mut Model, resource: ResourceId, node: NodeId, amoun
     }
 }
 
+/// Bans the resource from the entries of its own table that `is_banned` names.
+pub fn ban_entries(
+    model: &mut Model,
+    resource: ResourceId,
+    cause: Cause,
+    is_banned: impl Fn(&NodeEntry) -> bool,
+) {
+    let mut has_changed = false;
+    for entry in model.resources[resource].allowed.iter_mut() {
+        if is_banned(entry) && entry.score != Score::MINUS_INFINITY {
+            entry.score = Score::MINUS_INFINITY;
+            has_changed = true;
+            model.reasons.score(resource, entry.node, Change::Set(entry.score), cause);
+        }
+    }
+    if has_changed {
+        model.placement.table_changed(resource);
+    }
+}
+
 /// Bans the resource from every entry of its own table for which `keep` says no.
 pub fn ban_entries_unless(
     model: &mut Model,

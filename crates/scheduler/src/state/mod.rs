@@ -119,6 +119,7 @@ pub fn build(cib: &cib::Cib, clock: Clock, plan_options: PlanOptions) -> Model<'
     nodes::unpack(&mut model);
     let guests = nodes::create_remote_nodes(&mut model);
     resources::unpack_all(&mut model, guests);
+    model.book.reserve(model.resources.len());
     membership::unpack(&mut model);
     history::replay(&mut model);
     model.have_nameless_nodes = model.nodes.values().any(|node| !node.has_name());

@@ -214,12 +214,17 @@ fn allow_by_default(model: &mut Model, resource: ResourceId) {
     if !(symmetric || guest_connection) || (symmetric && it.exclusive_discovery) {
         return;
     }
-    model.resources[resource].allowed.reserve(model.node_order.len());
-    for index in 0..model.node_order.len() {
-        let node = model.node_order[index];
-        if !symmetric || model.nodes[node].discovery != crate::model::Discovery::Never {
-            model.add_score_here(resource, node, Score::ZERO, Cause::SymmetricCluster);
-        }
+    let nodes = model.node_order.iter().copied();
+    let nodes =
+        nodes.filter(|node| !symmetric || model.nodes[*node].discovery != crate::model::Discovery::Never);
+    if it.allowed.is_empty() && !model.reasons.enabled {
+        // the same as below, many times as fast with hundreds of nodes
+        let table = NodeTable::of(model.nodes.len(), nodes.map(|node| model.base_entry(node)));
+        model.resources[resource].allowed = table;
+        return;
+    }
+    for node in nodes.collect::<Vec<_>>() {
+        model.add_score_here(resource, node, Score::ZERO, Cause::SymmetricCluster);
     }
 }
 

@@ -20,7 +20,9 @@ use std::rc::Rc;
 
 use super::{ActionId, Attributes, Index, Name, NodeId, Properties, ResourceId, Task};
 
-pub use actions::{find, find_all, of_task, pseudo, pseudo_of_resource, request, request_because, require};
+pub use actions::{
+    Actions, find, find_all, of_task, pseudo, pseudo_of_resource, request, request_because, require,
+};
 pub(crate) use actions::{note_task, ownerless, request_cancel, request_new, request_notification};
 pub use fail_count::{
     clear_fail_count, clear_shutdown_lock, fail_count_is_being_cleared, order_after_fencing,
@@ -37,8 +39,10 @@ pub use runnable::adapt_to_no_node;
 pub struct Book<'a> {
     /// Settings by operation; they do not depend on the node but for fence devices.
     settings: Index<(ResourceId, Task, u32), Rc<settings::Settings>>,
+    /// The meta-attributes that were evaluated last, by task and interval.
+    last_meta: Index<(Task, u32), settings::SharedMeta>,
     /// Actions of resources, oldest first.
-    by_purpose: Index<actions::Purpose, Vec<ActionId>>,
+    by_purpose: Index<actions::Purpose, actions::Actions>,
     /// Actions without a resource, by lower-case key.
     by_key: Index<Name, ActionId>,
     /// Shared by all actions whose operation has no parameters of its own.
@@ -51,4 +55,13 @@ pub struct Book<'a> {
     between: Index<(ActionId, ActionId), Properties>,
     /// What this plan does otherwise than an earlier one that was not sound.
     pub(crate) amendments: crate::mend::Amendments,
+}
+
+impl Book<'_> {
+    /// Makes room for the start, stop and monitor of so many resources: growing a large index costs as much as filling it.
+    pub(crate) fn reserve(&mut self, resources: usize) {
+        self.settings.reserve(3 * resources);
+        self.by_purpose.reserve(3 * resources);
+        self.digests.reserve(2 * resources);
+    }
 }

@@ -2,6 +2,7 @@
 
 use crate::model::{Attributes, Model, Name, NodeId, Requires, ResourceId, Task};
 use crate::state;
+use cib::config::Operation;
 use cib::iso8601::DateTime;
 use cib::value;
 use std::rc::Rc;
@@ -14,6 +15,13 @@ pub(crate) struct Settings {
     /// Index of the operation's configuration, if it has one.
     pub operation: Option<usize>,
     pub requires: Requires,
+}
+
+/// Meta-attributes of an operation, and whose they were first.
+pub(crate) struct SharedMeta {
+    resource: ResourceId,
+    operation: Option<usize>,
+    meta: Rc<Attributes>,
 }
 
 /// The settings of `RESOURCE_TASK_INTERVAL`; `interval` is in milliseconds.
@@ -47,16 +55,50 @@ pub(crate) fn of_notification(model: &mut Model<'_>, resource: ResourceId, key: 
 fn evaluate(model: &mut Model<'_>, resource: ResourceId, task: &Task, interval: u32) -> Settings {
     let name = task.name();
     let operation = state::operation(model, resource, name, interval);
-    let mut meta = state::operation_meta(model, resource, operation, name, interval);
-    let timeout = value::operation_timeout(meta.get("timeout").map(|it| &**it));
-    meta.insert("timeout".into(), timeout.to_string().into());
+    let mut meta = configured_meta(model, resource, operation, task, interval);
     apply_on_fail(model, resource, task, interval, &mut meta);
     apply_start_delay(model, interval, &mut meta);
     Settings {
         key: format!("{}_{name}_{interval}", model.resources[resource].id).into(),
-        meta: Rc::new(meta),
+        meta,
         operation,
         requires: requires(model, resource, task),
+    }
+}
+
+/// The meta-attributes with the timeout in milliseconds. Resources in a row that say the same of an operation share them.
+fn configured_meta(
+    model: &mut Model<'_>,
+    resource: ResourceId,
+    operation: Option<usize>,
+    task: &Task,
+    interval: u32,
+) -> Rc<Attributes> {
+    let is_probe = *task == Task::Monitor && interval == 0;
+    let can_share = !is_probe && model.cib.configuration.op_defaults.iter().all(|block| block.rule.is_none());
+    let index = (task.clone(), interval);
+    if let Some(last) = model.book.last_meta.get(&index).filter(|_| can_share) {
+        let configured =
+            |resource, operation: Option<usize>| state::operations(model, resource).get(operation?);
+        if say_the_same(configured(last.resource, last.operation), configured(resource, operation)) {
+            return last.meta.clone();
+        }
+    }
+    let mut meta = state::operation_meta(model, resource, operation, task.name(), interval);
+    let timeout = value::operation_timeout(meta.get("timeout").map(|it| &**it));
+    meta.insert("timeout".into(), timeout.to_string().into());
+    let meta = Rc::new(meta);
+    model.book.last_meta.insert(index, SharedMeta { resource, operation, meta: meta.clone() });
+    meta
+}
+
+fn say_the_same(one: Option<&Operation>, other: Option<&Operation>) -> bool {
+    fn said(operation: &Operation) -> impl Iterator<Item = (&str, &str)> {
+        operation.attributes.iter().filter(|(name, _)| *name != "id")
+    }
+    match (one, other) {
+        (Some(one), Some(other)) => one.meta.is_empty() && other.meta.is_empty() && said(one).eq(said(other)),
+        (one, other) => one.is_none() && other.is_none(),
     }
 }
 
@@ -87,21 +129,30 @@ fn device_timeout(
 }
 
 /// Rule 3.5.6.
-fn apply_on_fail(model: &Model<'_>, resource: ResourceId, task: &Task, interval: u32, meta: &mut Attributes) {
+fn apply_on_fail(
+    model: &Model<'_>,
+    resource: ResourceId,
+    task: &Task,
+    interval: u32,
+    meta: &mut Rc<Attributes>,
+) {
     let text = |name: &str| meta.get(name).map(|it| &**it);
     let corrected =
         state::corrected_on_fail(model, resource, task.name(), interval, text("on-fail"), text("role"));
+    if corrected == text("on-fail") {
+        return;
+    }
     match corrected.map(Name::from) {
-        Some(text) => meta.insert("on-fail".into(), text),
-        None => meta.shift_remove("on-fail"),
+        Some(text) => Rc::make_mut(meta).insert("on-fail".into(), text),
+        None => Rc::make_mut(meta).shift_remove("on-fail"),
     };
 }
 
 /// Rule 3.5.5: `start-delay`, or what `interval-origin` makes of it, in milliseconds.
-fn apply_start_delay(model: &Model<'_>, interval: u32, meta: &mut Attributes) {
+fn apply_start_delay(model: &Model<'_>, interval: u32, meta: &mut Rc<Attributes>) {
     if let Some(text) = meta.get("start-delay") {
         let delay = value::start_delay(Some(text));
-        meta.insert("start-delay".into(), delay.to_string().into());
+        Rc::make_mut(meta).insert("start-delay".into(), delay.to_string().into());
         return;
     }
     let Some(origin) = meta.get("interval-origin").filter(|_| interval > 0) else { return };
@@ -112,7 +163,7 @@ fn apply_start_delay(model: &Model<'_>, interval: u32, meta: &mut Attributes) {
     }
     let since = (model.now - origin.timestamp()) % interval;
     let delay = if since <= 0 { -since } else { interval - since };
-    meta.insert("start-delay".into(), (delay * 1000).to_string().into());
+    Rc::make_mut(meta).insert("start-delay".into(), (delay * 1000).to_string().into());
 }
 
 /// The operation's own parameters on `node` (rule 3.5.10).

@@ -193,8 +193,8 @@ impl Effects {
 
     /// Forgets every effect that was made from the table of `resource`.
     pub fn forget(&mut self, resource: ResourceId) {
-        let mut open = vec![resource];
-        while let Some(resource) = open.pop() {
+        let (mut first, mut open) = (Some(resource), Vec::new());
+        while let Some(resource) = first.take().or_else(|| open.pop()) {
             let Some(uses) = self.uses.get_mut(resource.index()) else { continue };
             for key in std::mem::take(&mut uses.keys) {
                 self.known.remove(&key);

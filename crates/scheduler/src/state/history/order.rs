@@ -9,8 +9,11 @@ pub(super) fn sorted(entries: &[HistoryEntry]) -> Vec<&HistoryEntry> {
     merge_sort(entries.iter().rev().collect())
 }
 
-fn merge_sort(entries: Vec<&HistoryEntry>) -> Vec<&HistoryEntry> {
-    if entries.len() < 2 {
+fn merge_sort(mut entries: Vec<&HistoryEntry>) -> Vec<&HistoryEntry> {
+    if entries.len() <= 2 {
+        if matches!(entries[..], [a, b] if is_newer(a, b)) {
+            entries.swap(0, 1);
+        }
         return entries;
     }
     let mut left = entries;
