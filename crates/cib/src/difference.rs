@@ -67,7 +67,7 @@ type Objects = BTreeMap<(String, String), BTreeMap<String, String>>;
 
 /// All differences between the configurations of two CIBs: what went, what came, what changed.
 pub fn differences(before: &Document, after: &Document) -> Vec<Difference> {
-    let (old, new) = (objects(before), objects(after));
+    let (old, new) = (objects(before, after), objects(after, before));
     let only_in = |these: &Objects, others: &Objects, what: What| -> Vec<Difference> {
         let keys = these.keys().filter(|key| !others.contains_key(*key) && !key.1.is_empty());
         keys.map(|(kind, id)| Difference { kind: kind.clone(), id: id.clone(), what: what.clone() }).collect()
@@ -95,56 +95,62 @@ pub fn differences(before: &Document, after: &Document) -> Vec<Difference> {
 /// Whether two elements say the same to the cluster, whatever the ids of their parts are.
 pub fn says_the_same(one: &Document, element: NodeId, other: &Document, other_element: NodeId) -> bool {
     let said = |document: &Document, element: NodeId| {
-        let mut section = Document::new("section");
-        let root = section.root();
-        section.import(root, None, document, element);
         let mut objects = Objects::new();
-        gather(&section, root, Some(&Default::default()), &mut objects);
+        gather(document, element, Some(&Default::default()), &mut objects);
         objects
     };
     one.name(element) == other.name(other_element) && said(one, element) == said(other, other_element)
 }
 
-fn objects(document: &Document) -> Objects {
+/// The objects of a configuration, but for those that the other one has in just the same way.
+fn objects(document: &Document, other: &Document) -> Objects {
+    fn sections(document: &Document) -> impl Iterator<Item = NodeId> {
+        document.child(document.root(), "configuration").into_iter().flat_map(|top| document.children(top))
+    }
+    let in_other = sections(other).flat_map(|section| other.children(section));
+    let in_other: BTreeMap<&str, NodeId> =
+        in_other.filter_map(|element| Some((other.attribute(element, "id")?, element))).collect();
+    let is_untouched = |element: NodeId| {
+        let twin = document.attribute(element, "id").and_then(|id| in_other.get(id));
+        OBJECTS.contains(&document.name(element))
+            && twin.is_some_and(|twin| document.same(element, other, *twin))
+    };
     let mut objects = Objects::new();
-    if let Some(top) = document.child(document.root(), "configuration") {
-        for section in document.children(top) {
-            let name = document.name(section);
-            let owner =
-                SETTINGS.iter().any(|(known, _)| *known == name).then(|| (name.to_owned(), String::new()));
-            gather(document, section, owner.as_ref(), &mut objects);
+    for section in sections(document) {
+        let name = document.name(section);
+        let owner =
+            SETTINGS.iter().any(|(known, _)| *known == name).then(|| (name.to_owned(), String::new()));
+        for element in document.children(section).filter(|element| !is_untouched(*element)) {
+            gather(document, element, owner.as_ref(), &mut objects);
         }
     }
     objects
 }
 
-/// Notes the objects below an element, and the settings of their nearest owner.
+/// Notes the objects in and below an element, and the settings of their nearest owner.
 fn gather(document: &Document, element: NodeId, owner: Option<&(String, String)>, objects: &mut Objects) {
-    for child in document.children(element) {
-        let name = document.name(child);
-        if !OBJECTS.contains(&name) {
-            // what a rule asks for is told by what is in it
-            if let Some(owner) = owner.filter(|_| name != "rule") {
-                note(document, child, owner, objects);
-            }
-            gather(document, child, owner, objects);
-            continue;
+    let name = document.name(element);
+    if !OBJECTS.contains(&name) {
+        // what a rule asks for is told by what is in it
+        if let Some(owner) = owner.filter(|_| name != "rule") {
+            note(document, element, owner, objects);
         }
-        let id = document.attribute(child, if name == "node" { "uname" } else { "id" }).unwrap_or_default();
-        let key = (name.to_owned(), id.to_owned());
-        let settings = objects.entry(key.clone()).or_default();
-        let own = document.attributes(child).filter(|(name, _)| *name != "id");
-        settings.extend(own.map(|(name, value)| (name.to_owned(), value.to_owned())));
-        let members: Vec<&str> = document
-            .children(child)
-            .filter(|inner| OBJECTS.contains(&document.name(*inner)))
-            .filter_map(|inner| document.attribute(inner, "id"))
-            .collect();
-        if !members.is_empty() {
-            settings.insert("members".to_owned(), members.join(" "));
-        }
-        gather(document, child, Some(&key), objects);
+        return document.children(element).for_each(|child| gather(document, child, owner, objects));
     }
+    let id = document.attribute(element, if name == "node" { "uname" } else { "id" }).unwrap_or_default();
+    let key = (name.to_owned(), id.to_owned());
+    let settings = objects.entry(key.clone()).or_default();
+    let own = document.attributes(element).filter(|(name, _)| *name != "id");
+    settings.extend(own.map(|(name, value)| (name.to_owned(), value.to_owned())));
+    let members: Vec<&str> = document
+        .children(element)
+        .filter(|inner| OBJECTS.contains(&document.name(*inner)))
+        .filter_map(|inner| document.attribute(inner, "id"))
+        .collect();
+    if !members.is_empty() {
+        settings.insert("members".to_owned(), members.join(" "));
+    }
+    document.children(element).for_each(|child| gather(document, child, Some(&key), objects));
 }
 
 /// A setting of the owner: a name with its value, or an element with all that it says.

@@ -100,7 +100,9 @@ impl<'a> Differ<'a> {
                     if self.target.kind(*child) == NodeKind::Comment {
                         continue;
                     }
-                    self.element(old_children[old_position], *child);
+                    if !self.source.same(old_children[old_position], self.target, *child) {
+                        self.element(old_children[old_position], *child);
+                    }
                     if !stays[position] {
                         self.changes.push(Change::Move { path: path_of(self.target, *child), position });
                     }

@@ -6,11 +6,22 @@ use std::collections::BTreeMap;
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct NameId(pub(crate) u32);
 
-#[derive(Clone, Default, Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Names {
     names: Vec<Box<str>>,
     // ordered, not hashed: hostile names cannot make it slow
     ids: BTreeMap<Box<str>, u32>,
+    /// The first name of each [`slot`], which spares most searches in `ids`.
+    first: [u32; SLOTS],
+}
+
+const SLOTS: usize = 512;
+const FREE: u32 = u32::MAX;
+
+impl Default for Names {
+    fn default() -> Names {
+        Names { names: Vec::new(), ids: BTreeMap::new(), first: [FREE; SLOTS] }
+    }
 }
 
 impl Names {
@@ -19,7 +30,11 @@ impl Names {
     }
 
     pub(crate) fn find(&self, name: &str) -> Option<NameId> {
-        self.ids.get(name).copied().map(NameId)
+        match self.first[slot(name)] {
+            FREE => None,
+            first if self.get(NameId(first)) == name => Some(NameId(first)),
+            _ => self.ids.get(name).copied().map(NameId),
+        }
     }
 
     pub(crate) fn intern(&mut self, name: &str) -> NameId {
@@ -29,36 +44,15 @@ impl Names {
         let id = self.names.len() as u32;
         self.names.push(name.into());
         self.ids.insert(name.into(), id);
+        let first = &mut self.first[slot(name)];
+        *first = id.min(*first);
         NameId(id)
     }
 }
 
-/// A small direct-mapped cache in front of [`Names::find`], used while parsing.
-pub(crate) struct NameCache {
-    slots: [u32; 256],
-}
-
-impl NameCache {
-    pub(crate) fn new() -> Self {
-        NameCache { slots: [u32::MAX; 256] }
-    }
-
-    pub(crate) fn find(&mut self, names: &Names, name: &str) -> Option<NameId> {
-        let slot = Self::slot(name);
-        let cached = NameId(self.slots[slot]);
-        if cached.0 != u32::MAX && names.get(cached) == name {
-            return Some(cached);
-        }
-        let found = names.find(name)?;
-        self.slots[slot] = found.0;
-        Some(found)
-    }
-
-    fn slot(name: &str) -> usize {
-        let bytes = name.as_bytes();
-        let first = bytes.first().copied().unwrap_or(0) as usize;
-        let last = bytes.last().copied().unwrap_or(0) as usize;
-        let middle = bytes.get(bytes.len() / 2).copied().unwrap_or(0) as usize;
-        (first.wrapping_mul(7) ^ last.wrapping_mul(31) ^ middle.wrapping_mul(101) ^ bytes.len()) & 255
-    }
+fn slot(name: &str) -> usize {
+    let bytes = name.as_bytes();
+    let byte = |at: usize| usize::from(bytes.get(at).copied().unwrap_or(0));
+    let (first, middle, last) = (byte(0), byte(bytes.len() / 2), byte(bytes.len().wrapping_sub(1)));
+    ((first * 7) ^ (last * 31) ^ (middle * 101) ^ bytes.len()) % SLOTS
 }

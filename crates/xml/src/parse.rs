@@ -6,7 +6,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use crate::document::{Document, NodeId};
-use crate::names::{NameCache, NameId};
+use crate::names::NameId;
 use crate::scan::{Place, forbidden_character, plain_length};
 
 /// Bounds for input that may come from anywhere.
@@ -92,7 +92,6 @@ struct Reader<'a> {
     limits: Limits,
     place: Place<'a>,
     document: Document,
-    cache: NameCache,
     /// Open elements with the offsets of their names.
     open: Vec<(NodeId, usize)>,
     /// By name, the last element: the next one most likely has the same attributes.
@@ -128,7 +127,6 @@ impl<'a> Reader<'a> {
             limits,
             place: Place::new(input),
             document,
-            cache: NameCache::new(),
             open: Vec::new(),
             last: Vec::new(),
             scratch: String::new(),
@@ -558,10 +556,7 @@ impl<'a> Reader<'a> {
 
     fn interned_name(&mut self) -> Read<NameId> {
         let name = self.name()?;
-        Ok(match self.cache.find(self.document.names(), name) {
-            Some(id) => id,
-            None => self.document.intern(name),
-        })
+        Ok(self.document.intern(name))
     }
 
     fn name(&mut self) -> Read<&'a str> {
