@@ -1,5 +1,6 @@
 //! The agents of this machine, as pcs asks for them.
 
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -9,10 +10,10 @@ use change::catalog::{AdvertisedAction, AgentMetadata, AgentName, Catalog, Param
 
 /// Agents installed here, and Systole's own, unpacked into a private directory while the command runs.
 pub struct LocalAgents {
-    agents: Agents,
+    installed: Agents,
+    /// With our own, once they are needed, and their directory.
+    all: OnceCell<(Agents, Option<tempfile::TempDir>)>,
     runtime: Option<tokio::runtime::Runtime>,
-    // keeps the directory until the command is done
-    _own: Option<tempfile::TempDir>,
 }
 
 /// What one run of an agent gave.
@@ -24,22 +25,28 @@ pub struct OneRun {
 
 impl Default for LocalAgents {
     fn default() -> LocalAgents {
-        let own = tempfile::tempdir().ok().filter(|own| agents::own::unpack(own.path()).is_ok());
-        let search = own.as_ref().map_or_else(SearchPath::default, |own| SearchPath::with_own(own.path()));
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().ok();
         let mut environment = BTreeMap::new();
         if let Ok(binary) = daemon::program() {
             environment.insert("SYSTOLE_BINARY".to_owned(), binary.to_string_lossy().into_owned());
         }
-        LocalAgents {
-            agents: Agents { search, environment, systemd: Systemd::default() },
-            runtime,
-            _own: own,
-        }
+        let installed = Agents { search: SearchPath::installed(), environment, systemd: Systemd::default() };
+        LocalAgents { installed, all: OnceCell::new(), runtime }
     }
 }
 
 impl LocalAgents {
+    fn all(&self) -> &Agents {
+        let unpack = || {
+            let own = tempfile::tempdir().ok().filter(|own| agents::own::unpack(own.path()).is_ok());
+            let search =
+                own.as_ref().map_or_else(SearchPath::installed, |own| SearchPath::with_own(own.path()));
+            let environment = self.installed.environment.clone();
+            (Agents { search, environment, systemd: Systemd::default() }, own)
+        };
+        &self.all.get_or_init(unpack).0
+    }
+
     /// What runs agents; nothing while a command is only tried, for they would do what they are told.
     fn effective(&self) -> Result<&tokio::runtime::Runtime, String> {
         if crate::copies::are_used() {
@@ -54,30 +61,33 @@ impl LocalAgents {
 
     /// Where agents are.
     pub fn search(&self) -> &SearchPath {
-        &self.agents.search
+        &self.all().search
     }
 
     /// Agent types of a class (and provider, for `ocf`).
     pub fn types(&self, class: &str, provider: Option<&str>) -> Vec<String> {
         match self.runtime() {
-            Ok(runtime) => runtime.block_on(self.agents.types(class, provider)),
+            Ok(runtime) => runtime.block_on(self.all().types(class, provider)),
             Err(_) => Vec::new(),
         }
     }
 
     /// Metadata as the agent prints it.
     pub fn metadata_text(&self, agent: &Agent) -> Result<String, String> {
-        self.runtime()?.block_on(self.agents.metadata_text(agent)).map_err(|error| error.to_string())
+        let provider = agent.provider.as_deref().unwrap_or_default();
+        let is_installed = self.installed.search.ocf_agent(provider, &agent.kind).is_some();
+        let agents = if is_installed { &self.installed } else { self.all() };
+        self.runtime()?.block_on(agents.metadata_text(agent)).map_err(|error| error.to_string())
     }
 
     /// Runs an agent and tells all about it.
     pub fn run(&self, run: &Run) -> Result<agents::Outcome, String> {
-        Ok(self.effective()?.block_on(self.agents.run(run, Control::default())))
+        Ok(self.effective()?.block_on(self.all().run(run, Control::default())))
     }
 
     /// Runs a fence agent, outside the cluster's control.
     pub fn fence(&self, run: &agents::FenceRun) -> Result<agents::Outcome, String> {
-        Ok(self.effective()?.block_on(self.agents.fence(run, Control::default())))
+        Ok(self.effective()?.block_on(self.all().fence(run, Control::default())))
     }
 
     /// Runs one action of an agent, outside the cluster's control.
@@ -99,7 +109,7 @@ impl LocalAgents {
             interval: Duration::ZERO,
             spare_group: false,
         };
-        let outcome = self.effective()?.block_on(self.agents.run(&run, Control::default()));
+        let outcome = self.effective()?.block_on(self.all().run(&run, Control::default()));
         let mut text = cluster::operation::exit_text(outcome.exit_code).to_owned();
         if !outcome.exit_reason.is_empty() {
             text = format!("{text} ({})", outcome.exit_reason);
@@ -120,13 +130,11 @@ impl Catalog for LocalAgents {
     fn metadata(&self, agent: &AgentName) -> Result<AgentMetadata, String> {
         let name = Agent::new(&agent.class, agent.provider.as_deref(), &agent.kind)
             .map_err(|error| error.to_string())?;
-        let text =
-            self.runtime()?.block_on(self.agents.metadata_text(&name)).map_err(|error| error.to_string())?;
-        read_metadata(&text, name.class == Class::Stonith)
+        read_metadata(&self.metadata_text(&name)?, name.class == Class::Stonith)
     }
 
     fn list(&self) -> Vec<AgentName> {
-        let search = &self.agents.search;
+        let search = &self.all().search;
         let mut found = Vec::new();
         for class in search.classes() {
             if class == "ocf" {

@@ -23,6 +23,7 @@ pub struct Output {
     page: Option<Page>,
     pub quiet: bool,
     destination: Option<String>,
+    is_terminal: bool,
     text: String,
     /// Why something that was to be said could not be written.
     unwritten: Option<std::io::Error>,
@@ -56,6 +57,7 @@ impl Output {
             page,
             quiet: given.has("quiet"),
             destination,
+            is_terminal: std::io::stdout().is_terminal(),
             text: String::new(),
             unwritten: None,
             xml: Markup::new(),
@@ -70,7 +72,7 @@ impl Output {
         }
         self.text.push_str(line.as_ref());
         self.text.push('\n');
-        if std::io::stdout().is_terminal() {
+        if self.is_terminal {
             self.flush();
         }
     }
@@ -87,6 +89,7 @@ impl Output {
 
     /// Whole text of a result, which ends with its own newline.
     pub fn block(&mut self, text: &str) {
+        self.text.reserve(text.len());
         for line in text.lines() {
             self.line(line);
         }

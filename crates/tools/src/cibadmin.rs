@@ -372,8 +372,7 @@ fn show_access(session: &mut Session, given: &Given, out: &mut Output) -> Result
 
 /// Prints a text as it stands; in XML it is literal.
 fn show(text: &str, out: &mut Output) {
-    out.block(text);
-    out.xml.literal("output", &[], text);
+    if out.is_xml { out.xml.literal("output", &[], text) } else { out.block(text) }
 }
 
 /// Section and XPath; of the two options the later wins.
