@@ -96,66 +96,72 @@ fn changed(configuration: &Configuration, owner: NodeId, tag: &str, pairs: Vec<P
 
 fn reach_objects(configuration: &mut Configuration, wanted: &Configuration, section: &str, prune: bool) {
     let objects = wanted.section(section).map(|it| wanted.children(it)).unwrap_or_default();
-    for object in &objects {
-        reach_object(configuration, wanted, section, *object, prune);
-    }
+    put_objects(configuration, wanted, section, &objects, prune);
     let Some(there) = configuration.section(section).filter(|_| prune) else { return };
-    let ids: Vec<&str> = objects.iter().map(|object| wanted.id(*object)).collect();
+    let ids: BTreeSet<&str> = objects.iter().map(|object| wanted.id(*object)).collect();
     for old in configuration.children(there) {
-        if !ids.contains(&configuration.id(old)) {
+        if !ids.contains(configuration.id(old)) {
             configuration.document.remove(old);
         }
     }
 }
 
-/// The object takes the place of the one with its id; resources in it leave where they were. Without `prune` the file may be
+/// Each object takes the place of the one with its id; resources in it leave where they were. Without `prune` the file may be
 /// a part of the configuration, so a resource that it names alone stays in its group or clone.
-fn reach_object(
+fn put_objects(
     configuration: &mut Configuration,
     wanted: &Configuration,
     section: &str,
-    object: NodeId,
+    objects: &[NodeId],
     prune: bool,
 ) {
-    let id = wanted.id(object);
-    let there = configuration.section_or_new(section);
-    let old = configuration.children(there).into_iter().find(|it| configuration.id(*it) == id);
-    let old =
-        old.or_else(|| (section == "resources" && !prune).then(|| configuration.resource(id)).flatten());
-    if old.is_some_and(|old| says_the_same(&configuration.document, old, &wanted.document, object)) {
+    if objects.is_empty() {
         return;
     }
-    let parent = old.and_then(|old| configuration.document.parent(old)).unwrap_or(there);
-    let position = configuration.children(parent).into_iter().position(|it| Some(it) == old);
-    if let Some(old) = old {
-        remove_keeping_members(configuration, old, there, wanted, object);
-    }
-    let is_resource = |it: &NodeId| RESOURCE_TAGS.contains(&wanted.name(*it));
-    for inner in wanted.descendants(object).into_iter().filter(is_resource) {
-        if let Some(elsewhere) = configuration.resource(wanted.id(inner)) {
-            remove_keeping_members(configuration, elsewhere, there, wanted, object);
+    let there = configuration.section_or_new(section);
+    let resources = if section == "resources" { configuration.resources() } else { Vec::new() };
+    let known = configuration.children(there).into_iter().chain(resources);
+    let known: BTreeMap<String, NodeId> = known.map(|it| (configuration.id(it).to_owned(), it)).collect();
+    let find = |document: &Document, id: &str| known.get(id).copied().filter(|it| document.contains(*it));
+    for &object in objects {
+        let document = &configuration.document;
+        let old =
+            find(document, wanted.id(object)).filter(|old| !prune || document.parent(*old) == Some(there));
+        if old.is_some_and(|old| says_the_same(document, old, &wanted.document, object)) {
+            continue;
         }
+        let parent = old.and_then(|old| document.parent(old)).unwrap_or(there);
+        let position = old.and_then(|old| document.children(parent).position(|it| it == old));
+        let inner =
+            wanted.descendants(object).into_iter().filter(|it| RESOURCE_TAGS.contains(&wanted.name(*it)));
+        let taken: BTreeSet<&str> = inner.map(|it| wanted.id(it)).collect();
+        if let Some(old) = old {
+            remove_keeping_members(configuration, old, there, &taken);
+        }
+        for id in &taken {
+            if let Some(elsewhere) = find(&configuration.document, id) {
+                remove_keeping_members(configuration, elsewhere, there, &taken);
+            }
+        }
+        let parent = if configuration.document.contains(parent) { parent } else { there };
+        let position = position.map(|it| configuration.document.children(parent).take(it).count());
+        configuration.document.import(parent, position, &wanted.document, object);
     }
-    let parent = if configuration.document.contains(parent) { parent } else { there };
-    let last = configuration.children(parent).len();
-    configuration.document.import(parent, position.map(|it| it.min(last)), &wanted.document, object);
 }
 
-/// Members that `object` does not have go to the top of `section`: only pruning deletes a resource.
+/// Members that are not `taken` go to the top of `section`: only pruning deletes a resource.
 fn remove_keeping_members(
     configuration: &mut Configuration,
     old: NodeId,
     section: NodeId,
-    wanted: &Configuration,
-    object: NodeId,
+    taken: &BTreeSet<&str>,
 ) {
-    let is_taken = |id: &str| wanted.descendants(object).into_iter().any(|it| wanted.id(it) == id);
     for member in configuration.children(old) {
         if !RESOURCE_TAGS.contains(&configuration.name(member)) {
             continue;
         }
-        if is_taken(configuration.id(member)) {
-            remove_keeping_members(configuration, member, section, wanted, object);
+        if taken.contains(configuration.id(member)) {
+            remove_keeping_members(configuration, member, section, taken);
         } else {
             configuration.document.move_to(member, section, None);
         }
@@ -172,7 +178,7 @@ fn reach_settings(
     let sets = wanted.section(section).map(|it| wanted.children(it)).unwrap_or_default();
     let (ruled, plain): (Vec<NodeId>, Vec<NodeId>) =
         sets.into_iter().partition(|set| wanted.child(*set, "rule").is_some());
-    ruled.into_iter().for_each(|set| reach_object(configuration, wanted, section, set, prune));
+    put_objects(configuration, wanted, section, &ruled, prune);
     let pairs: Vec<Pair> = plain.into_iter().flat_map(|set| wanted.pairs(set)).collect();
     let Some(owner) = configuration
         .section(section)
