@@ -1,6 +1,6 @@
 //! Faults as they happen to a world.
 
-use cluster::{AttributeUpdate, CibChange, Edit, Input, Phase, Request, RequestId};
+use cluster::{AttributeUpdate, CibChange, Edit, Input, Node, Phase, Request, RequestId};
 
 use super::fault::Fault;
 use crate::configuration::TICKET;
@@ -114,7 +114,9 @@ fn upgrade(world: &mut World, name: &str) {
 fn others_stand(world: &World, name: &str) -> bool {
     let mut others = world.hosts.values().filter(|host| host.name != name);
     others.all(|host| {
-        host.node.as_ref().is_some_and(|node| node.phase() == Phase::Joined && node.status().view.quorate)
+        let stands = |node: &Node| node.phase() == Phase::Joined && node.status().view.quorate;
+        // one whose own disk was lost may stand alone with nothing
+        host.node.as_ref().is_some_and(|node| stands(node) && node.cib_version().0.epoch > 1)
     })
 }
 

@@ -24,7 +24,7 @@ const MENDED: [u64; 11] = [
 const MENDED_SINCE: [u64; 10] = [680, 702, 795, 1108, 1400, 1568, 1735, 2861, 3210, 10_486];
 
 /// More of them, by what went wrong.
-const MENDED_KINDS: [(&str, &[u64]); 12] = [
+const MENDED_KINDS: [(&str, &[u64]); 13] = [
     ("a remote node counted as empty before it was probed or emptied", &[11_086, 31_386, 52_159]),
     ("a service started while its guest was still looked for", &[22_226, 23_955, 47_750, 59_405]),
     ("two reboots took turns at two power supplies, and the host never went off", &[51_394]),
@@ -37,6 +37,7 @@ const MENDED_KINDS: [(&str, &[u64]); 12] = [
     ("an operation on a dead guest had no end", &[50_274]),
     ("no plan followed one that was cut", &[58_285]),
     ("a service was expected to run while fencing was given up", &[101_018]),
+    ("the last copy of the configuration was destroyed, and missed", &[301_701]),
 ];
 
 /// Seeds of small clusters that have broken something: a service ran twice, or the cluster never came to rest. Their
