@@ -42,7 +42,7 @@ pub fn forecast(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
         switched.extend(noted("fence-begun").zip(noted("fence-ended")).map(|(begun, ended)| ended - begun));
     }
     // the lab's switch takes as long as the kernel needs to clear a host away; no configuration tells that
-    let fence_time = if switched.is_empty() { 0.0 } else { median(&switched) };
+    let fence_time = if switched.is_empty() { 1.0 } else { median(&switched) };
     let foretold = foretold(cluster, &before, fence_time, kind, name)?;
     let run = cluster.run;
     let story = format!(
