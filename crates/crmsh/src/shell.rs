@@ -311,7 +311,7 @@ impl Shell {
             }
             let level = self.level();
             match level.step(&word.text) {
-                Step::Below(below) => self.enter(below, word, asks_for_help(statement))?,
+                Step::Below(below) => self.enter(below, word, index + 1 == statement.words.len())?,
                 Step::Up => {
                     let depth = self.path.len().saturating_sub(1);
                     return if self.back_to(depth) { Ok(true) } else { Err(Trouble::told()) };
@@ -333,10 +333,10 @@ impl Shell {
         Ok(true)
     }
 
-    /// Help needs no cluster.
-    fn enter(&mut self, below: Level, word: &Word, for_help: bool) -> Done {
+    /// Who `stays` in the level `configure` gets the copy now; a single command takes it if it needs one, and help does not.
+    fn enter(&mut self, below: Level, word: &Word, stays: bool) -> Done {
         self.accepted(&word.text, below.name, &[]);
-        if below.name == "configure" && self.work.is_none() && !for_help {
+        if below.name == "configure" && self.work.is_none() && stays {
             self.work = Some(Work::open()?);
         }
         self.path.push(below);
@@ -428,10 +428,6 @@ impl Shell {
 /// `cd LEVEL` says no more than the level's name.
 fn is_idle(statement: &Statement, index: usize) -> bool {
     index == 0 && statement.words[0].text == "cd" && statement.words.len() > 1
-}
-
-fn asks_for_help(statement: &Statement) -> bool {
-    statement.words.iter().any(|word| matches!(word.text.as_str(), "help" | "--help" | "-h"))
 }
 
 /// What a command was given.

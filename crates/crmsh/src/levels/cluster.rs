@@ -2,6 +2,7 @@
 
 mod bootstrap;
 mod remote;
+mod ssh;
 
 use std::process::Command as Process;
 
@@ -55,9 +56,16 @@ pub const COMMANDS: &[Command] = &[
     command("enable", &[], "[--all] [NODE…]", 0, "start them at boot", services),
     command("disable", &[], "[--all] [NODE…]", 0, "do not start them at boot", services),
     command("health", &[], "", 0, "check the hosts and the cluster", health),
-    refused("run", NO_SHELL),
-    refused("copy", NO_SHELL),
-    refused("diff", NO_SHELL),
+    command(
+        "run",
+        &[],
+        "COMMAND [NODE…]",
+        1,
+        "run a shell command on these nodes, or on all, by ssh",
+        ssh::run,
+    ),
+    command("copy", &[], "FILE [NODE…]", 1, "copy a file to these nodes, or to all, by ssh", ssh::copy),
+    command("diff", &[], "[--checksum] FILE [NODE…]", 1, "compare a file of the nodes, by ssh", ssh::diff),
     refused(
         "crash_test",
         "not there: 'systole survive' simulates each failure, 'systole fence test NODE' resets a node",
@@ -68,8 +76,6 @@ pub const COMMANDS: &[Command] = &[
     command("wait_for_startup", &[], "[NODE…]", 0, "until this node is online", wait),
 ];
 
-const NO_SHELL: &str =
-    "not there: use ssh, or 'crm corosync push' and 'systole host sync' for the cluster's files";
 const BY_PCS: &str = "not there: sites are set up with 'pcs booth setup', 'sync' and 'pull'";
 
 const SERVICES: [&str; 2] = ["corosync.service", "pacemaker.service"];

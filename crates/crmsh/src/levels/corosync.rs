@@ -7,6 +7,8 @@ use std::path::PathBuf;
 use std::process::Command as Process;
 
 use super::{Command, command, refused};
+pub(super) use nodes::compare;
+
 use crate::corosync_conf::{get, set as changed};
 use crate::shell::{Done, Given, Shell, Trouble};
 
@@ -92,7 +94,7 @@ fn edit(shell: &mut Shell, _: &Given<'_>) -> Done {
     Ok(())
 }
 
-fn scratch(text: &str) -> Result<tempfile::NamedTempFile, Trouble> {
+fn scratch(text: impl AsRef<[u8]>) -> Result<tempfile::NamedTempFile, Trouble> {
     let file =
         tempfile::NamedTempFile::new().and_then(|file| std::fs::write(file.path(), text).map(|()| file));
     file.map_err(|error| Trouble::new(format!("temporary file: {error}")))

@@ -31,6 +31,8 @@ pub struct Command {
     pub run: fn(&mut Shell, &Given<'_>) -> Done,
     /// A statement of the configure language.
     pub is_object: bool,
+    /// A command of crmsh that this shell does not carry out.
+    is_refused: bool,
 }
 
 const fn command(
@@ -41,7 +43,7 @@ const fn command(
     about: &'static str,
     run: fn(&mut Shell, &Given<'_>) -> Done,
 ) -> Command {
-    Command { name, other, words, least, about, run, is_object: false }
+    Command { name, other, words, least, about, run, is_object: false, is_refused: false }
 }
 
 impl Command {
@@ -221,12 +223,10 @@ pub fn usage(level: Level, command: &Command) -> String {
     format!("{}   {}", words.join(" "), command.about)
 }
 
-/// The words of a command of crmsh that this shell does not carry out.
-const REFUSED: &str = "…";
-
-/// Such a command. `instead` says why, and what to use.
+/// `instead` says why, and what to use.
 const fn refused(name: &'static str, instead: &'static str) -> Command {
-    command(name, &[], REFUSED, 0, instead, |_, given| Err(Trouble::new(given.about())))
+    let refusal = command(name, &[], "…", 0, instead, |_, given| Err(Trouble::new(given.about())));
+    Command { is_refused: true, ..refusal }
 }
 
 /// Command lines without the word `crm`.
@@ -241,11 +241,7 @@ pub fn described(level: Level, command: &Command) -> String {
     };
     let mut examples: Vec<&str> = EXAMPLES.lines().filter(is_own).collect();
     let is_outermost = level.name.is_empty() || LEVELS.iter().any(|known| known.name == level.name);
-    if examples.is_empty()
-        && is_outermost
-        && command.least == 0
-        && !command.is_object
-        && command.words != REFUSED
+    if examples.is_empty() && is_outermost && command.least == 0 && !command.is_object && !command.is_refused
     {
         examples.push(own.trim());
     }
@@ -300,7 +296,7 @@ mod tests {
     #[test]
     fn every_command_has_an_example() {
         fn without(level: Level) -> Vec<String> {
-            let own = level.commands.iter().filter(|command| command.words != REFUSED);
+            let own = level.commands.iter().filter(|command| !command.is_refused);
             let own = own.map(|command| described(level, command)).filter(|text| !text.contains("Example: "));
             own.chain(level.below.iter().copied().flat_map(without)).collect()
         }

@@ -11,4 +11,5 @@ mod kills;
 mod mistakes;
 mod replay;
 mod sbd;
+mod ssh;
 mod writes;

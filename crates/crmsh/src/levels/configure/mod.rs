@@ -20,7 +20,7 @@ pub use timeouts::run as validated;
 pub use view::run_editor;
 
 const fn object(name: &'static str, words: &'static str, about: &'static str) -> Command {
-    Command { name, other: &[], words, least: 0, about, run: put, is_object: true }
+    Command { name, other: &[], words, least: 0, about, run: put, is_object: true, is_refused: false }
 }
 
 const fn renamed(other: &'static [&'static str], object: Command) -> Command {

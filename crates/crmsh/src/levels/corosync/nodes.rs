@@ -31,18 +31,24 @@ pub fn diff(shell: &mut Shell, given: &Given<'_>) -> Done {
             nodes.insert(0, fleet()?.identity().name.clone());
         }
         let texts = nodes.iter().map(|node| read(node)).collect::<Result<Vec<_>, _>>()?;
-        for (node, text) in nodes.iter().zip(&texts) {
-            if call.given.has("checksum") {
-                println!("{node:<16} {}", Secret::from(text).digest());
-            } else if *text != texts[0] {
-                let (one, other) = (scratch(&texts[0])?, scratch(text)?);
-                let mut diff = std::process::Command::new("diff");
-                diff.args(["-u", "--label", &nodes[0], "--label", node]).args([one.path(), other.path()]);
-                diff.status().map_err(|error| Trouble::new(format!("diff: {error}")))?;
-            }
-        }
-        Ok(())
+        compare(&nodes, &texts, call.given.has("checksum"))
     })
+}
+
+/// Prints how the others' files differ from the first node's, or the checksums of all.
+pub fn compare(nodes: &[String], contents: &[impl AsRef<[u8]>], by_checksum: bool) -> Done {
+    let Some(first) = contents.first().map(AsRef::as_ref) else { return Ok(()) };
+    for (node, content) in nodes.iter().zip(contents.iter().map(AsRef::as_ref)) {
+        if by_checksum {
+            println!("{node:<16} {}", Secret::from(content).digest());
+        } else if content != first {
+            let (one, other) = (scratch(first)?, scratch(content)?);
+            let mut diff = std::process::Command::new("diff");
+            diff.args(["-u", "--label", &nodes[0], "--label", node]).args([one.path(), other.path()]);
+            diff.status().map_err(|error| Trouble::new(format!("diff: {error}")))?;
+        }
+    }
+    Ok(())
 }
 
 fn read(node: &str) -> Result<String, Trouble> {
