@@ -24,6 +24,7 @@ mod mark;
 mod memory;
 pub mod pacemaker;
 mod paths;
+mod planner;
 mod program;
 mod pulse;
 pub mod recording;

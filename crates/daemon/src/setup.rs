@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use ::api::Severity;
 use agents::{Agents, SearchPath, Systemd};
-use cluster::{CibWriteError, Config, Input, Node, Restored, SchedulerPlanner};
+use cluster::{CibWriteError, Config, Input, Node, Restored};
 use messaging::Engine;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{mpsc, oneshot};
@@ -265,7 +265,7 @@ async fn serve(
         let protection = watchdog::SelfFencing::of_host().begin();
         let config = node_config(&own_config, &*engine, &protection);
         Driver {
-            node: Node::new(config, restored, Box::new(SchedulerPlanner)),
+            node: Node::new(config, restored, Box::new(crate::planner::ThreadPlanner)),
             engine,
             recorder,
             journal: own_journal,
@@ -292,8 +292,10 @@ async fn drive(
     paths: &Paths,
 ) -> Result<Ending, DaemonError> {
     let (ending_in, ending) = oneshot::channel();
-    let spawned =
-        std::thread::Builder::new().name(pulse::THREAD.to_owned()).stack_size(16 << 20).spawn(move || {
+    let spawned = std::thread::Builder::new()
+        .name(pulse::THREAD.to_owned())
+        .stack_size(crate::planner::STACK)
+        .spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build();
             let end = match runtime {
                 Ok(runtime) => runtime.block_on(begin().run(sources)),

@@ -301,7 +301,7 @@ impl Node {
             let mut cib = self.replica.with_histories_of(&|_| true);
             cib.root.no_quorum_panic = self.quorum.all_had() && !self.view.quorate;
             view_for_planner(&mut cib, &self.history, &assumed);
-            let planned = self.planner.plan(&cib, self.now.local());
+            let planned = self.planner.plan_owned(cib, self.now.local());
             let wanted = self.operations_wanted(&planned);
             let unwanted =
                 |key: &&InFlightKey| !assumed.contains(*key) && !wanted.iter().any(|(one, _)| one == *key);
