@@ -8,7 +8,7 @@ use std::time::Instant;
 use crate::report::Report;
 use crate::tidy;
 
-/// The steps in the order in which they run: the quick ones first.
+/// The steps, as `--only` names them.
 const STEPS: [&str; 8] = ["tidy", "fmt", "clippy", "unit", "seeds", "demo", "console", "live"];
 
 pub struct Options {
@@ -39,40 +39,71 @@ impl Options {
     pub fn only(step: &str) -> Options {
         Options { ci: false, only: Some(step.to_owned()) }
     }
-
-    fn wants(&self, step: &str) -> bool {
-        self.only.as_deref().is_none_or(|only| only == step)
-    }
 }
 
 pub fn run(options: &Options) -> ExitCode {
-    let root = workspace_root();
+    let root = &workspace_root();
+    let report = match &options.only {
+        Some(step) => steps(root, &[step]),
+        None => everything(root),
+    };
+    if report.close(options.ci) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+/// No processor stays idle: the program is built and packages are installed beside the unit tests, and clippy runs while
+/// the live tests wait. What fails there is told by the step that needs it.
+fn everything(root: &Path) -> Report {
+    let mut report = steps(root, &["tidy", "fmt"]);
+    std::thread::scope(|scope| {
+        scope.spawn(|| crate::soak::build(root));
+        scope.spawn(|| crate::live::ready(&["chromium"]).is_ok());
+        report.add(steps(root, &["unit"]));
+    });
+    report.add(steps(root, &["seeds", "demo", "console"]));
+    std::thread::scope(|scope| {
+        let lints = scope.spawn(|| steps(root, &["clippy"]));
+        report.add(steps(root, &["live"]));
+        lints.join().map(|lints| report.add(lints)).unwrap_or_else(|_| report.fail("clippy broke off", 1));
+    });
+    report
+}
+
+fn steps(root: &Path, steps: &[&str]) -> Report {
     let mut report = Report::default();
-    for step in STEPS.into_iter().filter(|step| options.wants(step)) {
+    for step in steps {
         let begun = Instant::now();
         println!("== {step}");
-        match step {
-            "tidy" => tidy::check(&root, &mut report),
+        match *step {
+            "tidy" => tidy::check(root, &mut report),
             "fmt" => command_step(
                 &mut report,
                 "formatting (cargo fmt mends it)",
-                cargo(&root, &["fmt", "--all", "--check"]),
+                cargo(root, &["fmt", "--all", "--check"]),
             ),
-            "clippy" => command_step(
-                &mut report,
-                "clippy",
-                cargo(&root, &["clippy", "--workspace", "--all-targets", "--quiet", "--", "-D", "warnings"]),
-            ),
-            "unit" => unit_tests(&root, &mut report),
-            "seeds" => crate::soak::test(&root, &mut report),
-            "demo" => demo(&root, &mut report),
-            "console" => crate::console::test(&root, &mut report),
-            "live" => crate::live::run(&root, &mut report),
+            "clippy" => command_step(&mut report, "clippy", clippy(root)),
+            "unit" => unit_tests(root, &mut report),
+            "seeds" => crate::soak::test(root, &mut report),
+            "demo" => demo(root, &mut report),
+            "console" => crate::console::test(root, &mut report),
+            "live" => crate::live::run(root, &mut report),
             _ => unreachable!("STEPS lists only these"),
         }
         println!("== {step}: {:.0} s", begun.elapsed().as_secs_f64());
     }
-    if report.close(options.ci) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+    report
+}
+
+/// With the lowest priority, so that tests beside it keep their times.
+fn clippy(root: &Path) -> Command {
+    let cargo = cargo(root, &["clippy", "--workspace", "--all-targets", "--quiet", "--", "-D", "warnings"]);
+    let mut command = Command::new("nice");
+    command
+        .args(["-n", "19"])
+        .arg(cargo.get_program())
+        .args(cargo.get_args())
+        .current_dir(root)
+        .stdin(Stdio::null());
+    command
 }
 
 /// The folder of the workspace's Cargo.toml.

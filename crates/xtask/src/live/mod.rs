@@ -87,27 +87,27 @@ pub fn run(root: &Path, report: &mut Report) {
     }
 }
 
-/// All scenarios, in two rows side by side: they wait most of the time, and each has hosts of its own.
+/// All scenarios, in three lanes side by side: they wait most of the time, and each has hosts of its own.
 fn everything(root: &Path, binary: &Path, report: &mut Report) {
+    let rows = |rows: &[&str]| {
+        let mut report = Report::default();
+        rows.iter().for_each(|row| play(row, root, binary, &mut report));
+        report
+    };
     std::thread::scope(|scope| {
-        let other = scope.spawn(|| {
-            let mut report = Report::default();
-            engines(root, &mut report);
-            remote::run("remote", binary, &mut report);
-            crate::lab::play(binary, &crate::lab::Options::short(), &mut report);
-            report
-        });
-        tutorial::run(binary, report);
-        systemd::run(root, binary, report);
-        setup::run("setup", root, binary, report);
-        for (_, scenario) in SCENARIOS {
-            scenario(binary, report);
-        }
-        match other.join() {
-            Ok(other) => report.add(other),
-            Err(_) => report.fail("live: a row of scenarios broke off", 1),
+        let containers = scope.spawn(|| rows(&["systemd", "setup"]));
+        let clients =
+            scope.spawn(|| rows(&[&["tutorial", "remote"][..], &SCENARIOS.map(|row| row.0)].concat()));
+        crate::lab::play(binary, &crate::lab::Options::short(), report);
+        for lane in [containers, clients] {
+            match lane.join() {
+                Ok(lane) => report.add(lane),
+                Err(_) => report.fail("live: a lane of scenarios broke off", 1),
+            }
         }
     });
+    // last, for it waits while another cargo builds
+    engines(root, report);
 }
 
 /// Why hosts cannot be used here.

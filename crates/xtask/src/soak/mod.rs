@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::io::{BufRead, BufReader, Error, Result};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 use std::time::{Duration, Instant};
@@ -18,8 +19,8 @@ use crate::report::{self, Report};
 /// Crates whose sources decide what comes of a seed.
 const DECIDING: [&str; 6] = ["xml", "cib", "transition", "scheduler", "cluster", "simulator"];
 
-/// The seeds that a test runs, and how long at most.
-const TEST: (std::ops::Range<u64>, Duration) = (1..400, Duration::from_secs(60));
+/// The seeds that a test runs, a range for each processor, and how long at most.
+const TEST: ([Range<u64>; 2], Duration) = ([1..501, 501..1001], Duration::from_secs(60));
 
 pub struct Options {
     minutes: u64,
@@ -61,19 +62,26 @@ pub fn run(root: &Path, options: &Options) -> ExitCode {
 
 /// As a test: the same seeds each time, so that a failure comes from the change. They are no part of the tally.
 pub fn test(root: &Path, report: &mut Report) {
-    let (seeds, time) = TEST;
-    let mut tally = Tally { next: seeds.start, ..Tally::default() };
-    let soaked = soak(root, &mut tally, seeds.end, time);
+    let (ranges, time) = TEST;
+    let run = |seeds: Range<u64>| {
+        let mut tally = Tally { next: seeds.start, ..Tally::default() };
+        soak(root, &mut tally, seeds.end, time).map(|()| tally)
+    };
+    let tallies = std::thread::scope(|scope| {
+        let runs = ranges.map(|seeds| scope.spawn(|| run(seeds)));
+        runs.map(|run| run.join().unwrap_or_else(|_| Err(Error::other("broke off"))))
+    });
     match play_planted(root) {
         Ok(true) => report.pass(1),
         Ok(false) => report.fail("planted faults that are not found, or not only with them".to_owned(), 1),
         Err(error) => report.fail(format!("planted faults: {error}"), 1),
     }
-    println!("{}", tally.text());
-    match soaked {
-        Ok(()) if tally.broken.is_empty() => report.pass(tally.seeds),
-        Ok(()) => report.fail(format!("seeds that break something: {:?}", tally.broken), 1),
-        Err(error) => report.fail(format!("random runs: {error}"), 1),
+    for tally in tallies {
+        match tally.inspect(|tally| println!("{}", tally.text())) {
+            Ok(tally) if tally.broken.is_empty() => report.pass(tally.seeds),
+            Ok(tally) => report.fail(format!("seeds that break something: {:?}", tally.broken), 1),
+            Err(error) => report.fail(format!("random runs: {error}"), 1),
+        }
     }
 }
 
@@ -155,7 +163,7 @@ fn soak(root: &Path, tally: &mut Tally, last: u64, time: Duration) -> Result<()>
 }
 
 /// The program that runs seeds, optimised: a run takes a twentieth of the time that a test needs for it.
-fn build(root: &Path) -> Result<PathBuf> {
+pub fn build(root: &Path) -> Result<PathBuf> {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     // with the program: alone it would have other features, and everything below it would be built twice
     let arguments = [
