@@ -10,6 +10,7 @@
 
 pub mod alerts;
 pub mod attributes;
+mod bystanders;
 pub mod changes;
 pub mod config;
 pub mod event;

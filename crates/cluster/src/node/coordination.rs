@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::Node;
 use super::joining::modify;
 use super::runner::{LOW_PRIORITY_WAIT, Resolution, Runner, Steps, Surroundings};
+use crate::bystanders;
 use crate::event::{EventId, Severity};
 use crate::history::{Entry, InFlightKey};
 use crate::interface::{Outbox, Output};
@@ -31,6 +32,9 @@ const SHORTEST_RECHECK: u64 = 500;
 /// over its whole document.
 const BETWEEN_COMPARISONS: u64 = 1000;
 
+/// At most so long after a plan without bystanders, a whole one follows; in milliseconds.
+const WHOLE_PLAN_AFTER: u64 = 2000;
+
 /// How often a plan is made anew around operations it does not want any more.
 const MOST_ATTEMPTS: usize = 4;
 
@@ -44,6 +48,9 @@ pub struct Dc {
     recheck_at: Option<u64>,
     /// Why a plan is needed; empty if none is.
     triggers: Vec<String>,
+    /// The remote node whose loss was the first of them, in a cluster at rest.
+    #[serde(default)]
+    lost_remote: Option<String>,
     /// Recordings begin only between plans.
     #[serde(skip)]
     runner: Option<Runner>,
@@ -264,7 +271,9 @@ impl Node {
     }
 
     fn plan(&mut self, out: &mut Outbox) {
-        let (planned, assumed) = self.plan_around_operations();
+        let quick = self.plan_without_bystanders();
+        let is_whole = quick.is_none();
+        let (planned, assumed) = quick.map_or_else(|| self.plan_around_operations(), |it| (it, Vec::new()));
         let Some(dc) = &mut self.dc else { return };
         let because = std::mem::take(&mut dc.triggers);
         dc.recheck_at = None;
@@ -280,7 +289,7 @@ impl Node {
             }
             return;
         }
-        self.set_recheck(&planned);
+        self.set_recheck(&planned, is_whole);
         self.last_transition += 1;
         let transition = self.last_transition;
         if !planned.graph.is_empty() {
@@ -294,12 +303,28 @@ impl Node {
         }
     }
 
+    /// The first plan after the loss of a remote node, if it can do without the services of the others (rule 4.73.12).
+    fn plan_without_bystanders(&mut self) -> Option<Planned> {
+        let lost = self.dc.as_mut()?.lost_remote.take()?;
+        if !self.history.in_flight.is_empty() || self.fencing.is_under_way() {
+            return None;
+        }
+        let mut cib = self.cib_for_planner();
+        let left_out = bystanders::leave_out(&mut cib, &lost)?;
+        left_out.accept(self.planner.plan_owned(cib, self.now.local()))
+    }
+
+    fn cib_for_planner(&self) -> cib::Cib {
+        let mut cib = self.replica.with_histories_of(&|_| true);
+        cib.root.no_quorum_panic = self.quorum.all_had() && !self.view.quorate;
+        cib
+    }
+
     /// Plans as if operations under way had not begun; what the plan does not want is planned around.
     fn plan_around_operations(&mut self) -> (Planned, Vec<InFlightKey>) {
         let mut assumed: Vec<InFlightKey> = Vec::new();
         loop {
-            let mut cib = self.replica.with_histories_of(&|_| true);
-            cib.root.no_quorum_panic = self.quorum.all_had() && !self.view.quorate;
+            let mut cib = self.cib_for_planner();
             view_for_planner(&mut cib, &self.history, &assumed);
             let planned = self.planner.plan_owned(cib, self.now.local());
             let wanted = self.operations_wanted(&planned);
@@ -351,8 +376,8 @@ impl Node {
         planned.graph.actions().filter_map(same).collect()
     }
 
-    fn set_recheck(&mut self, planned: &Planned) {
-        let interval = self.options().cluster_recheck_interval;
+    fn set_recheck(&mut self, planned: &Planned, is_whole: bool) {
+        let interval = if is_whole { self.options().cluster_recheck_interval } else { WHOLE_PLAN_AFTER };
         let by_graph = planned.graph.recheck_by.map(|at| {
             let wait = u64::try_from(at * 1000 - self.now.epoch_ms).unwrap_or(0);
             self.now.monotonic + wait.max(SHORTEST_RECHECK)
@@ -481,6 +506,9 @@ impl Node {
         };
         if known {
             return;
+        }
+        if failed && is_connection(&result.agent) && dc.triggers.is_empty() && !dc.is_running_plan() {
+            dc.lost_remote = Some(result.resource.clone());
         }
         if failed {
             self.count_failure(result, out);

@@ -4,6 +4,7 @@
 
 mod alerts;
 mod attributes;
+mod bystanders;
 mod clones;
 mod deaths;
 mod early_fencing;
