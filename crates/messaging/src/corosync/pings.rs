@@ -7,8 +7,11 @@ use cluster::ring::RingEvent;
 /// knet looks whether a ping is due this often.
 const KNET_TICK: u64 = 200;
 
-/// The second look at a counter that stood still comes this much later.
-const SECOND_LOOK: u64 = 150;
+/// A host with one link is silent when a ping is so much overdue.
+const OVERDUE: u64 = 150;
+
+/// The second look at a counter that stood still comes at least this much later: knet may have stood still too.
+const SECOND_LOOK: u64 = 20;
 
 /// How often counters are read.
 #[derive(Debug, Clone, Copy)]
@@ -17,13 +20,18 @@ pub(super) struct Pace {
     pub period: u64,
     /// After how long a host counts as silent.
     pub silence: u64,
+    /// Between two looks at a host that is heard. Each wakes this process and Corosync, so it is as long as can be.
+    pub rest: u64,
 }
 
 impl Pace {
     pub fn of(ping_interval: u64, links: usize) -> Pace {
         let period = ping_interval.max(1).next_multiple_of(KNET_TICK) + KNET_TICK / 2;
-        // further links get a whole period from their first reading
-        Pace { period, silence: period + if links > 1 { period } else { SECOND_LOOK } }
+        if links > 1 {
+            // further links get a whole period from their first reading
+            return Pace { period, silence: 2 * period, rest: period };
+        }
+        Pace { period, silence: period + OVERDUE, rest: period + OVERDUE - SECOND_LOOK }
     }
 }
 
@@ -71,7 +79,7 @@ impl Pings {
     /// Time until the next look.
     pub fn pause(&self, pace: Pace) -> u64 {
         let left = pace.silence.saturating_sub(self.quiet);
-        if self.is_silent { pace.period } else { left.clamp(SECOND_LOOK, pace.period) }
+        if self.is_silent { pace.period } else { left.clamp(SECOND_LOOK, pace.rest) }
     }
 
     pub fn is_silent(&self) -> bool {

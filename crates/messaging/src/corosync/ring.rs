@@ -128,7 +128,7 @@ impl RingWatch {
         self.check(order, shared)?;
         let RingTimes { token, hold, .. } = settings.times;
         let quiet = order.without.iter().filter_map(|host| self.hosts.get(host)).map(Pings::quiet).max();
-        let token_age = quiet.unwrap_or(0) + elapsed(self.looked_at) + settings.pace.period + hold;
+        let token_age = quiet.unwrap_or(0) + elapsed(self.looked_at) + settings.pace.rest + hold;
         let mut hurry = Hurry::new(first, settings.join, token.saturating_sub(token_age));
         while elapsed(begun) < settings.times.timeout() && !shared.wakers[0].is_closed() {
             sleep(SAMPLE);
