@@ -8,6 +8,9 @@ use crate::configuration::Configuration;
 use crate::sabotage::Sabotage;
 use random::Random;
 
+/// Seeds from this one on mean long runs, with 64 to 320 faults.
+const LONG_FROM: u64 = 1_000_000_000;
+
 /// A run.
 #[derive(Clone, Debug)]
 pub struct Plan {
@@ -68,6 +71,7 @@ impl Plan {
         let hosts = random.pick(&[2, 3, 3, 3, 3, 4, 5, 5, 6, 7]).copied().unwrap_or(3);
         let faults = random.pick(&[8, 15, 15, 25, 40]).copied().unwrap_or(15);
         let pause = random.pick(&[1000, 4000, 8000, 8000, 30_000]).copied().unwrap_or(8000);
+        let (faults, pause) = if seed >= LONG_FROM { (8 * faults, 2 * pause) } else { (faults, pause) };
         let configuration = Configuration::draw(edition, hosts, &mut random);
         let mut plan = Plan::new(hosts, configuration);
         plan.rings_stand_still = random.chance(50);
