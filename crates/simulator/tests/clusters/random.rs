@@ -29,7 +29,7 @@ const MENDED_KINDS: [(&str, &[u64]); 13] = [
     ("a service started while its guest was still looked for", &[22_226, 23_955, 47_750, 59_405]),
     ("two reboots took turns at two power supplies, and the host never went off", &[51_394]),
     ("a service did not wait for a start or restart of what it needs", &[20_091, 30_226]),
-    ("a finished migration was judged by a wrong clock", &[10_539]),
+    ("a migration was judged by a wrong clock", &[10_539, 1_005_597]),
     ("a connected remote node lost its state in a join round", &[10_889]),
     ("a failure that the DC had noted stayed the latest result", &[22_168]),
     ("a fencing request waited for one that had ended in another partition", &[23_991]),
