@@ -57,8 +57,9 @@ mod tests {
             (0..LARGE).map(primitive).collect::<String>()
         );
         let (cib, _) = Cib::from_document(&xml::Document::parse(&text).expect("well-formed"));
-        let here = SchedulerPlanner.plan(&cib, DateTime::EPOCH);
+        let now = DateTime::from_timestamp(1_800_000_000, 0);
+        let here = SchedulerPlanner.plan(&cib, now);
         assert!(here.summary.len() >= LARGE);
-        assert_eq!(ThreadPlanner.plan_owned(cib, DateTime::EPOCH).summary, here.summary);
+        assert_eq!(ThreadPlanner.plan_owned(cib, now).summary, here.summary);
     }
 }

@@ -1,6 +1,6 @@
 //! The web console's pages: that the built files belong to their sources, and what a browser makes of them.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use crate::live;
@@ -12,7 +12,8 @@ const SOURCES: &str = "crates/console/ui";
 /// The script with all journeys.
 const JOURNEYS: &str = "tests/journeys.mjs";
 
-/// Files that the build makes, in `crates/console/assets`.
+/// Where the build puts its files, and their names.
+const ASSETS: &str = "crates/console/assets";
 const BUILT: [&str; 4] = ["index.html", "console.js", "console.css", "icon.svg"];
 
 /// Builds the pages into the program's sources.
@@ -34,11 +35,19 @@ pub fn test(root: &Path, report: &mut Report) {
         return report.skip(WHAT, why);
     }
     let before = assets(root);
+    let written = |path: PathBuf| Some((path.clone(), path.metadata().ok()?.modified().ok()?));
+    let times: Vec<_> = BUILT.iter().filter_map(|name| written(root.join(ASSETS).join(name))).collect();
     if let Err(why) = build(root).and_then(|()| npm(root, &["run", "check"])) {
         return report.fail(format!("pages of the web console: {why}"), 1);
     }
     match assets(root) == before {
-        true => report.pass(1),
+        true => {
+            // else cargo takes them for new, and builds the program again
+            for (path, time) in times {
+                let _ = std::fs::File::open(path).and_then(|file| file.set_modified(time));
+            }
+            report.pass(1);
+        }
         false => report.fail(
             "the console's built pages were older than their sources; they are new now: commit them",
             1,
@@ -105,7 +114,7 @@ fn install_packages(root: &Path) -> Result<(), String> {
 }
 
 fn assets(root: &Path) -> Vec<Option<Vec<u8>>> {
-    BUILT.iter().map(|name| std::fs::read(root.join("crates/console/assets").join(name)).ok()).collect()
+    BUILT.iter().map(|name| std::fs::read(root.join(ASSETS).join(name)).ok()).collect()
 }
 
 fn npm(root: &Path, words: &[&str]) -> Result<(), String> {

@@ -59,10 +59,9 @@ fn everything(root: &Path) -> Report {
         scope.spawn(|| crate::live::ready(&["chromium"]).is_ok());
         report.add(steps(root, &["unit"]));
     });
-    report.add(steps(root, &["seeds", "demo", "console"]));
     std::thread::scope(|scope| {
         let lints = scope.spawn(|| steps(root, &["clippy"]));
-        report.add(steps(root, &["live"]));
+        report.add(steps(root, &["demo", "console", "live", "seeds"]));
         lints.join().map(|lints| report.add(lints)).unwrap_or_else(|_| report.fail("clippy broke off", 1));
     });
     report
@@ -93,9 +92,10 @@ fn steps(root: &Path, steps: &[&str]) -> Report {
     report
 }
 
-/// With the lowest priority, so that tests beside it keep their times.
+/// With the lowest priority and a folder of its own, so that tests beside it keep their times and wait for no lock.
 fn clippy(root: &Path) -> Command {
-    let cargo = cargo(root, &["clippy", "--workspace", "--all-targets", "--quiet", "--", "-D", "warnings"]);
+    let words = "clippy --workspace --all-targets --quiet --target-dir target/clippy -- -D warnings";
+    let cargo = cargo(root, &words.split(' ').collect::<Vec<_>>());
     let mut command = Command::new("nice");
     command
         .args(["-n", "19"])

@@ -99,6 +99,7 @@ fn everything(root: &Path, binary: &Path, report: &mut Report) {
         let clients =
             scope.spawn(|| rows(&[&["tutorial", "remote"][..], &SCENARIOS.map(|row| row.0)].concat()));
         crate::lab::play(binary, &crate::lab::Options::short(), report);
+        engines(root, report);
         for lane in [containers, clients] {
             match lane.join() {
                 Ok(lane) => report.add(lane),
@@ -106,8 +107,6 @@ fn everything(root: &Path, binary: &Path, report: &mut Report) {
             }
         }
     });
-    // last, for it waits while another cargo builds
-    engines(root, report);
 }
 
 /// Why hosts cannot be used here.
