@@ -71,6 +71,9 @@ pub struct Hello {
     pub shutting_down: Option<i64>,
     /// Its partition had quorum once since its start.
     pub had_quorum: bool,
+    /// It has been without quorum since the last round with it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub was_cut_off: bool,
     /// Epoch seconds now.
     pub now: i64,
     pub start_state: StartState,
@@ -131,6 +134,7 @@ impl Hello {
             ends: BTreeMap::new(),
             shutting_down: None,
             had_quorum: false,
+            was_cut_off: false,
             now: 0,
             start_state: config.start_state,
             infrastructure: config.infrastructure.clone(),
@@ -206,11 +210,22 @@ pub fn decide(hellos: &BTreeMap<NodeId, Hello>) -> Option<Decision> {
 /// The members whose status has all that a partition with quorum has written: tickets, and what runs on nodes that are no members.
 /// They were in the last round with quorum and have run since.
 fn up_to_date<'a>(members: impl Iterator<Item = &'a Hello> + Clone, nodes: usize) -> Vec<&'a Hello> {
-    let running = members.clone().filter(|hello| !hello.fresh);
+    let running = witnesses(members.clone());
     // no round with quorum can have left out a majority, whatever number a host brings from elsewhere
     let is_majority = running.clone().count() * 2 > nodes;
     let last = if is_majority { last_quorum_round(running.clone()) } else { last_quorum_round(members) };
     running.filter(|hello| hello.quorum_round == last).collect()
+}
+
+/// The members that have run since an earlier round, and cannot have missed one that nobody here knows of. That is possible
+/// for who was cut off, if quorum now rests on hosts that say nothing: they may be all that two rounds have in common.
+fn witnesses<'a>(
+    members: impl Iterator<Item = &'a Hello> + Clone,
+) -> impl Iterator<Item = &'a Hello> + Clone {
+    let heard = members.clone().count();
+    let rests_on_silent =
+        move |hello: &Hello| hello.quorate && heard * 2 <= hello.peers.len() && hello.hosts.len() > heard;
+    members.filter(move |hello| !hello.fresh && !(hello.was_cut_off && rests_on_silent(hello)))
 }
 
 /// The latest run of each node's daemon, as the accepted members know it together. Where they disagree about a node that
@@ -236,14 +251,14 @@ pub fn latest_runs<'a>(
 /// while others went on, and a node that was down for him has come back to them. Only those count who were in the last
 /// round with quorum that any member was in, and have run since; they know nothing of a node that is left out here.
 ///
-/// Whatever a node runs was ordered in a round with quorum. Two such rounds have a member in common, who keeps their
+/// Whatever runs is on a node that was in a round with quorum (rule 4.24.7). Two such rounds have a member in common, who keeps their
 /// number over restarts, so the later one has the higher number; and who was in the last one knows what became of
 /// everybody in those before it.
 #[must_use]
 pub fn known_ends<'a>(members: impl Iterator<Item = &'a Hello> + Clone) -> BTreeMap<NodeId, bool> {
     let last = last_quorum_round(members.clone());
     let mut ends = BTreeMap::new();
-    let informed = members.filter(|hello| !hello.fresh && hello.quorum_round == last);
+    let informed = witnesses(members).filter(|hello| hello.quorum_round == last);
     for (id, is_down) in informed.flat_map(|hello| &hello.ends) {
         *ends.entry(*id).or_insert(true) &= *is_down;
     }

@@ -28,6 +28,9 @@ use std::collections::BTreeSet;
 use cib::iso8601::Clock;
 use model::{Model, Notice, PlanOptions, Severity};
 
+/// The node attribute of a member that has not had quorum since its start (rule 4.24.7).
+pub const WITHOUT_QUORUM: &str = "#without-quorum";
+
 /// What should be done now, with everything that led to it.
 pub struct Plan<'a> {
     /// What leads from the current state to the wanted one; sound.

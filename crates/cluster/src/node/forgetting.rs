@@ -127,7 +127,7 @@ impl Node {
                 }
                 if what.by_administrator
                     && self.may_be_active(&of.node, resource)
-                    && !self.is_looked_for(resource, &of.name)
+                    && (self.is_being_stopped(&of.node, resource) || !self.is_looked_for(resource, &of.name))
                 {
                     self.forget_failures_only(&of.node, resource, out);
                 } else {
@@ -161,6 +161,12 @@ impl Node {
         shown.is_some_and(|shown| {
             ResourceHistory::read(shown).is_none_or(|history| !history.has_ended(resource))
         })
+    }
+
+    /// Without a history the stop would be in no plan, and nothing would wait for it: not what it needs, and not the services
+    /// of a guest that it ends.
+    fn is_being_stopped(&self, node: &AnyNode, resource: &str) -> bool {
+        self.history.pending(node, resource).any(|(_, operation)| operation.entry.operation == "stop")
     }
 
     /// Whether the next plan looks for a resource on a node of which nothing is known (rule 3.8.2); where a rule decides

@@ -9,6 +9,7 @@ use cib::options::NoQuorumPolicy;
 
 use cib::iso8601::DateTime;
 use cib::status::{MemberState, NodeState};
+use scheduler::WITHOUT_QUORUM;
 
 use crate::alerts::Occasion;
 use crate::attributes::Attributes;
@@ -190,6 +191,7 @@ impl Node {
             ends: self.ends(),
             shutting_down: self.leaving.since(),
             had_quorum: self.quorum.had(),
+            was_cut_off: self.quorum.was_cut_off(),
             now: self.now.epoch(),
             load: self.load.announced(),
             schema: self.replica.schema(),
@@ -445,6 +447,12 @@ impl Node {
             attributes.take_node(&hello.attributes, &hello.name);
             attributes
                 .update(&AttributeUpdate::set(&hello.name, "#feature-set", &hello.feature_set), &hello.name);
+            let is_late = !hello.had_quorum && !dc.quorate;
+            let late = match is_late {
+                true => AttributeUpdate::set(&hello.name, WITHOUT_QUORUM, "true"),
+                false => AttributeUpdate::delete(&hello.name, WITHOUT_QUORUM),
+            };
+            attributes.update(&late, &hello.name);
             if let Some(at) = hello.shutting_down {
                 attributes.update(&AttributeUpdate::set(&hello.name, SHUTDOWN, &at.to_string()), &hello.name);
             }

@@ -11,6 +11,9 @@ pub(super) struct Quorum {
     /// All members had: only then have they lost it together. One that lost it and cannot be fenced must not keep
     /// those from coming back who would give it quorum again.
     all_had: bool,
+    /// It has been without quorum since the last round with it.
+    #[serde(default)]
+    was_cut_off: bool,
     /// Number of the last round with quorum that this node took part in, also before its start.
     round: u64,
 }
@@ -33,6 +36,10 @@ impl Quorum {
         self.all_had
     }
 
+    pub fn was_cut_off(&self) -> bool {
+        self.was_cut_off
+    }
+
     pub fn round(&self) -> u64 {
         self.round
     }
@@ -42,6 +49,7 @@ impl Quorum {
         self.had |= is_there;
         self.is_there = is_there;
         self.all_had |= gained;
+        self.was_cut_off |= !is_there;
         if gained { self.set_round(self.round + 1) } else { None }
     }
 
@@ -50,6 +58,7 @@ impl Quorum {
     pub fn join(&mut self, is_there: bool, seen: bool, all_had: bool, last: u64) -> Option<u64> {
         self.is_there = is_there;
         self.had |= seen;
+        self.was_cut_off = !is_there;
         self.all_had = is_there || all_had;
         // from now on the cluster may order anything again; without quorum only what the others know of it is new
         self.set_round(last + u64::from(is_there))

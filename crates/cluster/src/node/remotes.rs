@@ -417,10 +417,14 @@ impl Node {
     /// Everybody learns that a remote node can run resources.
     pub(super) fn on_remote_up(&mut self, from: NodeId, up: &RemoteUp, out: &mut Outbox) {
         let name = &up.name;
+        let state = self.remote_state(name);
         if up.taken_over {
             self.forget_remote_monitors(name);
+            // another connection that was stopped meanwhile has said that the node is down
+            if state.is_none_or(|state| state.member.time(up.at) <= 0) {
+                self.write_status(&[connected_state(name, up.at)]);
+            }
         } else {
-            let state = self.remote_state(name);
             self.forget_remote(name, state.as_ref().is_some_and(|state| has_run_since(state, up)));
             self.write_status(&[connected_state(name, up.at)]);
             self.set_start_state(up);

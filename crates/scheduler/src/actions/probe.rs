@@ -23,7 +23,7 @@ pub(super) fn schedule(model: &mut Model<'_>) {
             if is_lost {
                 fence_node(model, node, "the connection is unrecoverable", false);
             }
-        } else if !it.unclean && it.probes_allowed {
+        } else if !it.unclean && it.probes_allowed && !stays_cut_off(model, node) {
             for (index, only_on) in only_on.iter().enumerate() {
                 if only_on.as_ref().is_none_or(|nodes| nodes.contains(&node)) {
                     probe(model, model.top[index], node);
@@ -31,6 +31,15 @@ pub(super) fn schedule(model: &mut Model<'_>) {
             }
         }
     }
+}
+
+/// Whether a node's connection does not work and is not managed: no probe would get there, however often it is tried
+/// (rule 3.8.7). On an unclean host a connection never counts as failed.
+fn stays_cut_off(model: &Model<'_>, node: NodeId) -> bool {
+    let it = &model.nodes[node];
+    let is_down = || model.cib.status.node(&it.id).is_none_or(|state| state.member.time(1) <= 0);
+    let connection = it.connection.map(|connection| &model.resources[connection]);
+    model.plan_options.is_executed && connection.is_some_and(|it| !it.managed && (it.failed || is_down()))
 }
 
 /// The nodes of a primitive or group with exclusive discovery. With hundreds of remote nodes it is looked at on no other.

@@ -177,7 +177,10 @@ fn before_followers_of_stops(model: &mut Model<'_>) {
             return;
         }
         let Some((first, properties)) = probe_properties(model, index) else { continue };
-        let probes = probes_of(model, first);
+        let mut probes = probes_of(model, first);
+        if model.plan_options.is_executed && leads_out_of_collective(model, first, index) {
+            probes_within(model, first, &mut probes);
+        }
         if probes.is_empty() {
             continue;
         }
@@ -191,6 +194,20 @@ fn before_followers_of_stops(model: &mut Model<'_>) {
                 }
             }
         }
+    }
+}
+
+/// Whether the rule has something else wait for the stop of a group or clone: the members may yet be found (rule 3.8.7).
+fn leads_out_of_collective(model: &Model<'_>, first: ResourceId, index: usize) -> bool {
+    let then = side_resource(model, &model.orderings[index].then);
+    let is_outside = |then| model.top_of(then) != model.top_of(first);
+    (model.resources[first].is_group() || model.resources[first].is_clone()) && then.is_some_and(is_outside)
+}
+
+fn probes_within(model: &Model<'_>, collective: ResourceId, probes: &mut Vec<ActionId>) {
+    for child in &model.resources[collective].children {
+        probes.extend(probes_of(model, *child));
+        probes_within(model, *child, probes);
     }
 }
 

@@ -27,6 +27,7 @@ pub fn place(
     model.resources[resource].placing = true;
     apply_colocations(model, resource);
     settle_next_role(model, resource);
+    avoid_latecomers(model, resource);
     output::table(model, "pcmk__primitive_assign", resource);
     if model.options.fencing_enabled && !model.have_fencing {
         model.resources[resource].managed = false;
@@ -73,6 +74,20 @@ fn settle_next_role(model: &mut Model, resource: ResourceId) {
     {
         it.next_role = it.current_role;
         it.next_role_reason = Some("no-quorum-policy=freeze".into());
+    }
+}
+
+/// A frozen partition moves nothing to a node that has not had quorum since its start: the nodes that gain quorum next may
+/// take that one for down (rule 4.24.7).
+fn avoid_latecomers(model: &mut Model, resource: ResourceId) {
+    if model.quorate || model.no_quorum_policy != NoQuorumPolicy::Freeze {
+        return;
+    }
+    for node in model.node_order.clone() {
+        let is_late = model.nodes[node].attributes.contains_key(crate::WITHOUT_QUORUM);
+        if is_late && !model.resources[resource].active_on.contains(&node) {
+            model.add_score_here(resource, node, Score::MINUS_INFINITY, Cause::NoQuorum);
+        }
     }
 }
 

@@ -110,13 +110,13 @@ fn upgrade(world: &mut World, name: &str) {
     }
 }
 
-/// Whether all other hosts are in the cluster.
+/// Whether all other hosts are in the cluster, and have stored a configuration.
 fn others_stand(world: &World, name: &str) -> bool {
     let mut others = world.hosts.values().filter(|host| host.name != name);
     others.all(|host| {
         let stands = |node: &Node| node.phase() == Phase::Joined && node.status().view.quorate;
         // one whose own disk was lost may stand alone with nothing
-        host.node.as_ref().is_some_and(|node| stands(node) && node.cib_version().0.epoch > 1)
+        host.node.as_ref().is_some_and(stands) && host.disk.has_resources()
     })
 }
 

@@ -202,19 +202,18 @@ impl World {
         if let (Some(target), false, 0, false) =
             (&run.target, process.timed_out, process.code, self.agents.fence_lies)
         {
-            self.switch(&run.device, &run.action, target);
+            self.switch(id, &run.device, &run.action, target);
         }
         self.report(id, process, process.code, stdout);
     }
 
-    /// What a fence device does to a host.
-    pub(super) fn switch(&mut self, device: &str, action: &str, target: &str) {
+    /// What a fence device does to a host when `by` uses it.
+    pub(super) fn switch(&mut self, by: NodeId, device: &str, action: &str, target: &str) {
         if self.switch_remote(action, target) {
             return;
         }
         let id = self.id(target);
         let reboot_after = self.reboot_after.map(|wait| self.time + wait);
-        let Some(host) = self.hosts.get_mut(&id) else { return };
         if !self.agents.supplies.contains(device) {
             if matches!(action, "off" | "reboot") {
                 self.power_off(target);
@@ -222,15 +221,23 @@ impl World {
             }
             return;
         }
+        self.note(target, &format!("supply {device}: {action}"));
+        let Some(host) = self.hosts.get_mut(&id) else { return };
+        let is_apart = |other: &NodeId| self.bus.part(*other) != self.bus.part(by);
         match action {
             "off" => {
-                host.supplies_off.insert(device.to_owned());
-                if host.supplies_off == self.agents.supplies {
+                host.supplies_off.insert(device.to_owned(), by);
+                if host.supplies_off.keys().eq(&self.agents.supplies) {
                     self.power_off(target);
                     self.return_host(id, None);
                 }
             }
-            "on" if host.supplies_off.remove(device) && !host.powered && host.returns_at.is_none() => {
+            // two partitions that cannot take turns defeat any cluster manager (docs/fencing.md), so that does not happen here
+            "on" if host.powered && host.supplies_off.get(device).is_some_and(is_apart) => {}
+            "on" if host.supplies_off.remove(device).is_some()
+                && !host.powered
+                && host.returns_at.is_none() =>
+            {
                 self.return_host(id, reboot_after);
             }
             _ => {}

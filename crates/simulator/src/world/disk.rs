@@ -30,6 +30,16 @@ pub struct Disk {
     earlier: Vec<Option<String>>,
 }
 
+impl Disk {
+    /// Whether it has a whole CIB with resources.
+    #[must_use]
+    pub fn has_resources(&self) -> bool {
+        self.cib
+            .as_ref()
+            .is_some_and(|text| text.contains("<primitive") && text.trim_end().ends_with("</cib>"))
+    }
+}
+
 impl World {
     /// Lets a host be unable to store anything, or able again.
     pub fn set_disk_full(&mut self, name: &str, full: bool) {

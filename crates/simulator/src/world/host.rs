@@ -55,8 +55,8 @@ pub struct Host {
     pub without_quorum_since: Option<u64>,
     /// Its daemon has had a membership view.
     pub(super) has_view: bool,
-    /// Fence devices that have switched off its power supplies.
-    pub(super) supplies_off: BTreeSet<String>,
+    /// Fence devices that have switched off its power supplies, and the hosts that used them.
+    pub(super) supplies_off: BTreeMap<String, NodeId>,
 }
 
 impl Host {
@@ -87,7 +87,7 @@ impl Host {
             clock: 0,
             without_quorum_since: None,
             has_view: false,
-            supplies_off: BTreeSet::new(),
+            supplies_off: BTreeMap::new(),
         }
     }
 

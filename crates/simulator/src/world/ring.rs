@@ -196,8 +196,9 @@ impl World {
         let Some(host) = target.and_then(|name| self.hosts.get(&self.id(name))) else { return false };
         let (target, powered) = (host.id, host.powered);
         if run.action == "status" {
-            let is_off =
-                !powered || self.ring.said_off.contains(&target) || host.supplies_off.contains(&run.device);
+            let is_off = !powered
+                || self.ring.said_off.contains(&target)
+                || host.supplies_off.contains_key(&run.device);
             let (code, text) = if is_off { (2, "Status: OFF") } else { (0, "Status: ON") };
             self.report(id, process, code, text.to_owned());
             return true;

@@ -4,7 +4,7 @@
 use cluster::{AttributeUpdate, FenceState, Reply, Request};
 use simulator::{World, demo};
 
-use super::{active, change, configured, demo_cluster, modify, settled, wait};
+use super::{active, change, configured, demo_cluster, modify, property, settled, started, wait};
 
 fn fence(world: &mut World, on: &str, target: &str) {
     let request = world.request(on, Request::Fence(demo::fence(target, "reboot")));
@@ -85,6 +85,39 @@ fn nor_if_those_others_have_forgotten() {
     world.split(&[&["node1"]]);
     world.start("node3");
     starts_nothing_before_node1_is_fenced(&mut world);
+}
+
+/// Seed 1000004384.
+#[test]
+fn nor_if_those_others_hang_and_only_lend_their_votes() {
+    let mut world = misinformed(405);
+    world.freeze("node3");
+    world.agents.codes.clear();
+    world.split(&[&["node1"]]);
+    wait(&mut world, 400_000, |world| world.active_on("WEB").contains(&"node2".to_owned()));
+    active(&world, "WEB", &["node2"]);
+}
+
+/// Seed 2000004345.
+#[test]
+fn a_frozen_partition_moves_nothing_to_a_node_that_the_others_take_for_down() {
+    let mut world = started(5, 406);
+    world.request("node1", demo::load(demo::CONFIGURATION));
+    settled(&mut world, 60_000);
+    property(&mut world, "no-quorum-policy", "freeze");
+    fence(&mut world, "node1", "node2");
+    world.agents.codes.insert("fence:reboot".to_owned(), 1);
+    world.split(&[&["node1", "node2"]]);
+    world.power_on("node2");
+    world.start("node2");
+    world.run(10_000);
+    let wish =
+        "<constraints><rsc_location id='move' rsc='site' node='node2' score='INFINITY'/></constraints>";
+    change(&mut world, "node1", modify(wish));
+    world.run(30_000);
+    active(&world, "WEB", &["node1"]);
+    world.heal();
+    wait(&mut world, 60_000, |world| world.active_on("WEB") == ["node2"]);
 }
 
 #[test]

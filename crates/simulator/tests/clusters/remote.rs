@@ -264,3 +264,41 @@ fn rule_4_73_11_services_do_not_wait_for_a_remote_host_that_stays_off() {
         wait(&mut world, 10_000, |world| world.active_anywhere("web") == ["far"]);
     }
 }
+
+/// Seed 1000007110.
+#[test]
+fn a_cleanup_does_not_hide_that_a_guest_is_still_being_stopped() {
+    let mut world = started(3, 1020);
+    world.add_guest("guest", "vm");
+    let vm = "<primitive id='vm' class='ocf' provider='systole' type='Dummy'><meta_attributes id='vm-m'>\
+              <nvpair id='vm-n' name='remote-node' value='guest'/></meta_attributes></primitive>";
+    let places = "<rsc_location id='web-guest' rsc='web' node='guest' score='1000'/>\
+                  <rsc_location id='vm-1' rsc='vm' node='node1' score='1000'/>";
+    load(&mut world, &dummies(&["web"], places), vm, true);
+    assert_eq!(world.active_anywhere("web"), ["guest"], "{}", world.timeline_text());
+    world.agents.durations.insert("vm:stop".to_owned(), 15_000);
+    world.request("node2", Request::FailResource { resource: "vm".to_owned(), node: "node1".to_owned() });
+    wait(&mut world, 5000, |world| world.host("node1").is_doing("stop", "vm"));
+    let (resource, node, operation, interval) = (None, None, None, None);
+    world.request("node2", Request::Cleanup { resource, node, operation, interval, only_failed: true });
+    let wish =
+        "<constraints><rsc_location id='web-2' rsc='web' node='node2' score='INFINITY'/></constraints>";
+    change(&mut world, "node2", modify(wish));
+    wait(&mut world, 60_000, |world| !world.active_on("web").is_empty());
+    assert_eq!(world.active_anywhere("web"), ["node2"], "{}", world.timeline_text());
+}
+
+/// Seed 1000003027.
+#[test]
+fn nothing_is_probed_behind_a_connection_that_fails_in_maintenance() {
+    let mut world = started(3, 1021);
+    world.add_remote("far");
+    world.cut_remote("far", true);
+    let configuration = dummies(&["web"], AWAY).replace("</resources>", &format!("{FAR}</resources>"));
+    world.request("node1", demo::load(&configuration));
+    world.run(5000);
+    world.request("node1", Request::Maintenance { node: None, on: true });
+    settled(&mut world, 120_000);
+    world.run(600_000);
+    assert_eq!(handed_out(&world, "node2", "monitor web far"), 0, "{}", world.timeline_text());
+}

@@ -175,7 +175,10 @@ impl<'a> Replay<'a> {
         self.set_role(model, Role::Started);
         let from = event.entry;
         let to = self.to(model, &ends).filter(|to| has_result(to, rc::OK));
-        let source_known = !self.is_unknown(model, &ends.source)
+        // the source has done something else since, whatever two clocks say of that (rule 1.14.10)
+        let is_past = model.plan_options.is_executed && to.is_none();
+        let source_known = !is_past
+            && !self.is_unknown(model, &ends.source)
             && !self.has_newer_state(model, &ends, End::Source, to, Some(from));
         if source_known {
             if let Some(source) = ends.source_node.filter(|node| model.nodes[*node].online) {
