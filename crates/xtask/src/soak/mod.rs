@@ -71,10 +71,15 @@ pub fn test(root: &Path, report: &mut Report) {
         let runs = ranges.map(|seeds| scope.spawn(|| run(seeds)));
         runs.map(|run| run.join().unwrap_or_else(|_| Err(Error::other("broke off"))))
     });
-    match play_planted(root) {
-        Ok(true) => report.pass(1),
-        Ok(false) => report.fail("planted faults that are not found, or not only with them".to_owned(), 1),
-        Err(error) => report.fail(format!("planted faults: {error}"), 1),
+    for (word, problem) in [
+        ("planted", "planted faults that are not found, or not only with them"),
+        ("mended", "a seed that was mended breaks something again"),
+    ] {
+        match play(root, word) {
+            Ok(true) => report.pass(1),
+            Ok(false) => report.fail(problem, 1),
+            Err(error) => report.fail(format!("seeds {word}: {error}"), 1),
+        }
     }
     for tally in tallies {
         match tally.inspect(|tally| println!("{}", tally.text())) {
@@ -187,9 +192,9 @@ pub fn build(root: &Path) -> Result<PathBuf> {
     Ok(target.join("release/examples/seeds"))
 }
 
-/// Whether each mistake that is planted in the cluster is found by its seed.
-fn play_planted(root: &Path) -> Result<bool> {
-    Ok(Command::new(build(root)?).arg("planted").status()?.success())
+/// Whether the runner ends well with this word.
+fn play(root: &Path, word: &str) -> Result<bool> {
+    Ok(Command::new(build(root)?).arg(word).status()?.success())
 }
 
 /// Runs seeds up to one that breaks something, which is told with its timeline.

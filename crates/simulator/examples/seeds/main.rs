@@ -4,14 +4,21 @@
 //! line says how far it is: the next seed, and since the line before the simulated seconds and the faults that changed
 //! something. A seed that breaks something ends it with a code of 1, after the fewest faults that do and what was broken.
 //!
-//! `seeds planted` plays each planted fault with the seed that is known to find it, and without the fault. `seeds speed` measures
-//! how fast simulated time passes. `seeds scan FIRST COUNT` lists all seeds that break something.
+//! | words | what is done |
+//! | --- | --- |
+//! | `planted` | plays each planted fault with the seed that is known to find it, and without the fault |
+//! | `mended` | plays the seeds that have broken something once |
+//! | `speed` | measures how fast simulated time passes |
+//! | `scan FIRST COUNT` | lists all seeds that break something |
+//! | `show SEED` | tells the story of one, without shrinking it |
 
 #![allow(
     clippy::disallowed_macros,
     clippy::disallowed_methods,
     reason = "it stops by the clock; each run follows from its seed alone"
 )]
+
+mod mended;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::ExitCode;
@@ -35,51 +42,87 @@ fn main() -> ExitCode {
     let numbers: Vec<u64> = words.iter().filter_map(|word| word.parse().ok()).collect();
     match (&words[..], &numbers[..]) {
         (["planted", names @ ..], _) => play_planted(names),
+        (["mended"], _) => play_mended(),
         (["speed"], _) => measure(),
         (["scan", ..], [first, count]) => scan(*first, *count),
+        (["show", _], [seed]) => show(*seed),
         (_, [first, count, seconds]) => run_seeds(*first, *count, Duration::from_secs(*seconds)),
         _ => {
             eprintln!(
-                "usage: seeds FIRST COUNT SECONDS | seeds planted [NAME...] | seeds speed | seeds scan FIRST COUNT"
+                "usage: seeds FIRST COUNT SECONDS | seeds planted [NAME...] | seeds mended | seeds speed | seeds scan FIRST COUNT | seeds show SEED"
             );
             ExitCode::from(2)
         }
     }
 }
 
+/// What was played since the last line.
+struct Tally {
+    told: Instant,
+    seconds: u64,
+    faults: usize,
+}
+
+impl Tally {
+    fn new() -> Tally {
+        Tally { told: Instant::now(), seconds: 0, faults: 0 }
+    }
+
+    /// Counts a run that has ended well; `next`: the seed after it.
+    fn add(&mut self, world: &World, next: u64) {
+        self.seconds += world.time / 1000;
+        self.faults += world.faults;
+        if self.told.elapsed() >= PAUSE {
+            self.tell(next);
+        }
+    }
+
+    fn tell(&mut self, next: u64) {
+        println!("next {next} {} {}", self.seconds, self.faults);
+        *self = Tally::new();
+    }
+}
+
 fn run_seeds(first: u64, count: u64, time: Duration) -> ExitCode {
-    let end = Instant::now() + time;
-    let (mut told, mut simulated, mut faults) = (Instant::now(), 0, 0);
+    let (end, mut tally) = (Instant::now() + time, Tally::new());
     let mut seed = first;
     while seed - first < count && Instant::now() < end {
         let plan = Plan::draw(seed);
         match outcome(seed, &plan) {
-            Ok(world) => {
-                simulated += world.time / 1000;
-                faults += world.faults;
-            }
+            Ok(world) => tally.add(&world, seed + 1),
             Err(problem) => {
-                println!("next {seed} {simulated} {faults}");
+                tally.tell(seed);
                 tell(seed, &plan, &problem);
                 return ExitCode::FAILURE;
             }
         }
         seed += 1;
-        if told.elapsed() >= PAUSE {
-            println!("next {seed} {simulated} {faults}");
-            (told, simulated, faults) = (Instant::now(), 0, 0);
-        }
     }
-    println!("next {seed} {simulated} {faults}");
+    tally.tell(seed);
     ExitCode::SUCCESS
 }
 
 /// Goes on after seeds that break something, with a line for each.
 fn scan(first: u64, count: u64) -> ExitCode {
-    let broken =
-        (first..first + count).filter_map(|seed| Some((seed, outcome(seed, &Plan::draw(seed)).err()?)));
-    let broken = broken.inspect(|(seed, problem)| println!("{seed}: {}", problem.replace('\n', " ")));
-    ExitCode::from(u8::from(broken.count() > 0))
+    let (mut tally, mut code) = (Tally::new(), ExitCode::SUCCESS);
+    for seed in first..first + count {
+        match outcome(seed, &Plan::draw(seed)) {
+            Ok(world) => tally.add(&world, seed + 1),
+            Err(problem) => {
+                println!("{seed}: {}", problem.replace('\n', " "));
+                code = ExitCode::FAILURE;
+            }
+        }
+    }
+    tally.tell(first + count);
+    code
+}
+
+/// The timeline of a seed that breaks something, with all its faults.
+fn show(seed: u64) -> ExitCode {
+    let problem = run(seed, &Plan::draw(seed), planner).err();
+    println!("{}", problem.as_deref().unwrap_or("it ends well"));
+    ExitCode::from(u8::from(problem.is_some()))
 }
 
 fn outcome(seed: u64, plan: &Plan) -> Result<World, String> {
@@ -121,6 +164,19 @@ fn play_planted(names: &[&str]) -> ExitCode {
     }
     println!("planted faults that are found: {found} of {}", meant.len());
     ExitCode::from(u8::from(found < meant.len()))
+}
+
+fn play_mended() -> ExitCode {
+    let mut code = ExitCode::SUCCESS;
+    for (kind, edition, seeds) in mended::MENDED {
+        for seed in *seeds {
+            if let Err(problem) = run(*seed, &Plan::of_edition(*edition, *seed), planner) {
+                println!("once {kind}; now {problem}");
+                code = ExitCode::FAILURE;
+            }
+        }
+    }
+    code
 }
 
 /// Simulated hours of a large cluster for each hour that it takes.

@@ -1,0 +1,50 @@
+//! Seeds that have broken something once, by what went wrong. A seed keeps its faults within its edition.
+
+use simulator::faults::Edition::{self, Clusters, Demo, Hosts, Remotes};
+
+pub const MENDED: &[(&str, Edition, &[u64])] = &[
+    ("a late fencing of an unknown run counted for the next one", Demo, &[707_642, 3_007_228, 3_007_987]),
+    ("a device waited for an operation that nobody carried out", Demo, &[700_273]),
+    (
+        "a service ran twice, or the cluster never came to rest",
+        Clusters,
+        &[2391, 2700, 3086, 21_125, 60_002_241],
+    ),
+    ("an operation under way was handed out again after its result", Hosts, &[177]),
+    ("what a starting service needs was stopped", Hosts, &[5_000_430, 5_000_594, 5_001_929]),
+    ("what a stopping service needs was stopped", Hosts, &[5_011_480, 5_011_491, 5_012_618, 5_013_330]),
+    ("a failure that expired before it was handled was never told again", Hosts, &[5_001_075]),
+    ("a monitor after a refresh passed for the whole history", Hosts, &[5_200_047]),
+    ("a refresh forgot what ran on a host that had left in maintenance", Hosts, &[6_000_121]),
+    ("a service started while it might run on a remote node out of reach", Remotes, &[680, 702, 1108, 1568]),
+    ("a restarted service ran without its monitor", Remotes, &[795, 1400]),
+    ("a recovered database stayed unpromoted", Remotes, &[1735]),
+    ("a remote node that was fenced while it left was not connected again", Remotes, &[2861, 3210]),
+    ("the late result of a fencing counted for a remote node that was back", Remotes, &[10_486]),
+    ("a remote node counted as empty before it was probed or emptied", Remotes, &[11_086, 31_386, 52_159]),
+    ("a service started while its guest was still looked for", Remotes, &[22_226, 23_955, 47_750, 59_405]),
+    ("two reboots took turns at two power supplies", Remotes, &[51_394, 1_000_002_622]),
+    ("a service did not wait for a start or restart of what it needs", Remotes, &[20_091, 30_226]),
+    ("a migration was judged by a wrong clock", Remotes, &[10_539, 1_005_597, 1_000_005_877]),
+    ("a connected remote node lost its state in a join round", Remotes, &[10_889]),
+    ("a failure that the DC had noted stayed the latest result", Remotes, &[22_168]),
+    ("a fencing request waited for one that had ended in another partition", Remotes, &[23_991]),
+    ("no plan followed a change of a connection", Remotes, &[30_016, 30_734]),
+    ("an operation on a dead guest had no end", Remotes, &[50_274]),
+    ("no plan followed one that was cut", Remotes, &[58_285]),
+    ("a service was expected to run while fencing was given up", Remotes, &[101_018]),
+    (
+        "the last copy of the configuration was destroyed, and missed",
+        Remotes,
+        &[301_701, 1_000_004_440, 1_000_006_633, 2_000_003_943, 2_000_006_025, 2_000_009_038],
+    ),
+    ("who was cut off was believed, with the vote of a host that hung", Remotes, &[1_000_004_384]),
+    ("a frozen partition moved a service to a node that counted as down", Remotes, &[2_000_004_345]),
+    ("a cleanup hid that a guest was still being stopped", Remotes, &[1_000_007_110]),
+    ("a stop did not wait for the probes of a group that needs it", Remotes, &[1_000_003_471, 1_000_003_714]),
+    (
+        "probes went on behind a failed connection in maintenance",
+        Remotes,
+        &[1_000_002_638, 1_000_003_027, 1_000_004_520, 2_000_001_335],
+    ),
+];
