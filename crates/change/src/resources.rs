@@ -1,6 +1,6 @@
 //! Settings of resources, and their end (rule 5d.3).
 
-use cib::options::{RESOURCE_META_ATTRIBUTES, did_you_mean, find};
+use cib::options::{Meant, RESOURCE_META_ATTRIBUTES, did_you_mean, find};
 use xml::NodeId;
 
 use crate::configuration::RESOURCE_TAGS;
@@ -14,7 +14,9 @@ pub(crate) const META: &str = "meta_attributes";
 /// Tells of meta attributes with values that are none, and of those that the cluster does not know.
 pub fn check_meta(configuration: &mut Configuration, values: &[Pair], review: &mut Review) {
     for (name, value) in values.iter().filter(|(_, value)| !value.is_empty()) {
+        // what is certainly meant is written so, and told then
         let option = find(RESOURCE_META_ATTRIBUTES, name);
+        let option = option.filter(|option| !matches!(option.meant(value), Meant::Instead(_)));
         if let Some(expected) = option.and_then(|option| option.kind.expects(value)) {
             review.tell(Note::InvalidValue { name: name.clone(), value: value.clone(), expected });
             configuration.warned_of.push(name.clone());

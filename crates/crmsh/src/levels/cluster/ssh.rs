@@ -69,7 +69,7 @@ fn subject_and_hosts<'c>(call: &'c Call) -> Result<(&'c str, Vec<String>), Troub
 
 fn path_for_shell(file: &str) -> Result<String, Trouble> {
     let path = std::path::absolute(file).map_err(|error| Trouble::new(format!("{file}: {error}")))?;
-    Ok(format!("'{}'", path.to_string_lossy().replace('\'', "'\\''")))
+    Ok(client::shell_word(&path.to_string_lossy()))
 }
 
 fn tell(call: &Call, hosts: &[String], answers: Vec<Answer>) -> Done {
