@@ -93,9 +93,11 @@ fn nor_if_those_others_hang_and_only_lend_their_votes() {
     let mut world = misinformed(405);
     world.freeze("node3");
     world.agents.codes.clear();
+    // the vote counts for a while after its host was fenced
+    (world.losses_noticed_after, world.reboot_after) = (10_000, None);
     world.split(&[&["node1"]]);
-    wait(&mut world, 400_000, |world| world.active_on("WEB").contains(&"node2".to_owned()));
-    active(&world, "WEB", &["node2"]);
+    wait(&mut world, 400_000, |world| world.active_on("WEB") == ["node2"]);
+    assert!(!world.host("node1").powered, "{}", world.timeline_text());
 }
 
 /// Seed 2000004345.

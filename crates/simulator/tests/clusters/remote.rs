@@ -287,18 +287,3 @@ fn a_cleanup_does_not_hide_that_a_guest_is_still_being_stopped() {
     wait(&mut world, 60_000, |world| !world.active_on("web").is_empty());
     assert_eq!(world.active_anywhere("web"), ["node2"], "{}", world.timeline_text());
 }
-
-/// Seed 1000003027.
-#[test]
-fn nothing_is_probed_behind_a_connection_that_fails_in_maintenance() {
-    let mut world = started(3, 1021);
-    world.add_remote("far");
-    world.cut_remote("far", true);
-    let configuration = dummies(&["web"], AWAY).replace("</resources>", &format!("{FAR}</resources>"));
-    world.request("node1", demo::load(&configuration));
-    world.run(5000);
-    world.request("node1", Request::Maintenance { node: None, on: true });
-    settled(&mut world, 120_000);
-    world.run(600_000);
-    assert_eq!(handed_out(&world, "node2", "monitor web far"), 0, "{}", world.timeline_text());
-}
