@@ -175,6 +175,8 @@ pub struct Effects {
     unsuited: FxHashSet<ResourceId>,
     /// By resource: the effects that read its table, and the resources whose effects contain its effects.
     uses: Vec<Uses>,
+    /// The walks of the whole plan, forgotten ones too.
+    begun: usize,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -253,12 +255,17 @@ const MOST_WALKS_PER_COLOCATION: usize = 64;
 /// No more is remembered than this, in entries of one node each (32 bytes).
 const MOST_REMEMBERED: usize = 4_000_000;
 
+/// Nor more walks than these in one plan: where so many are forgotten and made again, remembering only costs time.
+const MOST_WALKS_IN_ALL: usize = 1_000_000;
+
 impl Walks {
     /// Begins a walk, unless it cannot be remembered; that is noted.
     fn begin(&mut self, model: &mut Model, id: ColocationId, key: Key) {
         let most = MOST_WALKS + MOST_WALKS_PER_COLOCATION * model.colocations.len();
-        let remembered = model.placement.effects.known.len() * model.nodes.len();
-        let walk = match self.begun < most && remembered < MOST_REMEMBERED {
+        let effects = &model.placement.effects;
+        let has_room =
+            effects.known.len() * model.nodes.len() < MOST_REMEMBERED && effects.begun < MOST_WALKS_IN_ALL;
+        let walk = match self.begun < most && has_room {
             true => begin(model, id, key, &self.passed),
             false => None,
         };
@@ -267,6 +274,7 @@ impl Walks {
             return;
         };
         self.begun += 1;
+        model.placement.effects.begun += 1;
         self.passed.extend([key.source, walk.start]);
         self.open.push(walk);
     }
