@@ -225,7 +225,7 @@ fn witnesses<'a>(
     let heard = members.clone().count();
     let rests_on_silent =
         move |hello: &Hello| hello.quorate && heard * 2 <= hello.peers.len() && hello.hosts.len() > heard;
-    members.filter(move |hello| !hello.fresh && !(hello.was_cut_off && rests_on_silent(hello)))
+    members.filter(move |hello| !(hello.fresh || hello.was_cut_off && rests_on_silent(hello)))
 }
 
 /// The latest run of each node's daemon, as the accepted members know it together. Where they disagree about a node that

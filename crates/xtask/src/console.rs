@@ -93,7 +93,7 @@ pub fn raw_markup(root: &Path) -> Vec<String> {
 
 /// A script that drives the browser, with the program as users get it.
 fn in_sandbox(root: &Path, script: &str) -> Result<Command, String> {
-    let program = std::path::absolute(live::release_binary(root)?).map_err(|error| error.to_string())?;
+    let program = std::path::absolute(crate::program::binary(root)?).map_err(|error| error.to_string())?;
     let mut command = Command::new(root.join(SOURCES).join("tests/sandbox.sh"));
     command
         .args(["node", "--test-reporter=spec", script])

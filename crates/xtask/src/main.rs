@@ -8,6 +8,7 @@ mod dist;
 mod figures;
 mod lab;
 mod live;
+mod program;
 mod report;
 mod rules;
 mod soak;

@@ -6,7 +6,7 @@ use std::process::{Command, ExitCode, Stdio};
 use std::time::Instant;
 
 use crate::report::Report;
-use crate::tidy;
+use crate::{program, tidy};
 
 /// The steps, as `--only` names them.
 const STEPS: [&str; 8] = ["tidy", "fmt", "clippy", "unit", "seeds", "demo", "console", "live"];
@@ -43,6 +43,7 @@ impl Options {
 
 pub fn run(options: &Options) -> ExitCode {
     let root = &workspace_root();
+    program::build_for_tests();
     let report = match &options.only {
         Some(step) => steps(root, &[step]),
         None => everything(root),
@@ -55,7 +56,7 @@ pub fn run(options: &Options) -> ExitCode {
 fn everything(root: &Path) -> Report {
     let mut report = steps(root, &["tidy", "fmt"]);
     std::thread::scope(|scope| {
-        scope.spawn(|| crate::soak::build(root));
+        scope.spawn(|| program::seeds(root));
         scope.spawn(|| crate::live::ready(&["chromium"]).is_ok());
         report.add(steps(root, &["unit"]));
     });
@@ -159,8 +160,12 @@ pub fn fuzz(options: &[&str]) -> ExitCode {
     }
 }
 
-/// The unattended demo with the release binary, as a new user would run it.
+/// The unattended demo, as a new user would run it.
 fn demo(root: &Path, report: &mut Report) {
-    let command = cargo(root, &["run", "--quiet", "--release", "--", "demo", "--script"]);
+    let mut command = match program::binary(root) {
+        Ok(program) => Command::new(program),
+        Err(why) => return report.fail(format!("demo: {why}"), 1),
+    };
+    command.args(["demo", "--script"]).current_dir(root).stdin(Stdio::null());
     command_step(report, "demo --script", command);
 }

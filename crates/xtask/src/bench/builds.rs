@@ -12,7 +12,7 @@ const RUNS: usize = 3;
 
 /// Prints the shortest times: other work on the machine only adds to them.
 pub fn run(root: &Path, other: &str) -> Result<bool, String> {
-    let programs = [crate::live::release_binary(root)?, other.into()];
+    let programs = [crate::program::binary(root)?, other.into()];
     let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
     let path = folder.path().join("cib.xml");
     let plans =

@@ -60,7 +60,7 @@ pub fn run(root: &Path, options: &Options) -> ExitCode {
 }
 
 fn measure(root: &Path, options: &Options) -> Result<Vec<Measured>, String> {
-    let ours = crate::live::release_binary(root)?;
+    let ours = crate::program::binary(root)?;
     let place = tempfile::tempdir().map_err(|error| error.to_string())?;
     let entries = fs::read_dir(&options.folder).map_err(|error| error.to_string())?;
     let mut inputs: Vec<PathBuf> = entries

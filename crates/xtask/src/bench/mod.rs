@@ -82,7 +82,7 @@ fn measure_all(root: &Path, options: &Options) -> Result<(), String> {
     if !Path::new("/usr/bin/time").exists() {
         return Err("/usr/bin/time is needed: install Debian's package time".into());
     }
-    let ours = crate::live::release_binary(root)?;
+    let ours = crate::program::binary(root)?;
     let reference = Path::new(REFERENCE).exists();
     if !reference {
         println!("the reference is not here (Debian's package pacemaker-cli-utils): only our own figures");

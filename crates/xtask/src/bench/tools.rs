@@ -39,7 +39,7 @@ pub fn run(root: &Path, runs: usize) -> ExitCode {
 }
 
 fn measure(root: &Path, runs: usize) -> Result<bool, String> {
-    let program = crate::live::release_binary(root)?;
+    let program = crate::program::binary(root)?;
     let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
     let reference = Path::new(REFERENCE).join("crm_mon").exists();
     if !reference {

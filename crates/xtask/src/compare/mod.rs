@@ -125,7 +125,7 @@ impl Comparison {
         }
         let ours = match &options.binary {
             Some(path) => path.clone(),
-            None => crate::live::release_binary(root)?,
+            None => crate::program::binary(root)?,
         };
         let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
         let exact = options.all || options.reference.is_some();

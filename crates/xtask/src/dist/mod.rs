@@ -65,9 +65,7 @@ pub fn run(root: &Path, options: &[&str]) -> ExitCode {
     if !rpm::is_possible() {
         println!("no .rpm: it needs rpmbuild, which Debian's package 'rpm' has");
     }
-    match crate::live::release_binary(root)
-        .and_then(|binary| build(root, &binary, &folder, rpm::is_possible()))
-    {
+    match crate::program::binary(root).and_then(|binary| build(root, &binary, &folder, rpm::is_possible())) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("xtask dist: {error}");

@@ -29,7 +29,7 @@ pub fn run(root: &Path, this: Option<&str>) -> Result<bool, String> {
     live::install(&[&live::REFERENCE[..], &["pcs", "crmsh"]].concat())?;
     let program: PathBuf = match this {
         Some(path) => std::fs::canonicalize(path).map_err(|error| format!("{path}: {error}"))?,
-        None => live::release_binary(root)?,
+        None => crate::program::binary(root)?,
     };
     let of = |stack: Stack| measure(stack, &program).map_err(|error| format!("{}: {error}", stack.name()));
     let (own, reference) = (of(Stack::Systole)?, of(Stack::Reference)?);

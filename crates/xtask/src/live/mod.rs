@@ -115,10 +115,10 @@ pub enum Unready {
     Fail(String),
 }
 
-/// Installs and builds what the hosts need, with `more` packages; gives the release binary.
+/// Installs and builds what the hosts need, with `more` packages; gives the program.
 pub fn prepare(root: &Path, more: &[&'static str]) -> Result<std::path::PathBuf, Unready> {
     ready(more)?;
-    release_binary(root).map_err(Unready::Fail)
+    crate::program::binary(root).map_err(Unready::Fail)
 }
 
 /// The same for a program that is built already.
@@ -181,22 +181,4 @@ fn installed(package: &str) -> bool {
         .args(["-W", "-f", "${Status}", package])
         .output()
         .is_ok_and(|output| output.stdout.ends_with(b"ok installed"))
-}
-
-/// Builds the release binary and says where it is; `SYSTOLE_TEST_BINARY` names one that is there already.
-pub fn release_binary(root: &Path) -> Result<std::path::PathBuf, String> {
-    if let Some(given) = std::env::var_os("SYSTOLE_TEST_BINARY") {
-        return Ok(given.into());
-    }
-    let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-    let status = Command::new(cargo)
-        .args(["build", "--quiet", "--release", "--bin", "systole"])
-        .current_dir(root)
-        .status()
-        .map_err(|error| error.to_string())?;
-    if !status.success() {
-        return Err(format!("cargo build: {status}"));
-    }
-    let target = std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| root.join("target"), Into::into);
-    Ok(target.join("release").join("systole"))
 }

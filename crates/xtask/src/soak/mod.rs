@@ -14,6 +14,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
+use crate::program;
 use crate::report::{self, Report};
 
 /// Crates whose sources decide what comes of a seed.
@@ -159,7 +160,7 @@ impl Tally {
 
 /// Runs seeds up to `last`, or until the time is over; building the runner does not count.
 fn soak(root: &Path, tally: &mut Tally, last: u64, time: Duration) -> Result<()> {
-    let runner = build(root)?;
+    let runner = program::seeds(root).map_err(Error::other)?;
     let end = Instant::now() + time;
     while Instant::now() < end && tally.next < last {
         run_seeds(&runner, tally, last, end.saturating_duration_since(Instant::now()))?;
@@ -167,34 +168,9 @@ fn soak(root: &Path, tally: &mut Tally, last: u64, time: Duration) -> Result<()>
     Ok(())
 }
 
-/// The program that runs seeds, optimised: a run takes a twentieth of the time that a test needs for it.
-pub fn build(root: &Path) -> Result<PathBuf> {
-    let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-    // with the program: alone it would have other features, and everything below it would be built twice
-    let arguments = [
-        "build",
-        "--quiet",
-        "--release",
-        "-p",
-        "systole",
-        "-p",
-        "simulator",
-        "--example",
-        "seeds",
-        "--bin",
-        "systole",
-    ];
-    let status = Command::new(cargo).args(arguments).current_dir(root).status()?;
-    if !status.success() {
-        return Err(Error::other(format!("cargo build: {status}")));
-    }
-    let target = std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| root.join("target"), PathBuf::from);
-    Ok(target.join("release/examples/seeds"))
-}
-
 /// Whether the runner ends well with this word.
 fn play(root: &Path, word: &str) -> Result<bool> {
-    Ok(Command::new(build(root)?).arg(word).status()?.success())
+    Ok(Command::new(program::seeds(root).map_err(Error::other)?).arg(word).status()?.success())
 }
 
 /// Runs seeds up to one that breaks something, which is told with its timeline.

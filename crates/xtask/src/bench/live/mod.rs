@@ -99,7 +99,7 @@ pub fn run(root: &Path, options: &Options) -> ExitCode {
 }
 
 fn measure(root: &Path, options: &Options) -> Result<(), String> {
-    let binary = crate::live::release_binary(root)?;
+    let binary = crate::program::binary(root)?;
     println!("| what | median (shortest) | goal |\n| --- | ---: | ---: |");
     let print = |rows: Vec<Row>| rows.iter().for_each(Row::print);
     if options.wants("start") {

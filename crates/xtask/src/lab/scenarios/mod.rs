@@ -275,7 +275,7 @@ fn stop_manager(cluster: &Cluster, name: &str) -> io::Result<()> {
 
 /// In maintenance mode all hosts change from the program of `--this` to this checkout's, and the service is not touched.
 fn all_at_once(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
-    let newer = crate::live::release_binary(&crate::test::workspace_root()).map_err(io::Error::other)?;
+    let newer = crate::program::binary(&crate::test::workspace_root()).map_err(io::Error::other)?;
     cluster.replace("resources", &(cluster.agents.timed("d1") + &cluster.fence_device("")))?;
     cluster.fencing(true)?;
     cluster.wait_running(1)?;

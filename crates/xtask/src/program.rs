@@ -1,0 +1,44 @@
+//! Builds what is tried, measured and packaged: the program, and the runner of the simulator's seeds.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::OnceLock;
+
+/// Cargo's profile for this run of xtask; `release` unless it is set.
+static PROFILE: OnceLock<&str> = OnceLock::new();
+
+/// From now on only what decides is optimised, which is built much sooner. Not for figures or packages.
+pub fn build_for_tests() {
+    PROFILE.get_or_init(|| "tested");
+}
+
+/// Builds the program and says where it is; `SYSTOLE_TEST_BINARY` names one that is there already.
+pub fn binary(root: &Path) -> Result<PathBuf, String> {
+    match std::env::var_os("SYSTOLE_TEST_BINARY") {
+        Some(given) => Ok(given.into()),
+        None => Ok(build(root, &["--bin", "systole"])?.join("systole")),
+    }
+}
+
+/// Builds the runner of seeds and says where it is.
+pub fn seeds(root: &Path) -> Result<PathBuf, String> {
+    // with the program: alone it would have other features, and everything below it would be built twice
+    let targets = ["-p", "systole", "-p", "simulator", "--example", "seeds", "--bin", "systole"];
+    Ok(build(root, &targets)?.join("examples/seeds"))
+}
+
+/// The folder in which these targets are then.
+fn build(root: &Path, targets: &[&str]) -> Result<PathBuf, String> {
+    let profile = PROFILE.get_or_init(|| "release");
+    let status = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
+        .args(["build", "--quiet", "--profile", profile])
+        .args(targets)
+        .current_dir(root)
+        .status()
+        .map_err(|error| error.to_string())?;
+    if !status.success() {
+        return Err(format!("cargo build: {status}"));
+    }
+    let target = std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| root.join("target"), PathBuf::from);
+    Ok(target.join(profile))
+}
