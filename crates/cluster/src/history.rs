@@ -524,6 +524,27 @@ impl History {
         }
     }
 
+    /// The resource has just been stopped on `target`: migrations there whose sources have stopped it too are forgotten,
+    /// for the same reason. Returns those sources.
+    pub fn abandon_migrations(&mut self, target: &AnyNode, resource: &str) -> Vec<AnyNode> {
+        let stopped = self.resource(target, resource).filter(|history| history.has_ended(resource));
+        let Some(stop) = stopped.and_then(|history| history.last(resource)) else { return Vec::new() };
+        let (name, slot) = (stop.on_node.clone(), format!("{resource}_migrate_to_0"));
+        let leads_there = |sent: &Arc<Entry>| {
+            !sent.is_failure()
+                && sent.migration.as_ref().is_some_and(|(_, to)| to.eq_ignore_ascii_case(&name))
+        };
+        let mut sources = Vec::new();
+        for (source, all) in &mut self.nodes {
+            let Some(history) = all.get_mut(resource) else { continue };
+            if history.entries.get(&slot).is_some_and(leads_there) && history.has_ended(resource) {
+                history.entries.remove(&slot);
+                sources.push(source.clone());
+            }
+        }
+        sources
+    }
+
     /// Forgets all of a node that is down. What it carried out on remote nodes is interrupted. Returns those
     /// resources with their nodes.
     pub fn forget_node(&mut self, node: &AnyNode) -> Vec<(AnyNode, String)> {

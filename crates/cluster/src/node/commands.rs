@@ -328,7 +328,7 @@ impl Node {
     }
 
     fn on_execute(&mut self, plan: &PlanNotice, work: Vec<Work>, out: &mut Outbox) {
-        self.idle.clear();
+        self.clear_idle();
         if plan.first {
             let causes = self.journal.take_reasons(&plan.because);
             let kind = EventKind::Planned {
@@ -528,6 +528,9 @@ impl Node {
         history.record(&result.resource, &result.entry);
         if result.entry.operation == "stop" {
             self.history.end_migration(&result.node, &result.resource);
+            for source in self.history.abandon_migrations(&result.node, &result.resource) {
+                self.show_history(&source, &result.resource);
+            }
         }
         self.show_history(&result.node, &result.resource);
     }

@@ -554,7 +554,9 @@ impl Runner {
                 self.await_command("clear", &resource, &node_name, action.id);
                 steps.effects.push(Effect::Clear { resource, node: node_name });
             }
-            (Kind::Operation | Kind::Cancel | Kind::Shutdown, None) => {
+            // a recurring operation ends with the member that carried it out
+            (Kind::Cancel, None) => self.finish(action.id, true),
+            (Kind::Operation | Kind::Shutdown, None) => {
                 steps.problems.push(format!("{} is planned on a node that is not a member", action.key));
                 self.finish(action.id, false);
             }

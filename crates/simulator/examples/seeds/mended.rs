@@ -25,7 +25,7 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
     ("a service started while its guest was still looked for", Remotes, &[22_226, 23_955, 47_750, 59_405]),
     ("two reboots took turns at two power supplies", Remotes, &[51_394, 1_000_002_622]),
     ("a service did not wait for a start or restart of what it needs", Remotes, &[20_091, 30_226]),
-    ("a migration was judged by a wrong clock", Remotes, &[10_539, 1_005_597, 1_000_005_877]),
+    ("a migration was judged by a wrong clock", Remotes, &[10_539, 1_005_597, 2_304_570, 1_000_005_877]),
     ("a connected remote node lost its state in a join round", Remotes, &[10_889]),
     ("a failure that the DC had noted stayed the latest result", Remotes, &[22_168]),
     ("a fencing request waited for one that had ended in another partition", Remotes, &[23_991]),
@@ -40,6 +40,7 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
     ),
     ("who was cut off was believed, with the vote of a host that hung", Remotes, &[1_000_004_384]),
     ("a frozen partition moved a service to a node that counted as down", Remotes, &[2_000_004_345]),
+    ("after a plan that changed nothing, members never heard that all was done", Remotes, &[2_106_023]),
     ("a cleanup hid that a guest was still being stopped", Remotes, &[1_000_007_110]),
     ("a stop did not wait for the probes of a group that needs it", Remotes, &[1_000_003_471, 1_000_003_714]),
     (
