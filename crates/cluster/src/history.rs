@@ -508,38 +508,29 @@ impl History {
         members.filter(move |(_, history)| history.is_active(name))
     }
 
-    /// Forgets a migration that is over: the target has the resource, and the source has stopped it. Once the target lost its
-    /// history, only the two hosts' clocks could tell that (rule 1.14.2), and they may differ.
-    pub fn end_migration(&mut self, source: &AnyNode, resource: &str) {
-        let [to, from] = ["to", "from"].map(|end| format!("{resource}_migrate_{end}_0"));
-        let stopped = self.resource(source, resource).filter(|history| history.has_ended(resource));
-        let Some(sent) = stopped.and_then(|history| history.entries.get(&to)) else { return };
-        let mut received = self.nodes.values().filter_map(|all| all.get(resource)?.entries.get(&from));
-        let is_over =
-            !sent.is_failure() && received.any(|one| one.migration == sent.migration && !one.is_failure());
-        if let Some(history) =
-            self.nodes.get_mut(source).and_then(|all| all.get_mut(resource)).filter(|_| is_over)
-        {
-            history.entries.remove(&to);
-        }
-    }
-
-    /// The resource has just been stopped on `target`: migrations there whose sources have stopped it too are forgotten,
-    /// for the same reason. Returns those sources.
-    pub fn abandon_migrations(&mut self, target: &AnyNode, resource: &str) -> Vec<AnyNode> {
-        let stopped = self.resource(target, resource).filter(|history| history.has_ended(resource));
+    /// The resource has just been stopped on `node`: forgets the migrations that are over by that, and returns their
+    /// sources. Once a target lost its history, only two hosts' clocks could tell so (rule 1.14.2), and they may differ.
+    ///
+    /// A migration is over when its source has stopped the resource, and its target has received or stopped it.
+    pub fn end_migrations(&mut self, node: &AnyNode, resource: &str) -> Vec<AnyNode> {
+        let stopped = self.resource(node, resource).filter(|history| history.has_ended(resource));
         let Some(stop) = stopped.and_then(|history| history.last(resource)) else { return Vec::new() };
-        let (name, slot) = (stop.on_node.clone(), format!("{resource}_migrate_to_0"));
-        let leads_there = |sent: &Arc<Entry>| {
-            !sent.is_failure()
-                && sent.migration.as_ref().is_some_and(|(_, to)| to.eq_ignore_ascii_case(&name))
+        let [to, from] = ["to", "from"].map(|end| format!("{resource}_migrate_{end}_0"));
+        let histories = || self.nodes.iter().filter_map(|(node, all)| Some((node, all.get(resource)?)));
+        let is_over = |source: &AnyNode, sent: &Entry| {
+            let mut received = histories().filter_map(|(_, history)| history.entries.get(&from));
+            sent.migration.as_ref().is_some_and(|(_, target)| target.eq_ignore_ascii_case(&stop.on_node))
+                || (source == node
+                    && received.any(|one| one.migration == sent.migration && !one.is_failure()))
         };
-        let mut sources = Vec::new();
-        for (source, all) in &mut self.nodes {
-            let Some(history) = all.get_mut(resource) else { continue };
-            if history.entries.get(&slot).is_some_and(leads_there) && history.has_ended(resource) {
-                history.entries.remove(&slot);
-                sources.push(source.clone());
+        let ended = histories().filter(|(source, history)| {
+            let sent = history.entries.get(&to).filter(|sent| !sent.is_failure());
+            sent.is_some_and(|sent| history.has_ended(resource) && is_over(source, sent))
+        });
+        let sources: Vec<AnyNode> = ended.map(|(source, _)| source.clone()).collect();
+        for source in &sources {
+            if let Some(history) = self.nodes.get_mut(source).and_then(|all| all.get_mut(resource)) {
+                history.entries.remove(&to);
             }
         }
         sources

@@ -117,15 +117,16 @@ impl Message {
         if protocol != PROTOCOL {
             return Err(MessageError::Protocol { number: protocol, had_quorum });
         }
+        let content = str::from_utf8(content).map_err(|error| malformed(&error.to_string()))?;
         let content = read_content(content).map_err(|error| malformed(&error.to_string()))?;
         let Content { from, view, round, body } = content;
         Ok(Message { protocol, had_quorum, from, view, round, body })
     }
 }
 
-fn read_content(bytes: &[u8]) -> Result<Content<Body>, serde_json::Error> {
-    serde_json::from_slice(bytes).or_else(|error| {
-        let Ok(Content { from, view, round, body }) = serde_json::from_slice::<Content<Kind>>(bytes) else {
+fn read_content(text: &str) -> Result<Content<Body>, serde_json::Error> {
+    serde_json::from_str(text).or_else(|error| {
+        let Ok(Content { from, view, round, body }) = serde_json::from_str::<Content<Kind>>(text) else {
             return Err(error);
         };
         let body = Body::Unknown { kind: body.name().ok_or(error)? };

@@ -14,9 +14,10 @@ pub fn authors(changes: &[Change]) -> Authors {
     let mut authors = Authors::new();
     for change in changes {
         let Some(user) = &change.user else { continue };
+        let author = format!("{user}, {}", clock::short(change.at));
         for it in &change.differences {
             let key = (it.id.clone(), it.setting.clone().unwrap_or_default());
-            authors.insert(key, format!("{user}, {}", clock::short(change.at)));
+            authors.insert(key, author.clone());
         }
     }
     authors

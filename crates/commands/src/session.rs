@@ -220,7 +220,7 @@ impl Session {
 
 /// Whether a warning about a change is worth telling: of a file, programs are told only what is probably mistyped.
 fn is_news(warning: &str, is_live: bool) -> bool {
-    let is_mistyped = || warning.contains("(did you mean ") || warning.contains(" is no value for ");
+    let is_mistyped = || warning.contains("(did you mean ") || cib::verify::names_wrong_value(warning);
     is_live || crate::hint::is_read() || is_mistyped()
 }
 

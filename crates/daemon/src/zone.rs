@@ -1,5 +1,6 @@
 //! The time zone of this host.
 
+use std::cell::Cell;
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
 
@@ -36,9 +37,16 @@ impl Followed {
     }
 }
 
-/// Seconds east of UTC in this host's zone, at a moment in seconds since the epoch.
+/// Seconds east of UTC in this host's zone, at a moment in seconds since the epoch. Every step of the node asks, so the
+/// zone's file is looked at once for each second.
 pub fn offset_at(timestamp: i64) -> i32 {
-    jiff::Timestamp::from_second(timestamp).map_or(0, |at| local().to_offset(at).seconds())
+    thread_local!(static LAST: Cell<Option<(i64, i32)>> = const { Cell::new(None) });
+    if let Some((_, offset)) = LAST.get().filter(|(at, _)| *at == timestamp) {
+        return offset;
+    }
+    let offset = jiff::Timestamp::from_second(timestamp).map_or(0, |at| local().to_offset(at).seconds());
+    LAST.set(Some((timestamp, offset)));
+    offset
 }
 
 #[cfg(test)]

@@ -113,7 +113,7 @@ fn check(given: &Given, out: &mut Output) -> Result<u8, Problem> {
         // the crm shell pipes its configuration in, and shows every line as an error
         let is_asked = given.has("verbose") && !given.has("xml-pipe");
         let is_of_a_value =
-            |text: &str| text.contains(" is no value for ") || text.contains(" has no effect: ");
+            |text: &str| cib::verify::names_wrong_value(text) || cib::verify::names_idle_value(text);
         let is_told = |text: &str| is_read || (is_asked && is_of_a_value(text));
         let typos = typos(&document, clock::now());
         let is_new = |text: &str| !found.iter().any(|finding| finding.text.ends_with(text));

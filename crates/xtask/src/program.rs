@@ -1,7 +1,7 @@
 //! Builds what is tried, measured and packaged: the program, and the runner of the simulator's seeds.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, Stdio};
 use std::sync::OnceLock;
 
 /// Cargo's profile for this run of xtask; `release` unless it is set.
@@ -27,13 +27,18 @@ pub fn seeds(root: &Path) -> Result<PathBuf, String> {
     Ok(build(root, &targets)?.join("examples/seeds"))
 }
 
+/// The cargo that runs xtask, in the workspace.
+pub fn cargo(root: &Path, arguments: &[&str]) -> Command {
+    let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    command.current_dir(root).args(arguments).stdin(Stdio::null());
+    command
+}
+
 /// The folder in which these targets are then.
 fn build(root: &Path, targets: &[&str]) -> Result<PathBuf, String> {
     let profile = PROFILE.get_or_init(|| "release");
-    let status = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
-        .args(["build", "--quiet", "--profile", profile])
+    let status = cargo(root, &["build", "--quiet", "--profile", profile])
         .args(targets)
-        .current_dir(root)
         .status()
         .map_err(|error| error.to_string())?;
     if !status.success() {

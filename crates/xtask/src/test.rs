@@ -5,8 +5,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 use std::time::Instant;
 
+use crate::program::{self, cargo};
 use crate::report::Report;
-use crate::{program, tidy};
+use crate::tidy;
 
 /// The steps, as `--only` names them.
 const STEPS: [&str; 8] = ["tidy", "fmt", "clippy", "unit", "seeds", "demo", "console", "live"];
@@ -111,12 +112,6 @@ fn clippy(root: &Path) -> Command {
 pub fn workspace_root() -> PathBuf {
     let manifest = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
     manifest.ancestors().nth(2).map(Path::to_path_buf).unwrap_or(manifest)
-}
-
-fn cargo(root: &Path, arguments: &[&str]) -> Command {
-    let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    command.current_dir(root).args(arguments).stdin(Stdio::null());
-    command
 }
 
 fn command_step(report: &mut Report, name: &str, mut command: Command) {

@@ -24,6 +24,8 @@ use crate::value::{HealthScores, Score, ScoreText};
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 
+pub use values::{names_idle_value, names_wrong_value};
+
 /// Checks a configuration. `now` decides which rules on cluster options apply. The notices of
 /// [`Cib::from_document`] are not repeated.
 pub fn verify(cib: &Cib, now: DateTime) -> Vec<Notice> {

@@ -8,6 +8,21 @@ use crate::options::{
 };
 use crate::value::{parse_boolean, parse_interval, parse_with_unit, readable_duration};
 
+const NO_VALUE: &str = "is no value for";
+const NO_EFFECT: &str = "has no effect:";
+
+/// Whether a notice says that a value is none. Over the API notices travel as text alone.
+#[must_use]
+pub fn names_wrong_value(notice: &str) -> bool {
+    notice.contains(NO_VALUE)
+}
+
+/// Whether a notice says that a value is valid but does nothing.
+#[must_use]
+pub fn names_idle_value(notice: &str) -> bool {
+    notice.contains(NO_EFFECT)
+}
+
 impl<'c> Check<'c> {
     /// Values of all that can be set by name.
     pub(super) fn all_values(&mut self) {
@@ -38,7 +53,7 @@ impl<'c> Check<'c> {
         for pair in all_pairs(blocks).filter(|pair| &*pair.name == "resource-stickiness") {
             if Score::parse(&pair.value).is_some_and(|score| score < Score::ZERO) {
                 let text = format!(
-                    "resource-stickiness={} has no effect: only a positive value keeps a resource where it is, and none \
+                    "resource-stickiness={} {NO_EFFECT} only a positive value keeps a resource where it is, and none \
                      drives it away",
                     pair.value
                 );
@@ -91,10 +106,8 @@ impl<'c> Check<'c> {
     /// Node attributes that the cluster reads as on or off; other values count as off.
     fn node_switch(&mut self, pair: &Pair) {
         if matches!(&*pair.name, "standby" | "maintenance") && parse_boolean(&pair.value).is_none() {
-            let text = format!(
-                "'{}' is no value for the node attribute '{}': use true or false",
-                pair.value, pair.name
-            );
+            let text =
+                format!("'{}' {NO_VALUE} the node attribute '{}': use true or false", pair.value, pair.name);
             self.report_pair(Severity::Note, pair, text);
         }
     }
@@ -129,7 +142,7 @@ fn problem(info: &OptionInfo, name: &str, value: &str, what: &str) -> Option<Str
         Meant::Unclear(expected) => expected,
     };
     let read_as = read_as(info, value);
-    Some(format!("'{value}' is no value for the {what} '{name}'{read_as}: use {use_instead}"))
+    Some(format!("'{value}' {NO_VALUE} the {what} '{name}'{read_as}: use {use_instead}"))
 }
 
 /// What a time is taken for: nothing else shows that it is not what was meant.

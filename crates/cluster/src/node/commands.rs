@@ -527,8 +527,7 @@ impl Node {
         }
         history.record(&result.resource, &result.entry);
         if result.entry.operation == "stop" {
-            self.history.end_migration(&result.node, &result.resource);
-            for source in self.history.abandon_migrations(&result.node, &result.resource) {
+            for source in self.history.end_migrations(&result.node, &result.resource) {
                 self.show_history(&source, &result.resource);
             }
         }

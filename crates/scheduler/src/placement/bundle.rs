@@ -59,7 +59,7 @@ fn place_replica(model: &mut Model, replica: &Replica, preferred: Option<NodeId>
     }
     let (Some(child), Some(node)) = (replica.child, replica.node) else { return };
     let cause = Cause::PartOf(replica.container);
-    tables::ban_entries_unless(model, child, cause, |_, at| at == node);
+    tables::ban_entries(model, child, cause, |entry, _| entry.node != node);
     if criteria::threshold_reached(model, child, node).is_none() {
         tables::set_score(model, child, node, Score::INFINITY, cause);
     }

@@ -141,7 +141,7 @@ fn apply_exclusive_discovery(model: &mut Model, resource: ResourceId) {
         apply_exclusive_discovery(model, child);
     }
     let cause = Cause::ExclusiveDiscovery(resource);
-    tables::ban_entries(model, resource, cause, |entry| entry.discovery != Discovery::Exclusive);
+    tables::ban_entries(model, resource, cause, |entry, _| entry.discovery != Discovery::Exclusive);
 }
 
 /// The failures that count, those of what the resource launches included (rule 2.10.4).

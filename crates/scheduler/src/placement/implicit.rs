@@ -84,7 +84,7 @@ pub fn join_launcher(model: &mut Model, primitive: ResourceId) {
     match launch(model, primitive) {
         Launch::None => {}
         Launch::Inside(guest) => {
-            tables::ban_entries_unless(model, primitive, Cause::Launcher(primitive), |_, node| node == guest);
+            tables::ban_entries(model, primitive, Cause::Launcher(primitive), |entry, _| entry.node != guest);
         }
         Launch::Beside(launcher) => {
             let nested = model.resources[primitive].allow_remote_nesting;
@@ -107,7 +107,7 @@ pub fn keep_connections_off_remote_nodes(model: &mut Model, primitive: ResourceI
 
 /// Nodes without a connection are left alone: nothing can run there anyway.
 fn keep_off_remote_nodes(model: &mut Model, resource: ResourceId, cause: Cause) {
-    tables::ban_entries_unless(model, resource, cause, |model, node| model.nodes[node].connection.is_none());
+    tables::ban_entries(model, resource, cause, |_, node| node.connection.is_some());
 }
 
 /// Rule 2.11.7: instances of an ordered clone by their numbers.

@@ -1,6 +1,6 @@
 //! Changes of node tables, each with its cause, and what entries mean.
 
-use crate::model::{Cause, Change, Model, Name, NodeEntry, NodeId, NodeTable, ResourceId};
+use crate::model::{Cause, Change, Model, Name, Node, NodeEntry, NodeId, NodeTable, ResourceId};
 use crate::state;
 use cib::value::Score;
 
@@ -61,11 +61,11 @@ pub fn ban_entries(
     model: &mut Model,
     resource: ResourceId,
     cause: Cause,
-    is_banned: impl Fn(&NodeEntry) -> bool,
+    is_banned: impl Fn(&NodeEntry, &Node) -> bool,
 ) {
     let mut has_changed = false;
     for entry in model.resources[resource].allowed.iter_mut() {
-        if is_banned(entry) && entry.score != Score::MINUS_INFINITY {
+        if entry.score != Score::MINUS_INFINITY && is_banned(entry, &model.nodes[entry.node]) {
             entry.score = Score::MINUS_INFINITY;
             has_changed = true;
             model.reasons.score(resource, entry.node, Change::Set(entry.score), cause);
@@ -73,21 +73,6 @@ pub fn ban_entries(
     }
     if has_changed {
         model.placement.table_changed(resource);
-    }
-}
-
-/// Bans the resource from every entry of its own table for which `keep` says no.
-pub fn ban_entries_unless(
-    model: &mut Model,
-    resource: ResourceId,
-    cause: Cause,
-    mut keep: impl FnMut(&Model, NodeId) -> bool,
-) {
-    let nodes: Vec<NodeId> = model.resources[resource].allowed.iter().map(|entry| entry.node).collect();
-    for node in nodes {
-        if !keep(model, node) {
-            set_score(model, resource, node, Score::MINUS_INFINITY, cause);
-        }
     }
 }
 

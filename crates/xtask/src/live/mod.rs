@@ -131,13 +131,9 @@ pub fn ready(more: &[&'static str]) -> Result<(), Unready> {
 
 /// The engines' common suite once more, with the Corosync part, which needs hosts.
 fn engines(root: &Path, report: &mut Report) {
-    let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
-    let status = Command::new(cargo)
-        // of the workspace, as the unit tests are: a package alone has other features and is built anew
-        .args(["test", "--quiet", "--workspace", "--test", "engines", "--", "--test-threads", "2"])
-        .current_dir(root)
-        .env("SYSTOLE_LIVE", "1")
-        .status();
+    // of the workspace, as the unit tests are: a package alone has other features and is built anew
+    let arguments = ["test", "--quiet", "--workspace", "--test", "engines", "--", "--test-threads", "2"];
+    let status = crate::program::cargo(root, &arguments).env("SYSTOLE_LIVE", "1").status();
     match status {
         Ok(status) if status.success() => report.pass(1),
         Ok(status) => report.fail(format!("engines on live hosts: {status}"), 1),

@@ -230,7 +230,7 @@ fn without_partner(model: &mut Model, dependent: ResourceId, score: Score) -> Sc
 
 /// Bans the dependent from every node but these.
 fn confine(model: &mut Model, dependent: ResourceId, nodes: &[NodeId], id: ColocationId) {
-    tables::ban_entries_unless(model, dependent, Cause::Colocation(id), |_, node| nodes.contains(&node));
+    tables::ban_entries(model, dependent, Cause::Colocation(id), |entry, _| !nodes.contains(&entry.node));
 }
 
 /// Rule 2.17.6 a: a dependent that is being placed, with the instances in the primary role.

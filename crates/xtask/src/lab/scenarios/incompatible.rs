@@ -198,10 +198,9 @@ pub fn bad_peer(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
 
 /// The program that is a bad peer. The unit tests have built it already.
 fn peer() -> io::Result<PathBuf> {
-    let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let root = crate::test::workspace_root();
     let arguments = ["build", "--quiet", "--workspace", "--example", "peer"];
-    let status = Command::new(cargo).args(arguments).current_dir(&root).status()?;
+    let status = crate::program::cargo(&root, &arguments).status()?;
     if !status.success() {
         return Err(io::Error::other(format!("cargo build: {status}")));
     }
