@@ -51,7 +51,8 @@ fn discovered_only_on(model: &Model<'_>, top: ResourceId) -> Option<Vec<NodeId>>
     })
 }
 
-/// What may run in a guest starts nowhere while a probe may still find the guest (rule 3.8.7).
+/// What may run in a guest starts nowhere while a probe may still find the guest, nor before the stop of a guest into
+/// which no probe can look (rule 3.8.7).
 fn await_guest(model: &mut Model<'_>, node: NodeId) {
     let Some((guest, connection)) = state::launcher_of_node(model, node).zip(model.nodes[node].connection)
     else {
@@ -61,18 +62,37 @@ fn await_guest(model: &mut Model<'_>, node: NodeId) {
         return;
     }
     let (properties, cause) = (Properties::PLAIN | Properties::GUEST_ALLOWED, Cause::Launcher(guest));
-    let Some(unknown) = [guest, connection].into_iter().find(|one| may_be_found(model, *one)) else { return };
-    if unknown == guest {
+    let unknown = [guest, connection].into_iter().find(|one| may_be_found(model, *one));
+    let leaves_unseen = !model.nodes[node].online
+        && model.resources[guest].current_role > Role::Stopped
+        && guest_will_stop(model, guest, node);
+    if unknown.is_none() && !leaves_unseen {
+        return;
+    }
+    if unknown == Some(guest) {
         order(model, Side::task(guest, Task::Monitor), Side::task(connection, Task::Stop), properties, cause);
     }
     for top in model.top.clone() {
-        if top != model.top_of(guest)
-            && !cannot_be_behind_a_connection(model, top, node)
-            && may_be_discovered(model, top, node)
+        if top == model.top_of(guest)
+            || cannot_be_behind_a_connection(model, top, node)
+            || !may_be_discovered(model, top, node)
         {
-            order(model, Side::task(unknown, Task::Monitor), Side::task(top, Task::Start), properties, cause);
+            continue;
+        }
+        let start = || Side::task(top, Task::Start);
+        if let Some(unknown) = unknown {
+            order(model, Side::task(unknown, Task::Monitor), start(), properties, cause);
+        }
+        if leaves_unseen && !is_wholly_probed(model, top, node) {
+            order(model, Side::task(guest, Task::Stop), start(), Properties::PLAIN, cause);
         }
     }
+}
+
+fn is_wholly_probed(model: &Model<'_>, resource: ResourceId, node: NodeId) -> bool {
+    let children = &model.resources[resource].children;
+    state::is_probed(model, resource, node)
+        || (!children.is_empty() && children.iter().all(|child| is_wholly_probed(model, *child, node)))
 }
 
 /// Whether the resource counts as stopped only because some cluster node has not looked yet.

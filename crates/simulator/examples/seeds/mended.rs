@@ -48,4 +48,6 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
         Remotes,
         &[1_000_002_638, 1_000_003_027, 1_000_004_520, 2_000_001_335],
     ),
+    ("a service started before the stop of a guest that did not answer", Remotes, &[4_001_378]),
+    ("a fencing request reached all but its owner, and never ended", Remotes, &[4_203_070]),
 ];

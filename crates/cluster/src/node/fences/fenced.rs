@@ -61,6 +61,24 @@ impl Fencing {
         self.owned.drop_given_up(&self.history)
     }
 
+    /// Results for the operations that are this run's to manage, but of which it has only learned from others: the
+    /// announcement reached them and not this node. Nobody else would ever end them. `at`: epoch milliseconds.
+    fn end_missed(&self, run: &str, at: i64) -> Vec<FenceRecord> {
+        let is_missed = |record: &&FenceRecord| {
+            record.owner == run
+                && matches!(record.state, FenceState::Querying | FenceState::Executing)
+                && !self.owned.contains(&record.id)
+        };
+        let failed = |record: &FenceRecord| FenceRecord {
+            state: FenceState::Failed,
+            status: ExecutionStatus::Cancelled.number(),
+            reason: "the node that was to manage it was cut off when it was asked for".to_owned(),
+            at,
+            ..record.clone()
+        };
+        self.history.records().iter().filter(is_missed).map(failed).collect()
+    }
+
     /// Plans of before are void: only clients go on waiting.
     fn forget_plans(&mut self) {
         self.waiting.retain(|_, waiting| {
@@ -160,6 +178,12 @@ impl Node {
         }
         for record in self.fencing.history.ended_with_followers() {
             self.end_merged(&record, out);
+        }
+        for record in self.fencing.end_missed(&self.config.incarnation, self.now.epoch_ms) {
+            let is_its_result = |body: &Body| matches!(body, Body::FenceDone(done) if done.id == record.id);
+            if !self.outgoing.undelivered().any(is_its_result) {
+                self.send(Body::FenceDone(record), out);
+            }
         }
         self.fencing.forget_plans();
     }

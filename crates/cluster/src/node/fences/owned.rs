@@ -189,6 +189,10 @@ impl Owned {
         given_up
     }
 
+    pub fn contains(&self, id: &str) -> bool {
+        self.operations.contains_key(id)
+    }
+
     pub fn next_deadline(&self) -> Option<u64> {
         self.operations.values().map(FenceOperation::next_deadline).min()
     }
