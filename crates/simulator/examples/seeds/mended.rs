@@ -50,4 +50,5 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
     ),
     ("a service started before the stop of a guest that did not answer", Remotes, &[4_001_378]),
     ("a fencing request reached all but its owner, and never ended", Remotes, &[4_203_070]),
+    ("no plan followed the end of a wish to leave that only the CIB remembered", Remotes, &[4_205_159]),
 ];

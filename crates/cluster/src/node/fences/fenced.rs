@@ -229,7 +229,7 @@ impl Node {
             state.attribute("crmd", 0).attribute("join", "down").attribute("expected", "down");
         }
         // its wish to leave goes too, so the plan that fenced it cannot have connected to it again
-        if self.replica.is_remote(&id) && !self.attributes.table().names("", Some(&name)).is_empty() {
+        if self.replica.is_remote(&id) && self.replica.has(&format!("{path}/transient_attributes/*/nvpair")) {
             self.trigger(&format!("the attributes of {name} are gone"), None);
         }
         self.attributes.forget_node(&name);
