@@ -571,12 +571,25 @@ impl Runner {
     /// nothing: held back, it would be done again after its result.
     fn has_to_wait(&self, action: &Action, node: &str) -> bool {
         match action.work() {
-            Kind::Operation => !self.is_adopted(action) && self.is_blocked(action),
+            Kind::Operation => {
+                !self.is_adopted(action) && (self.is_blocked(action) || self.awaits_change_of_role(action))
+            }
             Kind::Forget => self.is_blocked(action),
             // an aborted plan may not know yet what a probe has just found there
             Kind::Shutdown => {
                 self.walker.abort_priority() > 0 || self.has_work_on(node) || self.has_unwanted_work(action)
             }
+            _ => false,
+        }
+    }
+
+    /// Whether the action may rely on a promotion or demotion that the plan takes for done and that is still under way.
+    /// The plan has no such action, so it does not say what is ordered after it.
+    fn awaits_change_of_role(&self, action: &Action) -> bool {
+        let is_under_way = |end: &str| self.planned_around.iter().any(|key| key.key.ends_with(end));
+        match &*action.operation {
+            "start" | "promote" => is_under_way("_promote_0") || is_under_way("_demote_0"),
+            "stop" | "demote" => is_under_way("_demote_0"),
             _ => false,
         }
     }

@@ -71,6 +71,10 @@ impl Demands {
                 demands.stop = true;
                 demands.may_migrate = false;
                 let it = &mut model.resources[resource];
+                if model.plan_options.is_executed && it.is_remote_connection {
+                    // the target never connected, so the source still speaks to the node (rule 3.43.8)
+                    it.active_on.sort_by_key(|node| Some(*node) != source);
+                }
                 it.partial_migration_source = None;
                 it.partial_migration_target = None;
             }

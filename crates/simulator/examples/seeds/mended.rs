@@ -51,4 +51,10 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
     ("a service started before the stop of a guest that did not answer", Remotes, &[4_001_378]),
     ("a fencing request reached all but its owner, and never ended", Remotes, &[4_203_070]),
     ("no plan followed the end of a wish to leave that only the CIB remembered", Remotes, &[4_205_159]),
+    (
+        "a stop was sent to the target of a connection's move that was given up",
+        Remotes,
+        &[4_208_271, 4_208_766],
+    ),
+    ("an address started while the promotion that it needs was planned around", Remotes, &[4_208_728]),
 ];
