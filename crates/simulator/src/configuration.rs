@@ -35,6 +35,18 @@ pub struct Configuration {
     /// Without quorum what runs goes on, and is moved.
     pub freezes: bool,
     pub remotes: Vec<RemoteNode>,
+    /// What an administrator may have second thoughts about.
+    pub tops: Vec<Top>,
+}
+
+/// A resource that is in no other.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Top {
+    /// The name of its element.
+    pub tag: &'static str,
+    pub id: &'static str,
+    /// The first primitive in it.
+    pub first: &'static str,
 }
 
 /// A node that is no member.
@@ -70,6 +82,9 @@ impl Configuration {
         }
         if edition >= Edition::Remotes && random.chance(35) {
             parts.remotes(random);
+        }
+        if edition >= Edition::Wishes && random.chance(60) {
+            parts.machine(random);
         }
         parts.finish()
     }
@@ -224,7 +239,14 @@ impl Parts {
         )
     }
 
-    fn group(&mut self, id: &str, members: &[&'static str]) {
+    /// A primitive by itself, which is active once.
+    fn service(&mut self, id: &'static str, more: &str) {
+        self.resources += &Parts::primitive(id, "Dummy", more);
+        self.made.tops.push(Top { tag: "primitive", id, first: id });
+    }
+
+    fn group(&mut self, id: &'static str, members: &[&'static str]) {
+        self.made.tops.push(Top { tag: "group", id, first: members[0] });
         let primitives: String = members.iter().map(|id| Parts::primitive(id, "Dummy", "")).collect();
         let _ = write!(self.resources, "<group id='{id}'>{primitives}</group>");
         self.made.together.push(members.to_vec());
@@ -280,10 +302,11 @@ impl Parts {
         let primitive = Parts::primitive("db", "Stateful", "")
             .replace("</operations>", &format!("{monitor}</operations>"));
         self.clone_of("dbs", &[("promotable", "true"), ("notify", notify)], &primitive);
+        self.made.tops.push(Top { tag: "clone", id: "dbs", first: "db" });
         self.made.everywhere.push("db");
         self.made.promotable.push("db");
         if random.chance(50) {
-            let _ = write!(self.resources, "{}", Parts::primitive("db-address", "Dummy", ""));
+            self.service("db-address", "");
             self.made.together.push(vec!["db-address"]);
             self.after("dbs", "db-address", "Promoted");
             self.made.orders.push(Order { first: "db", then: "db-address", promoted: true, together: true });
@@ -294,6 +317,7 @@ impl Parts {
     fn storage(&mut self, random: &mut Random) {
         let interleave = if random.chance(50) { "true" } else { "false" };
         self.clone_of("disks", &[("interleave", interleave)], &Parts::primitive("disk", "Dummy", ""));
+        self.made.tops.push(Top { tag: "clone", id: "disks", first: "disk" });
         self.made.everywhere.push("disk");
         self.after("disks", "site", "");
         self.order("disk", "VIP", true);
@@ -301,12 +325,8 @@ impl Parts {
 
     /// Two services that belong together without a group.
     fn application(&mut self, random: &mut Random) {
-        let _ = write!(
-            self.resources,
-            "{}{}",
-            Parts::primitive("queue", "Dummy", ""),
-            Parts::primitive("worker", "Dummy", "")
-        );
+        self.service("queue", "");
+        self.service("worker", "");
         self.made.together.push(vec!["queue", "worker"]);
         self.after("queue", "worker", "");
         self.order("queue", "worker", true);
@@ -335,13 +355,25 @@ impl Parts {
         let meta = "<meta_attributes id='single-meta'>\
                     <nvpair id='single-threshold' name='migration-threshold' value='2'/>\
                     <nvpair id='single-timeout' name='failure-timeout' value='60s'/></meta_attributes>";
-        let _ = write!(self.resources, "{}", Parts::primitive("single", "Dummy", meta));
+        self.service("single", meta);
         self.made.together.push(vec!["single"]);
+    }
+
+    /// A service that migrates, perhaps on the storage.
+    fn machine(&mut self, random: &mut Random) {
+        let meta = "<meta_attributes id='machine-meta'>\
+                    <nvpair id='machine-migrate' name='allow-migrate' value='true'/></meta_attributes>";
+        self.service("machine", meta);
+        self.made.together.push(vec!["machine"]);
+        if self.made.everywhere.contains(&"disk") && random.chance(60) {
+            self.after("disks", "machine", "");
+            self.order("disk", "machine", true);
+        }
     }
 
     /// A service that runs while the site has its ticket.
     fn ticketed(&mut self) {
-        let _ = write!(self.resources, "{}", Parts::primitive(TICKETED, "Dummy", ""));
+        self.service(TICKETED, "");
         let _ = write!(
             self.constraints,
             "<rsc_ticket id='{TICKETED}-{TICKET}' rsc='{TICKETED}' ticket='{TICKET}' loss-policy='stop'/>"
@@ -364,7 +396,7 @@ impl Parts {
 
     fn remote(&mut self, node: RemoteNode, service: &'static str) {
         let name = node.name;
-        self.resources += &Parts::primitive(service, "Dummy", "");
+        self.service(service, "");
         let _ = write!(
             self.constraints,
             "<rsc_location id='{service}-there' rsc='{service}' node='{name}' score='500'/>\

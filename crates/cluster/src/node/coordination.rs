@@ -515,7 +515,7 @@ impl Node {
         }
         // a result that the plan expects changes nothing (rule 4.33.3); what is no longer configured has a history again
         let expected = match resolution {
-            Resolution::Awaited => !failed,
+            Resolution::Awaited => !failed && !self.runner().is_some_and(|it| it.has_resumed(result)),
             Resolution::PlannedAround => {
                 !failed && self.replica.is_configured(&result.resource) && !is_connection(&result.agent)
             }

@@ -16,7 +16,7 @@ use crate::history::InFlightKey;
 use crate::join::FEATURE_SET;
 use crate::load::{self, Load};
 use crate::membership::{AnyNode, NodeId};
-use crate::message::{Forget, PlanNotice, Task, Work};
+use crate::message::{Forget, PlanNotice, ResultMessage, Task, Work};
 use crate::operation::AgentName;
 use crate::planner::{Planned, executor_key, in_flight_key};
 use crate::remote::host::is_connection;
@@ -192,6 +192,16 @@ impl Runner {
             return Resolution::PlannedAround;
         }
         Resolution::Unknown
+    }
+
+    /// Whether the result ends a migration that an earlier plan began. This one has no stop on the target, though it may
+    /// restart what the resource needs there.
+    pub fn has_resumed(&self, result: &ResultMessage) -> bool {
+        let begins = |action: &Action| {
+            &*action.operation == "migrate_to"
+                && action.primitive.as_ref().is_some_and(|it| *it.id == *result.resource)
+        };
+        result.entry.operation == "migrate_from" && !self.walker.graph().actions().any(begins)
     }
 
     /// The longest delay of what is under way of the same resource on the same node, in milliseconds.
@@ -583,15 +593,15 @@ impl Runner {
         }
     }
 
-    /// Whether the action may rely on a promotion or demotion that the plan takes for done and that is still under way.
-    /// The plan has no such action, so it does not say what is ordered after it.
+    /// Whether the action may rely on a change of role that the plan takes for done and that is still under way. The plan
+    /// has no action for it, so it does not say what is ordered after it.
     fn awaits_change_of_role(&self, action: &Action) -> bool {
-        let is_under_way = |end: &str| self.planned_around.iter().any(|key| key.key.ends_with(end));
-        match &*action.operation {
-            "start" | "promote" => is_under_way("_promote_0") || is_under_way("_demote_0"),
-            "stop" | "demote" => is_under_way("_demote_0"),
-            _ => false,
-        }
+        let awaited: &[&str] = match &*action.operation {
+            "start" | "promote" | "migrate_to" => &["_promote_0", "_demote_0", "_stop_0"],
+            "stop" | "demote" => &["_demote_0", "_stop_0"],
+            _ => &[],
+        };
+        self.planned_around.iter().any(|key| awaited.iter().any(|end| key.key.ends_with(end)))
     }
 
     /// Whether an operation that the plan does not want is under way on the action's node. A node that left meanwhile would

@@ -256,16 +256,25 @@ impl Host {
     }
 
     fn stop(&mut self, id: OperationId, out: &mut Vec<Effect>) {
+        self.end(out);
+        out.push(Effect::Done(success(id)));
+    }
+
+    fn end(&mut self, out: &mut Vec<Effect>) {
         let handed_over = self.announced;
         let running = self.close(out).map(Connection::into_running).unwrap_or_default();
         (self.order, self.lost, self.announced, self.taken) = (None, None, false, false);
         out.push(Effect::Down { handed_over, running });
-        out.push(Effect::Done(success(id)));
     }
 
     fn check(&mut self, operation: AgentRun, now: u64, out: &mut Vec<Effect>) {
         let id = operation.id;
         let result = match &self.lost {
+            // the history that would have had it stopped is gone, and the remote host obeys only the successor
+            _ if self.taken && operation.interval == 0 => {
+                self.end(out);
+                OperationResult::plain(id, ExecutionStatus::Done, 7, "")
+            }
             _ if self.is_up() && operation.interval > 0 => {
                 let timeout = operation.timeout;
                 self.order = Some(Ordered { operation, until: now.saturating_add(timeout) });

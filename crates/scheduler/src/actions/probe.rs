@@ -319,6 +319,19 @@ fn create(model: &mut Model<'_>, resource: ResourceId, node: NodeId) {
         model.actions[probe].set_meta("op_target_rc", expected);
     }
     order_start_after(model, resource, probe, cause);
+    if model.plan_options.is_executed && !awaits_connection(model, node) {
+        // also where no instance is to start, one may be found promoted (rule 3.8.7)
+        let top = model.top_of(resource);
+        if model.resources[top].promotable || model.resources[top].is_bundle() {
+            order(model, Side::Action(probe), Side::task(top, Task::Promote), Properties::PLAIN, cause);
+        }
+    }
+}
+
+/// Whether the node's connection has yet to start, which may itself be ordered after anything but what is in its bundle.
+fn awaits_connection(model: &Model<'_>, node: NodeId) -> bool {
+    let connection = model.nodes[node].connection.filter(|it| model.bundle_of(*it).is_none());
+    connection.is_some_and(|it| model.resources[it].current_role != Role::Started)
 }
 
 fn order_start_after(

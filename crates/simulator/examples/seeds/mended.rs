@@ -1,6 +1,6 @@
 //! Seeds that have broken something once, by what went wrong. A seed keeps its faults within its edition.
 
-use simulator::faults::Edition::{self, Clusters, Demo, Hosts, Remotes};
+use simulator::faults::Edition::{self, Clusters, Demo, Hosts, Remotes, Wishes};
 
 pub const MENDED: &[(&str, Edition, &[u64])] = &[
     ("a late fencing of an unknown run counted for the next one", Demo, &[707_642, 3_007_228, 3_007_987]),
@@ -57,4 +57,11 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
         &[4_208_271, 4_208_766],
     ),
     ("an address started while the promotion that it needs was planned around", Remotes, &[4_208_728]),
+    ("a connection that was taken over passed for a working one", Remotes, &[4_213_818]),
+    (
+        "a promotion did not wait for the probe of a node where no instance was to start",
+        Wishes,
+        &[5_100_501, 5_101_859],
+    ),
+    ("storage was restarted beneath a machine whose migration was under way", Wishes, &[5_001_105]),
 ];

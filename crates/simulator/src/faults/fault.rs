@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use cluster::NodeId;
 
 use super::remote::RemoteFault;
+use super::wish::Wish;
 use crate::bus::Loss;
 use crate::demo;
 use crate::world::{Damage, Quirk};
@@ -22,6 +23,8 @@ pub enum Edition {
     Hosts,
     /// Remote and guest nodes, agents and devices that lie, rolling upgrades.
     Remotes,
+    /// Slow agents, services that migrate, and wishes that change while they are carried out.
+    Wishes,
 }
 
 impl Edition {
@@ -31,7 +34,7 @@ impl Edition {
             Edition::Demo => 18,
             Edition::Clusters => 31,
             Edition::Hosts => 49,
-            Edition::Remotes => 64,
+            Edition::Remotes | Edition::Wishes => 64,
         }
     }
 }
@@ -120,6 +123,7 @@ pub enum Fault {
     /// A node attribute is counted up so many times in a row.
     Count(u64),
     Remote(&'static str, RemoteFault),
+    Wish(Wish),
 }
 
 impl Fault {

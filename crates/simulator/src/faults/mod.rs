@@ -5,11 +5,13 @@ mod peace;
 mod plan;
 mod remote;
 mod strike;
+mod wish;
 
 pub use fault::{Edition, Fault};
 pub(crate) use plan::shrink;
 pub use plan::{Plan, Step, Surroundings};
 pub use remote::RemoteFault;
+pub use wish::Wish;
 
 use crate::configuration::Configuration;
 use crate::demo;

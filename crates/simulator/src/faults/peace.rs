@@ -75,6 +75,12 @@ pub fn lift_wishes(world: &mut World, names: &[String]) {
     if mentions("value=\"Stopped\"") {
         target_role(world, first, "Started");
     }
+    if mentions("id=\"wish-") {
+        super::wish::lift(world, first);
+        // what failed while it was not managed has its consequences now
+        world.run(1000);
+        keep_up(world, names);
+    }
     if mentions("<rsc_ticket ") && !mentions("granted=\"true\"") {
         grant(world, first, true);
     }

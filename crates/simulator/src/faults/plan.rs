@@ -4,6 +4,7 @@ use std::fmt;
 
 use super::fault::{Edition, Fault};
 use super::remote::RemoteFault;
+use super::wish::Wish;
 use crate::configuration::Configuration;
 use crate::sabotage::Sabotage;
 use random::Random;
@@ -53,10 +54,12 @@ impl fmt::Display for Step {
 }
 
 impl Plan {
-    /// Any cluster of two to seven hosts, with any of the configurations and all kinds of faults.
+    /// Any cluster of two to seven hosts, with any of the configurations and all kinds of faults. Odd seeds have
+    /// more changes of mind than faults.
     #[must_use]
     pub fn draw(seed: u64) -> Plan {
-        Plan { is_replayed: seed % 128 == 32, ..Plan::of_edition(Edition::Remotes, seed) }
+        let edition = if seed.is_multiple_of(2) { Edition::Remotes } else { Edition::Wishes };
+        Plan { is_replayed: matches!(seed % 256, 32 | 161), ..Plan::of_edition(edition, seed) }
     }
 
     /// What a seed means in an edition.
@@ -101,11 +104,17 @@ impl Plan {
     fn with_faults(mut self, seed: u64, faults: u32, pause: u64, edition: Edition) -> Plan {
         let random = &mut Random::new(seed ^ 0x5eed);
         self.surroundings = Surroundings::draw(random);
+        if edition == Edition::Wishes {
+            self.surroundings.longest_agent *= 3;
+        }
         self.starts = (0..self.hosts).map(|_| random.between(0, 500)).collect();
         let names: Vec<String> = (1..=self.hosts).map(|id| format!("node{id}")).collect();
         let step = |_| Step {
             host: random.pick(&names).cloned().unwrap_or_default(),
             fault: match random.pick(&self.configuration.remotes) {
+                _ if edition == Edition::Wishes && random.chance(70) => {
+                    Fault::Wish(Wish::draw(&self.configuration, random))
+                }
                 Some(remote) if random.chance(30) => Fault::Remote(remote.name, RemoteFault::draw(random)),
                 _ => Fault::draw(edition, &names, random),
             },

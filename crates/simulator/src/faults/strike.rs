@@ -220,6 +220,7 @@ fn ask(fault: &Fault, world: &mut World, name: &str) -> bool {
         }
         Fault::Count(times) => (0..*times).for_each(|_| world.count_attribute(name)),
         Fault::MoveDone => end_move(world, name),
+        Fault::Wish(wish) => wish.strike(world, name),
         Fault::Ticket(granted) => grant(world, name, *granted),
         _ => return false,
     }

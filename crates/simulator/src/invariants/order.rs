@@ -62,7 +62,7 @@ pub fn learn(world: &mut World, event: &Event) {
             let id = world.id(node);
             let Some(host) = world.hosts.get_mut(&id) else { return };
             match action.as_str() {
-                "start" | "monitor" => host.known_active.insert(resource.clone()),
+                "start" | "monitor" | "migrate_from" => host.known_active.insert(resource.clone()),
                 "stop" => host.known_active.remove(resource),
                 _ => false,
             };

@@ -7,8 +7,8 @@ use cluster::{
     OperationResult,
 };
 
-use super::World;
 use super::quirk::{FOR_EVER, Quirk};
+use super::{Host, World};
 use crate::invariants;
 
 /// An agent that runs.
@@ -24,6 +24,8 @@ pub(super) struct Process {
     pub timeout_at: u64,
     pub code: i32,
     pub fence: Option<FenceRun>,
+    /// Of a migration.
+    pub target: Option<String>,
     pub began: u64,
 }
 
@@ -100,7 +102,7 @@ impl World {
         let duration = self.duration(id, &operation.resource, &operation.action);
         let name = self.hosts.get(&id).map_or("", |host| &host.name);
         let fixed = self.agents.fixed_code(&operation.resource, &operation.action, name);
-        let may_fail = matches!(operation.action.as_str(), "start" | "stop");
+        let may_fail = matches!(operation.action.as_str(), "start" | "stop" | "migrate_to" | "migrate_from");
         let fails = may_fail && self.agents.fails > 0 && self.random.chance(self.agents.fails);
         let fails = fails || operation.action == "stop" && self.agents.quirk(id) == Quirk::StopsFail;
         let code = fixed.unwrap_or(i32::from(fails));
@@ -126,6 +128,7 @@ impl World {
             timeout_at,
             code,
             fence: None,
+            target: operation.parameters.get("CRM_meta_migrate_target").cloned(),
             began: time,
         });
     }
@@ -148,6 +151,7 @@ impl World {
             timeout_at,
             code: fixed.unwrap_or(i32::from(fails)),
             fence: Some(run),
+            target: None,
             began: time,
         });
     }
@@ -184,11 +188,26 @@ impl World {
             }
             "promote" if completes && code == 0 && is_active => host.promoted.push(process.resource.clone()),
             "demote" if completes && code == 0 => host.promoted.retain(|one| *one != process.resource),
+            "migrate_to" if completes && code == 0 => code = i32::from(!self.migrate(id, &process)),
+            "migrate_from" if !is_active => code = 1,
             "monitor" if code == 0 && !is_active => code = 7,
             "monitor" if code == 0 && host.promoted.contains(&process.resource) => code = 8,
             _ => {}
         }
         self.report(id, &process, code, String::new());
+    }
+
+    /// The service goes over to the target, if it runs and that has had power all the time.
+    fn migrate(&mut self, source: NodeId, process: &Process) -> bool {
+        let resource = &process.resource;
+        let runs = self.hosts.get(&source).is_some_and(|host| host.active.contains(resource));
+        let target = self.hosts.values_mut().find(|host| Some(&host.name) == process.target.as_ref());
+        let stands = |host: &&mut Host| host.powered && host.off_at.is_none_or(|at| at < process.began);
+        let Some(target) = target.filter(|host| runs && stands(host)) else { return false };
+        target.ended_by_itself.remove(resource);
+        target.active.push(resource.clone());
+        self.hosts.get_mut(&source).into_iter().for_each(|host| host.active.retain(|one| one != resource));
+        true
     }
 
     pub(super) fn end_fence_agent(&mut self, id: NodeId, process: &Process, run: &FenceRun) {
