@@ -508,34 +508,6 @@ impl History {
         members.filter(move |(_, history)| history.is_active(name))
     }
 
-    /// The resource has just been stopped on `node`: forgets the migrations that are over by that, and returns their
-    /// sources. Once a target lost its history, only two hosts' clocks could tell so (rule 1.14.2), and they may differ.
-    ///
-    /// A migration is over when its source has stopped the resource, and its target has received or stopped it.
-    pub fn end_migrations(&mut self, node: &AnyNode, resource: &str) -> Vec<AnyNode> {
-        let stopped = self.resource(node, resource).filter(|history| history.has_ended(resource));
-        let Some(stop) = stopped.and_then(|history| history.last(resource)) else { return Vec::new() };
-        let [to, from] = ["to", "from"].map(|end| format!("{resource}_migrate_{end}_0"));
-        let histories = || self.nodes.iter().filter_map(|(node, all)| Some((node, all.get(resource)?)));
-        let is_over = |source: &AnyNode, sent: &Entry| {
-            let mut received = histories().filter_map(|(_, history)| history.entries.get(&from));
-            sent.migration.as_ref().is_some_and(|(_, target)| target.eq_ignore_ascii_case(&stop.on_node))
-                || (source == node
-                    && received.any(|one| one.migration == sent.migration && !one.is_failure()))
-        };
-        let ended = histories().filter(|(source, history)| {
-            let sent = history.entries.get(&to).filter(|sent| !sent.is_failure());
-            sent.is_some_and(|sent| history.has_ended(resource) && is_over(source, sent))
-        });
-        let sources: Vec<AnyNode> = ended.map(|(source, _)| source.clone()).collect();
-        for source in &sources {
-            if let Some(history) = self.nodes.get_mut(source).and_then(|all| all.get_mut(resource)) {
-                history.entries.remove(&to);
-            }
-        }
-        sources
-    }
-
     /// Forgets all of a node that is down. What it carried out on remote nodes is interrupted. Returns those
     /// resources with their nodes.
     pub fn forget_node(&mut self, node: &AnyNode) -> Vec<(AnyNode, String)> {

@@ -23,6 +23,7 @@ pub mod join;
 pub mod load;
 pub mod membership;
 pub mod message;
+mod migrations;
 mod node;
 pub mod operation;
 pub mod planner;

@@ -515,6 +515,7 @@ impl Node {
     }
 
     fn record(&mut self, result: &ResultMessage) {
+        let last_change = self.history.time_after_migrations(&result.resource, &result.entry);
         let history = self.history.resource_mut(&result.node, &result.resource, &result.agent);
         history.agent = result.agent.clone();
         if result.container.is_some() {
@@ -525,11 +526,13 @@ impl Node {
         } else if history.shutdown_lock.is_some() {
             history.shutdown_lock = Some(0);
         }
-        history.record(&result.resource, &result.entry);
-        if result.entry.operation == "stop" {
-            for source in self.history.end_migrations(&result.node, &result.resource) {
-                self.show_history(&source, &result.resource);
-            }
+        if last_change == result.entry.last_change {
+            history.record(&result.resource, &result.entry);
+        } else {
+            history.record(&result.resource, &Entry { last_change, ..result.entry.clone() });
+        }
+        for other in self.history.follow_migrations(&result.node, &result.resource, &result.entry) {
+            self.show_history(&other, &result.resource);
         }
         self.show_history(&result.node, &result.resource);
     }

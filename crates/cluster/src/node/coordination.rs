@@ -517,7 +517,9 @@ impl Node {
         let expected = match resolution {
             Resolution::Awaited => !failed && !self.runner().is_some_and(|it| it.has_resumed(result)),
             Resolution::PlannedAround => {
-                !failed && self.replica.is_configured(&result.resource) && !is_connection(&result.agent)
+                // a migration changes the history of its target too
+                let concerns_others = is_connection(&result.agent) || result.entry.migration.is_some();
+                !failed && self.replica.is_configured(&result.resource) && !concerns_others
             }
             _ => false,
         };

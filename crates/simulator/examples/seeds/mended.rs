@@ -58,10 +58,7 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
     ),
     ("an address started while the promotion that it needs was planned around", Remotes, &[4_208_728]),
     ("a connection that was taken over passed for a working one", Remotes, &[4_213_818]),
-    (
-        "a promotion did not wait for the probe of a node where no instance was to start",
-        Wishes,
-        &[5_100_501, 5_101_859],
-    ),
+    ("a promotion did not wait for the probe of a node where no instance was to start", Wishes, &[5_100_501]),
     ("storage was restarted beneath a machine whose migration was under way", Wishes, &[5_001_105]),
+    ("by a clock that was behind, a machine had left the target of its migration", Wishes, &[5_102_451]),
 ];

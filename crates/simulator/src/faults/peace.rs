@@ -78,7 +78,7 @@ pub fn lift_wishes(world: &mut World, names: &[String]) {
     if mentions("id=\"wish-") {
         super::wish::lift(world, first);
         // what failed while it was not managed has its consequences now
-        world.run(1000);
+        world.run(LAST_CONSEQUENCES);
         keep_up(world, names);
     }
     if mentions("<rsc_ticket ") && !mentions("granted=\"true\"") {

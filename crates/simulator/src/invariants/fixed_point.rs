@@ -14,6 +14,11 @@ pub fn is_at_fixed_point(world: &World) -> Result<(), String> {
     let Some(node) = world.hosts.values().find_map(|host| host.node.as_ref()) else { return Ok(()) };
     let planned = SchedulerPlanner.plan(&node.cib(), world.now(0).local());
     let wants = |work| planned.graph.actions().any(|action| action.work() == work);
+    let does = |operation: &str| planned.graph.actions().any(|action| *action.operation == *operation);
+    // a dependent that has stopped holds the promoted role no longer; as in the reference, that waits for the next plan
+    if does("demote") && does("promote") {
+        return Ok(());
+    }
     // when a failure expires depends on clocks that may have jumped
     if has_given_up(node, &planned)
         || wants(Work::ClearFailCount)

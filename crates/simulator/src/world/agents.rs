@@ -300,6 +300,7 @@ impl World {
                 host.ended_by_itself.insert(resource.to_owned());
             }
             host.active.retain(|one| one != resource);
+            host.promoted.retain(|one| one != resource);
         }
         self.note(name, &format!("{resource} breaks"));
     }

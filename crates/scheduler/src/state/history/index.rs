@@ -95,14 +95,6 @@ impl<'a> Moves<'a> {
         let mut changes = self.changes.iter().rev();
         changes.any(|entry| !std::ptr::eq(*entry, reference) && order::is_newer(entry, reference))
     }
-
-    /// A change after `reference` that has an earlier time: the node's clock was set back in between.
-    pub(super) fn set_back_after(&self, reference: &HistoryEntry) -> Option<&'a HistoryEntry> {
-        let is_earlier = |entry: &HistoryEntry| {
-            entry.last_rc_change.is_some() && entry.last_rc_change < reference.last_rc_change
-        };
-        self.changes.iter().copied().find(|entry| is_earlier(entry) && order::is_newer(entry, reference))
-    }
 }
 
 /// What migrations ask about the history of the resource with this id on the node with this name.

@@ -99,10 +99,7 @@ impl<'a> Replay<'a> {
         if from.is_some() && source_changed {
             return;
         }
-        // by a time that was ahead, no stop on the target would ever come after the migration (rule 1.14.9)
-        let later = self.moves(model, &ends.source).set_back_after(to);
-        let target_changed = self.has_newer_state(model, &ends, End::Target, Some(to), from)
-            || later.is_some_and(|later| self.has_changed(model, &ends.target, later));
+        let target_changed = self.has_newer_state(model, &ends, End::Target, Some(to), from);
         if source_changed && target_changed {
             return;
         }

@@ -1,0 +1,91 @@
+//! Live migrations in the history. The scheduler tells by two hosts' clocks whether the target's entries are older than a
+//! migration (rule 1.14.2). Clocks differ, and the order of messages does not: times are made to agree with it, and a
+//! migration that is over is forgotten (rule 1.14.9).
+
+use std::sync::Arc;
+
+use crate::history::{Entry, History, ResourceHistory};
+use crate::membership::AnyNode;
+
+impl History {
+    /// The time for an entry that is recorded now: later than any migration that is known to lead to its node.
+    pub(crate) fn time_after_migrations(&self, resource: &str, entry: &Entry) -> i64 {
+        if entry.interval > 0 || entry.operation == "migrate_from" {
+            return entry.last_change;
+        }
+        let slot = sent_slot(resource);
+        let sent = self.histories_of(resource).filter_map(|(_, history)| history.entries.get(&slot));
+        let earlier = sent.filter(|sent| leads_to(sent, &entry.on_node));
+        earlier.map(|sent| sent.last_change + 1).fold(entry.last_change, i64::max)
+    }
+
+    /// Follows an entry that has just been recorded on `node`. Returns the nodes whose histories change by that.
+    pub(crate) fn follow_migrations(
+        &mut self,
+        node: &AnyNode,
+        resource: &str,
+        entry: &Entry,
+    ) -> Vec<AnyNode> {
+        match entry.operation.as_str() {
+            "migrate_to" => self.put_target_before(resource, entry),
+            "stop" => self.end_migrations(node, resource, &entry.on_node),
+            _ => Vec::new(),
+        }
+    }
+
+    /// All that is known of the target is older than `sent`, and an arrival there was that of another migration.
+    fn put_target_before(&mut self, resource: &str, sent: &Entry) -> Vec<AnyNode> {
+        let is_target =
+            |history: &ResourceHistory| history.entries.values().any(|one| leads_to(sent, &one.on_node));
+        let mut all = self.nodes.iter_mut().filter_map(|(node, all)| Some((node, all.get_mut(resource)?)));
+        let Some((target, history)) = all.find(|(_, history)| is_target(history)) else { return Vec::new() };
+        if history.has_ended(resource) {
+            history.entries.remove(&received_slot(resource));
+        }
+        for ahead in history.entries.values_mut().filter(|one| one.last_change > sent.last_change) {
+            Arc::make_mut(ahead).last_change = sent.last_change;
+        }
+        vec![target.clone()]
+    }
+
+    /// A migration is over when its source has stopped the resource, and its target has received or stopped it.
+    fn end_migrations(&mut self, node: &AnyNode, resource: &str, name: &str) -> Vec<AnyNode> {
+        if !self.resource(node, resource).is_some_and(|history| history.has_ended(resource)) {
+            return Vec::new();
+        }
+        let (to, from) = (sent_slot(resource), received_slot(resource));
+        let is_received = |sent: &Entry| {
+            let mut received =
+                self.histories_of(resource).filter_map(|(_, history)| history.entries.get(&from));
+            received.any(|one| one.migration == sent.migration && !one.is_failure())
+        };
+        let ended = self.histories_of(resource).filter(|(source, history)| {
+            let sent =
+                history.entries.get(&to).filter(|sent| !sent.is_failure() && history.has_ended(resource));
+            sent.is_some_and(|sent| leads_to(sent, name) || (*source == node && is_received(sent)))
+        });
+        let sources: Vec<AnyNode> = ended.map(|(source, _)| source.clone()).collect();
+        for source in &sources {
+            if let Some(history) = self.nodes.get_mut(source).and_then(|all| all.get_mut(resource)) {
+                history.entries.remove(&to);
+            }
+        }
+        sources
+    }
+
+    fn histories_of(&self, resource: &str) -> impl Iterator<Item = (&AnyNode, &ResourceHistory)> {
+        self.nodes.iter().filter_map(move |(node, all)| Some((node, all.get(resource)?)))
+    }
+}
+
+fn sent_slot(resource: &str) -> String {
+    format!("{resource}_migrate_to_0")
+}
+
+fn received_slot(resource: &str) -> String {
+    format!("{resource}_migrate_from_0")
+}
+
+fn leads_to(sent: &Entry, node: &str) -> bool {
+    sent.migration.as_ref().is_some_and(|(_, target)| target.eq_ignore_ascii_case(node))
+}
