@@ -19,6 +19,11 @@ pub fn is_at_fixed_point(world: &World) -> Result<(), String> {
     if does("demote") && does("promote") {
         return Ok(());
     }
+    // a monitor that fails from its first run on is wanted again by every plan, if nothing recovers the resource
+    let mut operations = planned.graph.actions().filter(|action| !action.is_pseudo());
+    if operations.all(|action| &*action.operation == "monitor") && super::wishes::has_unmanaged(&node.cib()) {
+        return Ok(());
+    }
     // when a failure expires depends on clocks that may have jumped
     if has_given_up(node, &planned)
         || wants(Work::ClearFailCount)

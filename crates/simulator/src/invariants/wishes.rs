@@ -16,9 +16,7 @@ pub fn wishes_are_obeyed(world: &mut World) -> Result<(), String> {
     if properties.rev().any(|pair| *pair.name == *"maintenance-mode" && is_true(Some(&pair.value))) {
         return nothing_is_touched(world);
     }
-    let mut meta = cib.configuration.resources.iter().flat_map(|it| &it.meta).flat_map(|block| &block.pairs);
-    let is_left_alone = meta.any(|pair| *pair.name == *"is-managed" && !is_true(Some(&pair.value)));
-    if is_left_alone || has_given_up(node, &SchedulerPlanner.plan(&cib, world.now(0).local())) {
+    if has_unmanaged(&cib) || has_given_up(node, &SchedulerPlanner.plan(&cib, world.now(0).local())) {
         return Ok(());
     }
     let site = cib.configuration.resources.iter().find(|resource| *resource.id == *"site");
@@ -41,6 +39,11 @@ pub fn wishes_are_obeyed(world: &mut World) -> Result<(), String> {
         }
     }
     Ok(())
+}
+
+pub(super) fn has_unmanaged(cib: &cib::Cib) -> bool {
+    let mut meta = cib.configuration.resources.iter().flat_map(|it| &it.meta).flat_map(|block| &block.pairs);
+    meta.any(|pair| *pair.name == *"is-managed" && !is_true(Some(&pair.value)))
 }
 
 fn is_inactive(world: &World, service: &str, why: &str) -> Result<(), String> {
