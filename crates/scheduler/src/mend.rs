@@ -1,8 +1,9 @@
 //! What becomes of a plan that the graph checker refuses: it is made sound in a way that leaves no service down for
 //! the sake of an order alone.
 //!
-//! Least first: an order that means nothing here is dropped from the graph; a configured ordering that contradicts
-//! others is left out, and the plan made anew; only what is left is cut out of the plan.
+//! Least first: an order that means nothing here is dropped from the graph; a migration that no order allows becomes a
+//! stop and a start, or a configured ordering that contradicts others is left out, and the plan is made anew; only what
+//! is left is cut out of the plan.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,6 +26,8 @@ pub(crate) struct Amendments {
     left_out: BTreeMap<u32, String>,
     /// Pairs of resources between which all orderings count in full, whatever rule 3.20.3 says.
     whole: BTreeSet<(ResourceId, ResourceId)>,
+    /// Resources that are stopped and started instead of being migrated.
+    unmigrated: BTreeSet<ResourceId>,
     attempts: usize,
 }
 
@@ -41,8 +44,12 @@ impl Amendments {
             })
     }
 
+    pub fn forbids_migration(&self, resource: ResourceId) -> bool {
+        self.unmigrated.contains(&resource)
+    }
+
     fn len(&self) -> usize {
-        self.left_out.len() + self.whole.len()
+        self.left_out.len() + self.whole.len() + self.unmigrated.len()
     }
 }
 
@@ -180,6 +187,10 @@ fn will_never_be(model: &Model<'_>, first: ActionId, then: ActionId) -> bool {
 fn amend(model: &Model<'_>, graph: &Graph, fault: &Fault, amendments: &mut Amendments) {
     match &fault.violation {
         Violation::Cycle { .. } => {
+            let migrating = migrating_in_cycle(model, graph, fault);
+            if !migrating.is_empty() {
+                return amendments.unmigrated.extend(migrating);
+            }
             let weakest = edges(graph, fault)
                 .iter()
                 .filter_map(|edge| orderings_between(model, edge))
@@ -197,6 +208,30 @@ fn amend(model: &Model<'_>, graph: &Graph, fault: &Fault, amendments: &mut Amend
         }
         _ => {}
     }
+}
+
+/// The resources whose migrations wait for the cycle and are waited for by it: those of all machines on one storage.
+fn migrating_in_cycle(model: &Model<'_>, graph: &Graph, fault: &Fault) -> Vec<ResourceId> {
+    let action = |id: u32| ActionId::from_number(id).map(|id| &model.actions[id]);
+    let migrates = |id: u32| action(id).is_some_and(|it| it.task == Task::MigrateFrom);
+    let ids = fault.actions.iter().map(|at| graph.synapses[*at].action.id);
+    let Some(start) = ids.into_iter().find(|id| migrates(*id)) else { return Vec::new() };
+    let (mut inputs, mut outputs) = (BTreeMap::<u32, Vec<u32>>::new(), BTreeMap::<u32, Vec<u32>>::new());
+    for synapse in &graph.synapses {
+        for trigger in &synapse.triggers {
+            inputs.entry(synapse.action.id).or_default().push(trigger.id);
+            outputs.entry(trigger.id).or_default().push(synapse.action.id);
+        }
+    }
+    let reached = |edges: &BTreeMap<u32, Vec<u32>>| {
+        let (mut seen, mut open) = (BTreeSet::from([start]), vec![start]);
+        while let Some(id) = open.pop() {
+            open.extend(edges.get(&id).into_iter().flatten().filter(|next| seen.insert(**next)));
+        }
+        seen
+    };
+    let (before, after) = (reached(&inputs), reached(&outputs));
+    before.intersection(&after).filter(|id| migrates(**id)).filter_map(|id| action(*id)?.resource).collect()
 }
 
 /// The configured orderings behind one order of the graph.

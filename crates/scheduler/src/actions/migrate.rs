@@ -11,6 +11,7 @@ pub(super) fn is_allowed(model: &Model<'_>, resource: ResourceId, current: NodeI
         && it.managed
         && !it.failed
         && !it.start_pending
+        && !model.book.amendments.forbids_migration(resource)
         && !model.nodes[current].unclean
         && !model.nodes[assigned].unclean
 }

@@ -61,4 +61,9 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
     ("a promotion did not wait for the probe of a node where no instance was to start", Wishes, &[5_100_501]),
     ("storage was restarted beneath a machine whose migration was under way", Wishes, &[5_001_105]),
     ("by a clock that was behind, a machine had left the target of its migration", Wishes, &[5_102_451]),
+    (
+        "the order of storage and machine was given up for the sake of a migration",
+        Wishes,
+        &[5_010_213, 5_111_879],
+    ),
 ];
