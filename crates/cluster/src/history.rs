@@ -7,7 +7,7 @@
 //! see them in the CIB, the planner decides about them (see [`crate::planner`]).
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::live::{Attributes, HistoryChange, HistoryElement};
@@ -466,6 +466,17 @@ pub struct History {
     pub nodes: BTreeMap<AnyNode, BTreeMap<String, ResourceHistory>>,
     #[serde(with = "crate::text::pairs")]
     pub in_flight: BTreeMap<InFlightKey, InFlight>,
+    /// Every member remembers them, since the source's history can be lost before the target's tells.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub migrations: BTreeSet<Migration>,
+}
+
+/// A migration that was ordered, of which the target's history may not tell yet.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Migration {
+    pub resource: String,
+    pub source: AnyNode,
+    pub target: AnyNode,
 }
 
 impl History {
@@ -477,6 +488,7 @@ impl History {
         let nodes = self.nodes.iter().filter(|(node, _)| is_known(node));
         let in_flight = self.in_flight.iter().filter(|(_, one)| one.executor == member);
         History {
+            migrations: self.migrations.clone(),
             nodes: nodes.map(|(node, all)| (node.clone(), all.clone())).collect(),
             in_flight: in_flight.map(|(key, one)| (key.clone(), one.clone())).collect(),
         }

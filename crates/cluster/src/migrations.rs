@@ -7,6 +7,13 @@ use std::sync::Arc;
 use crate::history::{Entry, History, ResourceHistory};
 use crate::membership::AnyNode;
 
+impl ResourceHistory {
+    /// Whether it has the result of a migration away from its node.
+    pub(crate) fn has_sent(&self, resource: &str) -> bool {
+        self.entries.contains_key(&sent_slot(resource))
+    }
+}
+
 impl History {
     /// The time for an entry that is recorded now: later than any migration that is known to lead to its node.
     pub(crate) fn time_after_migrations(&self, resource: &str, entry: &Entry) -> i64 {
@@ -26,11 +33,25 @@ impl History {
         resource: &str,
         entry: &Entry,
     ) -> Vec<AnyNode> {
+        if matches!(entry.operation.as_str(), "migrate_from" | "stop") {
+            self.note_arrival(node, resource);
+        }
         match entry.operation.as_str() {
             "migrate_to" => self.put_target_before(resource, entry),
             "stop" => self.end_migrations(node, resource, &entry.on_node),
             _ => Vec::new(),
         }
+    }
+
+    /// The history of `target` tells of the migrations there whose results are known.
+    fn note_arrival(&mut self, target: &AnyNode, resource: &str) {
+        let mut open = std::mem::take(&mut self.migrations);
+        let has_result = |source: &AnyNode| {
+            self.resource(source, resource).is_some_and(|history| history.has_sent(resource))
+                && self.pending(source, resource).all(|(_, it)| it.entry.operation != "migrate_to")
+        };
+        open.retain(|it| !(it.resource == resource && it.target == *target && has_result(&it.source)));
+        self.migrations = open;
     }
 
     /// All that is known of the target is older than `sent`, and an arrival there was that of another migration.

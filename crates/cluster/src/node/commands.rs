@@ -84,7 +84,10 @@ impl Node {
             Body::Load(load) => {
                 self.members.set_load(from, load);
             }
-            Body::GuestFenced { name, at } => self.note_node_down(&name, at),
+            Body::GuestFenced { name, at } => {
+                self.note_node_down(&name, at);
+                self.look_into_lost_migrations(out);
+            }
             Body::RemoteUp(up) => self.on_remote_up(from, &up, out),
             Body::RemoteDown { name, is_vacated } => self.on_remote_down(&name, is_vacated, out),
             Body::RemoteMaintenance { nodes } => self.on_remote_maintenance(&nodes),
@@ -381,6 +384,7 @@ impl Node {
             };
             let (node, resource) = (key.node.clone(), key.resource.clone());
             let recorded = operation.recorded;
+            self.note_migration(&key, &operation);
             self.history.in_flight.insert(key, operation);
             if recorded {
                 changed.push((node, resource));
@@ -408,7 +412,7 @@ impl Node {
         self.after_own_change(before);
     }
 
-    fn show_history(&mut self, node: &AnyNode, resource: &str) {
+    pub(super) fn show_history(&mut self, node: &AnyNode, resource: &str) {
         self.show_histories(std::iter::once((node, resource)));
     }
 
@@ -484,6 +488,7 @@ impl Node {
         } else if was_shown {
             self.show_history(&result.node, &result.resource);
         }
+        self.look_into_lost_migrations(out);
         let event = self.journal_result(&key, &result, out);
         // where it ran, and not for a probe that found what it should (rule 4.11.5)
         let as_expected = result.entry.is_probe() && !result.entry.is_failure();

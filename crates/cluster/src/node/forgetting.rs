@@ -205,7 +205,7 @@ impl Node {
     }
 
     /// Forgets a resource's confirmed history on a node.
-    fn forget_history(&mut self, node: &AnyNode, resource: &str, out: &mut Outbox) {
+    pub(super) fn forget_history(&mut self, node: &AnyNode, resource: &str, out: &mut Outbox) {
         if let Some(all) = self.history.nodes.get_mut(node) {
             all.remove(resource);
         }

@@ -347,6 +347,7 @@ impl Node {
         self.write_histories(shown.iter().map(|(node, resource)| (node, resource.as_str())));
         self.finish_round(&decision, dc, &hellos, out);
         self.take_found_off(dc, &hellos, out);
+        self.look_into_lost_migrations(out);
     }
 
     /// No member knows what the last partition with quorum did: tickets and remote nodes are unknown, as after a start of the
@@ -389,6 +390,7 @@ impl Node {
         for hello in decision.members.iter().filter_map(|id| hellos.get(id)) {
             self.history.nodes.extend(hello.history.nodes.clone());
             self.history.in_flight.extend(hello.history.in_flight.clone());
+            self.history.migrations.extend(hello.history.migrations.clone());
         }
         let in_flight = &self.history.in_flight;
         self.journal.keep_operations(|key| in_flight.contains_key(key));

@@ -17,6 +17,7 @@ mod joining;
 mod journal;
 mod leaving;
 mod losses;
+mod lost_migrations;
 mod members;
 mod outgoing;
 mod pretended;

@@ -118,6 +118,7 @@ impl Node {
             self.note_node_down(&record.target, record.seconds());
             self.give_up_missing(&record.target);
             self.cut_connection(&record.target, out);
+            self.look_into_lost_migrations(out);
         }
         if news && record.status == ExecutionStatus::NoFenceDevice.number() {
             self.give_up_remote(&record.target);
