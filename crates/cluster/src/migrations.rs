@@ -15,8 +15,14 @@ impl ResourceHistory {
 }
 
 impl History {
-    /// The time for an entry that is recorded now: later than any migration that is known to lead to its node.
-    pub(crate) fn time_after_migrations(&self, resource: &str, entry: &Entry) -> i64 {
+    /// The time for an entry that is recorded on `node` now: later than any migration that is known to lead there. But a
+    /// probe may have looked before the resource arrived, so it proves nothing until that is started anew.
+    pub(crate) fn time_by_migrations(&self, node: &AnyNode, resource: &str, entry: &Entry) -> i64 {
+        if let Some(sent) =
+            self.latest_sent_to(node, resource).filter(|_| entry.is_probe() && entry.exit_code == 7)
+        {
+            return entry.last_change.min(sent.last_change);
+        }
         if entry.interval > 0 || entry.operation == "migrate_from" {
             return entry.last_change;
         }
@@ -24,6 +30,19 @@ impl History {
         let sent = self.histories_of(resource).filter_map(|(_, history)| history.entries.get(&slot));
         let earlier = sent.filter(|sent| leads_to(sent, &entry.on_node));
         earlier.map(|sent| sent.last_change + 1).fold(entry.last_change, i64::max)
+    }
+
+    /// The result of an open migration to `target` after which the resource was started nowhere.
+    fn latest_sent_to(&self, target: &AnyNode, resource: &str) -> Option<&Entry> {
+        let open = self.migrations.iter().find(|it| it.resource == resource && it.target == *target)?;
+        let entries = &self.resource(&open.source, resource)?.entries;
+        let sent = entries.get(&sent_slot(resource))?;
+        let is_latest = entries.values().all(|other| !other.changes_state() || other.call_id <= sent.call_id);
+        let mut active = self.histories_of(resource).filter(|(_, history)| history.is_active(resource));
+        let mut ordered = self.in_flight.iter().filter(|(key, _)| key.resource == resource);
+        let is_started = active.any(|(node, _)| *node != open.source || !is_latest)
+            || ordered.any(|(_, it)| it.entry.operation == "start");
+        (!is_started).then_some(&**sent)
     }
 
     /// Follows an entry that has just been recorded on `node`. Returns the nodes whose histories change by that.

@@ -520,7 +520,7 @@ impl Node {
     }
 
     fn record(&mut self, result: &ResultMessage) {
-        let last_change = self.history.time_after_migrations(&result.resource, &result.entry);
+        let last_change = self.history.time_by_migrations(&result.node, &result.resource, &result.entry);
         let history = self.history.resource_mut(&result.node, &result.resource, &result.agent);
         history.agent = result.agent.clone();
         if result.container.is_some() {

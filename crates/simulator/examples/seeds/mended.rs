@@ -61,6 +61,8 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
     ("a promotion did not wait for the probe of a node where no instance was to start", Wishes, &[5_100_501]),
     ("storage was restarted beneath a machine whose migration was under way", Wishes, &[5_001_105]),
     ("by a clock that was behind, a machine had left the target of its migration", Wishes, &[5_102_451]),
+    ("a probe that had looked too early cleared the target of a migration", Wishes, &[5_024_161]),
+    ("a frozen partition restarted a machine that had migrated out of it", Wishes, &[5_122_461]),
     ("a migration was forgotten with the history of its source", Wishes, &[5_015_589, 5_117_619]),
     (
         "the order of storage and machine was given up for the sake of a migration",

@@ -130,6 +130,14 @@ impl<'a> Replay<'a> {
             }
         } else if !source_changed {
             self.abandon_migration(model);
+            self.doubt_source(model, &ends);
+        }
+    }
+
+    /// The resource may be on a target that is out of sight: without quorum it is not started again (rule 1.14.10).
+    fn doubt_source(&self, model: &mut Model, ends: &Ends) {
+        if model.plan_options.is_executed && ends.target_node.is_some_and(|node| !model.nodes[node].online) {
+            model.resources[self.resource].guessed_on.push(self.node);
         }
     }
 
@@ -160,6 +168,9 @@ impl<'a> Replay<'a> {
             }
         } else if !self.has_changed(model, &ends.source, to) {
             self.add_dangling(model, ends.source_node);
+        }
+        if !self.has_changed(model, &ends.source, to) {
+            self.doubt_source(model, &ends);
         }
     }
 
