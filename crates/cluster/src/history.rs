@@ -24,6 +24,11 @@ pub const PENDING_EXIT_CODE: i32 = 193;
 /// The UUID of operations that no transition ordered (rule 4.29.2).
 pub const NO_TRANSITION: &str = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
 
+/// The id under which a one-time result is kept, such as `web_last_0` (rule 4.29.3).
+pub(crate) fn slot(resource: &str, kind: &str) -> String {
+    [resource, "_", kind, "_0"].concat()
+}
+
 /// One `lrm_rsc_op`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
@@ -125,11 +130,11 @@ impl Entry {
     /// The slots it is written to (rule 4.29.3).
     #[must_use]
     pub fn slots(&self, resource: &str) -> Vec<String> {
-        let last = || format!("{resource}_last_0");
+        let last = || slot(resource, "last");
         if matches!(self.operation.as_str(), "migrate_to" | "migrate_from") {
             vec![self.key.clone()]
         } else if self.is_failure() {
-            let failure = format!("{resource}_last_failure_0");
+            let failure = slot(resource, "last_failure");
             if self.interval == 0 { vec![failure, last()] } else { vec![failure] }
         } else if self.interval > 0 {
             vec![self.key.clone()]
@@ -270,30 +275,40 @@ impl ResourceHistory {
         ResourceHistory { agent, container: None, shutdown_lock: None, entries: BTreeMap::new() }
     }
 
-    /// Takes a result in; returns slots that no longer hold anything (rule 4.29.8: a one-time operation
-    /// other than a monitor drops the recurring results).
-    pub fn record(&mut self, resource: &str, entry: &Entry) -> Vec<String> {
-        let mut gone = Vec::new();
+    /// Takes a result in. A one-time operation other than a monitor drops the recurring results (rule 4.29.8).
+    pub fn record(&mut self, resource: &str, entry: &Entry) {
         if entry.interval == 0 && entry.operation != "monitor" {
-            gone = self.recurring_slots();
-            for slot in &gone {
-                self.entries.remove(slot);
-            }
+            self.entries.retain(|slot, earlier| earlier.interval == 0 || *slot != earlier.key);
         }
         if entry.changes_state() && entry.call_id > 0 {
             // what the DC said on behalf of the node would count as the latest result for ever
             let unnumbered = self.entries.values_mut().filter(|earlier| earlier.call_id < 0);
             unnumbered.for_each(|earlier| Arc::make_mut(earlier).call_id = entry.call_id - 1);
         }
-        for slot in entry.slots(resource) {
-            self.entries.insert(slot, Arc::new(entry.clone()));
+        if entry.changes_state() {
+            self.keep_recovery(resource, entry);
         }
-        gone
+        let shared = Arc::new(entry.clone());
+        self.entries.extend(entry.slots(resource).into_iter().map(|slot| (slot, shared.clone())));
     }
 
-    fn recurring_slots(&self) -> Vec<String> {
-        let recurring = |(slot, entry): &(&String, &Arc<Entry>)| entry.interval > 0 && **slot == entry.key;
-        self.entries.iter().filter(recurring).map(|(slot, _)| slot.clone()).collect()
+    /// A demotion does not say that a failure is over (rule 1.12.10), so the promotion that did stays beside it. Else a healthy
+    /// instance would be restarted for a failure from which it has recovered (rule 4.29.9).
+    fn keep_recovery(&mut self, resource: &str, next: &Entry) {
+        if next.operation != "demote" {
+            self.entries.retain(|slot, one| one.migration.is_some() || one.interval > 0 || *slot != one.key);
+            return;
+        }
+        let failure = self.entries.get(&slot(resource, "last_failure"));
+        let last = self.entries.get(&slot(resource, "last"));
+        let recovery = last.filter(|last| {
+            matches!(last.operation.as_str(), "start" | "promote")
+                && last.status == ExecutionStatus::Done
+                && failure.is_some_and(|failure| failure.turn() < last.turn())
+        });
+        if let Some(recovery) = recovery.cloned() {
+            self.entries.insert(recovery.key.clone(), recovery);
+        }
     }
 
     /// Whether any entry is a failure that an administrator would clean up: a probe that found the resource
@@ -307,7 +322,7 @@ impl ResourceHistory {
     /// What was done or found out last, recurring operations left aside. A migration to this node has a slot of its own
     /// (rule 4.29.3); after one away from it a stop follows.
     fn last(&self, resource: &str) -> Option<&Entry> {
-        let slots = ["last", "migrate_from"].map(|slot| format!("{resource}_{slot}_0"));
+        let slots = ["last", "migrate_from"].map(|kind| slot(resource, kind));
         let entries = slots.iter().filter_map(|slot| self.entries.get(slot));
         entries.map(Arc::as_ref).max_by_key(|entry| entry.turn())
     }
@@ -328,7 +343,7 @@ impl ResourceHistory {
     /// Whether the resource is active, and nothing has failed since it was started or found.
     #[must_use]
     pub fn works(&self, resource: &str) -> bool {
-        let failure = self.entries.get(&format!("{resource}_last_failure_0"));
+        let failure = self.entries.get(&slot(resource, "last_failure"));
         let has_failed = failure.zip(self.last(resource)).is_some_and(|(one, last)| one.turn() > last.turn());
         self.is_active(resource) && !has_failed
     }
@@ -355,7 +370,7 @@ impl ResourceHistory {
             migration: None,
             ..last
         };
-        self.entries.insert(format!("{resource}_last_0"), found.into());
+        self.entries.insert(slot(resource, "last"), found.into());
     }
 
     /// Whether the last thing that was done or found out is that the resource is not active.
@@ -386,7 +401,7 @@ impl ResourceHistory {
             migration: None,
             ..interrupted.clone()
         };
-        self.entries = BTreeMap::from([(format!("{resource}_last_0"), entry.into())]);
+        self.entries = BTreeMap::from([(slot(resource, "last"), entry.into())]);
     }
 
     /// The history of a resource that the CIB shows, if it says anything. Pending operations count as interrupted.
@@ -747,7 +762,7 @@ pub(crate) mod tests {
         for result in [entry("start", 0, 0), entry("monitor", 10_000, 0), entry("monitor", 10_000, 7)] {
             history.record("web", &result);
         }
-        assert_eq!(history.record("web", &entry("stop", 0, 0)), ["web_monitor_10000"]);
+        history.record("web", &entry("stop", 0, 0));
         let slots: Vec<&str> = history.entries.keys().map(String::as_str).collect();
         assert_eq!(slots, ["web_last_0", "web_last_failure_0"]);
     }

@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use crate::history::{Entry, History, ResourceHistory};
+use crate::history::{self, Entry, History, ResourceHistory};
 use crate::membership::AnyNode;
 
 impl ResourceHistory {
@@ -18,9 +18,7 @@ impl History {
     /// The time for an entry that is recorded on `node` now: later than any migration that is known to lead there. But a
     /// probe may have looked before the resource arrived, so it proves nothing until that is started anew.
     pub(crate) fn time_by_migrations(&self, node: &AnyNode, resource: &str, entry: &Entry) -> i64 {
-        if let Some(sent) =
-            self.latest_sent_to(node, resource).filter(|_| entry.is_probe() && entry.exit_code == 7)
-        {
+        if let Some(sent) = self.missed_by(node, resource, entry) {
             return entry.last_change.min(sent.last_change);
         }
         if entry.interval > 0 || entry.operation == "migrate_from" {
@@ -32,8 +30,12 @@ impl History {
         earlier.map(|sent| sent.last_change + 1).fold(entry.last_change, i64::max)
     }
 
-    /// The result of an open migration to `target` after which the resource was started nowhere.
-    fn latest_sent_to(&self, target: &AnyNode, resource: &str) -> Option<&Entry> {
+    /// The result of an open migration to `target` that this probe there may have missed: it found nothing, and the resource
+    /// was started nowhere since.
+    pub(crate) fn missed_by(&self, target: &AnyNode, resource: &str, probe: &Entry) -> Option<&Entry> {
+        if !probe.is_probe() || probe.exit_code != 7 {
+            return None;
+        }
         let open = self.migrations.iter().find(|it| it.resource == resource && it.target == *target)?;
         let entries = &self.resource(&open.source, resource)?.entries;
         let sent = entries.get(&sent_slot(resource))?;
@@ -119,11 +121,11 @@ impl History {
 }
 
 fn sent_slot(resource: &str) -> String {
-    format!("{resource}_migrate_to_0")
+    history::slot(resource, "migrate_to")
 }
 
 fn received_slot(resource: &str) -> String {
-    format!("{resource}_migrate_from_0")
+    history::slot(resource, "migrate_from")
 }
 
 fn leads_to(sent: &Entry, node: &str) -> bool {

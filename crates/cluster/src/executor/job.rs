@@ -58,7 +58,7 @@ impl Job {
     /// A meta attribute by its name without `CRM_meta_`.
     #[must_use]
     pub fn meta(&self, name: &str) -> Option<&str> {
-        self.parameters.get(&format!("CRM_meta_{name}")).map(String::as_str)
+        self.parameters.get(&["CRM_meta_", name].concat()).map(String::as_str)
     }
 
     /// The entry that says it is under way. `at`: epoch seconds.

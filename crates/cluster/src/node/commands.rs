@@ -84,10 +84,7 @@ impl Node {
             Body::Load(load) => {
                 self.members.set_load(from, load);
             }
-            Body::GuestFenced { name, at } => {
-                self.note_node_down(&name, at);
-                self.look_into_lost_migrations(out);
-            }
+            Body::GuestFenced { name, at } => self.note_node_down(&name, at, out),
             Body::RemoteUp(up) => self.on_remote_up(from, &up, out),
             Body::RemoteDown { name, is_vacated } => self.on_remote_down(&name, is_vacated, out),
             Body::RemoteMaintenance { nodes } => self.on_remote_maintenance(&nodes),
@@ -596,7 +593,7 @@ impl Node {
         }
         if let Some(node) = self.any_node(node) {
             self.forget_failures(&node, resource, out);
-            let slot = format!("{resource}_last_failure_0");
+            let slot = crate::history::slot(resource, "last_failure");
             let meant = |entry: &Entry| {
                 operation.is_none_or(|operation| entry.operation == operation && entry.interval == interval)
             };

@@ -523,6 +523,9 @@ impl Node {
             }
             _ => false,
         };
+        // the plan took the probe for proof
+        let expected =
+            expected && self.history.missed_by(&result.node, &result.resource, &result.entry).is_none();
         let is_news = match result.entry.status {
             // with a connection that has moved: nobody else orders it again
             ExecutionStatus::Cancelled => was_in_flight && matches!(result.node, AnyNode::Remote(_)),

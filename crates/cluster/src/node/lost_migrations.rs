@@ -40,6 +40,7 @@ impl Node {
         }
         match self.history.resource(source, resource) {
             Some(history) => !history.has_sent(resource),
+            None if !self.replica.is_configured(resource) => true,
             None if matches!(source, AnyNode::Cluster(id) if self.members.contains(*id)) => false,
             None => {
                 let cib = self.replica.states();

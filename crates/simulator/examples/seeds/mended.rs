@@ -69,4 +69,6 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
         Wishes,
         &[5_010_213, 5_111_879],
     ),
+    ("a demoted instance was restarted for a failure from which it had recovered", Wishes, &[5_124_663]),
+    ("no plan followed a probe that could not clear the target of a migration", Wishes, &[6_200_019]),
 ];

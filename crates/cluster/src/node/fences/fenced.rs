@@ -115,10 +115,9 @@ impl Node {
         }
         let target = self.member_id(&record.target).filter(|_| news && down);
         if news && down {
-            self.note_node_down(&record.target, record.seconds());
+            self.note_node_down(&record.target, record.seconds(), out);
             self.give_up_missing(&record.target);
             self.cut_connection(&record.target, out);
-            self.look_into_lost_migrations(out);
         }
         if news && record.status == ExecutionStatus::NoFenceDevice.number() {
             self.give_up_remote(&record.target);
@@ -217,7 +216,7 @@ impl Node {
     /// remote (rule 4.57.5). Not even the membership speaks for it until it
     /// is heard again, or plans made before it notices would wait for a node that seems to be starting.
     /// `at`: epoch seconds of its end.
-    pub(in crate::node) fn note_node_down(&mut self, target: &str, at: i64) {
+    pub(in crate::node) fn note_node_down(&mut self, target: &str, at: i64, out: &mut Outbox) {
         let known = self.replica.all_nodes().into_iter().find(|(_, name)| name.eq_ignore_ascii_case(target));
         let Some((id, name)) = known else { return };
         let path = node_state_path(&id);
@@ -245,6 +244,7 @@ impl Node {
         if !lost.is_empty() {
             self.write_histories(lost.iter().map(|(node, resource)| (node, resource.as_str())));
         }
+        self.look_into_lost_migrations(out);
     }
 
     /// Others say this node was fenced, and yet it runs (rules 4.57.6, 4.58.2).
