@@ -73,11 +73,18 @@ pub(crate) fn mend(
         }
         *cuts = transition::cut(graph, &world);
     }
-    tell_left_out(model);
+    tell_amendments(model);
     None
 }
 
-fn tell_left_out(model: &mut Model<'_>) {
+fn tell_amendments(model: &mut Model<'_>) {
+    for resource in model.book.amendments.unmigrated.clone() {
+        let id = &model.resources[resource].id;
+        let text = format!(
+            "{id} is stopped and started instead of migrated: no order of actions keeps what it needs up meanwhile"
+        );
+        model.notice(Severity::Warning, text, None);
+    }
     for (index, why) in model.book.amendments.left_out.clone() {
         let Some(Constraint::Order(order)) = model.cib.configuration.constraints.get(index as usize) else {
             continue;

@@ -162,14 +162,13 @@ impl<'a> Replay<'a> {
         let from = self.from(model, &ends).filter(|from| has_result(from, rc::OK));
         let target_known = !self.is_unknown(model, &ends.target)
             && !self.has_newer_state(model, &ends, End::Target, Some(to), from);
-        if target_known {
-            if let Some(target) = ends.target_node.filter(|node| model.nodes[*node].online) {
-                running::mark_active(model, self.resource, target, false);
-            }
-        } else if !self.has_changed(model, &ends.source, to) {
-            self.add_dangling(model, ends.source_node);
+        if let Some(target) = ends.target_node.filter(|node| target_known && model.nodes[*node].online) {
+            running::mark_active(model, self.resource, target, false);
         }
         if !self.has_changed(model, &ends.source, to) {
+            if !target_known {
+                self.add_dangling(model, ends.source_node);
+            }
             self.doubt_source(model, &ends);
         }
     }
