@@ -61,11 +61,31 @@ enum State {
     Failed,
 }
 
+/// What is asked of a ready synapse again and again while limits hold it back.
+#[derive(Clone, Copy, Debug)]
+struct Traits {
+    /// Index of the node whose operation limit it counts for.
+    executor: Option<usize>,
+    /// It is a recurring operation.
+    watches: bool,
+}
+
+/// A node that carries out operations.
+#[derive(Clone, Debug)]
+struct Executor {
+    name: Name,
+    /// How many of them are in flight.
+    load: usize,
+    /// How many wait, with their inputs there.
+    ready: usize,
+}
+
 /// The walk through one graph.
 #[derive(Clone, Debug)]
 pub struct Walker {
     graph: Arc<Graph>,
     states: Vec<State>,
+    traits: Vec<Traits>,
     /// How many triggers of each synapse are not confirmed yet.
     unconfirmed: Vec<u32>,
     /// Synapses some trigger of which failed.
@@ -82,7 +102,8 @@ pub struct Walker {
     cursor: usize,
     in_flight: BTreeSet<usize>,
     abort_priority: i32,
-    load: BTreeMap<Name, usize>,
+    /// Sorted by name.
+    executors: Vec<Executor>,
     migrations: BTreeMap<Name, usize>,
 }
 
@@ -101,9 +122,19 @@ impl Walker {
         }
         let unconfirmed: Vec<u32> =
             graph.synapses.iter().map(|synapse| synapse.triggers.len() as u32).collect();
-        let ready = (0..count).filter(|index| unconfirmed[*index] == 0).collect();
+        let ready: BTreeSet<usize> = (0..count).filter(|index| unconfirmed[*index] == 0).collect();
+        let names = Vec::from_iter(graph.actions().filter_map(executor).collect::<BTreeSet<&Name>>());
+        let traits = |action: &Action| Traits {
+            executor: executor(action).and_then(|name| names.binary_search(&name).ok()),
+            watches: action.work() == Work::Operation && action.interval() > 0,
+        };
+        let traits: Vec<Traits> = graph.actions().map(traits).collect();
+        let mut executors: Vec<Executor> =
+            names.into_iter().map(|name| Executor { name: name.clone(), load: 0, ready: 0 }).collect();
+        ready.iter().filter_map(|index| traits[*index].executor).for_each(|at| executors[at].ready += 1);
         Walker {
             states: vec![State::Waiting; count],
+            traits,
             held_back: vec![false; count],
             unconfirmed,
             position,
@@ -113,7 +144,7 @@ impl Walker {
             cursor: 0,
             in_flight: BTreeSet::new(),
             abort_priority: 0,
-            load: BTreeMap::new(),
+            executors,
             migrations: BTreeMap::new(),
             graph,
         }
@@ -124,8 +155,8 @@ impl Walker {
     /// histories. See [`Walker::admit_low_priority`].
     #[must_use]
     pub fn services_first(mut self) -> Walker {
-        self.later = Some(BTreeSet::new());
-        std::mem::take(&mut self.ready).into_iter().for_each(|index| self.make_ready(index));
+        let (later, ready) = self.ready.iter().partition(|index| self.comes_last(**index));
+        (self.later, self.ready) = (Some(later), ready);
         self
     }
 
@@ -168,15 +199,18 @@ impl Walker {
     }
 
     fn find(&self, limits: &Limits<'_>) -> Option<usize> {
+        let is_full =
+            |node: &Executor| (limits.operations)(&node.name).is_some_and(|limit| node.load >= limit);
+        let full: Vec<bool> = self.executors.iter().map(|node| node.ready > 0 && is_full(node)).collect();
+        let may_start = |index: &usize| {
+            self.traits[*index].executor.is_none_or(|node| !full[node]) && self.may_start(*index, limits)
+        };
         let after = self.ready.range(self.cursor..).copied();
         let before = self.ready.range(..self.cursor).copied();
-        let mut full = Vec::new();
-        let found = after.chain(before).find(|index| self.may_start(*index, limits, &mut full));
-        let mut later = self.later.iter().flatten().copied();
-        let is_alone = self.ready.is_empty() && self.load.values().all(|operations| *operations == 0);
-        found.or_else(|| {
-            later
-                .find(|index| (is_alone || self.watches(*index)) && self.may_start(*index, limits, &mut full))
+        after.chain(before).find(may_start).or_else(|| {
+            let is_alone = self.ready.is_empty() && self.executors.iter().all(|node| node.load == 0);
+            let later = self.later.iter().flatten().copied();
+            later.filter(|index| is_alone || self.traits[*index].watches).find(may_start)
         })
     }
 
@@ -188,18 +222,17 @@ impl Walker {
 
     /// How many operations the node with this name is carrying out.
     pub fn load(&self, node: &str) -> usize {
-        self.load.get(node).copied().unwrap_or(0)
+        self.executor(node).map_or(0, |node| node.load)
     }
 
-    /// How many operations each node is to carry out whose inputs are there.
-    pub fn ready_by_node(&self) -> BTreeMap<&str, usize> {
-        let mut ready = BTreeMap::new();
-        for index in self.ready.iter().chain(self.later.iter().flatten()) {
-            if let Some(node) = executor(&self.graph.synapses[*index].action) {
-                *ready.entry(&**node).or_default() += 1;
-            }
-        }
-        ready
+    /// How many operations it is to carry out whose inputs are there.
+    pub fn ready_on(&self, node: &str) -> usize {
+        self.executor(node).map_or(0, |node| node.ready)
+    }
+
+    fn executor(&self, name: &str) -> Option<&Executor> {
+        let at = self.executors.binary_search_by(|node| (*node.name).cmp(name)).ok()?;
+        self.executors.get(at)
     }
 
     /// Records the result of the action with this id. Returns whether it was awaited (in flight, or not
@@ -275,8 +308,8 @@ impl Walker {
         synapse.action.is_pseudo() || synapse.priority >= self.abort_priority
     }
 
-    /// `full`: nodes that were found to bear no further operation in this pass.
-    fn may_start<'a>(&'a self, index: usize, limits: &Limits<'_>, full: &mut Vec<&'a Name>) -> bool {
+    /// By all limits but that of its node's operations.
+    fn may_start(&self, index: usize, limits: &Limits<'_>) -> bool {
         let action = &self.graph.synapses[index].action;
         if action.is_pseudo() {
             return true;
@@ -285,21 +318,9 @@ impl Walker {
         let batch = if fences { limits.fencing_batch } else { limits.batch };
         self.outranks_abort(index)
             && batch.is_none_or(|limit| self.in_flight.len() < limit)
-            && executor(action).is_none_or(|node| self.bears_operation(node, limits, full))
             && limits.migrations.is_none_or(|limit| {
                 migration_ends(action).all(|node| self.migrations.get(node).copied().unwrap_or(0) < limit)
             })
-    }
-
-    fn bears_operation<'a>(&self, node: &'a Name, limits: &Limits<'_>, full: &mut Vec<&'a Name>) -> bool {
-        if full.contains(&node) {
-            return false;
-        }
-        let bears = (limits.operations)(node).is_none_or(|limit| self.load(node) < limit);
-        if !bears {
-            full.push(node);
-        }
-        bears
     }
 
     fn take_off(&mut self, index: usize) {
@@ -332,31 +353,28 @@ impl Walker {
     fn make_ready(&mut self, index: usize) {
         let last = self.later.is_some() && self.comes_last(index);
         let ready = self.later.as_mut().filter(|_| last).unwrap_or(&mut self.ready);
-        ready.insert(index);
+        if let (true, Some(node)) = (ready.insert(index), self.traits[index].executor) {
+            self.executors[node].ready += 1;
+        }
     }
 
     fn unready(&mut self, index: usize) {
-        self.ready.remove(&index);
-        if let Some(later) = &mut self.later {
-            later.remove(&index);
+        let was_ready =
+            self.ready.remove(&index) || self.later.as_mut().is_some_and(|later| later.remove(&index));
+        if let (true, Some(node)) = (was_ready, self.traits[index].executor) {
+            self.executors[node].ready -= 1;
         }
     }
 
     fn comes_last(&self, index: usize) -> bool {
         let removes = matches!(self.graph.synapses[index].action.work(), Work::Forget | Work::RemoveHistory);
-        self.followers[index].is_empty() && (removes || self.watches(index))
-    }
-
-    fn watches(&self, index: usize) -> bool {
-        let action = &self.graph.synapses[index].action;
-        action.work() == Work::Operation && action.interval() > 0
+        self.followers[index].is_empty() && (removes || self.traits[index].watches)
     }
 
     fn count(&mut self, index: usize, change: impl Fn(usize) -> usize) {
         let action = &self.graph.synapses[index].action;
-        if let Some(node) = executor(action) {
-            let count = self.load.entry(node.clone()).or_default();
-            *count = change(*count);
+        if let Some(node) = self.traits[index].executor {
+            self.executors[node].load = change(self.executors[node].load);
         }
         for node in migration_ends(action) {
             let count = self.migrations.entry(node.clone()).or_default();

@@ -27,6 +27,8 @@ const WORTH_TELLING: u64 = 2_000;
 pub(super) struct Repeats {
     #[serde(with = "crate::text::pairs")]
     known: BTreeMap<InFlightKey, Repeat>,
+    /// When those that are in no row any more were dropped last: that takes a look at all.
+    swept: u64,
 }
 
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
@@ -60,7 +62,10 @@ impl Repeats {
         if entry.interval > 0 || entry.operation == "notify" {
             return false;
         }
-        self.known.retain(|_, repeat| repeat.is_in_a_row(now.saturating_sub(LONGEST_PAUSE)));
+        if now >= self.swept + IN_A_ROW {
+            self.known.retain(|_, repeat| repeat.is_in_a_row(now.saturating_sub(LONGEST_PAUSE)));
+            self.swept = now;
+        }
         let begun = now.saturating_sub(entry.executed + entry.queued);
         let failed = entry.is_failure();
         let repeat = self.known.entry(key.clone()).or_default();

@@ -293,16 +293,11 @@ impl Runner {
     /// Nodes with more ready actions than their limit allows that are already over half of it. They will not go idle soon,
     /// so further work for them can be batched.
     fn saturated_nodes(&self, limits: &BTreeMap<String, usize>) -> BTreeSet<String> {
-        let busy = |(node, limit): &(&String, &usize)| self.walker.load(node) > **limit / 2;
-        let busy: BTreeMap<&String, &usize> = limits.iter().filter(busy).collect();
-        if busy.is_empty() {
-            return BTreeSet::new();
-        }
-        let ready = self.walker.ready_by_node();
-        let exceeds = |(node, limit): &(&String, &usize)| {
-            self.walker.load(node) + ready.get(node.as_str()).copied().unwrap_or(0) > **limit
+        let is_saturated = |(node, limit): &(&String, &usize)| {
+            let load = self.walker.load(node);
+            load > **limit / 2 && load + self.walker.ready_on(node) > **limit
         };
-        busy.into_iter().filter(exceeds).map(|(node, _)| node.clone()).collect()
+        limits.iter().filter(is_saturated).map(|(node, _)| node.clone()).collect()
     }
 
     /// Lets monitors and clean-up in once they have yielded for long enough. `since`: when they began to, also under an
