@@ -122,6 +122,11 @@ impl Message {
         let Content { from, view, round, body } = content;
         Ok(Message { protocol, had_quorum, from, view, round, body })
     }
+
+    /// The JSON that follows the header in such bytes.
+    pub(crate) fn content(bytes: &[u8]) -> Option<&[u8]> {
+        read_number(bytes.strip_prefix(MARK)?)?.1.get(1..)
+    }
 }
 
 fn read_content(text: &str) -> Result<Content<Body>, serde_json::Error> {

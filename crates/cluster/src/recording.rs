@@ -3,11 +3,10 @@
 //! The state is that of one release's data structures, so a recording is replayed by the release that wrote it. It holds the
 //! CIB, passwords included.
 
-use std::borrow::Cow;
-
 use serde::{Deserialize, Serialize};
 
 use crate::interface::{Input, Outbox};
+use crate::message::{Body, Message};
 use crate::node::Node;
 use crate::time::Now;
 
@@ -24,11 +23,11 @@ struct Header {
 
 /// One step.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Step<'a> {
+pub struct Step {
     pub now: Now,
     /// How many events the node had had before: a replay that counts otherwise has gone astray.
     events: u64,
-    pub inputs: Cow<'a, [Input]>,
+    pub inputs: Vec<Input>,
 }
 
 /// The first two lines of a recording. Nothing while the node carries out a plan, which is no part of its written state.
@@ -43,16 +42,50 @@ pub fn beginning(node: &Node) -> Option<Vec<u8>> {
     Some(lines)
 }
 
-/// Appends the line of the step that the node is about to take.
-pub fn write_step(node: &Node, now: Now, inputs: &[Input], lines: &mut Vec<u8>) {
-    write_line(&Step { now, events: node.event_count(), inputs: Cow::Borrowed(inputs) }, lines);
+/// Appends the line of the [`Step`] that the node is about to take. `payloads`: the bytes from which its messages were read, in
+/// their order. They are most of a recording, and are copied rather than written anew.
+pub fn write_step(node: &Node, now: Now, inputs: &[Input], payloads: &[Vec<u8>], lines: &mut Vec<u8>) {
+    let mut payloads = payloads.iter();
+    lines.extend(b"{\"now\":");
+    write(&now, lines);
+    lines.extend(b",\"events\":");
+    write(&node.event_count(), lines);
+    lines.extend(b",\"inputs\":[");
+    for (index, input) in inputs.iter().enumerate() {
+        lines.extend((index > 0).then_some(b','));
+        match input {
+            Input::Message(message) => write_message(message, payloads.next(), lines),
+            other => write(other, lines),
+        }
+    }
+    lines.extend(b"]}\n");
+}
+
+fn write_message(message: &Message, payload: Option<&Vec<u8>>, lines: &mut Vec<u8>) {
+    lines.extend(b"{\"Message\":");
+    let fields = payload.and_then(|payload| Message::content(payload)?.strip_prefix(b"{"));
+    // another release may write what this one cannot read, or several lines
+    match fields.filter(|fields| !matches!(message.body, Body::Unknown { .. }) && !fields.contains(&b'\n')) {
+        Some(fields) => {
+            let header =
+                format!("{{\"protocol\":{},\"had_quorum\":{},", message.protocol, message.had_quorum);
+            lines.extend(header.as_bytes());
+            lines.extend(fields);
+        }
+        None => write(message, lines),
+    }
+    lines.push(b'}');
 }
 
 fn write_line(value: &impl Serialize, lines: &mut Vec<u8>) {
+    write(value, lines);
+    lines.push(b'\n');
+}
+
+fn write(value: &impl Serialize, lines: &mut Vec<u8>) {
     // a line that is cut short is reported by the replay; it is no reason to end a node
     let written = serde_json::to_writer(&mut *lines, value);
     debug_assert!(written.is_ok(), "every key of a map is a text or a number: {written:?}");
-    lines.push(b'\n');
 }
 
 /// A node that repeats a recording.
@@ -74,8 +107,8 @@ impl Replay {
     }
 
     /// Reads the line of the next step.
-    pub fn read(&self, line: &[u8]) -> Result<Step<'static>, String> {
-        let step: Step<'_> =
+    pub fn read(&self, line: &[u8]) -> Result<Step, String> {
+        let step: Step =
             serde_json::from_slice(line).map_err(|error| format!("a step cannot be read: {error}"))?;
         match step.events == self.node.event_count() {
             true => Ok(step),
@@ -87,9 +120,9 @@ impl Replay {
     }
 
     /// Takes a step, and returns what the node decided.
-    pub fn take(&mut self, step: Step<'_>) -> Outbox {
+    pub fn take(&mut self, step: Step) -> Outbox {
         let mut outbox = Outbox::new();
-        self.node.step_all(step.now, step.inputs.into_owned(), &mut outbox);
+        self.node.step_all(step.now, step.inputs, &mut outbox);
         outbox
     }
 

@@ -69,6 +69,7 @@ pub(crate) struct Driver {
     pub recorder: Option<Recorder>,
     pub trimmer: crate::memory::Trimmer,
     pub engine: Arc<dyn Engine>,
+    pub wire: crate::wire::Wire,
     pub journal: Arc<Journal>,
     pub orders: mpsc::UnboundedSender<Job>,
     pub alerts: Arc<Alerts>,
@@ -168,8 +169,11 @@ impl Driver {
     fn bus_input(&mut self, event: Option<Event>) -> Option<Input> {
         match event {
             Some(Event::View(view)) => Some(Input::View(view)),
-            Some(Event::Message { from, payload }) => match Message::decode(&payload) {
-                Ok(message) if message.from == from => Some(Input::Message(message)),
+            Some(Event::Message { from, payload }) => match self.wire.decode(from, &payload) {
+                Ok(message) if message.from == from => {
+                    self.wire.keep(payload);
+                    Some(Input::Message(message))
+                }
                 Ok(message) => {
                     let text = format!(
                         "{} sent a message in the name of node {}: ignored",
@@ -266,8 +270,9 @@ impl Driver {
         let now = now_since(self.start);
         let mut outbox = Outbox::new();
         tracing::trace!(?inputs, "step");
+        let payloads = self.wire.take_payloads();
         if let Some(recorder) = &mut self.recorder {
-            recorder.note(&self.node, now, &inputs);
+            recorder.note(&self.node, now, &inputs, &payloads);
         }
         self.node.step_all(now, inputs, &mut outbox);
         let had_events = outbox.iter().any(|output| matches!(output, Output::Event(_)));
@@ -286,7 +291,7 @@ impl Driver {
     /// Passes an output on; the end of the node, if it is one.
     fn perform(&mut self, output: Output) -> Option<Ending> {
         match output {
-            Output::Broadcast(message) => return self.broadcast(&message),
+            Output::Broadcast(message) => return self.broadcast(message),
             Output::Run(operation) => self.order(Task::Run(operation)),
             Output::Cancel(id) => self.order(Task::Cancel(id)),
             Output::Fence(run) if self.pacemaker.spares(&run) => {}
@@ -320,8 +325,8 @@ impl Driver {
     }
 
     /// A node that cannot say what it has to say is no member any more.
-    fn broadcast(&self, message: &Message) -> Option<Ending> {
-        let error = self.engine.broadcast(message.encode()).err()?;
+    fn broadcast(&mut self, message: Message) -> Option<Ending> {
+        let error = self.engine.broadcast(self.wire.encode(message)).err()?;
         let reason = format!("a message to the other nodes was not taken: {error}");
         self.journal.daemon(Severity::Error, reason.clone());
         Some(Ending::Left { code: 1, reason })

@@ -31,6 +31,7 @@ pub mod recording;
 mod records;
 mod remote;
 mod remoted;
+mod saving;
 mod setup;
 mod shutdown;
 mod silences;
@@ -38,6 +39,7 @@ pub mod storage;
 mod supervisor;
 pub mod users;
 mod watchdog;
+mod wire;
 pub mod zone;
 
 use std::io::ErrorKind;

@@ -7,21 +7,21 @@ use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::mpsc as blocking;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use ::api::Severity;
 use agents::{Agents, SearchPath, Systemd};
-use cluster::{CibWriteError, Config, Input, Node, Restored};
+use cluster::{Config, Node, Restored};
 use messaging::Engine;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::agent_runs::AgentRuns;
 use crate::alerts::Alerts;
-use crate::driver::{Command, Driver, Ending, PlanInput, Save, Sources};
+use crate::driver::{Command, Driver, Ending, Sources};
 use crate::journal::Journal;
 use crate::records::Records;
-use crate::storage::{PlanInputs, Storage};
+use crate::storage::Storage;
 use crate::{
     DaemonConfig, DaemonError, Log, Paths, api, end, load, program, pulse, shutdown, supervisor, watchdog,
 };
@@ -235,7 +235,7 @@ async fn serve(
         tokio::spawn(shutdown::watch(commands_in.clone()));
     }
     tokio::spawn(executor.serve(orders));
-    let storage = start_storage(paths, saves, results_in.clone(), journal.clone())?;
+    let storage = crate::saving::start_storage(paths, saves, results_in.clone(), journal.clone())?;
     tokio::spawn(crate::event_log::keep(journal.clone(), paths.state.clone()));
 
     let pacemaker =
@@ -267,6 +267,7 @@ async fn serve(
         Driver {
             node: Node::new(config, restored, Box::new(crate::planner::ThreadPlanner)),
             engine,
+            wire: Default::default(),
             recorder,
             journal: own_journal,
             orders: orders_in,
@@ -431,132 +432,6 @@ pub(crate) fn surroundings(paths: &Paths, log: &Log) -> Agents {
     environment.insert("PATH".into(), format!("{tools}:{path}"));
     environment.insert("HA_SBIN_DIR".into(), tools.to_string());
     Agents { search, environment, systemd: Systemd::default() }
-}
-
-/// The thread that writes. Its answers go to the node like any other result.
-fn start_storage(
-    paths: &Paths,
-    saves: blocking::Receiver<Save>,
-    results: mpsc::Sender<Input>,
-    journal: Arc<Journal>,
-) -> Result<std::thread::JoinHandle<()>, DaemonError> {
-    let mut storage = Storage::new(&paths.cib);
-    let fail = |source| DaemonError::File { path: paths.state.clone(), source };
-    let (plans_in, plans) = start_plan_inputs(paths, journal).map_err(fail)?;
-    let state = paths.state.clone();
-    let work = move || {
-        for save in std::iter::from_fn(|| next_saves(&saves)).flatten() {
-            match save {
-                Save::Cib { serial, text, digest } => {
-                    let error = storage.write(&text, &digest).err().map(CibWriteError::from);
-                    // at the end of the daemon nobody waits for it
-                    let _ = results.blocking_send(Input::CibWritten { serial, error });
-                }
-                Save::QuorumRound(number) => {
-                    if let Err(error) = crate::storage::keep_quorum_round(&state, number) {
-                        tracing::warn!("the number of the last round with quorum was not stored: {error}");
-                    }
-                }
-                Save::Silences(silences) => {
-                    if let Err(error) = crate::silences::keep(&state, silences) {
-                        tracing::warn!("the statistics of silences were not stored: {error}");
-                    }
-                }
-                Save::Changes(changes) => {
-                    if let Err(error) = crate::changes::keep(&state, changes) {
-                        tracing::warn!("the history of the configuration was not stored: {error}");
-                    }
-                }
-                Save::PlanInput(input) => {
-                    let transition = input.transition;
-                    if plans_in.try_send(input).is_err() {
-                        tracing::warn!(
-                            "the input of transition {transition} was not saved: earlier ones are still being saved"
-                        );
-                    }
-                }
-            }
-        }
-        drop(plans_in);
-        let _ = plans.join();
-    };
-    std::thread::Builder::new().name("storage".to_owned()).spawn(work).map_err(fail)
-}
-
-/// Waits for something to save, and takes all that is there. Each history of the configuration has the earlier ones in it, so
-/// only the last is written.
-fn next_saves(saves: &blocking::Receiver<Save>) -> Option<Vec<Save>> {
-    let waiting = std::iter::once(saves.recv().ok()?).chain(saves.try_iter());
-    let (mut histories, mut others): (Vec<_>, Vec<_>) =
-        waiting.partition(|save| matches!(save, Save::Changes(_)));
-    others.extend(histories.pop());
-    Some(others)
-}
-
-/// Most inputs of plans that wait for being saved.
-const WAITING_PLANS: usize = 16;
-
-/// How nice the thread is that compresses the inputs of plans: nobody waits for them, agents come first.
-const NICEST: i32 = 19;
-
-/// How long an input of a plan may wait before it is compressed: what the plan does comes first.
-const BEFORE_COMPRESSING: Duration = Duration::from_secs(1);
-
-/// Bytes of inputs that wait so; beyond them they are compressed at once.
-const MOST_UNCOMPRESSED: usize = 8 << 20;
-
-/// Compressing takes a while; the configuration must not wait for it.
-fn start_plan_inputs(
-    paths: &Paths,
-    journal: Arc<Journal>,
-) -> io::Result<(blocking::SyncSender<PlanInput>, std::thread::JoinHandle<()>)> {
-    let mut plans = PlanInputs::new(&paths.plans);
-    let (plans_in, waiting) = blocking::sync_channel::<PlanInput>(WAITING_PLANS);
-    let work = move || {
-        if let Err(error) = rustix::process::setpriority_process(None, NICEST) {
-            tracing::debug!(%error, "inputs of plans are compressed at the usual priority");
-        }
-        while let Ok(first) = waiting.recv() {
-            let until = Instant::now() + BEFORE_COMPRESSING;
-            take_plan(&mut plans, first, &journal);
-            while plans.unwritten() < MOST_UNCOMPRESSED
-                && let Ok(next) = waiting.recv_timeout(until.saturating_duration_since(Instant::now()))
-            {
-                take_plan(&mut plans, next, &journal);
-            }
-            for (path, error) in plans.write() {
-                tracing::warn!(%error, "the input of a plan was not saved in {}", path.display());
-            }
-        }
-    };
-    Ok((plans_in, std::thread::Builder::new().name("plans".to_owned()).spawn(work)?))
-}
-
-/// Says that there is a plan and where its input goes, in the words that support tools look for (rule 4.39.3).
-fn take_plan(plans: &mut PlanInputs, input: PlanInput, journal: &Journal) {
-    let PlanInput { transition, severity, input, most } = input;
-    let text = input.map(|input| input.text()).unwrap_or_default();
-    let series = match severity {
-        cluster::Severity::Info => "pe-input",
-        cluster::Severity::Warning => "pe-warn",
-        cluster::Severity::Error => "pe-error",
-    };
-    let saved = match plans.take(series, text, most) {
-        Ok(Some(path)) => {
-            journal.plan_input(transition, &path);
-            format!(", saving inputs in {}", path.display())
-        }
-        Ok(None) => String::new(),
-        Err(error) => {
-            tracing::warn!(%error, "the input of transition {transition} was not saved");
-            return;
-        }
-    };
-    match severity {
-        cluster::Severity::Info => tracing::info!("Calculated transition {transition}{saved}"),
-        cluster::Severity::Warning => tracing::warn!("Calculated transition {transition}{saved}"),
-        cluster::Severity::Error => tracing::error!("Calculated transition {transition}{saved}"),
-    }
 }
 
 /// SIGTERM and SIGINT: leave; a second one: at once (rule 4.34.3).

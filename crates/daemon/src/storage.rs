@@ -15,8 +15,8 @@ use md5::{Digest, Md5};
 /// Earlier versions that are kept.
 const BACKUPS: u32 = 100;
 
-/// Size of the blocks in which plan inputs are compressed, in hundreds of kilobytes.
-const COMPRESSION: u32 = 5;
+/// Size of the blocks in which plan inputs are compressed, in hundreds of kilobytes: the smallest are the quickest.
+const COMPRESSION: u32 = 1;
 
 /// What was found at the start.
 #[derive(Debug, Default, PartialEq, Eq)]

@@ -179,7 +179,7 @@ struct Screen<'a> {
 }
 
 impl Screen<'_> {
-    fn show(&mut self, replay: &mut Replay, step: Step<'_>) {
+    fn show(&mut self, replay: &mut Replay, step: Step) {
         let at = step.now.epoch_ms;
         if self.arguments.inputs {
             self.show_day(at);

@@ -52,14 +52,14 @@ impl Recorder {
         is_wanted.then(|| Recorder { directory, file: None, paused_until: 0, lines: Vec::new(), due: None })
     }
 
-    /// Notes a step before the node takes it, so that one in which it panics is there too.
-    pub fn note(&mut self, node: &Node, now: Now, inputs: &[Input]) {
+    /// Notes a step before the node takes it, so that one in which it panics is there too. `payloads`: of its messages.
+    pub fn note(&mut self, node: &Node, now: Now, inputs: &[Input], payloads: &[Vec<u8>]) {
         if self.file.as_ref().is_none_or(|file| file.size >= FILE) && now.monotonic >= self.paused_until {
             self.begin_file(node, now.monotonic);
         }
         let Some(file) = self.file.as_mut().filter(|file| file.size < 2 * FILE) else { return };
         let before = self.lines.len();
-        recording::write_step(node, now, inputs, &mut self.lines);
+        recording::write_step(node, now, inputs, payloads, &mut self.lines);
         file.size += self.lines.len() - before;
     }
 

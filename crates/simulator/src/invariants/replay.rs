@@ -35,7 +35,12 @@ impl Replays {
             self.0.insert(run, (Replay::begin(header, state)?, 0));
         }
         let mut line = Vec::new();
-        recording::write_step(node, now, &inputs, &mut line);
+        let payload = |input: &Input| match input {
+            Input::Message(message) => Some(message.encode()),
+            _ => None,
+        };
+        let payloads: Vec<Vec<u8>> = inputs.iter().filter_map(payload).collect();
+        recording::write_step(node, now, &inputs, &payloads, &mut line);
         node.step_all(now, inputs, outbox);
         let (replay, steps) = self.0.get_mut(&run).ok_or("a new node cannot be recorded")?;
         *steps += 1;
