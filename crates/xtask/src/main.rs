@@ -45,8 +45,9 @@ cargo xtask COMMAND
                               clusters on hosts made on this machine that really fail (root);
                               --reference: alternate with the reference stack, and print both;
                               'lab --help' lists the scenarios
-  bench live [--runs N] [--idle SECONDS] [--only PART] [--reference]
-                              three daemons on this machine: start, load, reaction, commands, rates, idle
+  bench live [--runs N] [--idle SECONDS] [--only PART] [--reference] [--other PROGRAM]
+                              three daemons on this machine: start, load, reaction, commands, rates, idle;
+                              --other: in turn with another build of systole
   bench dialects [--this PROGRAM]
                               pcs and crm on a live cluster, beside Debian's on Pacemaker (root)
   bench tools [--runs N]      crm_mon, cibadmin, crm_attribute, crm_resource, side by side with the reference

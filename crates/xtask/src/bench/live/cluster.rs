@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
+use rustix::process::{Signal, set_parent_process_death_signal};
 use serde_json::{Value, json};
 
 use super::api::{self, Api};
@@ -76,6 +77,8 @@ impl Cluster {
             command.args(["daemon", "--node", &format!("node{node}"), "--bus"]);
             command.arg(self.directory.path().join("bus")).arg("--state-dir").arg(&state);
             command.env("SYSTOLE_STATE_DIR", &state).env("SYSTOLE_AGENTS", state.join("agents"));
+            // SAFETY: one system call, which touches no memory
+            unsafe { command.pre_exec(|| Ok(set_parent_process_death_signal(Some(Signal::KILL))?)) };
             command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).process_group(0).spawn()
         };
         let child = start().map_err(|error| format!("{}: {error}", state.display()))?;

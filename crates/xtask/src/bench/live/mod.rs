@@ -9,15 +9,18 @@ mod rates;
 mod reaction;
 mod start;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
 use cluster::{Cluster, NODES};
 
+use crate::figures;
+
 /// Resources of all parts but the idle one, which has so many on each node.
 const RESOURCES: usize = 100;
 
+#[derive(Clone)]
 pub struct Options {
     /// Rounds of loading and removing resources, and of starting.
     runs: usize,
@@ -27,13 +30,15 @@ pub struct Options {
     only: Option<String>,
     /// Also the reference's loop of changes, on hosts of the lab (as root).
     reference: bool,
+    /// Another build, which is measured in turn with this one.
+    other: Option<PathBuf>,
 }
 
 const PARTS: [&str; 6] = ["start", "load", "reaction", "commands", "rates", "idle"];
 
 impl Options {
     pub fn parse(words: &[&str]) -> Result<Options, String> {
-        let mut options = Options { runs: 5, idle: 60, only: None, reference: false };
+        let mut options = Options { runs: 5, idle: 60, only: None, reference: false, other: None };
         let mut words = words.iter();
         while let Some(word) = words.next() {
             if *word == "--reference" {
@@ -45,6 +50,7 @@ impl Options {
             match *word {
                 "--runs" => options.runs = number().ok_or("--runs needs a number")? as usize,
                 "--idle" => options.idle = number().ok_or("--idle needs seconds")?,
+                "--other" => options.other = Some(value.into()),
                 "--only" if PARTS.contains(value) => options.only = Some((*value).to_owned()),
                 "--only" => return Err(format!("--only is one of {}", PARTS.join(", "))),
                 other => return Err(format!("unknown option {other:?} of bench live")),
@@ -70,6 +76,11 @@ impl Row {
         Row { what: what.to_owned(), figures, goal: goal.map(str::to_owned) }
     }
 
+    /// The number with which its figures begin.
+    fn value(&self) -> Option<f64> {
+        self.figures.split([' ', '/']).next()?.parse().ok()
+    }
+
     fn print(&self) {
         println!("| {} | {} | {} |", self.what, self.figures, self.goal.as_deref().unwrap_or_default());
     }
@@ -84,33 +95,68 @@ pub struct Spread {
 impl Spread {
     fn of(values: Vec<f64>) -> Spread {
         let shortest = values.iter().copied().min_by(f64::total_cmp).unwrap_or_default();
-        Spread { median: crate::figures::median(&values), shortest }
+        Spread { median: figures::median(&values), shortest }
     }
 
     fn text(&self, unit: &str) -> String {
-        let digits = if unit == "times" { 2 } else { 1 };
+        let digits = if self.median < 1.0 {
+            3
+        } else if self.median < 10.0 {
+            2
+        } else {
+            1
+        };
         format!("{:.digits$} {unit} ({:.digits$})", self.median, self.shortest)
     }
 }
 
 /// Measures and prints a table; fails if something could not be measured or did not hold.
 pub fn run(root: &Path, options: &Options) -> ExitCode {
-    crate::report::exit(measure(root, options).map(|()| true))
+    let measured = crate::program::binary(root).and_then(|binary| match &options.other {
+        Some(other) => compare([&binary, other], options),
+        None => {
+            println!("| what | median (shortest) | goal |\n| --- | ---: | ---: |");
+            measure(&binary, options, &mut |rows| rows.iter().for_each(Row::print))
+        }
+    });
+    crate::report::exit(measured.map(|()| true))
 }
 
-fn measure(root: &Path, options: &Options) -> Result<(), String> {
-    let binary = crate::program::binary(root)?;
-    println!("| what | median (shortest) | goal |\n| --- | ---: | ---: |");
-    let print = |rows: Vec<Row>| rows.iter().for_each(Row::print);
+/// Each build has a new cluster in each round, and they take turns at being first. A ratio is the median of those of the rounds:
+/// the machine's speed changes more between rounds than within one.
+fn compare(programs: [&Path; 2], options: &Options) -> Result<(), String> {
+    let once = Options { runs: 1, ..options.clone() };
+    let mut rounds: Vec<[Vec<Row>; 2]> = Vec::new();
+    for round in 0..options.runs {
+        eprintln!("round {} of {}", round + 1, options.runs);
+        let mut both = [Vec::new(), Vec::new()];
+        for side in [round % 2, 1 - round % 2] {
+            measure(programs[side], &once, &mut |rows| both[side].extend(rows))?;
+        }
+        rounds.push(both);
+    }
+    println!("| what | this | other | ratio |\n| --- | ---: | ---: | ---: |");
+    for (index, row) in rounds[0][0].iter().enumerate() {
+        let pair =
+            |[this, other]: &[Vec<Row>; 2]| Some((this.get(index)?.value()?, other.get(index)?.value()?));
+        let pairs: Vec<(f64, f64)> = rounds.iter().filter_map(pair).collect();
+        let median = |of: fn(&(f64, f64)) -> f64| figures::median(&pairs.iter().map(of).collect::<Vec<_>>());
+        let (this, other, ratio) = (median(|it| it.0), median(|it| it.1), median(|it| it.0 / it.1));
+        println!("| {} | {this:.2} | {other:.2} | {ratio:.2} |", row.what);
+    }
+    Ok(())
+}
+
+fn measure(binary: &Path, options: &Options, print: &mut dyn FnMut(Vec<Row>)) -> Result<(), String> {
     if options.wants("start") {
-        print(start::measure(&binary, options.runs)?);
+        print(start::measure(binary, options.runs)?);
     }
     // alone on the machine, as ours will be
-    let reference = || crate::lab::reference_loop(&binary, RESOURCES, &rates::shell_loop());
+    let reference = || crate::lab::reference_loop(binary, RESOURCES, &rates::shell_loop());
     let is_wanted = options.reference && options.wants("rates");
     let reference =
         is_wanted.then(reference).transpose().map_err(|error| format!("the reference: {error}"))?;
-    let mut cluster = quiet(&binary)?;
+    let mut cluster = quiet(binary)?;
     if options.wants("load") {
         print(load::measure(&cluster, RESOURCES, options.runs)?);
     }

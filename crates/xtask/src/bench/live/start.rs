@@ -39,6 +39,8 @@ fn demonstration(binary: &Path) -> Result<f64, String> {
     // the rest of the script is a test's matter; this ends the nodes and what they run
     let stopped =
         Command::new(binary).args(["demo", "stop", "--dir"]).arg(&place).stdout(Stdio::null()).status();
+    // it may have ended by itself
+    let _ = demo.kill();
     let ended = demo.wait();
     stopped.and(ended).map_err(|error| error.to_string())?;
     seconds
