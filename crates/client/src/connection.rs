@@ -9,7 +9,7 @@ use api::Problem;
 use http_body_util::{BodyExt, Full};
 use hyper::Request;
 use hyper::body::{Body, Bytes, Incoming};
-use hyper::client::conn::http1::{SendRequest, handshake};
+use hyper::client::conn::http1::{Builder, SendRequest};
 use hyper_util::rt::TokioIo;
 use tokio::net::UnixStream;
 
@@ -17,6 +17,9 @@ use crate::{Error, Result};
 
 /// Largest answer that is read into memory, in bytes.
 const MAX_ANSWER: usize = 256 << 20;
+
+/// Bytes. A buffer that grew with the answer would be fresh memory each time, which costs a short command more than reading.
+const READ_AT_ONCE: usize = 32 << 10;
 
 /// What a node does to those who come when it has no place even for telling them so.
 const UNANSWERED: &str = "the node closed the connection without an answer: it is ending, or this user has too many \
@@ -34,7 +37,9 @@ pub(crate) struct Connection {
 impl Connection {
     pub(crate) async fn open(path: &Path) -> Result<Connection> {
         let stream = UnixStream::connect(path).await.map_err(|error| refused(path, &error))?;
-        let (sender, driver) = handshake(TokioIo::new(stream)).await.map_err(|error| broken(path, error))?;
+        let handshake =
+            Builder::new().read_buf_exact_size(Some(READ_AT_ONCE)).handshake(TokioIo::new(stream));
+        let (sender, driver) = handshake.await.map_err(|error| broken(path, error))?;
         tokio::spawn(driver);
         Ok(Connection { sender, path: path.to_path_buf(), session: None, command: None })
     }

@@ -30,6 +30,9 @@ pub use cib::Version;
 /// The scheduler makes no more replicas of a bundle than this.
 const MOST_REPLICAS: u32 = 200;
 
+/// Bytes. A longer one would count in the memory of a quiet node.
+const LONGEST_KEPT_ANSWER: usize = 1 << 20;
+
 /// The replica.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Replica {
@@ -48,6 +51,9 @@ pub struct Replica {
     /// The digest, likewise.
     #[serde(skip)]
     digest: OnceCell<String>,
+    /// The answer to a query for all of it, likewise: most commands begin with that.
+    #[serde(skip)]
+    whole: OnceCell<String>,
     /// What depends on the configuration only.
     #[serde(skip)]
     configured: OnceCell<cib::Cib>,
@@ -135,6 +141,7 @@ impl Replica {
                 typed: OnceCell::new(),
                 states: OnceCell::new(),
                 digest: OnceCell::new(),
+                whole: OnceCell::new(),
                 configured: OnceCell::new(),
                 settings: OnceCell::new(),
                 names: OnceCell::new(),
@@ -392,7 +399,15 @@ impl Replica {
             no_children: query.no_children,
             restricted: self.restriction(client),
         };
-        self.shown().query(&query).map_err(refusal)
+        let is_whole = query == cib::Query::default();
+        if let Some(text) = self.whole.get().filter(|_| is_whole) {
+            return Ok(text.clone());
+        }
+        let text = self.shown().query(&query).map_err(refusal)?;
+        if is_whole && text.len() <= LONGEST_KEPT_ANSWER {
+            self.whole.get_or_init(|| text.clone());
+        }
+        Ok(text)
     }
 
     /// The edit that removes the temporary constraints of moves, if there are any.
@@ -553,6 +568,7 @@ impl Replica {
     fn forget(&mut self, configuration: bool) {
         self.typed = OnceCell::new();
         self.digest = OnceCell::new();
+        self.whole = OnceCell::new();
         self.states = OnceCell::new();
         if configuration {
             self.configured = OnceCell::new();

@@ -1,6 +1,5 @@
-//! How a command answers.
+//! How a command answers: text for people, or JSON for programs.
 
-/// Text for people, or JSON for programs.
 #[derive(Debug, clap::Args)]
 pub struct Format {
     /// The answer as JSON

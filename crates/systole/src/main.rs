@@ -51,7 +51,9 @@ struct Arguments {
     command: Command,
 }
 
+// only the options of the command that is called are built
 #[derive(Debug, Subcommand)]
+#[command(defer = true)]
 enum Command {
     /// Run a node of the cluster
     Daemon(node::Arguments),
@@ -145,6 +147,11 @@ enum BusCommand {
     #[command(after_help = "Examples:\n  systole bus heal /tmp/bus node2")]
     Heal { directory: PathBuf, node: String },
 }
+
+// The unwinder is part of the program: loading libgcc_s takes a tenth of a short command.
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+#[link(name = "gcc_eh", kind = "static", modifiers = "-bundle")]
+unsafe extern "C" {}
 
 fn main() -> ExitCode {
     end_with_the_output();
@@ -292,6 +299,21 @@ fn run_bus(command: &BusCommand) -> ExitCode {
         Err(error) => {
             eprintln!("systole bus: {error}");
             ExitCode::FAILURE
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A doc comment on a command's options, or on options that it shares, would take the place of its description.
+    #[test]
+    fn the_help_of_a_command_describes_it_as_the_list_of_commands_does() {
+        let (listed, mut built) = (Arguments::command(), Arguments::command());
+        built.build();
+        for (listed, built) in listed.get_subcommands().zip(built.get_subcommands()) {
+            assert_eq!(built.get_about(), listed.get_about(), "{}", listed.get_name());
         }
     }
 }

@@ -19,7 +19,7 @@ const USUAL_TOKEN: u64 = 3000;
 const USUAL_FENCE_TIME: u64 = 5000;
 const USUAL_MONITOR_TIME: u64 = 100;
 
-/// What the configuration does not say about the hosts.
+// what the configuration does not say about the hosts
 #[derive(Debug, clap::Args)]
 pub struct Hosts {
     /// Corosync's token, which says how soon a lost host is noticed; else that of this host's corosync.conf

@@ -2,13 +2,12 @@
 
 use std::process::ExitCode;
 
-use api::Fencing;
 use change::Configuration;
-use commands::outlook::Outlook;
-use commands::status::screen;
-use commands::{Problem, Session, colour, exit};
-use view::status::monitor::Sections;
-use view::why::{Cause, Facts, Glance, glance};
+use change::moves::{Way, Wish};
+use commands::authors::Authors;
+use commands::{Problem, Session, clock, colour, exit};
+use view::status::monitor::{self, Sections};
+use view::why::{Cause, Glance, glance, glance_with_status};
 
 use crate::fencing::Overview;
 use crate::format::Format;
@@ -67,7 +66,7 @@ pub fn run(arguments: &Arguments) -> ExitCode {
 pub fn at_a_glance(configuration: &Configuration, live: Option<&api::Status>) -> Glance {
     let (cib, _) = cib::Cib::from_document(&configuration.document);
     let facts = facts(&Overview::of(configuration, &cib), live);
-    glance(&cib, commands::clock::now().into(), &facts)
+    glance(&cib, clock::now().into(), &facts)
 }
 
 /// The whole status: one connection, one reading of the CIB, one interpretation of it.
@@ -77,67 +76,68 @@ fn show(sections: &Sections, as_json: bool) -> Result<Glance, Problem> {
     let live = if session.is_live() { session.client()?.status().ok() } else { None };
     let (cib, _) = cib::Cib::from_document(&configuration.document);
     let fencing = Overview::of(&configuration, &cib);
-    let authors = history::authors(&mut session);
-    let facts = Facts { authors, ..facts(&fencing, live.as_ref()) };
-    let glance = glance(&cib, commands::clock::now().into(), &facts);
-    let mut outlook = Outlook::of_cib(&cib);
+    let (mut glance, mut status, fail_counts) =
+        glance_with_status(&cib, clock::now().into(), &facts(&fencing, live.as_ref()));
+    let moves = moves_in_force(&configuration);
+    // the history is long, and seldom needed
+    let wants_authors = glance.wants_authors() || !moves.is_empty();
+    let authors = if wants_authors { history::authors(&mut session) } else { Authors::new() };
+    glance.set_authors(authors.clone());
     let failover = live.as_ref().and_then(|status| status.failover.as_ref());
     if as_json {
-        let mut json = view::status::json::json(&outlook.status, &glance);
+        let mut json = view::status::json::json(&status, &glance);
         if let Some(failover) = failover {
             json["failover"] = serde_json::json!(failover);
         }
         println!("{json:#}");
         return Ok(glance);
     }
-    outlook.status.annotate(&glance.notes());
-    let host = live.as_ref().map(|status| status.node.clone());
-    let text = format!("{}\n\n{}", glance.verdict(), screen(&outlook, &configuration, sections, host));
-    print!("{}", if colour::wanted() { colour::status(&text) } else { text });
-    if let Some(line) = quorum(live.as_ref(), &glance) {
-        println!("\nQuorum: {line}");
-    }
-    for problem in glance.complaints() {
-        println!("\nWARNING: {problem}");
-    }
-    let remote = view::status::remote::lines(&outlook.status);
-    if !remote.is_empty() {
-        println!("\nRemote and guest nodes:");
-        remote.iter().for_each(|line| println!("  * {}", view::plain::plain(line)));
-    }
-    let left_alone = crate::maintenance::lines(&configuration);
-    if !left_alone.is_empty() {
-        println!("\nMaintenance:");
-        left_alone.iter().for_each(|line| println!("  * {}", view::plain::plain(line)));
-    }
-    show_moves(&configuration, &facts);
+    status.annotate(&glance.notes());
+    let about = commands::status::facts(&configuration, live.as_ref().map(|status| status.node.clone()));
+    let screen = monitor::screen(&status, &about, &fail_counts, &[], sections, &clock::ctime);
+    let text = format!("{}\n\n{screen}", glance.verdict());
+    let mut paragraphs = Vec::from_iter(quorum(live.as_ref(), &glance).map(|line| format!("Quorum: {line}")));
+    paragraphs.extend(glance.complaints().iter().map(warning));
+    paragraphs.extend(list("Remote and guest nodes", view::status::remote::lines(&status)));
+    paragraphs.extend(list("Maintenance", crate::maintenance::lines(&configuration)));
+    paragraphs.extend(list("Moves and bans", moves.iter().map(|it| move_line(it, &authors)).collect()));
     if let Some(failover) = failover {
         let has_device = live.iter().flat_map(|status| &status.quorum).any(|quorum| quorum.device.is_some());
-        println!("\n{}", crate::failover::lines(failover, has_device).join("\n"));
+        paragraphs.push(crate::failover::lines(failover, has_device).join("\n"));
     }
     let history = live.map(|status| status.fencing).unwrap_or_default();
-    show_fencing(&fencing, &outlook, &history);
+    paragraphs.push(fencing.lines(&status, &history).join("\n"));
+    // what is missing is said last, where nobody overlooks it
+    paragraphs.extend(fencing.warnings().iter().map(warning));
+    let text = if colour::wanted() { colour::status(&text) } else { text };
+    println!("{text}\n{}", paragraphs.join("\n\n"));
     Ok(glance)
 }
 
-/// Bans and preferences that are in force, with their ends.
-fn show_moves(configuration: &Configuration, facts: &Facts) {
-    let mut moves = change::moves::all(configuration);
-    moves.retain(|(constraint, _)| !commands::lifetime::is_over(configuration.document.element(*constraint)));
-    if !moves.is_empty() {
-        println!("\nMoves and bans:");
-    }
-    for (_, wish) in moves {
-        let (resource, id) = (&wish.resource, wish.id());
-        let role = if wish.promoted { " (promoted)" } else { "" };
-        let way = if wish.way == change::moves::Way::Ban { "is banned from" } else { "prefers" };
-        let until = wish.until.unwrap_or_else(|| format!("'pcs resource clear {resource}'"));
-        let author =
-            facts.authors.iter().find(|((of, _), _)| *of == id).map(|(_, author)| format!(" ({author})"));
-        let line =
-            format!("{resource}{role} {way} {} until {until}{}", wish.node, author.unwrap_or_default());
-        println!("  * {}", view::plain::plain(&line));
-    }
+fn warning(text: impl std::fmt::Display) -> String {
+    format!("WARNING: {text}")
+}
+
+/// A paragraph of items under a title; none without items.
+fn list(title: &str, items: Vec<String>) -> Option<String> {
+    let lines: String = items.iter().map(|item| format!("\n  * {}", view::plain::plain(item))).collect();
+    (!items.is_empty()).then(|| format!("{title}:{lines}"))
+}
+
+/// Bans and preferences that have not ended.
+fn moves_in_force(configuration: &Configuration) -> Vec<Wish> {
+    let is_over = |constraint| commands::lifetime::is_over(configuration.document.element(constraint));
+    let all = change::moves::all(configuration).into_iter();
+    all.filter(|(constraint, _)| !is_over(*constraint)).map(|(_, wish)| wish).collect()
+}
+
+fn move_line(wish: &Wish, authors: &Authors) -> String {
+    let (resource, id) = (&wish.resource, wish.id());
+    let role = if wish.promoted { " (promoted)" } else { "" };
+    let way = if wish.way == Way::Ban { "is banned from" } else { "prefers" };
+    let until = wish.until.clone().unwrap_or_else(|| format!("'pcs resource clear {resource}'"));
+    let author = authors.iter().find(|((of, _), _)| *of == id).map(|(_, author)| format!(" ({author})"));
+    format!("{resource}{role} {way} {} until {until}{}", wish.node, author.unwrap_or_default())
 }
 
 /// What Corosync says, and what is missing; nothing on the embedded bus, and nothing for a file.
@@ -148,15 +148,4 @@ fn quorum(live: Option<&api::Status>, glance: &Glance) -> Option<String> {
         Some(it) => format!("{}: {}", it.cause.sentence(), it.cause.remedy().command()),
         None => quorum.line(),
     })
-}
-
-/// How each node can be fenced; what is missing is said where nobody overlooks it.
-fn show_fencing(overview: &Overview, outlook: &Outlook, history: &[Fencing]) {
-    println!();
-    for line in overview.lines(&outlook.status, history) {
-        println!("{line}");
-    }
-    for text in overview.warnings() {
-        println!("\nWARNING: {text}");
-    }
 }

@@ -14,7 +14,7 @@ const ASK_VARIABLE: &str = "SYSTOLE_CONFIRM";
 /// Commands of our own that can interrupt services.
 const OWN: [&str; 3] = ["undo", "apply", "maintenance"];
 
-/// For the help of our own commands; [`guard`] takes `--dry-run` before they see it.
+// for the help of our own commands; `guard` takes `--dry-run` before they see it.
 #[derive(Debug, clap::Args)]
 pub struct Options {
     /// Show what would happen, and do nothing; formats: text, json
@@ -43,6 +43,9 @@ pub fn guard(name: &str, words: &[String], run: impl FnOnce(&[String]) -> ExitCo
             return ExitCode::from(exit::USAGE);
         }
     };
+    if format.is_none() && !asks(name, words) {
+        return run(words);
+    }
     let refusal = trial::refusal(name, &left);
     match (format, refusal) {
         (Some(format), None) => try_it(name, format, || run(&left)),
@@ -51,7 +54,7 @@ pub fn guard(name: &str, words: &[String], run: impl FnOnce(&[String]) -> ExitCo
             eprintln!("{refusal}");
             ExitCode::from(exit::USAGE)
         }
-        (None, None) if asks(name, words) && !is_wanted(name, words) => {
+        (None, None) if !is_wanted(name, words) => {
             eprintln!("Nothing was done.");
             ExitCode::from(exit::ERROR)
         }

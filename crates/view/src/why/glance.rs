@@ -9,6 +9,8 @@ use scheduler::model::{Model, NodeId};
 use super::run::Run;
 use super::search::trouble;
 use super::{Cause, Facts, NodeTrouble, Obstacle, Shortcoming};
+use crate::status::Status;
+use crate::status::monitor::FailCount;
 
 /// What is not as it should be, each cause once.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -33,8 +35,20 @@ pub struct Finding {
 
 /// Plans once, and looks at everything.
 pub fn glance(cib: &Cib, now: Clock, facts: &Facts) -> Glance {
-    let run = Run::new(cib, now, facts);
-    let shortcomings = super::all_shortcomings(&run);
+    look_at(&Run::new(cib, now, facts))
+}
+
+/// The same with the status, but for its bans, and the failure counts: the state of the cluster is read once for all.
+pub fn glance_with_status(cib: &Cib, now: Clock, facts: &Facts) -> (Glance, Status, Vec<FailCount>) {
+    let mut model = Run::state(cib, now);
+    let mut status = Status::of(&model);
+    status.pings = crate::status::pings(&mut model);
+    let run = Run::from_state(model, now, facts);
+    (look_at(&run), status, run.fail_counts)
+}
+
+fn look_at(run: &Run<'_>) -> Glance {
+    let shortcomings = super::all_shortcomings(run);
     let mut causes: BTreeMap<Cause, BTreeSet<String>> = BTreeMap::new();
     for it in &shortcomings {
         for obstacle in &it.obstacles {
@@ -58,7 +72,7 @@ pub fn glance(cib: &Cib, now: Clock, facts: &Facts) -> Glance {
         causes.into_iter().map(|(cause, names)| Finding { cause, resources: names.into_iter().collect() });
     let (wished, problems) = found.partition(|finding| is_wished(&finding.cause));
     let up = nodes().filter(|node| run.model.nodes[*node].online).count();
-    Glance { problems, wished, shortcomings, nodes: (up, nodes().count()), facts: facts.clone() }
+    Glance { problems, wished, shortcomings, nodes: (up, nodes().count()), facts: run.facts.clone() }
 }
 
 fn of_node(model: &Model, node: NodeId) -> Option<Cause> {
@@ -86,6 +100,16 @@ impl Glance {
 
     pub fn is_well(&self) -> bool {
         self.how_many() == 0
+    }
+
+    /// Whether its words would name who set something.
+    pub fn wants_authors(&self) -> bool {
+        self.problems.iter().chain(&self.wished).any(|finding| finding.cause.set_by().is_some())
+    }
+
+    /// See [`Facts::authors`].
+    pub fn set_authors(&mut self, authors: BTreeMap<(String, String), String>) {
+        self.facts.authors = authors;
     }
 
     /// What the nodes say is wrong, whole sentences.

@@ -19,7 +19,7 @@ mod text;
 mod words;
 
 pub use cause::{Cause, Link, Moment, NodeTrouble, Obstacle, Relation, Votes};
-pub use glance::{Finding, Glance, glance};
+pub use glance::{Finding, Glance, glance, glance_with_status};
 pub use json::{json, obstacles as obstacles_as_json, shortfall as shortfall_word};
 pub use prospect::{Prospect, prospect};
 pub use remedy::Remedy;

@@ -32,8 +32,16 @@ pub(super) struct Run<'c> {
 
 impl<'c> Run<'c> {
     pub fn new(cib: &'c Cib, now: Clock, facts: &'c Facts) -> Run<'c> {
-        let options = PlanOptions { record_reasons: true, ..PlanOptions::default() };
-        let mut model = scheduler::state::build(cib, now, options);
+        Run::from_state(Run::state(cib, now), now, facts)
+    }
+
+    /// What a run begins with.
+    pub fn state(cib: &'c Cib, now: Clock) -> Model<'c> {
+        scheduler::state::build(cib, now, PlanOptions { record_reasons: true, ..PlanOptions::default() })
+    }
+
+    pub fn from_state(mut model: Model<'c>, now: Clock, facts: &'c Facts) -> Run<'c> {
+        let cib = model.cib;
         let state = |it: &Resource| (it.current_role, it.active_on.clone());
         let before = model.resources.values().map(state).collect();
         let fail_counts = crate::status::monitor::fail_counts(&mut model);
