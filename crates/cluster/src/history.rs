@@ -286,28 +286,23 @@ impl ResourceHistory {
             unnumbered.for_each(|earlier| Arc::make_mut(earlier).call_id = entry.call_id - 1);
         }
         if entry.changes_state() {
-            self.keep_recovery(resource, entry);
+            self.keep_promotion(resource, entry);
         }
         let shared = Arc::new(entry.clone());
         self.entries.extend(entry.slots(resource).into_iter().map(|slot| (slot, shared.clone())));
     }
 
-    /// A demotion does not say that a failure is over (rule 1.12.10), so the promotion that did stays beside it. Else a healthy
-    /// instance would be restarted for a failure from which it has recovered (rule 4.29.9).
-    fn keep_recovery(&mut self, resource: &str, next: &Entry) {
-        if next.operation != "demote" {
-            self.entries.retain(|slot, one| one.migration.is_some() || one.interval > 0 || *slot != one.key);
-            return;
-        }
-        let failure = self.entries.get(&slot(resource, "last_failure"));
+    /// A demotion tells neither that an earlier failure is over nor with which parameters the instance runs, so the promotion,
+    /// which does, stays beside it (rule 4.29.9).
+    fn keep_promotion(&mut self, resource: &str, next: &Entry) {
+        let kept = slot(resource, "promote");
         let last = self.entries.get(&slot(resource, "last"));
-        let recovery = last.filter(|last| {
-            matches!(last.operation.as_str(), "start" | "promote")
-                && last.status == ExecutionStatus::Done
-                && failure.is_some_and(|failure| failure.turn() < last.turn())
-        });
-        if let Some(recovery) = recovery.cloned() {
-            self.entries.insert(recovery.key.clone(), recovery);
+        if next.operation != "demote" {
+            self.entries.remove(&kept);
+        } else if let Some(promotion) = last.filter(|last| {
+            last.operation == "promote" && last.status == ExecutionStatus::Done && !last.is_failure()
+        }) {
+            self.entries.insert(kept, promotion.clone());
         }
     }
 

@@ -82,7 +82,11 @@ fn check_operations<'a>(
     if range.start < range.stop {
         return;
     }
-    for (_, entry) in entries.into_iter().enumerate().filter(|(index, _)| Some(*index) >= range.start) {
+    let start = range.start.map(|index| entries[index]);
+    let counts = |(index, entry): &(usize, &HistoryEntry)| {
+        Some(*index) >= range.start || start.is_some_and(|start| is_kept_beside(entry, start))
+    };
+    for (_, entry) in entries.into_iter().enumerate().filter(counts) {
         let Some(name) = entry.operation() else { continue };
         let task = Task::parse(name);
         let in_maintenance = model.resources[resource].maintenance || model.nodes[node].maintenance;
@@ -99,6 +103,12 @@ fn check_operations<'a>(
             }
         }
     }
+}
+
+/// Whether the entry is a promotion that a node has kept beside its last operation, a demotion (rule 4.29.9).
+fn is_kept_beside(entry: &HistoryEntry, last: &HistoryEntry) -> bool {
+    let is_in = |entry: &HistoryEntry, slot: &str| entry.id().is_some_and(|id| id.ends_with(slot));
+    last.operation() == Some("demote") && is_in(last, "_last_0") && is_in(entry, "_promote_0")
 }
 
 /// Compares one operation, and forgets failures if its definition changed.
