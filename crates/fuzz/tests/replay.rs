@@ -3,8 +3,8 @@
 use fuzz::run::{Bounds, Length, feed_once, run, run_nets, save};
 use fuzz::{Target, corpus, large};
 
-/// Mutated inputs for each target.
-const INPUTS: usize = 250;
+/// Mutated inputs for each target and each of two seeds.
+const INPUTS: usize = 125;
 
 #[test]
 fn kept_inputs_are_survived() {
@@ -21,12 +21,18 @@ fn kept_inputs_are_survived() {
 
 #[test]
 fn mutated_inputs_are_survived() {
-    for target in Target::ALL {
-        let mut found = Vec::new();
-        let mut note = |input: &[u8]| found.push(save(target, input, "panic"));
-        run(target, corpus::parents(), 1, Length::Inputs(INPUTS), Bounds::default(), &mut note);
-        assert!(found.is_empty(), "{} panics: {found:?}", target.name());
-    }
+    let feed = |seed: u64| {
+        for target in Target::ALL {
+            let mut found = Vec::new();
+            let mut note = |input: &[u8]| found.push(save(target, input, "panic"));
+            run(target, corpus::parents(), seed, Length::Inputs(INPUTS), Bounds::default(), &mut note);
+            assert!(found.is_empty(), "{} panics: {found:?}", target.name());
+        }
+    };
+    std::thread::scope(|scope| {
+        scope.spawn(|| feed(1));
+        feed(2);
+    });
 }
 
 #[test]

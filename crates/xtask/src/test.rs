@@ -53,16 +53,17 @@ pub fn run(options: &Options) -> ExitCode {
 }
 
 /// No processor stays idle: the program is built and packages are installed beside the unit tests, and clippy runs while
-/// the live tests wait. What fails there is told by the step that needs it.
+/// tests wait. What fails there is told by the step that needs it.
 fn everything(root: &Path) -> Report {
     let mut report = steps(root, &["tidy", "fmt"]);
     std::thread::scope(|scope| {
-        scope.spawn(|| program::seeds(root));
-        scope.spawn(|| crate::live::ready(&["chromium"]).is_ok());
+        let packages = scope.spawn(|| crate::live::ready(&["chromium"]).is_ok());
+        let lints = scope.spawn(|| {
+            let _ = program::seeds(root);
+            steps(root, &["clippy"])
+        });
         report.add(steps(root, &["unit"]));
-    });
-    std::thread::scope(|scope| {
-        let lints = scope.spawn(|| steps(root, &["clippy"]));
+        let _ = packages.join();
         report.add(steps(root, &["demo", "console", "live", "seeds"]));
         lints.join().map(|lints| report.add(lints)).unwrap_or_else(|_| report.fail("clippy broke off", 1));
     });

@@ -72,11 +72,16 @@ pub fn test(root: &Path, report: &mut Report) {
         let runs = ranges.map(|seeds| scope.spawn(|| run(seeds)));
         runs.map(|run| run.join().unwrap_or_else(|_| Err(Error::other("broke off"))))
     });
-    for (word, problem) in [
+    let plays = [
         ("planted", "planted faults that are not found, or not only with them"),
         ("mended", "a seed that was mended breaks something again"),
-    ] {
-        match play(root, word) {
+    ];
+    let played = std::thread::scope(|scope| {
+        let runs = plays.map(|(word, _)| scope.spawn(move || play(root, word)));
+        runs.map(|run| run.join().unwrap_or_else(|_| Err(Error::other("broke off"))))
+    });
+    for ((word, problem), outcome) in plays.into_iter().zip(played) {
+        match outcome {
             Ok(true) => report.pass(1),
             Ok(false) => report.fail(problem, 1),
             Err(error) => report.fail(format!("seeds {word}: {error}"), 1),
