@@ -196,12 +196,11 @@ fn temporary(path: &Path) -> PathBuf {
 
 /// Serves until the runtime ends.
 pub(crate) async fn serve(listener: UnixListener, context: Context) {
-    let (router, description) = router().split_for_parts();
-    let text: Arc<str> = description.to_pretty_json().unwrap_or_default().into();
+    let (router, _) = router().split_for_parts();
     let router = router
         .route(
             "/openapi.json",
-            axum::routing::get(async move || ([("content-type", "application/json")], text.to_string())),
+            axum::routing::get(async || ([("content-type", "application/json")], openapi())),
         )
         .fallback(async || Failure(Problem::new("no-such-object", 105, "there is nothing under this path")))
         .layer(DefaultBodyLimit::max(MAX_BODY))

@@ -114,14 +114,23 @@ pub fn processes() -> Vec<u32> {
 
 /// Processes with this name, but for those that have ended and that nobody has taken notice of.
 pub(super) fn living(name: &str) -> Vec<u32> {
-    let is = |pid: &u32| {
+    // one short read for each: every start of a daemon looks at all processes of its host
+    let is_called = |pid: &u32| {
+        let mut found = [0; 32];
+        let length = File::open(format!("/proc/{pid}/comm")).and_then(|mut file| file.read(&mut found));
+        length.is_ok_and(|length| found[..length].strip_suffix(b"\n") == Some(name.as_bytes()))
+    };
+    let lives = |pid: &u32| {
         let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
         // the name may hold brackets itself
-        let Some((before, after)) = stat.rsplit_once(") ") else { return false };
-        before.split_once('(').is_some_and(|(_, found)| found == name) && !after.starts_with(['Z', 'X'])
+        stat.rsplit_once(") ").is_some_and(|(_, after)| !after.starts_with(['Z', 'X']))
     };
     let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
-    entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok()).filter(is).collect()
+    entries
+        .filter_map(|entry| entry.file_name().to_str()?.parse().ok())
+        .filter(is_called)
+        .filter(lives)
+        .collect()
 }
 
 /// Waits for sbd where nothing may start before it watches the disks (rule 4.60.5). One whose service is turned off is
