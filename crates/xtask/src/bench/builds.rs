@@ -5,12 +5,13 @@ use std::process::Command;
 
 use super::generate::{Cluster, Shape};
 use super::tools::{CALLS, one};
+use crate::figures::median;
 
 /// Each input is repeated for about so many milliseconds, and at least so often.
-const TIME: f64 = 800.0;
-const RUNS: usize = 3;
+const TIME: f64 = 2000.0;
+const RUNS: usize = 5;
 
-/// Prints the shortest times: other work on the machine only adds to them.
+/// Prints medians, and the median of the ratios of runs that followed each other: the machine's speed changes within seconds.
 pub fn run(root: &Path, other: &str) -> Result<bool, String> {
     let programs = [crate::program::binary(root)?, other.into()];
     let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
@@ -24,19 +25,22 @@ pub fn run(root: &Path, other: &str) -> Result<bool, String> {
     );
     for (cluster, (tool, words)) in plans.chain(calls) {
         std::fs::write(&path, cluster.document()).map_err(|error| error.to_string())?;
-        let (mut shortest, mut runs) = ([f64::MAX; 2], 0);
-        while runs < RUNS || shortest[0] * (runs as f64) < TIME / 2.0 {
-            for (program, time) in programs.iter().zip(&mut shortest) {
-                *time = time.min(one(Command::new(program).arg(tool).args(words), &path)?);
+        let mut pairs: Vec<[f64; 2]> = Vec::new();
+        while pairs.len() < RUNS || pairs.iter().flatten().sum::<f64>() < TIME {
+            let (mut pair, first) = ([0.0; 2], pairs.len() % 2);
+            for side in [first, 1 - first] {
+                pair[side] = one(Command::new(&programs[side]).arg(tool).args(words), &path)?;
             }
-            runs += 1;
+            pairs.push(pair);
         }
+        let middle = |of: fn(&[f64; 2]) -> f64| median(&pairs.iter().map(of).collect::<Vec<_>>());
+        let (this, other, ratio) = (middle(|it| it[0]), middle(|it| it[1]), middle(|it| it[0] / it[1]));
         let memory =
             |program: &Path| Some(super::run(program, &[tool], &path, folder.path(), 60).ok()??.memory);
         let memory =
             (tool == "crm_simulate").then(|| Some(memory(&programs[0])? / memory(&programs[1])?)).flatten();
-        let ([this, other], memory) = (shortest, memory.map(|it| format!("{it:.2}")).unwrap_or_default());
-        println!("| {tool} | {} | {this:.1} | {other:.1} | {:.2} | {memory} |", cluster.name(), this / other);
+        let memory = memory.map(|it| format!("{it:.2}")).unwrap_or_default();
+        println!("| {tool} | {} | {this:.1} | {other:.1} | {ratio:.2} | {memory} |", cluster.name());
     }
     Ok(true)
 }
