@@ -322,10 +322,11 @@ impl ResourceHistory {
         entries.map(Arc::as_ref).max_by_key(|entry| entry.turn())
     }
 
-    /// Whether it is known how the resource came to be as it is: recurring operations come after that.
+    /// Whether it is known how the resource came to be as it is: recurring operations come after that. A migration away from the
+    /// node is all that is known of it if the history was forgotten meanwhile.
     #[must_use]
     pub fn has_beginning(&self, resource: &str) -> bool {
-        self.last(resource).is_some()
+        self.last(resource).is_some() || self.has_sent(resource)
     }
 
     /// Whether the last thing that was done or found out is that the resource is active.

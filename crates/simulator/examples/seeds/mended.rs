@@ -71,4 +71,9 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
     ),
     ("a demoted instance was restarted for a failure from which it had recovered", Wishes, &[5_124_663]),
     ("no plan followed a probe that could not clear the target of a migration", Wishes, &[6_200_019]),
+    (
+        "after a refresh during a migration, a monitor's results were dropped without end",
+        Wishes,
+        &[6_213_599],
+    ),
 ];
