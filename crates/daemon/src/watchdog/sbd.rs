@@ -122,8 +122,8 @@ pub(super) fn living(name: &str) -> Vec<u32> {
     };
     let lives = |pid: &u32| {
         let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-        // the name may hold brackets itself
-        stat.rsplit_once(") ").is_some_and(|(_, after)| !after.starts_with(['Z', 'X']))
+        let state = crate::pulse::stat_fields(&stat).and_then(|(_, fields)| fields.first().copied());
+        state.is_some_and(|state| !matches!(state, "Z" | "X"))
     };
     let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
     entries
