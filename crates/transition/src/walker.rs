@@ -246,6 +246,16 @@ impl Walker {
         true
     }
 
+    /// Undoes [`Walker::next`] for an action that was not begun after all.
+    pub fn put_back(&mut self, id: u32) {
+        let Some(&index) = self.position.get(&id).filter(|index| self.in_flight.remove(index)) else {
+            return;
+        };
+        self.count(index, |count: usize| count.saturating_sub(1));
+        self.states[index] = State::Waiting;
+        self.make_ready(index);
+    }
+
     /// From now on only synapses of at least this priority start, and pseudo-actions (rule 4.33.1).
     pub fn abort(&mut self, priority: i32) {
         self.abort_priority = self.abort_priority.max(priority);

@@ -186,8 +186,8 @@ impl Node {
         }
         self.check_coordination_deadlines(out);
         if self.owes_notifications() {
-            if let Some(runner) = self.runner() {
-                runner.abort();
+            if let Some(runner) = self.dc.as_mut().and_then(|dc| dc.runner.as_mut()) {
+                runner.abort(|key| self.history.in_flight.contains_key(key));
             }
             self.advance(out);
         }

@@ -332,9 +332,16 @@ impl Runner {
         }
     }
 
-    /// From now on only what no abort holds back starts.
-    pub fn abort(&mut self) {
+    /// From now on only what no abort holds back starts. That goes for what has had to wait, too: the operation that it
+    /// waited for may have failed. `is_under_way`: an operation ends without a result when its node is fenced.
+    pub fn abort(&mut self, is_under_way: impl Fn(&InFlightKey) -> bool) {
         self.walker.abort(transition::INFINITY);
+        self.planned_around.retain(is_under_way);
+        self.paused_until = None;
+        for action in self.blocked.drain(..).chain(self.paused.drain(..)) {
+            self.begun.remove(&action.id);
+            self.walker.put_back(action.id);
+        }
     }
 
     /// Whether instances are still owed the notification of something that was done: the others must learn
