@@ -14,6 +14,7 @@ pub fn bring_back(world: &mut World, names: &[String]) {
     (world.agents.hangs, world.agents.fence_fails, world.agents.fails) = (0, 0, 0);
     world.agents.quirks.clear();
     world.dies_at = None;
+    world.boots_reveal_losses = true;
     world.hosts.values_mut().for_each(|host| host.clock = 0);
     world.heal();
     world.note("peace", "no more faults");

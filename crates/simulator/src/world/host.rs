@@ -237,6 +237,14 @@ impl World {
         self.bus.leave(id, self.time, &mut self.random);
     }
 
+    /// The same for all that are gone.
+    pub(super) fn notice_losses(&mut self) {
+        let lost = self.hosts.values().filter(|host| host.lost_at.is_some());
+        for name in lost.map(|host| host.name.clone()).collect::<Vec<_>>() {
+            self.notice_loss(&name);
+        }
+    }
+
     /// The membership counts a host, or not, on which no daemon runs.
     pub fn set_unmanned(&mut self, name: &str, is_member: bool) {
         self.note(name, if is_member { "host without daemon comes" } else { "host without daemon goes" });

@@ -62,6 +62,9 @@ pub struct World {
     pub losses_noticed_after: u64,
     /// Until then the survivors hear nothing of each other either, as on Corosync.
     pub rings_stand_still: bool,
+    /// A host that comes back makes the membership notice all losses, as a new ring of Corosync does. Otherwise dead hosts
+    /// stay in the new view and count for its quorum: that must be safe, but need not come to rest.
+    pub boots_reveal_losses: bool,
     /// Corosync's timers, for [`World::run_ring`].
     pub ring: Ring,
     /// By how many versions of the protocol a host's daemon is newer than the others.
@@ -119,6 +122,7 @@ impl World {
             action_limit: None,
             losses_noticed_after: 0,
             rings_stand_still: false,
+            boots_reveal_losses: false,
             ring: Ring::default(),
             newer_by: BTreeMap::new(),
             next_release: BTreeSet::new(),
@@ -321,6 +325,9 @@ impl World {
         let Some(host) = self.hosts.get_mut(&id) else { return false };
         if host.returns_at.is_some_and(|at| at <= now) {
             let name = host.name.clone();
+            if self.boots_reveal_losses {
+                self.notice_losses();
+            }
             self.power_on(&name);
             self.start(&name);
             return true;
