@@ -28,7 +28,7 @@ use std::collections::BTreeSet;
 use cib::iso8601::Clock;
 use model::{Model, Notice, PlanOptions, Severity};
 
-/// The node attribute of a member that has not had quorum since its start (rule 4.24.7).
+/// The node attribute of a member that has not had quorum since its start, and of a remote node without quorum (rule 4.24.7).
 pub const WITHOUT_QUORUM: &str = "#without-quorum";
 
 /// What should be done now, with everything that led to it.

@@ -449,15 +449,15 @@ impl Node {
             attributes.take_node(&hello.attributes, &hello.name);
             attributes
                 .update(&AttributeUpdate::set(&hello.name, "#feature-set", &hello.feature_set), &hello.name);
-            let is_late = !hello.had_quorum && !dc.quorate;
-            let late = match is_late {
-                true => AttributeUpdate::set(&hello.name, WITHOUT_QUORUM, "true"),
-                false => AttributeUpdate::delete(&hello.name, WITHOUT_QUORUM),
-            };
-            attributes.update(&late, &hello.name);
+            attributes.update(&without_quorum(&hello.name, !hello.had_quorum && !dc.quorate), &hello.name);
             if let Some(at) = hello.shutting_down {
                 attributes.update(&AttributeUpdate::set(&hello.name, SHUTDOWN, &at.to_string()), &hello.name);
             }
+        }
+        // the last connection may have been made too late for those who are away now
+        for (name, _) in self.replica.all_nodes().iter().filter(|(id, _)| self.replica.is_remote(id)) {
+            let is_late = !dc.quorate && self.history.executor_of(&AnyNode::from_id(name)).is_some();
+            attributes.update(&without_quorum(name, is_late), name);
         }
         self.attributes.replace(attributes);
     }
@@ -729,4 +729,12 @@ pub(super) fn set_property(name: &str, value: &str) -> Edit {
     out.open("nvpair").attribute("id", format!("{}-{name}", cib::nvpair::BOOTSTRAP_OPTIONS));
     out.attribute("name", name).attribute("value", value);
     modify_scope("crm_config", out.finish())
+}
+
+/// Says of a node whether those who gain quorum next may take it for down (rule 4.24.7).
+pub(super) fn without_quorum(node: &str, is_late: bool) -> AttributeUpdate {
+    match is_late {
+        true => AttributeUpdate::set(node, WITHOUT_QUORUM, "true"),
+        false => AttributeUpdate::delete(node, WITHOUT_QUORUM),
+    }
 }

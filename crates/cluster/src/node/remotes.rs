@@ -10,7 +10,7 @@ use cib::status::NodeState;
 use serde::{Deserialize, Serialize};
 
 use super::Node;
-use super::joining::{SHUTDOWN, delete, modify_scope, modify_status};
+use super::joining::{SHUTDOWN, delete, modify_scope, modify_status, without_quorum};
 use super::pretended::Pretended;
 use crate::event::Severity;
 use crate::executor::Executor;
@@ -428,6 +428,9 @@ impl Node {
             self.forget_remote(name, state.as_ref().is_some_and(|state| has_run_since(state, up)));
             self.write_status(&[connected_state(name, up.at)]);
             self.set_start_state(up);
+        }
+        if !self.replica.states().root.have_quorum {
+            self.on_attributes(&[without_quorum(name, true)], None, out);
         }
         let event =
             self.notice(Severity::Info, format!("{name} is connected through {}", self.name_of(from)), out);

@@ -77,8 +77,8 @@ fn settle_next_role(model: &mut Model, resource: ResourceId) {
     }
 }
 
-/// A frozen partition moves nothing to a node that has not had quorum since its start: the nodes that gain quorum next may
-/// take that one for down (rule 4.24.7).
+/// A frozen partition moves nothing to a remote node, or to one that has not had quorum since its start: the nodes that gain
+/// quorum next may take that one for down (rule 4.24.7).
 fn avoid_latecomers(model: &mut Model, resource: ResourceId) {
     if model.quorate || model.no_quorum_policy != NoQuorumPolicy::Freeze {
         return;

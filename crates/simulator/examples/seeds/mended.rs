@@ -76,4 +76,19 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
         Wishes,
         &[6_213_599],
     ),
+    (
+        "a frozen partition moved a service to a remote node that the others took for down",
+        Remotes,
+        &[6_219_618],
+    ),
+    (
+        "a notification was awaited for a stop that waited for an operation on a fenced node",
+        Remotes,
+        &[6_020_006],
+    ),
+    (
+        "dead hosts gave quorum to each new ring, and nodes fenced each other without end",
+        Remotes,
+        &[6_016_866],
+    ),
 ];
