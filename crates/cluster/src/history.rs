@@ -286,23 +286,25 @@ impl ResourceHistory {
             unnumbered.for_each(|earlier| Arc::make_mut(earlier).call_id = entry.call_id - 1);
         }
         if entry.changes_state() {
-            self.keep_promotion(resource, entry);
+            self.keep_last_active(resource, entry);
         }
         let shared = Arc::new(entry.clone());
         self.entries.extend(entry.slots(resource).into_iter().map(|slot| (slot, shared.clone())));
     }
 
-    /// A demotion tells neither that an earlier failure is over nor with which parameters the instance runs, so the promotion,
-    /// which does, stays beside it (rule 4.29.9).
-    fn keep_promotion(&mut self, resource: &str, next: &Entry) {
-        let kept = slot(resource, "promote");
-        let last = self.entries.get(&slot(resource, "last"));
+    /// A demotion tells neither that an earlier failure is over nor with which parameters the instance runs, so the result
+    /// before it, which does, stays beside it (rule 4.29.9).
+    fn keep_last_active(&mut self, resource: &str, next: &Entry) {
+        let kept = slot(resource, "last_active");
+        let tells = |last: &&Arc<Entry>| {
+            let is_found = last.is_probe() && matches!(last.plain_exit_code(), 0 | 8);
+            let is_begun = matches!(last.operation.as_str(), "start" | "promote") && !last.is_failure();
+            last.status == ExecutionStatus::Done && (is_found || is_begun)
+        };
         if next.operation != "demote" {
             self.entries.remove(&kept);
-        } else if let Some(promotion) = last.filter(|last| {
-            last.operation == "promote" && last.status == ExecutionStatus::Done && !last.is_failure()
-        }) {
-            self.entries.insert(kept, promotion.clone());
+        } else if let Some(last) = self.entries.get(&slot(resource, "last")).filter(tells) {
+            self.entries.insert(kept, last.clone());
         }
     }
 

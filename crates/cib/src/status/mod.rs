@@ -290,6 +290,11 @@ impl HistoryEntry {
         self.text(HistoryText::Id)
     }
 
+    /// Whether this is the result that a node has kept beside a demotion (rule 4.29.9).
+    pub fn is_last_active(&self) -> bool {
+        self.id().is_some_and(|id| id.ends_with("_last_active_0"))
+    }
+
     pub fn operation(&self) -> Option<&str> {
         self.text(HistoryText::Operation)
     }

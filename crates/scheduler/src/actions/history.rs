@@ -82,9 +82,9 @@ fn check_operations<'a>(
     if range.start < range.stop {
         return;
     }
-    let start = range.start.map(|index| entries[index]);
+    let is_demoted = range.start.is_some_and(|index| entries[index].operation() == Some("demote"));
     let counts = |(index, entry): &(usize, &HistoryEntry)| {
-        Some(*index) >= range.start || start.is_some_and(|start| is_kept_beside(entry, start))
+        Some(*index) >= range.start || is_demoted && entry.is_last_active()
     };
     for (_, entry) in entries.into_iter().enumerate().filter(counts) {
         let Some(name) = entry.operation() else { continue };
@@ -103,12 +103,6 @@ fn check_operations<'a>(
             }
         }
     }
-}
-
-/// Whether the entry is a promotion that a node has kept beside its last operation, a demotion (rule 4.29.9).
-fn is_kept_beside(entry: &HistoryEntry, last: &HistoryEntry) -> bool {
-    let is_in = |entry: &HistoryEntry, slot: &str| entry.id().is_some_and(|id| id.ends_with(slot));
-    last.operation() == Some("demote") && is_in(last, "_last_0") && is_in(entry, "_promote_0")
 }
 
 /// Compares one operation, and forgets failures if its definition changed.

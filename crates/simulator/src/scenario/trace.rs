@@ -79,6 +79,9 @@ impl Narrator {
                 if (status.as_str(), exit_code) == ("Done", &0) {
                     return Some(format!("{resource} was found running on {node}"));
                 }
+                if (status.as_str(), exit_code) == ("Done", &8) {
+                    return Some(format!("{resource} was found promoted on {node}"));
+                }
                 let how = match (status.as_str(), exit_code) {
                     ("Done", 7) => "not running".to_owned(),
                     ("Done", code) => format!("exit code {code}"),
