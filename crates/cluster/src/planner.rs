@@ -173,9 +173,16 @@ fn sequel(plan: &scheduler::Plan<'_>) -> Option<&'static str> {
     let count = |name: &str| {
         plan.graph.actions().filter(|action| !action.is_pseudo() && &*action.operation == name).count()
     };
+    let does_to_promotable = |name: &str| {
+        let mut actions = plan.graph.actions().filter(|action| !action.is_pseudo());
+        actions.any(|action| &*action.operation == name && action.meta("promoted_max").is_some())
+    };
+    // where instances change their nodes, the scheduler finds their promotion scores only in the plan after
     if count("demote") > count("promote") {
-        // where instances change their nodes, the scheduler finds their promotion scores only in the plan after
         return Some("a demoted instance has no successor");
+    }
+    if does_to_promotable("stop") && does_to_promotable("start") {
+        return Some("instances that can be promoted were restarted");
     }
     (!plan.cuts.is_empty() && count("stop") > 0).then_some("a part of the last plan was left out")
 }

@@ -91,4 +91,5 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
         Remotes,
         &[6_016_866],
     ),
+    ("nothing was promoted after a restart whose demotion an earlier plan had done", Wishes, &[6_222_441]),
 ];
