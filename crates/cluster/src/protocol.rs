@@ -110,10 +110,7 @@ impl Message {
     /// Reads what [`Message::encode`] wrote, in this release or another one; never panics, whatever the bytes.
     pub fn decode(bytes: &[u8]) -> Result<Message, MessageError> {
         let malformed = |what: &str| MessageError::Malformed(what.to_owned());
-        let header = bytes.strip_prefix(MARK).ok_or_else(|| malformed("it is not of this program"))?;
-        let (protocol, rest) = read_number(header).ok_or_else(|| malformed("its header is cut off"))?;
-        let (had_quorum, content) = rest.split_first().ok_or_else(|| malformed("its header is cut off"))?;
-        let had_quorum = *had_quorum == 1;
+        let (protocol, had_quorum, content) = read_header(bytes).map_err(malformed)?;
         if protocol != PROTOCOL {
             return Err(MessageError::Protocol { number: protocol, had_quorum });
         }
@@ -125,8 +122,16 @@ impl Message {
 
     /// The JSON that follows the header in such bytes.
     pub(crate) fn content(bytes: &[u8]) -> Option<&[u8]> {
-        read_number(bytes.strip_prefix(MARK)?)?.1.get(1..)
+        read_header(bytes).ok().map(|(.., content)| content)
     }
+}
+
+/// The protocol's number, whether the sender had quorum, and what follows.
+fn read_header(bytes: &[u8]) -> Result<(u16, bool, &[u8]), &'static str> {
+    let header = bytes.strip_prefix(MARK).ok_or("it is not of this program")?;
+    let (protocol, rest) = read_number(header).ok_or("its header is cut off")?;
+    let (had_quorum, content) = rest.split_first().ok_or("its header is cut off")?;
+    Ok((protocol, *had_quorum == 1, content))
 }
 
 fn read_content(text: &str) -> Result<Content<Body>, serde_json::Error> {

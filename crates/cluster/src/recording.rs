@@ -131,3 +131,33 @@ impl Replay {
         &self.node
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::membership::{NodeId, ViewId};
+    use crate::{Config, PROTOCOL, Restored, SchedulerPlanner};
+
+    #[test]
+    fn a_step_is_read_as_it_was_taken_whatever_its_messages_looked_like() {
+        let config = Config::plain(1, "a", &[(1, "a")]);
+        let node = Node::new(config, Restored::default(), Box::new(SchedulerPlanner));
+        let body = Body::Rejoin { reason: "two\nlines".to_owned() };
+        let (from, view) = (NodeId(2), ViewId(5));
+        let own = Message { protocol: PROTOCOL, had_quorum: true, from, view, round: 0, body }.encode();
+        let header = &own[..own.len() - Message::content(&own).unwrap().len()];
+        let with_body = |body: &str| {
+            [header, format!(r#"{{"from":2,"view":5,"round":0,"body":{body}}}"#).as_bytes()].concat()
+        };
+        let payloads =
+            [with_body(r#"{"News":1}"#), with_body("{\"Rejoin\":\n{\"reason\":\"\"}}"), own.clone()];
+        let inputs: Vec<Input> =
+            payloads.iter().map(|bytes| Input::Message(Message::decode(bytes).unwrap())).collect();
+        let mut line = Vec::new();
+        write_step(&node, Now::default(), &inputs, &payloads, &mut line);
+        assert_eq!(line.iter().position(|byte| *byte == b'\n'), Some(line.len() - 1));
+        let step = Step { now: Now::default(), events: node.event_count(), inputs };
+        let read = Replay { node }.read(&line).unwrap();
+        assert_eq!(serde_json::to_value(read).unwrap(), serde_json::to_value(step).unwrap());
+    }
+}
