@@ -9,6 +9,13 @@ pub fn median(values: &[f64]) -> f64 {
     sorted.get(sorted.len() / 2).copied().unwrap_or_default()
 }
 
+/// Of measurements of two builds that followed each other: the median of each build, and that of the pairs' ratios. The machine's
+/// speed changes within seconds, so the ratio of the medians would say less.
+pub fn compare(pairs: &[[f64; 2]]) -> (f64, f64, f64) {
+    let middle = |of: fn(&[f64; 2]) -> f64| median(&pairs.iter().map(of).collect::<Vec<_>>());
+    (middle(|it| it[0]), middle(|it| it[1]), middle(|it| it[0] / it[1]))
+}
+
 /// MiB of memory of a process, shared pages counted in part.
 pub fn memory(pid: u32) -> f64 {
     let text = fs::read_to_string(format!("/proc/{pid}/smaps_rollup")).unwrap_or_default();

@@ -5,13 +5,13 @@ use std::process::Command;
 
 use super::generate::{Cluster, Shape};
 use super::tools::{CALLS, one};
-use crate::figures::median;
+use crate::figures::compare;
 
 /// Each input is repeated for about so many milliseconds, and at least so often.
 const TIME: f64 = 2000.0;
 const RUNS: usize = 5;
 
-/// Prints medians, and the median of the ratios of runs that followed each other: the machine's speed changes within seconds.
+/// Prints a row for each input.
 pub fn run(root: &Path, other: &str) -> Result<bool, String> {
     let programs = [crate::program::binary(root)?, other.into()];
     let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
@@ -33,8 +33,7 @@ pub fn run(root: &Path, other: &str) -> Result<bool, String> {
             }
             pairs.push(pair);
         }
-        let middle = |of: fn(&[f64; 2]) -> f64| median(&pairs.iter().map(of).collect::<Vec<_>>());
-        let (this, other, ratio) = (middle(|it| it[0]), middle(|it| it[1]), middle(|it| it[0] / it[1]));
+        let (this, other, ratio) = compare(&pairs);
         let memory =
             |program: &Path| Some(super::run(program, &[tool], &path, folder.path(), 60).ok()??.memory);
         let memory =

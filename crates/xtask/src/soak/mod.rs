@@ -68,18 +68,12 @@ pub fn test(root: &Path, report: &mut Report) {
         let mut tally = Tally { next: seeds.start, ..Tally::default() };
         soak(root, &mut tally, seeds.end, time).map(|()| tally)
     };
-    let tallies = std::thread::scope(|scope| {
-        let runs = ranges.map(|seeds| scope.spawn(|| run(seeds)));
-        runs.map(|run| run.join().unwrap_or_else(|_| Err(Error::other("broke off"))))
-    });
+    let tallies = at_once(ranges, run);
     let plays = [
         ("planted", "planted faults that are not found, or not only with them"),
         ("mended", "a seed that was mended breaks something again"),
     ];
-    let played = std::thread::scope(|scope| {
-        let runs = plays.map(|(word, _)| scope.spawn(move || play(root, word)));
-        runs.map(|run| run.join().unwrap_or_else(|_| Err(Error::other("broke off"))))
-    });
+    let played = at_once(plays, |(word, _)| play(root, word));
     for ((word, problem), outcome) in plays.into_iter().zip(played) {
         match outcome {
             Ok(true) => report.pass(1),
@@ -94,6 +88,17 @@ pub fn test(root: &Path, report: &mut Report) {
             Err(error) => report.fail(format!("random runs: {error}"), 1),
         }
     }
+}
+
+/// Runs each in a thread of its own.
+fn at_once<A: Send, T: Send, const N: usize>(
+    all: [A; N],
+    run: impl Fn(A) -> Result<T> + Sync,
+) -> [Result<T>; N] {
+    std::thread::scope(|scope| {
+        let runs = all.map(|one| scope.spawn(|| run(one)));
+        runs.map(|run| run.join().unwrap_or_else(|_| Err(Error::other("broke off"))))
+    })
 }
 
 /// What was run since the last change of what decides.

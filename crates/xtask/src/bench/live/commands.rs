@@ -37,15 +37,16 @@ pub fn measure(cluster: &Cluster) -> Result<Vec<Row>, String> {
     }
     let row = |((words, walls), cpu): ((&&[&str], Vec<f64>), f64)| {
         let what = format!("`systole {}`", words.join(" "));
-        let figures = format!("{}; CPU {:.1} ms", Spread::of(walls).text("ms"), cpu * 1000.0 / RUNS as f64);
-        Row::new(&what, figures, if words[0] == "--version" { None } else { Some("10 ms") })
+        let mut figure = Spread::of(walls).figure("ms");
+        figure.text += &format!("; CPU {:.1} ms", cpu * 1000.0 / RUNS as f64);
+        Row::new(&what, figure, if words[0] == "--version" { None } else { Some("10 ms") })
     };
     let mut rows: Vec<Row> = COMMANDS.iter().zip(walls).zip(cpu).map(row).collect();
     for (what, path) in [("status", "/v1/status"), ("whole CIB", "/v1/cib")] {
         let taken = (0..RUNS).map(|_| ask(cluster, path)).collect::<Result<Vec<f64>, String>>()?;
         rows.push(Row::new(
             &format!("`GET {path}` by a new connection: {what}"),
-            Spread::of(taken).text("ms"),
+            Spread::of(taken).figure("ms"),
             None,
         ));
     }

@@ -154,23 +154,23 @@ fn run_agent(agent: &Path, action: &str, instance: usize, scratch: &Path) -> Res
 
 /// Median and shortest of all rounds.
 fn told(what: &str, rounds: &[(Taken, Alone)], goal: Option<&str>) -> Vec<Row> {
-    let figure = |of: &dyn Fn(&(Taken, Alone)) -> f64| super::Spread::of(rounds.iter().map(of).collect());
-    let times = |of: fn(&Taken) -> f64| figure(&|(taken, _)| of(taken) * 1000.0).text("ms");
+    let spread = |of: &dyn Fn(&(Taken, Alone)) -> f64| super::Spread::of(rounds.iter().map(of).collect());
+    let times = |of: fn(&Taken) -> f64| spread(&|(taken, _)| of(taken) * 1000.0).figure("ms");
     vec![
         Row::new(what, times(|taken| taken.reached), None),
         Row::new("- nothing left to do", times(|taken| taken.settled), None),
         Row::new(
             "- the same agents alone, two at a time",
-            figure(&|(_, alone)| alone.wall * 1000.0).text("ms"),
+            spread(&|(_, alone)| alone.wall * 1000.0).figure("ms"),
             None,
         ),
         Row::new(
             "- nothing left to do / agents alone",
-            figure(&|(taken, alone)| taken.settled / alone.wall).text("times"),
+            spread(&|(taken, alone)| taken.settled / alone.wall).figure("times"),
             goal,
         ),
         Row::new("- CPU of the three daemons", times(|taken| taken.cpu.daemons), None),
         Row::new("- CPU of their agents", times(|taken| taken.cpu.agents), None),
-        Row::new("- CPU of the agents alone", figure(&|(_, alone)| alone.cpu * 1000.0).text("ms"), None),
+        Row::new("- CPU of the agents alone", spread(&|(_, alone)| alone.cpu * 1000.0).figure("ms"), None),
     ]
 }

@@ -67,23 +67,24 @@ impl Options {
 /// A line of the table.
 pub struct Row {
     what: String,
-    figures: String,
+    figure: Figure,
     goal: Option<String>,
 }
 
 impl Row {
-    fn new(what: &str, figures: String, goal: Option<&str>) -> Row {
-        Row { what: what.to_owned(), figures, goal: goal.map(str::to_owned) }
-    }
-
-    /// The number with which its figures begin.
-    fn value(&self) -> Option<f64> {
-        self.figures.split([' ', '/']).next()?.parse().ok()
+    fn new(what: &str, figure: Figure, goal: Option<&str>) -> Row {
+        Row { what: what.to_owned(), figure, goal: goal.map(str::to_owned) }
     }
 
     fn print(&self) {
-        println!("| {} | {} | {} |", self.what, self.figures, self.goal.as_deref().unwrap_or_default());
+        println!("| {} | {} | {} |", self.what, self.figure.text, self.goal.as_deref().unwrap_or_default());
     }
+}
+
+/// A measurement, and how it is shown.
+pub struct Figure {
+    value: f64,
+    text: String,
 }
 
 /// Median and extreme of several measurements.
@@ -98,7 +99,7 @@ impl Spread {
         Spread { median: figures::median(&values), shortest }
     }
 
-    fn text(&self, unit: &str) -> String {
+    fn figure(&self, unit: &str) -> Figure {
         let digits = if self.median < 1.0 {
             3
         } else if self.median < 10.0 {
@@ -106,7 +107,8 @@ impl Spread {
         } else {
             1
         };
-        format!("{:.digits$} {unit} ({:.digits$})", self.median, self.shortest)
+        let text = format!("{:.digits$} {unit} ({:.digits$})", self.median, self.shortest);
+        Figure { value: self.median, text }
     }
 }
 
@@ -122,8 +124,7 @@ pub fn run(root: &Path, options: &Options) -> ExitCode {
     crate::report::exit(measured.map(|()| true))
 }
 
-/// Each build has a new cluster in each round, and they take turns at being first. A ratio is the median of those of the rounds:
-/// the machine's speed changes more between rounds than within one.
+/// Each build has a new cluster in each round, and they take turns at being first.
 fn compare(programs: [&Path; 2], options: &Options) -> Result<(), String> {
     let once = Options { runs: 1, ..options.clone() };
     let mut rounds: Vec<[Vec<Row>; 2]> = Vec::new();
@@ -137,11 +138,10 @@ fn compare(programs: [&Path; 2], options: &Options) -> Result<(), String> {
     }
     println!("| what | this | other | ratio |\n| --- | ---: | ---: | ---: |");
     for (index, row) in rounds[0][0].iter().enumerate() {
-        let pair =
-            |[this, other]: &[Vec<Row>; 2]| Some((this.get(index)?.value()?, other.get(index)?.value()?));
-        let pairs: Vec<(f64, f64)> = rounds.iter().filter_map(pair).collect();
-        let median = |of: fn(&(f64, f64)) -> f64| figures::median(&pairs.iter().map(of).collect::<Vec<_>>());
-        let (this, other, ratio) = (median(|it| it.0), median(|it| it.1), median(|it| it.0 / it.1));
+        let pair = |[this, other]: &[Vec<Row>; 2]| {
+            Some([this.get(index)?.figure.value, other.get(index)?.figure.value])
+        };
+        let (this, other, ratio) = figures::compare(&rounds.iter().filter_map(pair).collect::<Vec<_>>());
         println!("| {} | {this:.2} | {other:.2} | {ratio:.2} |", row.what);
     }
     Ok(())
@@ -210,14 +210,14 @@ fn idle(cluster: &Cluster, duration: Duration) -> Result<Vec<Row>, String> {
     Ok(vec![
         Row::new(
             &format!("{what}: CPU of a daemon"),
-            Spread::of(used.iter().map(|one| share(one.daemons)).collect()).text("% of a core"),
+            Spread::of(used.iter().map(|one| share(one.daemons)).collect()).figure("% of a core"),
             Some("1 %"),
         ),
         Row::new(
             "- CPU of its agents",
-            Spread::of(used.iter().map(|one| share(one.agents)).collect()).text("% of a core"),
+            Spread::of(used.iter().map(|one| share(one.agents)).collect()).figure("% of a core"),
             None,
         ),
-        Row::new("- memory of a daemon (PSS)", Spread::of(memory).text("MiB"), Some("30 MiB")),
+        Row::new("- memory of a daemon (PSS)", Spread::of(memory).figure("MiB"), Some("30 MiB")),
     ])
 }

@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use super::Row;
 use super::cluster::{Cluster, NODES};
+use super::{Figure, Row};
 
 /// Changes through one connection, and with one process for each.
 const CHANGES: usize = 1000;
@@ -61,17 +61,18 @@ pub fn changes(cluster: &Cluster, reference: Option<f64>) -> Result<Vec<Row>, St
     ];
     if let Some(seconds) = reference {
         let rate = PROCESSES as f64 / seconds;
-        let times = |own: f64| format!("{:.1} times", own / rate);
+        let times = |own: f64| Figure { value: own / rate, text: format!("{:.1} times", own / rate) };
         let what = format!("{PROCESSES} CIB changes, the reference's `cibadmin` on three hosts");
-        rows.push(Row::new(&what, format!("{rate:.1}/s"), None));
+        rows.push(Row::new(&what, per_second(rate), None));
         rows.push(Row::new("- one connection against it", times(single), Some("10 times")));
         rows.push(Row::new("- one process each against it", times(processes), None));
     }
     Ok(rows)
 }
 
-fn per_second(rate: f64) -> String {
-    format!("{rate:.0}/s")
+fn per_second(rate: f64) -> Figure {
+    let digits = usize::from(rate < 100.0);
+    Figure { value: rate, text: format!("{rate:.digits$}/s") }
 }
 
 /// An update as a node's journal tells it: attribute and value.

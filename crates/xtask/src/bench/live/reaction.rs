@@ -20,8 +20,8 @@ pub fn measure(cluster: &mut Cluster) -> Result<Vec<Row>, String> {
         losses.push(lose(cluster)?);
     }
     Ok(vec![
-        Row::new("failure known → its recovery starts", Spread::of(failures).text("ms"), Some("20 ms")),
-        Row::new("node lost → first action of the new plan", Spread::of(losses).text("ms"), Some("20 ms")),
+        Row::new("failure known → its recovery starts", Spread::of(failures).figure("ms"), Some("20 ms")),
+        Row::new("node lost → first action of the new plan", Spread::of(losses).figure("ms"), Some("20 ms")),
     ])
 }
 

@@ -20,8 +20,12 @@ pub fn measure(binary: &Path, runs: usize) -> Result<Vec<Row>, String> {
         website.push(demonstration(binary)?);
     }
     Ok(vec![
-        Row::new("daemons started → all online with a DC", Spread::of(online).text("ms"), Some("1 s")),
-        Row::new("daemons started → the demo's website answers", Spread::of(website).text("ms"), Some("3 s")),
+        Row::new("daemons started → all online with a DC", Spread::of(online).figure("ms"), Some("1 s")),
+        Row::new(
+            "daemons started → the demo's website answers",
+            Spread::of(website).figure("ms"),
+            Some("3 s"),
+        ),
     ])
 }
 
