@@ -27,14 +27,13 @@ use axum::http::StatusCode;
 use axum::http::header::CONNECTION;
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use axum::routing::{get, post};
 use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
 use tokio::net::UnixListener;
 use tokio::sync::{mpsc, oneshot};
 use utoipa::OpenApi;
-use utoipa_axum::router::OpenApiRouter;
-use utoipa_axum::routes;
 
 use caller::Locked;
 use places::Places;
@@ -146,36 +145,62 @@ impl IntoResponse for Unreadable {
     }
 }
 
+/// Apart from [`router`], since describing all types would be a tenth of a daemon's start.
 #[derive(OpenApi)]
-#[openapi(info(
-    title = "Systole node",
-    description = "One node of a Systole cluster: its configuration, state, journal and administrative verbs. \
-                   Served on a Unix socket; the kernel tells the node who asks: root, the daemon's own user and \
-                   members of group haclient may read and write."
-))]
+#[openapi(
+    info(
+        title = "Systole node",
+        description = "One node of a Systole cluster: its configuration, state, journal and administrative verbs. \
+                       Served on a Unix socket; the kernel tells the node who asks: root, the daemon's own user and \
+                       members of group haclient may read and write."
+    ),
+    paths(
+        routes::cib,
+        routes::change_cib,
+        routes::status,
+        changes::changes,
+        changes::undo,
+        events::events,
+        stored::stored_events,
+        stored::plan_input,
+        rights::rights,
+        routes::attributes,
+        routes::change_attribute,
+        routes::operate,
+        routes::list_agents,
+        routes::agent_metadata,
+        sessions::sign_in,
+        sessions::sign_out,
+    )
+)]
 struct Description;
 
-fn router() -> OpenApiRouter<Locked> {
-    OpenApiRouter::with_openapi(Description::openapi())
-        .routes(routes!(routes::cib, routes::change_cib))
-        .routes(routes!(routes::status))
-        .routes(routes!(changes::changes))
-        .routes(routes!(changes::undo))
-        .routes(routes!(events::events))
-        .routes(routes!(stored::stored_events))
-        .routes(routes!(stored::plan_input))
-        .routes(routes!(rights::rights))
-        .routes(routes!(routes::attributes, routes::change_attribute))
-        .routes(routes!(routes::operate))
-        .routes(routes!(routes::list_agents))
-        .routes(routes!(routes::agent_metadata))
-        .routes(routes!(sessions::sign_in))
-        .routes(routes!(sessions::sign_out))
+fn router() -> Router<Locked> {
+    Router::new()
+        .route("/v1/cib", get(routes::cib).post(routes::change_cib))
+        .route("/v1/status", get(routes::status))
+        .route("/v1/changes", get(changes::changes))
+        .route("/v1/changes/undo", post(changes::undo))
+        .route("/v1/events", get(events::events))
+        .route("/v1/events/stored", get(stored::stored_events))
+        .route("/v1/plans/{file}", get(stored::plan_input))
+        .route("/v1/rights", get(rights::rights))
+        .route("/v1/attributes", get(routes::attributes).post(routes::change_attribute))
+        .route("/v1/operations", post(routes::operate))
+        .route("/v1/agents", get(routes::list_agents))
+        .route("/v1/agents/metadata", get(routes::agent_metadata))
+        .route("/v1/sessions", post(sessions::sign_in))
+        .route("/v1/sessions/end", post(sessions::sign_out))
+        .route("/openapi.json", get(async || ([("content-type", "application/json")], openapi())))
 }
 
 /// The description of the interface, OpenAPI 3.1 as JSON.
 pub fn openapi() -> String {
-    let (_, description) = router().split_for_parts();
+    let mut description = Description::openapi();
+    // the derive would name each operation's module
+    for item in description.paths.paths.values_mut() {
+        [&mut item.get, &mut item.post].into_iter().flatten().for_each(|operation| operation.tags = None);
+    }
     description.to_pretty_json().unwrap_or_default()
 }
 
@@ -196,12 +221,7 @@ fn temporary(path: &Path) -> PathBuf {
 
 /// Serves until the runtime ends.
 pub(crate) async fn serve(listener: UnixListener, context: Context) {
-    let (router, _) = router().split_for_parts();
-    let router = router
-        .route(
-            "/openapi.json",
-            axum::routing::get(async || ([("content-type", "application/json")], openapi())),
-        )
+    let router = router()
         .fallback(async || Failure(Problem::new("no-such-object", 105, "there is nothing under this path")))
         .layer(DefaultBodyLimit::max(MAX_BODY))
         .layer(axum::middleware::from_fn(bound_head))

@@ -88,6 +88,14 @@ pub fn rubbish_on_the_api_harms_nobody() {
     drop(idle);
     let answer = send(format!("GET /openapi.json HTTP/1.1\r\n{close}\r\n").as_bytes());
     assert!(answer.contains("\"openapi\"") && answer.contains("/v1/operations"), "{answer}");
+    let description: serde_json::Value = serde_json::from_str(&daemon::openapi()).unwrap();
+    for (path, item) in description["paths"].as_object().unwrap() {
+        // a method that no route has is answered with those that there are
+        let answer = send(format!("PATCH {path} HTTP/1.1\r\n{close}\r\n").as_bytes()).to_lowercase();
+        let allowed = answer.lines().find_map(|line| line.strip_prefix("allow: ")).unwrap_or_default();
+        let served: Vec<&str> = allowed.split(',').filter(|method| *method != "head").collect();
+        assert_eq!(served, Vec::from_iter(item.as_object().unwrap().keys()), "{path}");
+    }
     assert!(client.agents(&Default::default()).unwrap().contains(&"ocf".to_owned()));
     assert!(client.agent_metadata("ocf:pacemaker:Dummy").unwrap().contains("resource-agent"));
     match client.agent_metadata("ocf:no:such") {
