@@ -4,7 +4,7 @@
 pub type Code = (i64, &'static str, &'static str);
 
 /// Exit statuses of the tools.
-pub const EXIT: [Code; 49] = [
+pub static EXIT: [Code; 49] = [
     (0, "CRM_EX_OK", "OK"),
     (1, "CRM_EX_ERROR", "Error occurred"),
     (2, "CRM_EX_INVALID_PARAM", "Invalid parameter"),
@@ -61,7 +61,7 @@ pub const EXIT: [Code; 49] = [
 pub const LISTED_EXIT: usize = 44;
 
 /// Old result codes, as logs show them.
-pub const LEGACY: [Code; 16] = [
+pub static LEGACY: [Code; 16] = [
     (201, "pcmk_err_generic", "Error"),
     (202, "pcmk_err_no_quorum", "Operation requires quorum"),
     (203, "pcmk_err_schema_validation", "Update does not conform to the configured schema"),
@@ -81,7 +81,7 @@ pub const LEGACY: [Code; 16] = [
 ];
 
 /// Result codes of the library.
-pub const LIBRARY: [Code; 44] = [
+pub static LIBRARY: [Code; 44] = [
     (-1043, "pcmk_rc_digest_mismatch", "Digest does not match expected value"),
     (-1042, "pcmk_rc_cs_internal", "Internal corosync error"),
     (-1041, "pcmk_rc_ipc_more", "More IPC message fragments to send"),

@@ -154,7 +154,7 @@ impl OptionInfo {
 use OptionKind::*;
 
 /// Cluster options, by name of the property.
-pub const CLUSTER_OPTIONS: &[OptionInfo] = &[
+pub static CLUSTER_OPTIONS: &[OptionInfo] = &[
     option("dc-version", Version, "", "Version of the software on the DC")
         .details("Written by the cluster for people who look for problems.")
         .generated(),
@@ -241,7 +241,7 @@ impl OptionInfo {
 }
 
 /// Meta-attributes of resources of all kinds.
-pub const RESOURCE_META_ATTRIBUTES: &[OptionInfo] = &[
+pub static RESOURCE_META_ATTRIBUTES: &[OptionInfo] = &[
     option("priority", Score, "0", "Importance when not all resources can run")
         .details("Resources of lower priority are stopped first to keep those of higher priority."),
     option("critical", Boolean, "true", "Default of influence for colocations of this resource")
@@ -327,7 +327,7 @@ pub const RESOURCE_META_ATTRIBUTES: &[OptionInfo] = &[
 ];
 
 /// Attributes of operations, as XML attributes or meta-attributes.
-pub const OPERATION_ATTRIBUTES: &[OptionInfo] = &[
+pub static OPERATION_ATTRIBUTES: &[OptionInfo] = &[
     option("name", Text, "", "Action").no_default(),
     option("interval", Duration, "0", "How often it runs").details("0 means when needed."),
     option("timeout", Timeout, "20s", "How long it may take"),
@@ -355,7 +355,7 @@ pub const OPERATION_ATTRIBUTES: &[OptionInfo] = &[
 ];
 
 /// Control parameters that every fence device has.
-pub const FENCING_PARAMETERS: &[OptionInfo] = &[
+pub static FENCING_PARAMETERS: &[OptionInfo] = &[
     option("pcmk_host_argument", Text, "", "Agent parameter that carries the target")
         .details("The default is port or plug, whichever the agent has. none leaves it out.")
         .no_default()

@@ -180,7 +180,7 @@ const OLD_PERMISSION: &[Attribute] = &[
 ];
 
 /// All elements by name.
-pub(super) const ELEMENTS: &[Element] = &[
+pub(super) static ELEMENTS: &[Element] = &[
     row(
         "acl_group",
         &[ID, may("name", Kind::Text).since(3, 8), NEW_DESCRIPTION],

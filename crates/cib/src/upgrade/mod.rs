@@ -13,7 +13,7 @@ use crate::text::Text;
 use xml::{Document, Element, NodeId};
 
 /// Names of all schemas from the oldest to the newest.
-pub const SCHEMAS: [&str; 26] = [
+pub static SCHEMAS: [&str; 26] = [
     "pacemaker-1.0",
     "pacemaker-1.2",
     "pacemaker-1.3",

@@ -8,7 +8,7 @@ mod storage;
 use crate::Wizard;
 
 /// By category, then by name.
-pub const ALL: &[Wizard] = &[
+pub static ALL: &[Wizard] = &[
     basic::MAIL,
     basic::SYSTEMD,
     basic::ADDRESS,
