@@ -1,6 +1,6 @@
 //! `bench builds`: this build beside another one, on the inputs of `bench scheduler` and `bench tools`.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use super::generate::{Cluster, Shape};
@@ -13,8 +13,8 @@ const RUNS: usize = 5;
 
 /// Prints a row for each input.
 pub fn run(root: &Path, other: &str) -> Result<bool, String> {
-    let programs = [crate::program::binary(root)?, other.into()];
     let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
+    let programs = copies([&crate::program::binary(root)?, Path::new(other)], folder.path())?;
     let path = folder.path().join("cib.xml");
     let plans =
         super::clusters().into_iter().map(|cluster| (cluster, ("crm_simulate", &["-L", "-R", "-Q"][..])));
@@ -42,4 +42,14 @@ pub fn run(root: &Path, other: &str) -> Result<bool, String> {
         println!("| {tool} | {} | {this:.1} | {other:.1} | {ratio:.2} | {memory} |", cluster.name());
     }
     Ok(true)
+}
+
+/// Fresh copies of two programs. How a file came into the page cache changes the time of a start by up to a fifth.
+pub(super) fn copies(programs: [&Path; 2], folder: &Path) -> Result<[PathBuf; 2], String> {
+    let copies = ["this", "that"].map(|side| folder.join(side).join("systole"));
+    for (program, copy) in programs.into_iter().zip(&copies) {
+        let copied = std::fs::create_dir(copy.with_file_name("")).and_then(|()| std::fs::copy(program, copy));
+        copied.map_err(|error| format!("{}: {error}", program.display()))?;
+    }
+    Ok(copies)
 }

@@ -126,13 +126,15 @@ pub fn run(root: &Path, options: &Options) -> ExitCode {
 
 /// Each build has a new cluster in each round, and they take turns at being first.
 fn compare(programs: [&Path; 2], options: &Options) -> Result<(), String> {
+    let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
+    let programs = super::builds::copies(programs, folder.path())?;
     let once = Options { runs: 1, ..options.clone() };
     let mut rounds: Vec<[Vec<Row>; 2]> = Vec::new();
     for round in 0..options.runs {
         eprintln!("round {} of {}", round + 1, options.runs);
         let mut both = [Vec::new(), Vec::new()];
         for side in [round % 2, 1 - round % 2] {
-            measure(programs[side], &once, &mut |rows| both[side].extend(rows))?;
+            measure(&programs[side], &once, &mut |rows| both[side].extend(rows))?;
         }
         rounds.push(both);
     }
