@@ -482,6 +482,9 @@ pub struct History {
     /// Every member remembers them, since the source's history can be lost before the target's tells.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub migrations: BTreeSet<Migration>,
+    /// At least the resources that have a `migrate_to` in some history: for the others no result needs a look at all nodes.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub migrated: BTreeSet<String>,
 }
 
 /// A migration that was ordered, of which the target's history may not tell yet.
@@ -502,6 +505,7 @@ impl History {
         let in_flight = self.in_flight.iter().filter(|(_, one)| one.executor == member);
         History {
             migrations: self.migrations.clone(),
+            migrated: BTreeSet::new(),
             nodes: nodes.map(|(node, all)| (node.clone(), all.clone())).collect(),
             in_flight: in_flight.map(|(key, one)| (key.clone(), one.clone())).collect(),
         }

@@ -21,7 +21,7 @@ impl History {
         if let Some(sent) = self.missed_by(node, resource, entry) {
             return entry.last_change.min(sent.last_change);
         }
-        if entry.interval > 0 || entry.operation == "migrate_from" {
+        if entry.interval > 0 || entry.operation == "migrate_from" || !self.migrated.contains(resource) {
             return entry.last_change;
         }
         let slot = sent_slot(resource);
@@ -54,6 +54,11 @@ impl History {
         resource: &str,
         entry: &Entry,
     ) -> Vec<AnyNode> {
+        if entry.operation == "migrate_to" {
+            self.migrated.insert(resource.to_owned());
+        } else if !self.migrated.contains(resource) {
+            return Vec::new();
+        }
         if matches!(entry.operation.as_str(), "migrate_from" | "stop") {
             self.note_arrival(node, resource);
         }
@@ -62,6 +67,18 @@ impl History {
             "stop" => self.end_migrations(node, resource, &entry.on_node),
             _ => Vec::new(),
         }
+    }
+
+    /// Finds out anew which resources have migrated, after histories were taken from others.
+    pub(crate) fn find_migrated(&mut self) {
+        let has_migrated = |(resource, history): &(&String, &ResourceHistory)| history.has_sent(resource);
+        self.migrated = self
+            .nodes
+            .values()
+            .flatten()
+            .filter(has_migrated)
+            .map(|(resource, _)| resource.clone())
+            .collect();
     }
 
     /// The history of `target` tells of the migrations there whose results are known.

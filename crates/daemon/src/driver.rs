@@ -66,6 +66,8 @@ pub(crate) enum Ending {
 /// The node's thread and everything it passes on to.
 pub(crate) struct Driver {
     pub node: Node,
+    /// Empty between steps: it is kept for its room.
+    pub outbox: Outbox,
     pub recorder: Option<Recorder>,
     pub trimmer: crate::memory::Trimmer,
     pub engine: Arc<dyn Engine>,
@@ -268,7 +270,7 @@ impl Driver {
 
     fn step(&mut self, inputs: Vec<Input>) -> Option<Ending> {
         let now = now_since(self.start);
-        let mut outbox = Outbox::new();
+        let mut outbox = std::mem::take(&mut self.outbox);
         tracing::trace!(?inputs, "step");
         let payloads = self.wire.take_payloads();
         if let Some(recorder) = &mut self.recorder {
@@ -281,10 +283,12 @@ impl Driver {
         }
         self.trimmer.after_step(now.monotonic, had_events);
         let mut ending = None;
-        for output in outbox {
+        for output in outbox.drain(..) {
             tracing::trace!(?output, "output");
             ending = self.perform(output).or(ending);
         }
+        outbox.shrink_to(MOST_AT_ONCE);
+        self.outbox = outbox;
         ending
     }
 

@@ -266,6 +266,7 @@ async fn serve(
         let config = node_config(&own_config, &*engine, &protection);
         Driver {
             node: Node::new(config, restored, Box::new(crate::planner::ThreadPlanner)),
+            outbox: Vec::new(),
             engine,
             wire: Default::default(),
             recorder,

@@ -129,8 +129,14 @@ impl Storage {
 
     /// Backups, newest change first.
     fn backups(&self) -> Vec<PathBuf> {
-        let mut list: Vec<(SystemTime, PathBuf)> = (0..BACKUPS)
-            .map(|number| self.directory.join(format!("cib-{number}.raw")))
+        let is_backup = |name: &str| {
+            let number = name.strip_prefix("cib-").and_then(|rest| rest.strip_suffix(".raw"));
+            number.and_then(|number| number.parse().ok()).is_some_and(|number: u32| number < BACKUPS)
+        };
+        let entries = fs::read_dir(&self.directory).into_iter().flatten().flatten();
+        let mut list: Vec<(SystemTime, PathBuf)> = entries
+            .filter(|entry| entry.file_name().to_str().is_some_and(is_backup))
+            .map(|entry| entry.path())
             .filter_map(|path| Some((fs::metadata(&path).ok()?.modified().ok()?, path)))
             .collect();
         list.sort();

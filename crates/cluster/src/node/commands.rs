@@ -394,9 +394,8 @@ impl Node {
     fn show_histories<'a>(&mut self, of: impl Iterator<Item = (&'a AnyNode, &'a str)>) {
         let mut of = of.peekable();
         if of.peek().is_some() {
-            let before = self.replica.version();
             self.replica.defer_history(&self.history, of);
-            self.after_own_change(before);
+            self.idle.clear();
         }
     }
 
@@ -519,7 +518,9 @@ impl Node {
     fn record(&mut self, result: &ResultMessage) {
         let last_change = self.history.time_by_migrations(&result.node, &result.resource, &result.entry);
         let history = self.history.resource_mut(&result.node, &result.resource, &result.agent);
-        history.agent = result.agent.clone();
+        if history.agent != result.agent {
+            history.agent = result.agent.clone();
+        }
         if result.container.is_some() {
             history.container.clone_from(&result.container);
         }

@@ -574,8 +574,6 @@ impl Node {
     }
 
     pub(super) fn on_forgotten_as_dc(&mut self, from: NodeId, what: &Forget) {
-        // a plan forgets what is no longer configured
-        self.repeats.forget(what.resource.as_deref());
         if from != self.config.id || what.by_administrator {
             return;
         }

@@ -1,6 +1,6 @@
 //! What an administrator has forgotten (`crm_resource --refresh`, `--cleanup`), and what may not be.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use cib::config::Constraint;
 use cib::live::HistoryChange;
@@ -18,33 +18,37 @@ use crate::request::AttributeUpdate;
 struct Histories {
     node: AnyNode,
     name: String,
-    /// All of them.
+    /// Sorted by their names without the numbers of instances.
     resources: Vec<String>,
-    /// The same by their names, with and without the number of an instance.
-    by_name: BTreeMap<String, Vec<usize>>,
     /// Nobody can look at what runs there.
     is_out_of_sight: bool,
 }
 
 impl Histories {
-    fn new((node, name, resources): (String, String, Vec<String>)) -> Histories {
-        let mut by_name: BTreeMap<String, Vec<usize>> = BTreeMap::new();
-        for (index, resource) in resources.iter().enumerate() {
-            by_name.entry(resource.clone()).or_default().push(index);
-            if let Some((plain, _)) = resource.split_once(':') {
-                by_name.entry(plain.to_owned()).or_default().push(index);
-            }
-        }
-        Histories { node: AnyNode::from_id(&node), name, resources, by_name, is_out_of_sight: false }
+    fn new((node, name, mut resources): (String, String, Vec<String>)) -> Histories {
+        resources.sort_by(|one, other| plain(one).cmp(plain(other)));
+        Histories { node: AnyNode::from_id(&node), name, resources, is_out_of_sight: false }
     }
 
     /// Those with such names, with or without the numbers of instances; all of them if there are no names.
     fn meant_by(&self, names: Option<&[String]>, with_instances: bool) -> Vec<&str> {
         let Some(names) = names else { return self.resources.iter().map(String::as_str).collect() };
-        let found = names.iter().filter_map(|name| self.by_name.get(name)).flatten();
-        let found = found.collect::<BTreeSet<_>>().into_iter().map(|index| self.resources[*index].as_str());
-        found.filter(|found| with_instances || names.iter().any(|name| name == found)).collect()
+        let mut found = Vec::new();
+        for name in names {
+            let first = self.resources.partition_point(|one| plain(one) < plain(name));
+            let alike = self.resources[first..].iter().take_while(|one| plain(one) == plain(name));
+            let meant = alike.filter(|one| *one == name || with_instances && plain(one) == name);
+            found.extend(meant.map(String::as_str));
+        }
+        found.sort_unstable();
+        found.dedup();
+        found
     }
+}
+
+/// A resource's name without the number of an instance.
+fn plain(name: &str) -> &str {
+    name.split_once(':').map_or(name, |(plain, _)| plain)
 }
 
 impl Node {
@@ -76,6 +80,8 @@ impl Node {
             // a removed remote node exists for the scheduler as long as its connection has a history
             self.trigger("a remote node was removed", None);
         }
+        // a plan forgets what is no longer configured
+        self.repeats.forget(all.iter().map(|what| what.resource.as_deref()).collect());
         all.iter().for_each(|what| self.on_forgotten_as_dc(from, what));
     }
 

@@ -398,6 +398,7 @@ impl Node {
             self.history.nodes.entry(node.into()).or_default().entry(resource).or_insert(history);
         }
         self.take_remote_history();
+        self.history.find_migrated();
     }
 
     /// Of remote nodes to which no member is connected the CIB tells what was known last (rule 4.73.4).

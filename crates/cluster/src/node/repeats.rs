@@ -3,7 +3,7 @@
 //!
 //! Every node sees all results in the same order and counts alike, so that a new DC knows and each can tell.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -84,9 +84,9 @@ impl Repeats {
         until.filter(|until| *until > now)
     }
 
-    /// An administrator cleaned up: it may be tried at once.
-    pub fn forget(&mut self, resource: Option<&str>) {
-        self.known.retain(|key, _| resource.is_some_and(|resource| key.resource != resource));
+    /// An administrator cleaned up: they may be tried at once. Nothing stands for all.
+    pub fn forget(&mut self, resources: Option<BTreeSet<&str>>) {
+        self.known.retain(|key, _| resources.as_ref().is_some_and(|all| !all.contains(&*key.resource)));
     }
 
     /// What is repeated all the time, in words. `name`: of a node.
