@@ -201,7 +201,7 @@ impl<'a> Validator<'a> {
             let fits = |row: &&Attribute| (row.since..=row.until).contains(&self.schema);
             match rows().find(fits).or_else(|| rows().next()) {
                 Some(attribute) => {
-                    self.age(element, &format!("attribute {name}"), attribute.since, attribute.until);
+                    self.age(element, format_args!("attribute {name}"), attribute.since, attribute.until);
                     self.value(element, attribute, value);
                 }
                 None => {
@@ -321,7 +321,7 @@ impl<'a> Validator<'a> {
                     latest = latest.max(index);
                     self.age(
                         child,
-                        &format!("element {}", child.name()),
+                        format_args!("element {}", child.name()),
                         known[index].since,
                         known[index].until,
                     );
@@ -348,7 +348,7 @@ impl<'a> Validator<'a> {
         }
     }
 
-    fn age(&mut self, element: Element<'a>, what: &str, since: Number, until: Number) {
+    fn age(&mut self, element: Element<'a>, what: std::fmt::Arguments<'_>, since: Number, until: Number) {
         let declared = self.schema;
         if declared < since {
             let message = format!(
