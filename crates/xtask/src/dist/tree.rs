@@ -171,6 +171,7 @@ impl Tree {
             .skip(1)
             .filter_map(|rest| rest.split([' ', '.']).next()?.parse::<u32>().ok());
         minors
+            .chain(needs.contains("GLIBC_ABI_DT_RELR").then_some(36))
             .max()
             .map(|minor| format!("2.{minor}"))
             .ok_or_else(|| "the program is not linked with glibc".to_owned())
