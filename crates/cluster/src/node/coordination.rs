@@ -370,8 +370,10 @@ impl Node {
             if &*action.operation == "stop" {
                 return Some((key, action.id));
             }
-            let order = super::runner::order(action, 0, "");
-            (order.pending_entry(0).digests.all == operation.digest).then_some((key, action.id))
+            let wanted = super::runner::order(action, 0, "").pending_entry(0);
+            let is_same =
+                wanted.digests.all == operation.digest && wanted.migration == operation.entry.migration;
+            is_same.then_some((key, action.id))
         };
         planned.graph.actions().filter_map(same).collect()
     }

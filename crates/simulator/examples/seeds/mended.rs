@@ -92,4 +92,5 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
         &[6_016_866],
     ),
     ("nothing was promoted after a restart whose demotion an earlier plan had done", Wishes, &[6_222_441]),
+    ("a migration under way was taken for one to another target", Wishes, &[6_231_501]),
 ];
