@@ -5,16 +5,20 @@ use std::process::Command;
 
 use super::generate::{Cluster, Shape};
 use super::tools::{CALLS, one};
-use crate::figures::compare;
+use crate::figures::{compare, median};
 
 /// Each input is repeated for about so many milliseconds, and at least so often.
-const TIME: f64 = 2000.0;
-const RUNS: usize = 5;
+const TIME: f64 = 5000.0;
+const RUNS: usize = 11;
+
+/// Memory is the median of so many runs: where the program is loaded changes it by up to a MiB.
+const READINGS: usize = 7;
 
 /// Prints a row for each input.
 pub fn run(root: &Path, other: &str) -> Result<bool, String> {
     let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
     let programs = copies([&crate::program::binary(root)?, Path::new(other)], folder.path())?;
+    stay_on_this_core().map_err(|error| error.to_string())?;
     let path = folder.path().join("cib.xml");
     let plans =
         super::clusters().into_iter().map(|cluster| (cluster, ("crm_simulate", &["-L", "-R", "-Q"][..])));
@@ -34,8 +38,9 @@ pub fn run(root: &Path, other: &str) -> Result<bool, String> {
             pairs.push(pair);
         }
         let (this, other, ratio) = compare(&pairs);
+        let reading = |program| Some(super::run(program, &[tool], &path, folder.path(), 60).ok()??.memory);
         let memory =
-            |program: &Path| Some(super::run(program, &[tool], &path, folder.path(), 60).ok()??.memory);
+            |program| Some(median(&(0..READINGS).map(|_| reading(program)).collect::<Option<Vec<_>>>()?));
         let memory =
             (tool == "crm_simulate").then(|| Some(memory(&programs[0])? / memory(&programs[1])?)).flatten();
         let memory = memory.map(|it| format!("{it:.2}")).unwrap_or_default();
@@ -52,4 +57,11 @@ pub(super) fn copies(programs: [&Path; 2], folder: &Path) -> Result<[PathBuf; 2]
         copied.map_err(|error| format!("{}: {error}", program.display()))?;
     }
     Ok(copies)
+}
+
+/// Children inherit it. They would take turns on the cores as the builds do, and cores of a virtual machine differ in speed.
+fn stay_on_this_core() -> rustix::io::Result<()> {
+    let mut cores = rustix::thread::CpuSet::new();
+    cores.set(rustix::thread::sched_getcpu());
+    rustix::thread::sched_setaffinity(None, &cores)
 }
