@@ -154,6 +154,16 @@ impl World {
         timers.into_iter().filter_map(|(at, next)| Some((at?, next))).chain(processes).min()
     }
 
+    /// Guests lose their power with the stop of their launchers, before anybody can have heard of it.
+    pub(crate) fn end_guests(&mut self) {
+        let ends =
+            |host: &RemoteHost| host.is_guest() && matches!(self.next_on(host), Some((_, Next::PowerOff)));
+        let ended = self.remotes.iter().filter(|(_, host)| ends(host)).map(|(name, _)| name.clone());
+        for name in ended.collect::<Vec<_>>() {
+            self.power_off_remote(&name);
+        }
+    }
+
     /// Lets the next thing happen on a remote host, if one is due.
     pub(crate) fn advance_remotes(&mut self) -> bool {
         let due = |host| self.next_on(host).filter(|(at, _)| *at <= self.time);

@@ -341,6 +341,7 @@ impl World {
         if let Some(at) = ended.filter(|_| host.paused_at.is_none()) {
             let process = host.processes.remove(at);
             self.end_process(id, process);
+            self.end_guests();
             return true;
         }
         if self.bus.frozen.contains(&id) {
