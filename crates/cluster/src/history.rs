@@ -528,6 +528,17 @@ impl History {
         all.next().is_some_and(|(_, one)| one.works(name)) && all.next().is_none()
     }
 
+    /// Whether another member than this one has a connection to a remote node, or is making one.
+    #[must_use]
+    pub fn is_connected_by_another(&self, name: &str, member: NodeId) -> bool {
+        let connects = |(key, one): (&InFlightKey, &InFlight)| {
+            key.resource == name
+                && one.executor != member
+                && matches!(one.entry.operation.as_str(), "start" | "migrate_from")
+        };
+        self.connections(name).any(|(id, _)| id != member) || self.in_flight.iter().any(connects)
+    }
+
     /// The members on which the connection to a remote node is active: after a split there may be several.
     fn connections(&self, name: &str) -> impl Iterator<Item = (NodeId, &ResourceHistory)> {
         let members = self.nodes.iter().filter_map(move |(node, all)| match node {

@@ -320,7 +320,8 @@ impl Node {
     fn disconnected(&mut self, name: &str, handed_over: bool, running: Vec<OperationId>, out: &mut Outbox) {
         let reason = format!("the connection to {name} was ended");
         self.give_up_remotely(name, running, ExecutionStatus::Refused, &reason, out);
-        if !handed_over {
+        // a move may have been given up after it was announced
+        if !handed_over || !self.history.is_connected_by_another(name, self.config.id) {
             let is_vacated = self.remotes.all.get(name).is_some_and(|one| one.is_vacated);
             self.send(Body::RemoteDown { name: name.to_owned(), is_vacated }, out);
         }

@@ -94,4 +94,5 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
     ("nothing was promoted after a restart whose demotion an earlier plan had done", Wishes, &[6_222_441]),
     ("a migration under way was taken for one to another target", Wishes, &[6_231_501]),
     ("a simulated guest outlived the stop of its machine for a moment", Remotes, &[6_239_356]),
+    ("a remote node counted as connected after a move that nobody had taken over", Wishes, &[6_040_611]),
 ];
