@@ -58,11 +58,7 @@ impl Body {
 impl Outgoing {
     /// Notes a message that is sent now.
     pub fn send(&mut self, body: &Body) {
-        self.sent.push_back(match body {
-            // it is never sent again, and its work is most of what a DC says
-            Body::Execute { plan, .. } => Body::Execute { plan: plan.clone(), work: Vec::new() },
-            other => other.clone(),
-        });
+        self.sent.push_back(body.clone());
     }
 
     /// Keeps a message for the end of the join round.
@@ -72,11 +68,7 @@ impl Outgoing {
 
     /// One of this node's messages came back. A replayed one takes no other's place.
     pub fn delivered(&mut self, body: &Body) {
-        let is_next = match (self.sent.front(), body) {
-            (Some(Body::Execute { plan: sent, .. }), Body::Execute { plan, .. }) => sent == plan,
-            (sent, _) => sent == Some(body),
-        };
-        if is_next {
+        if self.sent.front() == Some(body) {
             self.sent.pop_front();
         }
     }
