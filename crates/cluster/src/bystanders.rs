@@ -31,7 +31,6 @@ impl LeftOut {
             return None;
         }
         planned.remotes_in_reach.retain(|node| !self.0.contains(node.as_str()));
-        planned.sequel = Some("the last plan was only for the lost remote node");
         Some(planned)
     }
 }

@@ -81,6 +81,14 @@ impl History {
             .collect();
     }
 
+    /// Asserts that no resource with a migration in some history is taken for one without.
+    pub(crate) fn check(&self) {
+        let mut histories = self.nodes.values().flatten();
+        let is_known =
+            histories.all(|(name, history)| !history.has_sent(name) || self.migrated.contains(name));
+        assert!(is_known, "every resource with a migration in its history is known to have migrated");
+    }
+
     /// The history of `target` tells of the migrations there whose results are known.
     fn note_arrival(&mut self, target: &AnyNode, resource: &str) {
         let mut open = std::mem::take(&mut self.migrations);

@@ -31,8 +31,6 @@ pub struct Planned {
     pub violations: Vec<String>,
     /// See [`scheduler::Plan::remotes_in_reach`].
     pub remotes_in_reach: BTreeSet<String>,
-    /// Why another plan must follow even if this one ends well.
-    pub sequel: Option<&'static str>,
 }
 
 /// Makes plans. Production and simulator use the scheduler; scenario tests may use a simple one.
@@ -153,7 +151,6 @@ impl SchedulerPlanner {
             severity: warnings.iter().map(|notice| severity(notice.severity)).max(),
             violations: violations.iter().map(ToString::to_string).collect(),
             remotes_in_reach: plan.remotes_in_reach(),
-            sequel: sequel(&plan),
             graph: Arc::new(plan.graph),
         })
     }
@@ -167,24 +164,6 @@ impl Planner for SchedulerPlanner {
     fn another(&self) -> Box<dyn Planner> {
         Box::new(*self)
     }
-}
-
-fn sequel(plan: &scheduler::Plan<'_>) -> Option<&'static str> {
-    let count = |name: &str| {
-        plan.graph.actions().filter(|action| !action.is_pseudo() && &*action.operation == name).count()
-    };
-    let does_to_promotable = |name: &str| {
-        let mut actions = plan.graph.actions().filter(|action| !action.is_pseudo());
-        actions.any(|action| &*action.operation == name && action.meta("promoted_max").is_some())
-    };
-    // where instances change their nodes, the scheduler finds their promotion scores only in the plan after
-    if count("demote") > count("promote") {
-        return Some("a demoted instance has no successor");
-    }
-    if does_to_promotable("stop") && does_to_promotable("start") {
-        return Some("instances that can be promoted were restarted");
-    }
-    (!plan.cuts.is_empty() && count("stop") > 0).then_some("a part of the last plan was left out")
 }
 
 /// How bad what the scheduler says is for the saved input.

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::Node;
 use super::joining::modify;
 use super::runner::{LOW_PRIORITY_WAIT, Resolution, Runner, Steps, Surroundings};
+use super::series::{SEQUEL, Series};
 use crate::bystanders;
 use crate::event::{EventId, Severity};
 use crate::history::{Entry, InFlightKey};
@@ -54,6 +55,8 @@ pub struct Dc {
     /// Recordings begin only between plans.
     #[serde(skip)]
     runner: Option<Runner>,
+    #[serde(skip)]
+    series: Series,
     /// Since when monitors and clean-up yield to starts and stops.
     low_priority_since: Option<u64>,
     /// The replica when the last announcement that the cluster is idle was delivered.
@@ -118,7 +121,8 @@ impl Dc {
     }
 
     pub fn is_running_plan(&self) -> bool {
-        self.runner.as_ref().is_some_and(|runner| !runner.is_done_with() || runner.owes_notifications())
+        let is_running = |runner: &Runner| !runner.is_done_with() || runner.owes_notifications();
+        self.runner.as_ref().is_some_and(is_running) || !self.series.is_empty()
     }
 
     /// Nothing says to wait with a plan.
@@ -171,11 +175,16 @@ impl Node {
         dc.delay_until = (delay > 0).then_some(now + delay);
     }
 
-    /// The same during the DC's own turn, after which no input may come.
-    pub(super) fn plan_again(&mut self, what: &str, cause: EventId) {
-        self.trigger(what, Some(cause));
-        if let Some(dc) = &mut self.dc {
-            dc.delay_until.get_or_insert(self.now.monotonic);
+    /// A plan has ended, in the DC's own turn, after which no input may come. If it ended well, another follows (rule 4.33.5).
+    pub(super) fn continue_series(&mut self, is_complete: bool, cause: EventId) {
+        let Some(dc) = &mut self.dc else { return };
+        let Some(runner) = dc.runner.as_ref().filter(|_| is_complete) else { return dc.series.clear() };
+        dc.series.add(runner.graph());
+        // nothing has happened that `transition-delay` would wait for more of
+        if dc.triggers.is_empty() {
+            dc.triggers.push(SEQUEL.to_owned());
+            dc.delay_until = Some(self.now.monotonic);
+            self.journal.note_reason(SEQUEL, cause);
         }
     }
 
@@ -277,6 +286,7 @@ impl Node {
         let Some(dc) = &mut self.dc else { return };
         let because = std::mem::take(&mut dc.triggers);
         dc.recheck_at = None;
+        let series = std::mem::take(&mut dc.series);
         if !planned.violations.is_empty() {
             let text = format!(
                 "the plan would break an invariant and is not carried out: {}. Please report this with the saved input.",
@@ -288,6 +298,13 @@ impl Node {
                 dc.runner = None;
             }
             return;
+        }
+        if because == [SEQUEL] {
+            if series.has_done(&planned.graph) {
+                self.journal.take_reasons(&because);
+                return self.set_recheck(&planned, is_whole);
+            }
+            dc.series = series;
         }
         self.set_recheck(&planned, is_whole);
         self.last_transition += 1;
@@ -521,7 +538,9 @@ impl Node {
             Resolution::PlannedAround => {
                 // a migration changes the history of its target too
                 let concerns_others = is_connection(&result.agent) || result.entry.migration.is_some();
-                !failed && self.replica.is_configured(&result.resource) && !concerns_others
+                // a plan that is not over yet is followed by another when it is (rule 4.33.5)
+                let is_last = self.runner().is_none_or(|runner| runner.is_done_with());
+                !failed && self.replica.is_configured(&result.resource) && !concerns_others && !is_last
             }
             _ => false,
         };

@@ -26,6 +26,7 @@ mod remotes;
 mod repeats;
 mod round;
 mod runner;
+mod series;
 mod steps;
 mod tools;
 
@@ -234,6 +235,7 @@ impl Node {
         self.fencing.check();
         self.idle.check();
         self.journal.check();
+        self.history.check();
         if let Some(dc) = &self.dc {
             assert!(is_joined && self.is_dc(), "only the DC plans, and never during a join round");
             dc.check();

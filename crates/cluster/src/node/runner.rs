@@ -4,8 +4,9 @@
 //! new plan too, and adopted, or planned around: nothing of their resource moves before they end.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-use transition::{Action, Limits, Outcome, Progress, Walker, Work as Kind};
+use transition::{Action, Graph, Limits, Outcome, Progress, Walker, Work as Kind};
 
 use super::members::{Member, Members};
 use super::outgoing::BATCH_DELAY;
@@ -58,7 +59,6 @@ pub struct Runner {
     /// This node's own leave, which comes last.
     leave: Option<u32>,
     remotes_in_reach: BTreeSet<String>,
-    sequel: Option<&'static str>,
     ended: bool,
 }
 
@@ -111,8 +111,6 @@ pub struct Ending {
     pub incomplete: usize,
     /// They wait for nothing: a bug (rule 4.31.8).
     pub is_stuck: bool,
-    /// See [`Planned::sequel`].
-    pub sequel: Option<&'static str>,
 }
 
 /// What a result was for a plan.
@@ -158,7 +156,6 @@ impl Runner {
             looked_at: None,
             leave: None,
             remotes_in_reach: planned.remotes_in_reach.clone(),
-            sequel: planned.sequel,
             ended: false,
         }
     }
@@ -479,6 +476,10 @@ impl Runner {
         Some((action, PlanNotice { at, ..self.notice.clone() }))
     }
 
+    pub fn graph(&self) -> Arc<Graph> {
+        self.walker.graph().clone()
+    }
+
     /// How the plan ended, once it has been carried out as far as it can be. Told once.
     pub fn end(&mut self) -> Option<Ending> {
         let progress = self.walker.progress();
@@ -487,7 +488,6 @@ impl Runner {
         }
         self.ended = true;
         Some(Ending {
-            sequel: self.sequel,
             is_complete: progress == Progress::Complete,
             incomplete: self.walker.waiting().count(),
             is_stuck: progress == Progress::Stuck,

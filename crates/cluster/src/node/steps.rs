@@ -99,8 +99,6 @@ impl Node {
             incomplete_actions: ending.incomplete,
         };
         let event = self.event(kind, None, self.journal.plan(), out);
-        if let Some(reason) = ending.sequel.filter(|_| ending.is_complete) {
-            self.plan_again(reason, event);
-        }
+        self.continue_series(ending.is_complete, event);
     }
 }

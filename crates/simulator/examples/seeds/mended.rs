@@ -95,4 +95,6 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
     ("a migration under way was taken for one to another target", Wishes, &[6_231_501]),
     ("a simulated guest outlived the stop of its machine for a moment", Remotes, &[6_239_356]),
     ("a remote node counted as connected after a move that nobody had taken over", Wishes, &[6_040_611]),
+    ("no plan followed one of which a start was left out", Wishes, &[6_045_207, 6_049_695, 6_050_469]),
+    ("a service was to move once another had stopped, and waited for the recheck", Wishes, &[6_256_315]),
 ];

@@ -14,14 +14,9 @@ pub fn is_at_fixed_point(world: &World) -> Result<(), String> {
     let Some(node) = world.hosts.values().find_map(|host| host.node.as_ref()) else { return Ok(()) };
     let planned = SchedulerPlanner.plan(&node.cib(), world.now(0).local());
     let wants = |work| planned.graph.actions().any(|action| action.work() == work);
-    let does = |operation: &str| planned.graph.actions().any(|action| *action.operation == *operation);
     let does_only = |operations: &[&str]| {
         planned.graph.actions().all(|action| action.is_pseudo() || operations.contains(&&*action.operation))
     };
-    // a dependent that has stopped holds the promoted role no longer; as in the reference, that waits for the next plan
-    if does("demote") && does("promote") && does_only(&["demote", "promote", "notify", "monitor", "cancel"]) {
-        return Ok(());
-    }
     // a monitor that fails from its first run on is wanted again by every plan, if nothing recovers the resource
     if does_only(&["monitor"]) && super::wishes::has_unmanaged(&node.cib()) {
         return Ok(());
