@@ -76,13 +76,10 @@ impl Narrator {
                 TOLD.contains(&operation.as_str()).then(|| format!("{operation} {resource} on {node}"))
             }
             EventKind::OperationDone { node, resource, action, status, exit_code, failed: true, .. } => {
-                if (status.as_str(), exit_code) == ("Done", &0) {
-                    return Some(format!("{resource} was found running on {node}"));
-                }
-                if (status.as_str(), exit_code) == ("Done", &8) {
-                    return Some(format!("{resource} was found promoted on {node}"));
-                }
+                let is_check = action == "monitor" && status == "Done";
                 let how = match (status.as_str(), exit_code) {
+                    (_, 0) if is_check => return Some(format!("{resource} was found running on {node}")),
+                    (_, 8) if is_check => return Some(format!("{resource} was found promoted on {node}")),
                     ("Done", 7) => "not running".to_owned(),
                     ("Done", code) => format!("exit code {code}"),
                     (status, _) => status.to_lowercase(),
