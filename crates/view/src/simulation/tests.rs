@@ -200,6 +200,26 @@ fn of_orders_that_contradict_each_other_the_last_is_not_kept() {
     assert!(moment("a").is_some() && moment("a") < moment("b"), "{executed:?}");
 }
 
+#[test]
+fn a_migration_during_a_restart_of_its_storage_becomes_a_stop_and_a_start() {
+    let resources = "<clone id='disks'><primitive id='disk' class='ocf' provider='p' type='T'>\
+        <instance_attributes id='changed'><nvpair id='size' name='size' value='2'/></instance_attributes>\
+        </primitive></clone><primitive id='vm' class='ocf' provider='p' type='T'>\
+        <meta_attributes id='m'><nvpair id='live' name='allow-migrate' value='true'/></meta_attributes></primitive>";
+    let constraints = order("disks", "vm") + &location("vm", "n1", "-INFINITY");
+    let outcome = execute(cluster(resources, &constraints, "disk@n1 disk@n2 vm@n1"));
+    assert_eq!(
+        outcome.warnings,
+        [
+            "vm is stopped and started instead of migrated: no order of actions keeps what it needs up meanwhile"
+        ]
+    );
+    let mut done = part(&outcome, "Executing");
+    done.retain(|line| line.starts_with("Resource action"));
+    assert_eq!(done.first().unwrap(), "Resource action: vm stop on n1");
+    assert_eq!(done.last().unwrap(), "Resource action: vm start on n2");
+}
+
 /// Rule 3.20.3 drops the stronger of two orderings of the same pair, so that the second would go on while the first
 /// is stopped: both count then.
 #[test]
