@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::{COMMAND_HEADER, LOGIN_HEADER, Problem, SESSION_HEADER, USER_HEADER, plain};
-use axum::Extension;
 use axum::extract::FromRequestParts;
 use axum::http::header::USER_AGENT;
 use axum::http::request::Parts;
@@ -57,8 +56,7 @@ impl FromRequestParts<Locked> for Caller {
 
     async fn from_request_parts(parts: &mut Parts, locked: &Locked) -> Result<Self, Failure> {
         let nobody = || Problem::new("permission-denied", 4, "nobody knows who asks");
-        let Extension(peer) =
-            Extension::<Peer>::from_request_parts(parts, locked).await.map_err(|_| nobody())?;
+        let peer = parts.extensions.get::<Peer>().cloned().ok_or_else(nobody)?;
         let header = |name| parts.headers.get(name).and_then(|value| value.to_str().ok());
         let peer = match parts.headers.get(SESSION_HEADER) {
             // one that is no text is nobody's

@@ -15,6 +15,7 @@ mod routes;
 mod sessions;
 mod stored;
 
+use std::convert::Infallible;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -25,10 +26,11 @@ use axum::Router;
 use axum::extract::{DefaultBodyLimit, Request};
 use axum::http::StatusCode;
 use axum::http::header::CONNECTION;
-use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
+use hyper::body::Incoming;
 use hyper::server::conn::http1;
+use hyper::service::{Service, service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
 use tokio::net::UnixListener;
@@ -145,53 +147,47 @@ impl IntoResponse for Unreadable {
     }
 }
 
-/// Apart from [`router`], since describing all types would be a tenth of a daemon's start.
-#[derive(OpenApi)]
-#[openapi(
-    info(
-        title = "Systole node",
-        description = "One node of a Systole cluster: its configuration, state, journal and administrative verbs. \
-                       Served on a Unix socket; the kernel tells the node who asks: root, the daemon's own user and \
-                       members of group haclient may read and write."
-    ),
-    paths(
-        routes::cib,
-        routes::change_cib,
-        routes::status,
-        changes::changes,
-        changes::undo,
-        events::events,
-        stored::stored_events,
-        stored::plan_input,
-        rights::rights,
-        routes::attributes,
-        routes::change_attribute,
-        routes::operate,
-        routes::list_agents,
-        routes::agent_metadata,
-        sessions::sign_in,
-        sessions::sign_out,
-    )
-)]
-struct Description;
+/// Makes the router and the description from one list. They are two things, since describing all types would be a tenth of
+/// a daemon's start.
+macro_rules! interface {
+    ($($method:ident $path:literal => $module:ident::$handler:ident,)*) => {
+        #[derive(OpenApi)]
+        #[openapi(
+            info(
+                title = "Systole node",
+                description = "One node of a Systole cluster: its configuration, state, journal and administrative verbs. \
+                               Served on a Unix socket; the kernel tells the node who asks: root, the daemon's own user and \
+                               members of group haclient may read and write."
+            ),
+            paths($($module::$handler),*)
+        )]
+        struct Description;
 
-fn router() -> Router<Locked> {
-    Router::new()
-        .route("/v1/cib", get(routes::cib).post(routes::change_cib))
-        .route("/v1/status", get(routes::status))
-        .route("/v1/changes", get(changes::changes))
-        .route("/v1/changes/undo", post(changes::undo))
-        .route("/v1/events", get(events::events))
-        .route("/v1/events/stored", get(stored::stored_events))
-        .route("/v1/plans/{file}", get(stored::plan_input))
-        .route("/v1/rights", get(rights::rights))
-        .route("/v1/attributes", get(routes::attributes).post(routes::change_attribute))
-        .route("/v1/operations", post(routes::operate))
-        .route("/v1/agents", get(routes::list_agents))
-        .route("/v1/agents/metadata", get(routes::agent_metadata))
-        .route("/v1/sessions", post(sessions::sign_in))
-        .route("/v1/sessions/end", post(sessions::sign_out))
-        .route("/openapi.json", get(async || ([("content-type", "application/json")], openapi())))
+        fn router() -> Router<Locked> {
+            Router::new()
+                $(.route($path, $method($module::$handler)))*
+                .route("/openapi.json", get(async || ([("content-type", "application/json")], openapi())))
+        }
+    };
+}
+
+interface! {
+    get "/v1/cib" => routes::cib,
+    post "/v1/cib" => routes::change_cib,
+    get "/v1/status" => routes::status,
+    get "/v1/changes" => changes::changes,
+    post "/v1/changes/undo" => changes::undo,
+    get "/v1/events" => events::events,
+    get "/v1/events/stored" => stored::stored_events,
+    get "/v1/plans/{file}" => stored::plan_input,
+    get "/v1/rights" => rights::rights,
+    get "/v1/attributes" => routes::attributes,
+    post "/v1/attributes" => routes::change_attribute,
+    post "/v1/operations" => routes::operate,
+    get "/v1/agents" => routes::list_agents,
+    get "/v1/agents/metadata" => routes::agent_metadata,
+    post "/v1/sessions" => sessions::sign_in,
+    post "/v1/sessions/end" => sessions::sign_out,
 }
 
 /// The description of the interface, OpenAPI 3.1 as JSON.
@@ -224,7 +220,6 @@ pub(crate) async fn serve(listener: UnixListener, context: Context) {
     let router = router()
         .fallback(async || Failure(Problem::new("no-such-object", 105, "there is nothing under this path")))
         .layer(DefaultBodyLimit::max(MAX_BODY))
-        .layer(axum::middleware::from_fn(bound_head))
         .with_state(Locked::new(context));
     let mut places = Places::new();
     loop {
@@ -235,7 +230,8 @@ pub(crate) async fn serve(listener: UnixListener, context: Context) {
                 let router = router.clone();
                 tokio::spawn(async move {
                     let _place = place;
-                    let service = of_peer(&router, peer.named().await);
+                    let peer = peer.named().await;
+                    let service = service_fn(|request| answer(router.clone(), peer.clone(), request));
                     let mut builder = http1::Builder::new();
                     builder.timer(TokioTimer::new()).header_read_timeout(PATIENCE).max_buf_size(MAX_HEAD);
                     if let Err(error) = builder.serve_connection(TokioIo::new(stream), service).await {
@@ -251,17 +247,27 @@ pub(crate) async fn serve(listener: UnixListener, context: Context) {
     }
 }
 
-/// Refuses a head that is longer than the bound though the connection took it in.
-async fn bound_head(request: Request, next: Next) -> Response {
+/// Hands a request to its route, with who asks.
+async fn answer(
+    router: Router,
+    peer: peer::Peer,
+    mut request: Request<Incoming>,
+) -> Result<Response, Infallible> {
+    // the connection takes in more than the bound
+    if head_length(&request) > MAX_HEAD {
+        let text = format!("the request's head is longer than {MAX_HEAD} bytes");
+        let problem = unreadable(Problem::new("too-long", 65, text));
+        return Ok((StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE, problem).into_response());
+    }
+    request.extensions_mut().insert(peer);
+    TowerToHyperService::new(router).call(request).await
+}
+
+fn head_length(request: &Request<Incoming>) -> usize {
     let line = request.method().as_str().len() + request.uri().to_string().len() + " HTTP/1.1\r\n".len() + 1;
     let fields =
         request.headers().iter().map(|(name, value)| name.as_str().len() + value.len() + ": \r\n".len());
-    if line + fields.sum::<usize>() + "\r\n".len() <= MAX_HEAD {
-        return next.run(request).await;
-    }
-    let text = format!("the request's head is longer than {MAX_HEAD} bytes");
-    (StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE, unreadable(Problem::new("too-long", 65, text)))
-        .into_response()
+    line + fields.sum::<usize>() + "\r\n".len()
 }
 
 /// A client that misbehaves or goes away harms nobody but itself.
@@ -271,8 +277,4 @@ fn log_end(error: &hyper::Error) {
     } else {
         tracing::debug!(%error, "an API connection was closed");
     }
-}
-
-fn of_peer(router: &Router, peer: peer::Peer) -> TowerToHyperService<Router> {
-    TowerToHyperService::new(router.clone().layer(axum::Extension(peer)))
 }
