@@ -18,6 +18,7 @@ use crate::host_service::{HOUR, invite, start_service};
 use crate::steps::with;
 
 #[derive(Debug, Subcommand)]
+#[command(defer = true)]
 pub enum Command {
     /// Make this host the first node of a new cluster, and print an invitation for the next
     #[command(

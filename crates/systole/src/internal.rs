@@ -9,6 +9,7 @@ use std::process::ExitCode;
 const MAX_PASSWORD: u64 = 4096;
 
 #[derive(Debug, clap::Subcommand)]
+#[command(defer = true)]
 pub enum Command {
     /// Serve `Hello from NODE` until killed
     WebServer { address: IpAddr, port: u16, node: String },

@@ -129,6 +129,7 @@ enum Command {
 }
 
 #[derive(Debug, Subcommand)]
+#[command(defer = true)]
 enum BusCommand {
     /// Make the directory of a bus
     #[command(after_help = "Examples:\n  systole bus create /tmp/bus trial node1 node2")]

@@ -12,6 +12,7 @@ use crate::history;
 use crate::trial;
 
 #[derive(Debug, clap::Subcommand)]
+#[command(defer = true)]
 #[command(
     after_help = "Examples:\n  systole maintenance on node1 --reason 'new disk' --for 2h\n  systole maintenance on Website --reason 'upgrade to 3.1'\n  systole maintenance list               what is left alone, and what happens when that ends\n  systole maintenance off node1 --dry-run\n\nNothing is started, stopped, watched or moved meanwhile. At the end the cluster looks at what it finds, and mends it."
 )]

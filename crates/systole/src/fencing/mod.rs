@@ -14,6 +14,7 @@ pub use outlook::Overview;
 pub use setup::offer;
 
 #[derive(Debug, clap::Subcommand)]
+#[command(defer = true)]
 pub enum Command {
     /// Show what this machine has for fencing, or set one of these up and test it
     Setup(setup::Arguments),
