@@ -188,17 +188,16 @@ impl Attributes {
     }
 
     /// What must change in the CIB so that it has the attribute's values: written values with their text
-    /// for `node_state`, and XPaths to delete. `id` gives a node's id by its name, nothing for unknown ones.
-    pub fn flush(&mut self, name: &str, id: &dyn Fn(&str) -> Option<String>) -> Flush {
+    /// for `node_state`, and XPaths to delete. `id` gives a node's id by its name.
+    pub fn flush(&mut self, name: &str, id: &dyn Fn(&str) -> String) -> Flush {
         let Some(state) = self.table.get_mut(name) else { return Flush::default() };
         let mut flush = Flush::default();
         if state.private {
             return flush;
         }
         for (node, value) in &state.values {
-            let Some(id) = id(node) else { continue };
             if state.written.get(node) != Some(value) {
-                flush.modify.push(written(name, value, node, &id, state));
+                flush.modify.push(written(name, value, node, &id(node), state));
                 flush.changes.push(change(name, node, Some(value.clone())));
                 state.written.insert(node.clone(), value.clone());
             }
@@ -207,10 +206,8 @@ impl Attributes {
             state.written.keys().filter(|node| !state.values.contains_key(*node)).cloned().collect();
         for node in gone {
             state.written.remove(&node);
-            if let Some(id) = id(&node) {
-                flush.delete.push(path(name, &id, state));
-                flush.changes.push(change(name, &node, None));
-            }
+            flush.delete.push(path(name, &id(&node), state));
+            flush.changes.push(change(name, &node, None));
         }
         if state.values.is_empty() && state.written.is_empty() {
             self.table.remove(name);
@@ -219,7 +216,7 @@ impl Attributes {
     }
 
     /// The same for all attributes, as if the CIB had none of them.
-    pub fn flush_all(&mut self, id: &dyn Fn(&str) -> Option<String>) -> Flush {
+    pub fn flush_all(&mut self, id: &dyn Fn(&str) -> String) -> Flush {
         let mut all = Flush::default();
         for state in self.table.values_mut() {
             state.written.clear();
@@ -299,8 +296,8 @@ fn expand(text: &str, old: Option<&str>) -> String {
 mod tests {
     use super::*;
 
-    fn id(name: &str) -> Option<String> {
-        name.strip_prefix("node").map(str::to_owned)
+    fn id(name: &str) -> String {
+        name.trim_start_matches("node").to_owned()
     }
 
     #[test]

@@ -67,9 +67,11 @@ fn write_message(message: &Message, payload: Option<&Vec<u8>>, lines: &mut Vec<u
     // another release may write what this one cannot read, or several lines
     match fields.filter(|fields| !matches!(message.body, Body::Unknown { .. }) && !fields.contains(&b'\n')) {
         Some(fields) => {
-            let header =
-                format!("{{\"protocol\":{},\"had_quorum\":{},", message.protocol, message.had_quorum);
-            lines.extend(header.as_bytes());
+            lines.extend(b"{\"protocol\":");
+            write(&message.protocol, lines);
+            lines.extend(b",\"had_quorum\":");
+            write(&message.had_quorum, lines);
+            lines.push(b',');
             lines.extend(fields);
         }
         None => write(message, lines),

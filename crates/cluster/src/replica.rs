@@ -479,6 +479,13 @@ impl Replica {
         self.names().nodes.iter().map(|(id, name, _)| (id.clone(), name.clone())).collect()
     }
 
+    /// The id of one of those, by its name.
+    #[must_use]
+    pub fn node_id(&self, name: &str) -> Option<&str> {
+        let mut nodes = self.names().nodes.iter();
+        nodes.find(|(_, known, _)| known.eq_ignore_ascii_case(name)).map(|(id, _, _)| id.as_str())
+    }
+
     /// Whether the node is configured as a remote one.
     #[must_use]
     pub fn is_remote(&self, id: &str) -> bool {
@@ -494,8 +501,7 @@ impl Replica {
     /// Whether the executor's name is that of a primitive, or of an instance of one, that the configuration has.
     #[must_use]
     pub fn is_configured(&self, name: &str) -> bool {
-        let plain = name.split_once(':').map_or(name, |(plain, _)| plain);
-        self.names().primitives.contains(plain)
+        self.names().primitives.contains(cib::base_name(name))
     }
 
     /// Refuses a request that takes more than this client may (table: [`crate::rights`]).

@@ -1,7 +1,7 @@
 //! Writing small pieces of XML text for CIB changes, and what else has a fixed text form.
 
 use std::borrow::Cow;
-use std::fmt::Display;
+use std::fmt::{self, Display, Write};
 
 /// Writes elements as text; closes what it opened by itself at the end.
 #[derive(Clone, Debug, Default)]
@@ -15,7 +15,7 @@ impl Fragment {
     /// An empty text.
     #[must_use]
     pub fn new() -> Fragment {
-        Fragment::default()
+        Fragment { text: String::with_capacity(256), ..Fragment::default() }
     }
 
     /// Begins an element.
@@ -34,7 +34,8 @@ impl Fragment {
         self.text.push(' ');
         self.text.push_str(name);
         self.text.push_str("=\"");
-        xml::write_attribute(&printable(value.to_string()), &mut self.text);
+        // writing to a text does not fail
+        let _ = write!(AttributeValue(&mut self.text), "{value}");
         self.text.push('"');
         self
     }
@@ -68,6 +69,16 @@ impl Fragment {
             self.text.push('>');
             self.in_tag = false;
         }
+    }
+}
+
+/// Escapes what is written to it.
+struct AttributeValue<'a>(&'a mut String);
+
+impl Write for AttributeValue<'_> {
+    fn write_str(&mut self, text: &str) -> fmt::Result {
+        xml::write_attribute(&printable(text), self.0);
+        Ok(())
     }
 }
 

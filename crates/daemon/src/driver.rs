@@ -124,6 +124,7 @@ impl Driver {
     }
 
     async fn work(&mut self, sources: &mut Sources) -> Ending {
+        let mut inputs = Vec::new();
         loop {
             self.report_health();
             let report = self.watchdog.as_ref().map(|watchdog| Duration::from_millis(watchdog.timing.report));
@@ -147,12 +148,13 @@ impl Driver {
             // while the host is busy with agents they go on for a moment, and what they end with goes into the same
             // step; on a quiet host this does nothing
             std::thread::yield_now();
-            let inputs = self.gather(first, sources);
+            inputs.extend(first);
+            self.gather(&mut inputs, sources);
             if let Some(reason) = self.pacemaker.refusal(&inputs) {
                 return Ending::Left { code: 100, reason };
             }
             if !inputs.is_empty()
-                && let Some(ending) = self.step(inputs)
+                && let Some(ending) = self.step(&mut inputs)
             {
                 return ending;
             }
@@ -251,8 +253,7 @@ impl Driver {
     }
 
     /// What waits already goes into the same step; each source in its order.
-    fn gather(&mut self, first: Option<Input>, sources: &mut Sources) -> Vec<Input> {
-        let mut inputs: Vec<Input> = first.into_iter().collect();
+    fn gather(&mut self, inputs: &mut Vec<Input>, sources: &mut Sources) {
         while inputs.len() < MOST_AT_ONCE {
             let next = if let Ok(event) = sources.events.try_recv() {
                 self.bus_input(Some(event))
@@ -265,18 +266,18 @@ impl Driver {
             };
             inputs.extend(next);
         }
-        inputs
     }
 
-    fn step(&mut self, inputs: Vec<Input>) -> Option<Ending> {
+    /// Takes all inputs out.
+    fn step(&mut self, inputs: &mut Vec<Input>) -> Option<Ending> {
         let now = now_since(self.start);
         let mut outbox = std::mem::take(&mut self.outbox);
         tracing::trace!(?inputs, "step");
         let payloads = self.wire.take_payloads();
         if let Some(recorder) = &mut self.recorder {
-            recorder.note(&self.node, now, &inputs, &payloads);
+            recorder.note(&self.node, now, inputs, &payloads);
         }
-        self.node.step_all(now, inputs, &mut outbox);
+        self.node.step_all(now, inputs.drain(..), &mut outbox);
         let had_events = outbox.iter().any(|output| matches!(output, Output::Event(_)));
         if let Some(recorder) = &mut self.recorder {
             recorder.after_step(now.monotonic, had_events);

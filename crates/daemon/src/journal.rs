@@ -181,8 +181,10 @@ impl Journal {
     /// Entries after a number, oldest first, at most a hundred.
     pub(crate) fn after(&self, sequence: u64) -> Vec<Arc<Entry>> {
         let entries = self.lock();
-        let start = entries.partition_point(|entry| entry.sequence <= sequence);
-        entries.range(start..).take(100).cloned().collect()
+        // their numbers have no gaps
+        let before = entries.front().map_or(0, |oldest| oldest.sequence - 1);
+        let known = usize::try_from(sequence.saturating_sub(before)).unwrap_or(usize::MAX);
+        entries.iter().skip(known).take(100).cloned().collect()
     }
 
     /// An entry for a reader: the whole of it, or what he may know of it.

@@ -9,18 +9,18 @@ pub(crate) struct NameId(pub(crate) u32);
 #[derive(Clone, Debug)]
 pub(crate) struct Names {
     names: Vec<Box<str>>,
-    // ordered, not hashed: hostile names cannot make it slow
-    ids: BTreeMap<Box<str>, u32>,
-    /// The first name of each [`slot`], which spares most searches in `ids`.
-    first: [u32; SLOTS],
+    /// The first name of each [`slot`], which spares most searches. Small, since most documents are a few elements.
+    first: [u8; SLOTS],
+    /// All other names. Ordered, not hashed: hostile names cannot make it slow.
+    others: BTreeMap<Box<str>, u32>,
 }
 
 const SLOTS: usize = 512;
-const FREE: u32 = u32::MAX;
+const FREE: u8 = u8::MAX;
 
 impl Default for Names {
     fn default() -> Names {
-        Names { names: Vec::new(), ids: BTreeMap::new(), first: [FREE; SLOTS] }
+        Names { names: Vec::new(), first: [FREE; SLOTS], others: BTreeMap::new() }
     }
 }
 
@@ -31,9 +31,8 @@ impl Names {
 
     pub(crate) fn find(&self, name: &str) -> Option<NameId> {
         match self.first[slot(name)] {
-            FREE => None,
-            first if self.get(NameId(first)) == name => Some(NameId(first)),
-            _ => self.ids.get(name).copied().map(NameId),
+            first if first != FREE && self.get(NameId(first.into())) == name => Some(NameId(first.into())),
+            _ => self.others.get(name).copied().map(NameId),
         }
     }
 
@@ -43,9 +42,12 @@ impl Names {
         }
         let id = self.names.len() as u32;
         self.names.push(name.into());
-        self.ids.insert(name.into(), id);
         let first = &mut self.first[slot(name)];
-        *first = id.min(*first);
+        if *first == FREE && id < FREE.into() {
+            *first = id as u8;
+        } else {
+            self.others.insert(name.into(), id);
+        }
         NameId(id)
     }
 }
@@ -55,4 +57,20 @@ fn slot(name: &str) -> usize {
     let byte = |at: usize| usize::from(bytes.get(at).copied().unwrap_or(0));
     let (first, middle, last) = (byte(0), byte(bytes.len() / 2), byte(bytes.len().wrapping_sub(1)));
     ((first * 7) ^ (last * 31) ^ (middle * 101) ^ bytes.len()) % SLOTS
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_name_is_found_again_however_many_there_are() {
+        let mut names = Names::default();
+        let all: Vec<String> = (0..3 * SLOTS).map(|number| format!("{number}-name")).collect();
+        let ids: Vec<NameId> = all.iter().map(|name| names.intern(name)).collect();
+        for (name, id) in all.iter().zip(ids) {
+            assert_eq!((names.find(name), names.get(id)), (Some(id), name.as_str()));
+        }
+        assert_eq!(names.find("another"), None);
+    }
 }

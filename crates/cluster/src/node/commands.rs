@@ -13,12 +13,13 @@
 //! member presents the remote node's history in join rounds, and if there is none the CIB's status does.
 
 use cib::live::HistoryChange;
+use cib::status::NodeState;
 use xml::Document;
 
 use super::Node;
 use super::clients::unknown_node;
 use super::joining::{SHUTDOWN, delete, modify_status};
-use super::members::Member;
+use super::members::{Member, Members};
 use super::pretended::Pretended;
 use crate::alerts::Occasion;
 use crate::attributes::{AttributeChange, Updated};
@@ -31,6 +32,7 @@ use crate::join::FEATURE_SET;
 use crate::membership::{AnyNode, NodeId};
 use crate::message::{Body, PlanNotice, ResultMessage, Task, Work};
 use crate::operation::ExecutionStatus;
+use crate::replica::Replica;
 use crate::replica::{Version, node_state_path};
 use crate::request::{
     AttributeAction, AttributeUpdate, CibChange, Client, Edit, Phase, Refusal, RefusalCode, Reply,
@@ -274,34 +276,19 @@ impl Node {
         known.map(|(_, name)| name)
     }
 
-    /// Ids by node names, for the status.
-    pub(super) fn node_ids(&self, cib: &cib::Cib) -> impl Fn(&str) -> Option<String> + use<> {
-        let mut ids: Vec<(String, String)> =
-            self.members.ids().map(|id| (self.name_of(id), id.to_string())).collect();
-        for state in &cib.status.nodes {
-            ids.push((state.uname.as_deref().unwrap_or(&state.id).to_owned(), state.id.to_string()));
-        }
-        ids.extend(self.replica.all_nodes().into_iter().map(|(id, name)| (name, id)));
-        // who is no cluster node is a remote one, whose id is its name
-        move |name| {
-            let known = ids.iter().find(|(known, _)| known.eq_ignore_ascii_case(name));
-            Some(known.map_or_else(|| name.to_owned(), |(_, id)| id.clone()))
-        }
-    }
-
     pub(super) fn flush_attributes(&mut self, names: &[String], out: &mut Outbox) {
         if names.is_empty() {
             return;
         }
-        let ids = self.node_ids(&cib::Cib::default());
         let mut changes = Vec::new();
         for name in names {
-            let flush = self.attributes.flush(name, &|node| ids(node));
+            let flush =
+                self.attributes.flush(name, &|node| id_in_status(node, &self.members, &[], &self.replica));
             changes.extend(flush.delete.into_iter().map(delete));
             changes.extend(flush.modify.into_iter().map(modify_status));
             // every node writes them; one of them tells (rule 4.11.5)
             for change in flush.changes.iter().filter(|_| self.is_dc()).collect::<Vec<_>>() {
-                let id = ids(&change.node).unwrap_or_default();
+                let id = id_in_status(&change.node, &self.members, &[], &self.replica);
                 let (name, node) = (change.name.as_str(), change.node.as_str());
                 let value = change.value.as_deref();
                 self.alert(&Occasion::Attribute { name, node, id: &id, value }, out);
@@ -770,4 +757,12 @@ fn touches_node_states(operation: &Edit) -> bool {
 
 pub(super) fn refused(code: RefusalCode, message: String) -> Reply {
     Reply::Refused(Refusal { code, message })
+}
+
+/// The id under which the status has a node. Who is no cluster node is a remote one, whose id is its name.
+pub(super) fn id_in_status(name: &str, members: &Members, states: &[NodeState], replica: &Replica) -> String {
+    let is_named =
+        |state: &&NodeState| state.uname.as_deref().unwrap_or(&state.id).eq_ignore_ascii_case(name);
+    let known = || states.iter().find(is_named).map(|state| &*state.id).or_else(|| replica.node_id(name));
+    members.id(name).map_or_else(|| known().unwrap_or(name).to_owned(), |id| id.to_string())
 }

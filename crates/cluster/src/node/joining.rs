@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Node;
+use super::commands::id_in_status;
 use super::coordination::Dc;
 use super::members::Members;
 use cib::options::NoQuorumPolicy;
@@ -499,8 +500,8 @@ impl Node {
         }
         changes.extend(self.changes_of_lost(decision, dc, hellos));
         changes.extend(self.states_of_connected(dc.now));
-        let ids = self.node_ids(&cib);
-        let flush = self.attributes.flush_all(&|name| ids(name));
+        let id = |name: &str| id_in_status(name, &self.members, &cib.status.nodes, &self.replica);
+        let flush = self.attributes.flush_all(&id);
         changes.extend(flush.modify.into_iter().map(modify_status));
         changes
     }
