@@ -177,7 +177,7 @@ fn measured(configuration: &Configuration) -> BTreeMap<(String, String), u64> {
         .flat_map(|it| document.descendants(it))
         .filter(|it| document.name(*it) == "lrm_resource")
     {
-        let id = configuration.id(history).split(':').next().unwrap_or_default().to_owned();
+        let id = cib::base_name(configuration.id(history)).to_owned();
         for entry in document.children(history) {
             let (operation, time) =
                 (configuration.attribute(entry, "operation"), configuration.attribute(entry, "exec-time"));

@@ -41,5 +41,5 @@ pub use operation::Edit;
 pub use refusal::{Refusal, RefusalCode};
 pub use text::Text;
 pub use typed::Cib;
-pub use value::{Role, Score, Timestamp};
+pub use value::{Role, Score, Timestamp, base_name};
 pub use version::Version;

@@ -343,6 +343,17 @@ fn version_segments(text: &str) -> impl Iterator<Item = i64> + '_ {
     text[..end].split('.').map(|segment| parse_integer(segment).unwrap_or(0))
 }
 
+/// A resource's id without the number of an instance (`db:3` → `db`).
+#[must_use]
+pub fn base_name(id: &str) -> &str {
+    match id.rsplit_once(':') {
+        Some((base, number)) if !number.is_empty() && number.bytes().all(|byte| byte.is_ascii_digit()) => {
+            base
+        }
+        _ => id,
+    }
+}
+
 /// Natural order of node names (rule 1.3.10): letters ignore case, digit runs compare as
 /// numbers, of equal numbers the shorter run comes first.
 pub fn compare_node_names(a: &str, b: &str) -> Ordering {

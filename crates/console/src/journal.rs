@@ -70,7 +70,7 @@ pub trait Fields {
 
     /// Without the number of an instance.
     fn resource(&self) -> &str {
-        scheduler::state::base_name(self.field("resource"))
+        cib::base_name(self.field("resource"))
     }
 
     fn has_failed(&self) -> bool {

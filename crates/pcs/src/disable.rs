@@ -112,7 +112,7 @@ impl Action {
         let (Some(task), Some(resource)) = (task, resource) else {
             return Action { resource: String::new(), task: key.to_owned(), text: text.to_owned() };
         };
-        Action::of(task, resource.split(':').next().unwrap_or(resource), node)
+        Action::of(task, cib::base_name(resource), node)
     }
 }
 

@@ -112,7 +112,7 @@ fn counts(cib: &xml::Document) -> impl Iterator<Item = Count<'_>> {
             let (instance, key) = value.attr("name")?.strip_prefix("fail-count-")?.split_once('#')?;
             let (operation, interval) = key.rsplit_once('_')?;
             Some(Count {
-                resource: instance.split(':').next()?,
+                resource: cib::base_name(instance),
                 node: state.attr("uname")?,
                 operation,
                 interval_ms: interval.parse().ok()?,

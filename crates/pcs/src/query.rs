@@ -39,7 +39,7 @@ const STATES: [&str; 21] = [
 /// Answers `ID QUESTION …`; yes is exit code 0, no is 2.
 pub fn resource(configuration: &Configuration, quiet: bool, words: &[&str]) -> Result<ExitCode> {
     let [subject, question, rest @ ..] = words else { return Err(Failure::words()) };
-    let id = base(subject);
+    let id = cib::base_name(subject);
     let found = configuration.resource(id);
     if (*question, rest) == ("exists", &[]) {
         return Ok(truth(found.is_some(), None, quiet));
@@ -74,11 +74,6 @@ fn truth(answer: bool, more: Option<&str>, quiet: bool) -> ExitCode {
     ExitCode::from(if answer { 0 } else { 2 })
 }
 
-/// The id without the number of an instance.
-fn base(id: &str) -> &str {
-    id.split_once(':').map_or(id, |(id, _)| id)
-}
-
 struct Query<'q> {
     configuration: &'q Configuration,
     resource: NodeId,
@@ -95,7 +90,7 @@ impl<'q> Query<'q> {
     fn kind(&self) -> Result<Vec<&'static str>> {
         let status = self.status()?;
         let (unique, promotable) =
-            match status.resources.iter().find(|it| it.common().id == base(self.subject)) {
+            match status.resources.iter().find(|it| it.common().id == cib::base_name(self.subject)) {
                 Some(ResourceStatus::Clone(it)) => (it.unique, it.promotable),
                 Some(ResourceStatus::Bundle(it)) => (it.unique, false),
                 _ => (false, false),
@@ -139,7 +134,7 @@ impl<'q> Query<'q> {
         let group = self.configuration.container(self.resource);
         let group = group.filter(|it| self.configuration.name(*it) == "group");
         let members = group.map(|group| self.members_of(group)).unwrap_or_default();
-        let index = members.iter().position(|member| member == base(self.subject));
+        let index = members.iter().position(|member| member == cib::base_name(self.subject));
         let index = index.ok_or_else(|| format!("Resource '{}' is not in a group", self.subject))?;
         Ok(index.to_string())
     }
@@ -174,7 +169,7 @@ impl<'q> Query<'q> {
 }
 
 fn parts<'s>(resource: &'s ResourceStatus, id: &str, inside: bool) -> Vec<Vec<&'s PrimitiveStatus>> {
-    let is_meant = |full: &str| inside || full == id || base(full) == id;
+    let is_meant = |full: &str| inside || full == id || cib::base_name(full) == id;
     let all = is_meant(&resource.common().id);
     match resource {
         ResourceStatus::Primitive(it) => {

@@ -207,10 +207,7 @@ fn name(given: &Given) -> Result<Option<String>, Problem> {
         .ok_or_else(|| {
             usage("-p/--promotion must be called from an OCF resource agent or with a resource ID specified")
         })?;
-    let base = match resource.rsplit_once(':') {
-        Some((base, number)) if number.bytes().all(|byte| byte.is_ascii_digit()) => base,
-        _ => &resource,
-    };
+    let base = cib::base_name(&resource);
     Ok(Some(format!("master-{base}")))
 }
 

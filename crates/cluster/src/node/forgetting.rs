@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use cib::base_name;
 use cib::config::Constraint;
 use cib::live::HistoryChange;
 
@@ -26,7 +27,7 @@ struct Histories {
 
 impl Histories {
     fn new((node, name, mut resources): (String, String, Vec<String>)) -> Histories {
-        resources.sort_by(|one, other| plain(one).cmp(plain(other)));
+        resources.sort_by(|one, other| base_name(one).cmp(base_name(other)));
         Histories { node: AnyNode::from_id(&node), name, resources, is_out_of_sight: false }
     }
 
@@ -35,20 +36,15 @@ impl Histories {
         let Some(names) = names else { return self.resources.iter().map(String::as_str).collect() };
         let mut found = Vec::new();
         for name in names {
-            let first = self.resources.partition_point(|one| plain(one) < plain(name));
-            let alike = self.resources[first..].iter().take_while(|one| plain(one) == plain(name));
-            let meant = alike.filter(|one| *one == name || with_instances && plain(one) == name);
+            let first = self.resources.partition_point(|one| base_name(one) < base_name(name));
+            let alike = self.resources[first..].iter().take_while(|one| base_name(one) == base_name(name));
+            let meant = alike.filter(|one| *one == name || with_instances && base_name(one) == name);
             found.extend(meant.map(String::as_str));
         }
         found.sort_unstable();
         found.dedup();
         found
     }
-}
-
-/// A resource's name without the number of an instance.
-fn plain(name: &str) -> &str {
-    name.split_once(':').map_or(name, |(plain, _)| plain)
 }
 
 impl Node {
@@ -178,7 +174,7 @@ impl Node {
     /// Whether the next plan looks for a resource on a node of which nothing is known (rule 3.8.2); where a rule decides
     /// about that, it may.
     fn is_looked_for(&self, resource: &str, node: &str) -> bool {
-        let plain = resource.split_once(':').map_or(resource, |(plain, _)| plain);
+        let plain = base_name(resource);
         let contains = |id: &str| self.replica.executor_ids(id).iter().any(|one| one == plain);
         let configuration = &self.replica.configured().configuration;
         let means = |id: &str| {

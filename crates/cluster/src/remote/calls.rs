@@ -263,9 +263,8 @@ pub fn histories<'a>(cib: Element<'a>, resource: Option<&str>, node: Option<&str
         .and_then(|all| all.descendants().find(|one| resource.is_some() && one.attr("id") == resource));
     let parts = whole.into_iter().flat_map(Element::descendants).filter_map(|one| one.attr("id"));
     let meant: Vec<&str> = parts.chain(resource).collect();
-    let is_meant = |id: &str| {
-        meant.is_empty() || meant.iter().any(|one| *one == id || Some(*one) == id.split(':').next())
-    };
+    let is_meant =
+        |id: &str| meant.is_empty() || meant.iter().any(|one| *one == id || *one == cib::base_name(id));
     let states = || cib.child("status").into_iter().flat_map(Element::children);
     let resources = |state: Element<'a>| state.descendants().filter(|one| one.name() == "lrm_resource");
     let mut found = Vec::new();

@@ -47,7 +47,7 @@ pub enum Kind {
 impl Effects {
     pub fn of(preview: &Preview, picture: &Picture) -> Effects {
         let reason = |id: &str| {
-            let own = preview.down.iter().filter(|it| scheduler::state::base_name(&it.id) == id);
+            let own = preview.down.iter().filter(|it| cib::base_name(&it.id) == id);
             let causes: BTreeSet<String> = own.flat_map(|it| &it.obstacles).map(|it| it.short()).collect();
             (!causes.is_empty()).then(|| picture.mask.text(&Vec::from_iter(causes).join("; ")))
         };
@@ -62,7 +62,7 @@ impl Effects {
             },
         };
         let mut services: Vec<Effect> = preview.services.iter().map(effect).collect();
-        for id in preview.down.iter().map(|it| scheduler::state::base_name(&it.id)) {
+        for id in preview.down.iter().map(|it| cib::base_name(&it.id)) {
             if !services.iter().any(|it| it.resource == id) {
                 let text = "does not run as configured".to_owned();
                 services.push(Effect { resource: id.to_owned(), kind: Kind::Down, text, detail: reason(id) });
@@ -70,7 +70,7 @@ impl Effects {
         }
         services.sort_by_key(|it| it.kind);
         let running = picture.status.nodes.iter().flat_map(|node| &node.running);
-        let mut untouched: BTreeSet<&str> = running.map(|id| scheduler::state::base_name(id)).collect();
+        let mut untouched: BTreeSet<&str> = running.map(|id| cib::base_name(id)).collect();
         untouched.retain(|id| !services.iter().any(|it| it.resource == *id));
         let stops = preview
             .steps

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use change::Pair;
+use cib::base_name;
 use commands::fencing::record;
 use scheduler::model::NodeKind;
-use scheduler::state::base_name;
 use serde::Serialize;
 use view::status::NodeStatus;
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use change::Pair;
 use change::configuration::RESOURCE_TAGS;
-use scheduler::state::base_name;
+use cib::base_name;
 use serde::Serialize;
 use view::status::words;
 use xml::Element;

@@ -49,7 +49,7 @@ fn promotion_score(model: &Model, resource: ResourceId, node: NodeId) -> (i64, b
     }
     let name = it.history_name.as_ref().unwrap_or(&it.id);
     let text = promotion_attribute(model, resource, node, name).or_else(|| {
-        let base = state::base_name(&it.id);
+        let base = cib::base_name(&it.id);
         (!it.unique && base != &**name).then(|| promotion_attribute(model, resource, node, base)).flatten()
     });
     match text {

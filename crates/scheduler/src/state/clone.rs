@@ -240,16 +240,6 @@ fn is_discarded(model: &Model, clone: ResourceId, member: ResourceId, node: Node
         && !is_universal(model, clone)
 }
 
-/// A history id without its instance number (`p:3` → `p`).
-pub fn base_name(id: &str) -> &str {
-    match id.rsplit_once(':') {
-        Some((base, number)) if !number.is_empty() && number.bytes().all(|byte| byte.is_ascii_digit()) => {
-            base
-        }
-        _ => id,
-    }
-}
-
 /// The primitive inside a clone, as configured: the child's id, without instance number.
 pub fn child_id(model: &Model, clone: ResourceId) -> Option<Name> {
     model.resources[clone].children.first().map(|child| model.resources[*child].configured_id.clone())

@@ -1,6 +1,5 @@
 //! Fail counts: how often a resource failed on a node, and which of that still counts (rule 1.18).
 
-use super::clone::base_name;
 use crate::model::{Id, Index, Model, Name, NodeId, ResourceId};
 use cib::config::Operation;
 use cib::status::{HistoryEntry, ResourceHistory};
@@ -54,7 +53,7 @@ impl Marks {
             if !is_operation_part(operation) {
                 continue;
             }
-            let base: Name = base_name(resource).into();
+            let base: Name = cib::base_name(resource).into();
             marks.by_base.entry(base).or_default().push(marks.all.len());
             marks.all.push(Mark { resource: resource.into(), is_count, value: value.clone() });
         }
@@ -64,12 +63,12 @@ impl Marks {
     fn of<'m>(&'m self, name: &'m str, unique: bool) -> Box<dyn Iterator<Item = &'m Mark> + 'm> {
         let matches = move |mark: &&Mark| {
             let full = &*mark.resource;
-            matches_pattern(name, full) || (!unique && matches_pattern(name, base_name(full)))
+            matches_pattern(name, full) || (!unique && matches_pattern(name, cib::base_name(full)))
         };
         if name.contains('.') {
             return Box::new(self.all.iter().filter(matches));
         }
-        let indices = self.by_base.get(base_name(name)).map(Vec::as_slice).unwrap_or_default();
+        let indices = self.by_base.get(cib::base_name(name)).map(Vec::as_slice).unwrap_or_default();
         Box::new(indices.iter().map(|index| &self.all[*index]).filter(matches))
     }
 }
@@ -149,7 +148,7 @@ fn recorded(model: &mut Model, resource: ResourceId, node: NodeId) -> FailCount 
     }
     let it = &model.resources[resource];
     let name = it.history_name.as_ref().unwrap_or(&it.id);
-    let name = if it.unique { &**name } else { base_name(name) };
+    let name = if it.unique { &**name } else { cib::base_name(name) };
     let mut found = FailCount::default();
     for mark in marks.of(name, it.unique) {
         if mark.is_count {
@@ -170,7 +169,7 @@ fn is_blocked_by_failure(
     node: NodeId,
     entry: Option<&HistoryEntry>,
 ) -> bool {
-    let base: Name = base_name(&model.resources[resource].id).into();
+    let base: Name = cib::base_name(&model.resources[resource].id).into();
     let is_blocking = |operation: &&Operation| operation.attributes.get("on-fail") == Some("block");
     if !super::operations(model, resource).iter().any(|operation| is_blocking(&operation)) {
         return false;

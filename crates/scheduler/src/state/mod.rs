@@ -16,7 +16,7 @@ mod resources;
 mod running;
 mod values;
 
-pub use clone::{base_name, child_id, is_universal};
+pub use clone::{child_id, is_universal};
 pub use definition::{Definition, Operations};
 pub use failcount::{Count, FailCount, fail_count};
 pub use history::{

@@ -274,7 +274,7 @@ impl Rehearsal {
 
     /// The host that runs a part, the promoted one first, and what it is called there.
     fn find(&self, part: &str) -> Option<(String, String)> {
-        let named = |names: &[String]| names.iter().find(|name| service::plain(name) == part).cloned();
+        let named = |names: &[String]| names.iter().find(|name| cib::base_name(name) == part).cloned();
         let hosts = self.world.hosts.values().filter(|host| !self.cut_off.contains(&host.name));
         let promoted = hosts.clone().find_map(|host| Some((host.name.clone(), named(&host.promoted)?)));
         let active = || hosts.clone().find_map(|host| Some((host.name.clone(), named(&host.active)?)));

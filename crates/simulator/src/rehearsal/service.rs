@@ -40,7 +40,7 @@ impl Places {
         let mut places = Places::default();
         let note = |all: &mut BTreeMap<String, Vec<String>>, names: &[String], host: &str| {
             for name in names {
-                all.entry(plain(name).to_owned()).or_default().push(host.to_owned());
+                all.entry(cib::base_name(name).to_owned()).or_default().push(host.to_owned());
             }
         };
         for host in world.hosts.values().filter(|host| !cut_off.contains(&host.name)) {
@@ -113,11 +113,6 @@ impl Service {
     pub fn interval(&self, part: &str) -> Option<u64> {
         self.parts.iter().find(|one| one.id == part)?.interval
     }
-}
-
-/// The name without the number of an instance.
-pub(super) fn plain(name: &str) -> &str {
-    name.split_once(':').map_or(name, |(plain, _)| plain)
 }
 
 /// All services of a configuration.

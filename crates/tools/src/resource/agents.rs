@@ -94,7 +94,7 @@ fn metadata(agents: &LocalAgents, spec: &str) -> Result<String, Problem> {
 }
 
 fn agent_of(call: &Call<'_>, id: &str) -> Result<Agent, Problem> {
-    let base = id.split_once(':').map_or(id, |(base, _)| base);
+    let base = cib::base_name(id);
     let element = call.element(id).or_else(|| call.element(base));
     let element = element.ok_or_else(|| Problem::new(105, format!("Resource '{id}' is not configured")))?;
     let element = element.attr("template").and_then(|template| call.element(template)).unwrap_or(element);
@@ -110,7 +110,7 @@ fn primitive<'c>(
     action: &str,
     out: &mut Output,
 ) -> Result<xml::Element<'c>, Problem> {
-    let base = id.split_once(':').map_or(id, |(base, _)| base);
+    let base = cib::base_name(id);
     let missing = || Problem::new(105, format!("Resource '{id}' is not configured"));
     let mut element = call.element(id).or_else(|| call.element(base)).ok_or_else(missing)?;
     if matches!(element.name(), "clone" | "master") {

@@ -34,7 +34,7 @@ pub fn clean(call: &mut Call<'_>, all_history: bool, out: &mut Output) -> Result
     }
     let asked = call.given.value("resource");
     let resource = asked.map(|id| {
-        let base = id.split_once(':').map_or(id, |(base, _)| base);
+        let base = cib::base_name(id);
         if call.given.has("force") { base.to_owned() } else { call.top(base) }
     });
     let node = call.given.value("node").map(str::to_owned);

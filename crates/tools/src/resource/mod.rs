@@ -389,7 +389,7 @@ fn find<'s>(status: &'s Status, id: &str) -> Option<&'s ResourceStatus> {
 }
 
 fn gather<'s>(resource: &'s ResourceStatus, id: &str, found: &mut Vec<&'s PrimitiveStatus>) {
-    let base = |full: &str| full.split_once(':').map_or(full, |(base, _)| base).to_owned();
+    let base = |full: &str| cib::base_name(full).to_owned();
     let is_it =
         |common: &view::status::Common| common.id == id || common.name == id || base(&common.id) == id;
     match resource {

@@ -24,7 +24,7 @@ fn tag(call: &Call<'_>) -> Option<&'static str> {
 
 /// Names and values of a resource's sets, the template's first.
 pub fn values(call: &Call<'_>, id: &str, tag: &str) -> Vec<(String, String)> {
-    let base = id.split_once(':').map_or(id, |(base, _)| base);
+    let base = cib::base_name(id);
     let element = call.element(id).or_else(|| call.element(base));
     let template = element.and_then(|element| call.element(element.attr("template")?));
     let mut found: Vec<(String, String)> = Vec::new();

@@ -184,7 +184,7 @@ fn operation(
 /// A status line and the element; with the template's content if `expanded`.
 pub fn xml(call: &Call<'_>, expanded: bool, out: &mut Output) -> Result<u8, Problem> {
     let id = call.resource()?;
-    let base = id.split_once(':').map_or(id, |(base, _)| base);
+    let base = cib::base_name(id);
     let element = call.element(id).or_else(|| call.element(base));
     let element = element.ok_or_else(|| Problem::new(105, format!("Resource '{id}' is not configured")))?;
     let mut copy = if expanded { expand(call, element) } else { element.doc.extract(element.id()) };

@@ -239,7 +239,7 @@ impl Course {
 /// The configured id of the resource that an action is about.
 fn resource(action: &Action) -> Option<String> {
     let id = &action.primitive.as_ref()?.id;
-    Some(scheduler::state::base_name(id).to_owned())
+    Some(cib::base_name(id).to_owned())
 }
 
 fn name(action: &Action) -> String {

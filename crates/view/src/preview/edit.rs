@@ -20,8 +20,7 @@ impl Trial {
     pub fn forget_failures(&mut self, resource: Option<&str>, node: Option<&str>) {
         let document = &mut self.document;
         let wanted = resource.map(|id| primitives(document, id));
-        let is_meant =
-            |id: &str| wanted.as_ref().is_none_or(|wanted| wanted.contains(scheduler::state::base_name(id)));
+        let is_meant = |id: &str| wanted.as_ref().is_none_or(|wanted| wanted.contains(cib::base_name(id)));
         remove_transient(document, node, &|name| {
             let rest = name.strip_prefix("fail-count-").or_else(|| name.strip_prefix("last-failure-"));
             rest.is_some_and(|rest| is_meant(rest.split('#').next().unwrap_or(rest)))

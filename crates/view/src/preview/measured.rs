@@ -20,7 +20,7 @@ impl Measured {
         let status = document.child(document.root(), "status");
         let all = status.into_iter().flat_map(|status| document.descendants(status));
         for history in all.filter(|it| document.name(*it) == "lrm_resource") {
-            let id = document.attribute(history, "id").map(scheduler::state::base_name).unwrap_or_default();
+            let id = document.attribute(history, "id").map(cib::base_name).unwrap_or_default();
             for entry in document.children(history) {
                 let value = |name| document.attribute(entry, name);
                 let counts = value("rc-code") == Some("0") && value("interval") == Some("0");

@@ -119,7 +119,7 @@ impl Trial {
 
     /// Adds how long an operation took, unless that is known: the status keeps only the later of a start and a stop.
     pub fn add_measured(&mut self, resource: &str, operation: &str, milliseconds: u64) {
-        self.measured.add(scheduler::state::base_name(resource), operation, milliseconds);
+        self.measured.add(cib::base_name(resource), operation, milliseconds);
     }
 
     pub fn save(&self) -> Saved {

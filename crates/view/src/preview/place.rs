@@ -23,7 +23,7 @@ impl Places {
         let model = scheduler::state::build(&cib, now, PlanOptions::default());
         let mut places = Places::default();
         for it in model.resources.values().filter(|it| it.is_primitive()) {
-            let id = scheduler::state::base_name(&it.id).to_owned();
+            let id = cib::base_name(&it.id).to_owned();
             if it.agent().is_some_and(|agent| &*agent.class == "stonith") {
                 places.fence_devices.push(id.clone());
             }

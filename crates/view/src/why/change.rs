@@ -1,11 +1,11 @@
 //! What a remedy changes in the CIB once it has been done and the cluster has taken notice: for trying it on a copy.
 
 use cib::Cib;
+use cib::base_name;
 use cib::config::{Constraint, LocationConstraint, Primitive, Resource, ResourceKind, XmlAttributes};
 use cib::nvpair::{Block, Pair};
 use cib::status::{HistoryEntry, MemberState, NodeState, PeerState, TicketState};
 use cib::value::{Score, ScoreText, parse_integer};
-use scheduler::state::base_name;
 
 use super::cause::NodeTrouble;
 use super::remedy::Remedy;

@@ -3,7 +3,7 @@
 use crate::model::{Model, Name, NodeId, ResourceId, Severity};
 use crate::state::definition::Definition;
 use crate::state::resources::{self, Position};
-use crate::state::{base_name, clone, find_known, nodes, running};
+use crate::state::{clone, find_known, nodes, running};
 use cib::status::ResourceHistory;
 use cib::value::Score;
 
@@ -18,7 +18,7 @@ pub(super) fn resource_of(model: &mut Model, node: NodeId, id: &Name) -> Option<
         Some(known) if !model.resources[known].is_primitive() => return None,
         Some(known) => known,
         None => {
-            let first = find_known(model, &format!("{}:0", base_name(id)))?;
+            let first = find_known(model, &format!("{}:0", cib::base_name(id)))?;
             if model.resources[first].unique {
                 return None;
             }
@@ -29,7 +29,7 @@ pub(super) fn resource_of(model: &mut Model, node: NodeId, id: &Name) -> Option<
     let resource = if model.resources[top].is_clone() && !model.resources[top].unique {
         match model.bundle_of(top) {
             Some(bundle) => bundled_instance(model, bundle, node)?,
-            None => clone::instance_for(model, top, base_name(id), node)?,
+            None => clone::instance_for(model, top, cib::base_name(id), node)?,
         }
     } else {
         direct?

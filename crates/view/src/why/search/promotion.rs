@@ -204,7 +204,7 @@ impl Search<'_, '_> {
 /// The node attribute in which the agent says how fit the instance is to be promoted.
 fn promotion_attribute(model: &Model, leaf: ResourceId) -> String {
     let it = &model.resources[leaf];
-    let name = if it.unique { &*it.id } else { state::base_name(it.history_name.as_ref().unwrap_or(&it.id)) };
+    let name = if it.unique { &*it.id } else { cib::base_name(it.history_name.as_ref().unwrap_or(&it.id)) };
     format!("master-{name}")
 }
 

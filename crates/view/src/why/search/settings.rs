@@ -1,8 +1,8 @@
 //! Which element of the configuration holds a setting that keeps a resource down.
 
+use cib::base_name;
 use cib::config::{Resource, ResourceKind};
 use scheduler::model::{Model, ResourceId};
-use scheduler::state::base_name;
 
 use crate::why::cause::{Cause, NodeTrouble};
 
