@@ -18,39 +18,61 @@ const COMMANDS: [&[&str]; 6] = [
     &["crm_resource", "-L"],
 ];
 
-/// Of a cluster with resources that has nothing to do.
-pub fn measure(cluster: &Cluster) -> Result<Vec<Row>, String> {
-    let mut walls: Vec<Vec<f64>> = vec![Vec::new(); COMMANDS.len()];
-    let mut cpu = vec![0.0; COMMANDS.len()];
+/// Requests that are timed without the cost of a process.
+const REQUESTS: [(&str, &str); 2] = [("status", "/v1/status"), ("whole CIB", "/v1/cib")];
+
+/// Milliseconds that the runs against one cluster took.
+#[derive(Default)]
+struct Taken {
+    commands: [Vec<f64>; COMMANDS.len()],
+    cpu: [f64; COMMANDS.len()],
+    requests: [Vec<f64>; REQUESTS.len()],
+}
+
+/// The rows of each of some clusters with resources that have nothing to do.
+pub fn measure<const N: usize>(clusters: [&Cluster; N]) -> Result<[Vec<Row>; N], String> {
+    let mut taken = clusters.map(|_| Taken::default());
     // in turn, so that what else the machine does hits all alike
-    for _ in 0..RUNS {
+    let sides = |run: usize| (0..N).map(move |side| (side + run) % N);
+    for run in 0..RUNS {
         for (index, words) in COMMANDS.iter().enumerate() {
-            let before = children_cpu("self");
-            let begun = Instant::now();
-            let status = cluster.command(words).status().map_err(|error| error.to_string())?;
-            walls[index].push(begun.elapsed().as_secs_f64() * 1000.0);
-            cpu[index] += children_cpu("self") - before;
-            if !status.success() {
-                return Err(format!("{}: {status}", words.join(" ")));
+            for side in sides(run) {
+                let before = children_cpu("self");
+                taken[side].commands[index].push(call(clusters[side], words)?);
+                taken[side].cpu[index] += (children_cpu("self") - before) * 1000.0;
             }
         }
     }
-    let row = |((words, walls), cpu): ((&&[&str], Vec<f64>), f64)| {
+    for (index, (_, path)) in REQUESTS.iter().enumerate() {
+        for side in (0..RUNS).flat_map(sides) {
+            taken[side].requests[index].push(ask(clusters[side], path)?);
+        }
+    }
+    Ok(taken.map(rows))
+}
+
+fn rows(taken: Taken) -> Vec<Row> {
+    let command = |((words, walls), cpu): ((&[&str], Vec<f64>), f64)| {
         let what = format!("`systole {}`", words.join(" "));
         let mut figure = Spread::of(walls).figure("ms");
-        figure.text += &format!("; CPU {:.1} ms", cpu * 1000.0 / RUNS as f64);
+        figure.text += &format!("; CPU {:.1} ms", cpu / RUNS as f64);
         Row::new(&what, figure, if words[0] == "--version" { None } else { Some("10 ms") })
     };
-    let mut rows: Vec<Row> = COMMANDS.iter().zip(walls).zip(cpu).map(row).collect();
-    for (what, path) in [("status", "/v1/status"), ("whole CIB", "/v1/cib")] {
-        let taken = (0..RUNS).map(|_| ask(cluster, path)).collect::<Result<Vec<f64>, String>>()?;
-        rows.push(Row::new(
-            &format!("`GET {path}` by a new connection: {what}"),
-            Spread::of(taken).figure("ms"),
-            None,
-        ));
+    let request = |((what, path), walls)| {
+        Row::new(&format!("`GET {path}` by a new connection: {what}"), Spread::of(walls).figure("ms"), None)
+    };
+    let commands = COMMANDS.into_iter().zip(taken.commands).zip(taken.cpu).map(command);
+    commands.chain(REQUESTS.into_iter().zip(taken.requests).map(request)).collect()
+}
+
+/// Milliseconds of a command.
+fn call(cluster: &Cluster, words: &[&str]) -> Result<f64, String> {
+    let begun = Instant::now();
+    let status = cluster.command(words).status().map_err(|error| error.to_string())?;
+    if !status.success() {
+        return Err(format!("{}: {status}", words.join(" ")));
     }
-    Ok(rows)
+    Ok(begun.elapsed().as_secs_f64() * 1000.0)
 }
 
 /// Milliseconds of a request without the cost of a process.

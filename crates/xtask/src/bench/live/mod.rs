@@ -136,6 +136,11 @@ fn compare(programs: [&Path; 2], options: &Options) -> Result<(), String> {
         for side in [round % 2, 1 - round % 2] {
             measure(&programs[side], &once, &mut |rows| both[side].extend(rows))?;
         }
+        if options.wants("commands") {
+            // they take milliseconds, and the machine's speed changes faster than a series of them ends
+            let rows = commands::measure([&busy(&programs[0])?, &busy(&programs[1])?])?;
+            both.iter_mut().zip(rows).for_each(|(all, rows)| all.extend(rows));
+        }
         rounds.push(both);
     }
     println!("| what | this | other | ratio |\n| --- | ---: | ---: | ---: |");
@@ -162,15 +167,16 @@ fn measure(binary: &Path, options: &Options, print: &mut dyn FnMut(Vec<Row>)) ->
     if options.wants("load") {
         print(load::measure(&cluster, RESOURCES, options.runs)?);
     }
-    if ["reaction", "commands", "rates"].iter().any(|part| options.wants(part)) {
-        load::replace_resources(&cluster, &load::resources(RESOURCES))?;
-        cluster.settle()?;
+    let wants_commands = options.wants("commands") && options.other.is_none();
+    if options.wants("reaction") || wants_commands || options.wants("rates") {
+        fill(&cluster)?;
     }
     if options.wants("reaction") {
         print(reaction::measure(&mut cluster)?);
     }
-    if options.wants("commands") {
-        print(commands::measure(&cluster)?);
+    if wants_commands {
+        let [rows] = commands::measure([&cluster])?;
+        print(rows);
     }
     if options.wants("rates") {
         print(rates::changes(&cluster, reference)?);
@@ -194,6 +200,18 @@ fn quiet(binary: &Path) -> Result<Cluster, String> {
     cluster.api(1)?.post("/v1/cib", &body)?;
     cluster.settle()?;
     Ok(cluster)
+}
+
+/// The same with resources that run.
+fn busy(binary: &Path) -> Result<Cluster, String> {
+    let cluster = quiet(binary)?;
+    fill(&cluster)?;
+    Ok(cluster)
+}
+
+fn fill(cluster: &Cluster) -> Result<(), String> {
+    load::replace_resources(cluster, &load::resources(RESOURCES))?;
+    cluster.settle()
 }
 
 /// What daemons cost that only monitor.
