@@ -15,6 +15,10 @@ use cluster::{Config, Node, Restored};
 use messaging::Engine;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{mpsc, oneshot};
+use tracing::Level;
+use tracing_subscriber::filter::Targets;
+use tracing_subscriber::fmt::writer::{BoxMakeWriter, MakeWriterExt};
+use tracing_subscriber::prelude::*;
 
 use crate::agent_runs::AgentRuns;
 use crate::alerts::Alerts;
@@ -142,30 +146,31 @@ fn link_tools(directory: &Path) -> io::Result<()> {
 }
 
 pub(crate) fn log_to(log: &Log) -> Result<(), DaemonError> {
-    let filter = || {
-        tracing_subscriber::EnvFilter::try_from_env("SYSTOLE_LOG")
-            .unwrap_or_else(|_| tracing_subscriber::EnvFilter::new(level(crate::host_setting("debug"))))
-    };
-    let builder = tracing_subscriber::fmt().with_env_filter(filter()).with_ansi(false);
-    // a second subscriber, set by the caller or an earlier run in this process, is no reason to stop
-    let _ = match log {
+    let writer = match log {
         Log::Caller => return Ok(()),
         Log::Stderr => match host_log(crate::host_setting("logfile")).map(|path| open_log(&path)) {
-            Some(Ok(file)) => {
-                use tracing_subscriber::fmt::writer::MakeWriterExt;
-                builder.with_writer(io::stderr.and(std::sync::Mutex::new(file))).try_init()
-            }
+            Some(Ok(file)) => BoxMakeWriter::new(io::stderr.and(std::sync::Mutex::new(file))),
             failed => {
                 if let Some(Err(error)) = failed {
                     // no reason to keep a node out of the cluster
                     eprintln!("systole daemon: no log in a file: {error}");
                 }
-                builder.with_writer(io::stderr).try_init()
+                BoxMakeWriter::new(io::stderr)
             }
         },
-        Log::File(path) => builder.with_writer(std::sync::Mutex::new(open_log(path)?)).try_init(),
+        Log::File(path) => BoxMakeWriter::new(std::sync::Mutex::new(open_log(path)?)),
     };
+    let filter = filter(std::env::var("SYSTOLE_LOG").ok(), crate::host_setting("debug"));
+    let lines = tracing_subscriber::fmt().with_max_level(Level::TRACE).with_ansi(false).with_writer(writer);
+    // a second subscriber, set by the caller or an earlier run in this process, is no reason to stop
+    let _ = lines.finish().with(filter).try_init();
     Ok(())
+}
+
+/// What is logged: `asked`, such as `debug` or `info,daemon::driver=trace`, or else what `PCMK_debug` says.
+fn filter(asked: Option<String>, debug: Option<String>) -> Targets {
+    let asked = asked.and_then(|text| text.trim_matches([',', ' ']).parse().ok());
+    asked.unwrap_or_else(|| Targets::new().with_default(level(debug)))
 }
 
 fn open_log(path: &Path) -> Result<fs::File, DaemonError> {
@@ -179,10 +184,10 @@ fn host_log(given: Option<String>) -> Option<PathBuf> {
 }
 
 /// How much is logged, by `PCMK_debug`: a truth, or names of daemons, which are one here (rule 4.40.1).
-fn level(debug: Option<String>) -> &'static str {
+fn level(debug: Option<String>) -> Level {
     let all =
         debug.as_deref().is_some_and(|text| cib::value::is_true(Some(text)) || text.contains("pacemaker-"));
-    if all { "debug" } else { "info" }
+    if all { Level::DEBUG } else { Level::INFO }
 }
 
 /// Whether a log's file or facility is one.
@@ -498,7 +503,18 @@ mod tests {
         assert_eq!(["/a", "none", "/dev/null", ""].map(file), [Some("/a".to_owned()), None, None, None]);
         let levels =
             ["yes", "no", "pacemaker-based,pacemaker-controld", ""].map(|text| level(Some(text.to_owned())));
-        assert_eq!((levels, level(None)), (["debug", "info", "debug", "info"], "info"));
+        assert_eq!(
+            (levels, level(None)),
+            ([Level::DEBUG, Level::INFO, Level::DEBUG, Level::INFO], Level::INFO)
+        );
+        let logs = |asked: &str| {
+            let filter = filter(Some(asked.to_owned()), None);
+            ["daemon::driver", "agents"].map(|module| filter.would_enable(module, &Level::DEBUG))
+        };
+        assert_eq!(
+            ["debug,", "info,daemon=trace", "agents=loud"].map(logs),
+            [[true; 2], [true, false], [false; 2]]
+        );
     }
 
     #[test]
