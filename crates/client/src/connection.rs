@@ -83,12 +83,6 @@ impl Connection {
         if let Some(program) = program() {
             request = request.header("user-agent", program);
         }
-        if let Some(command) = self.command.clone().or_else(crate::command::line) {
-            request = request.header(api::COMMAND_HEADER, command);
-        }
-        if let Some(login) = crate::command::login() {
-            request = request.header(api::LOGIN_HEADER, login);
-        }
         // as the field's tools do it for a user whose program root runs
         if let Some(user) = std::env::var("CIB_user").ok().filter(|user| !user.is_empty()) {
             request = request.header(api::USER_HEADER, user);
@@ -98,6 +92,13 @@ impl Connection {
         }
         if body.is_some() {
             request = request.header("content-type", "application/json");
+            // for the history of changes
+            if let Some(command) = self.command.clone().or_else(crate::command::line) {
+                request = request.header(api::COMMAND_HEADER, command);
+            }
+            if let Some(login) = crate::command::login() {
+                request = request.header(api::LOGIN_HEADER, login);
+            }
         }
         let is_traced = TRACE.load(Ordering::Relaxed);
         if is_traced {
