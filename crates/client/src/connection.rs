@@ -2,17 +2,18 @@
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
+use std::pin::{Pin, pin};
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
 
 use api::Problem;
 use http_body_util::{BodyExt, Full};
 use hyper::Request;
 use hyper::body::{Body, Bytes, Incoming};
-use hyper::client::conn::http1::{Builder, SendRequest};
-use hyper_util::rt::TokioIo;
-use tokio::net::UnixStream;
+use hyper::client::conn::http1::{self, Builder, SendRequest};
 
+use crate::socket::Socket;
 use crate::{Error, Result};
 
 /// Largest answer that is read into memory, in bytes.
@@ -25,7 +26,49 @@ const READ_AT_ONCE: usize = 32 << 10;
 const UNANSWERED: &str = "the node closed the connection without an answer: it is ending, or this user has too many \
                           connections open; try again";
 
+/// What moves the bytes of a connection while somebody waits.
+pub(crate) struct Driver {
+    socket: Socket,
+    /// Nothing once the connection has ended.
+    http: Option<http1::Connection<Socket, Full<Bytes>>>,
+}
+
+impl Driver {
+    /// Nothing if the deadline comes first.
+    pub(crate) fn wait<T>(
+        &mut self,
+        deadline: Option<Instant>,
+        future: impl Future<Output = T>,
+    ) -> Option<T> {
+        let mut future = pin!(future);
+        self.socket.block_on(deadline, |context| {
+            // how it ended is told to whoever waits for an answer
+            self.http.take_if(|http| Pin::new(http).poll(context).is_ready());
+            future.as_mut().poll(context)
+        })
+    }
+}
+
+/// The time that a request has.
+#[derive(Clone, Copy)]
+struct Limit {
+    whole: Duration,
+    deadline: Option<Instant>,
+}
+
+impl Limit {
+    fn from_now(whole: Duration) -> Limit {
+        Limit { whole, deadline: Instant::now().checked_add(whole) }
+    }
+
+    fn wait<T>(self, driver: &mut Driver, path: &Path, future: impl Future<Output = T>) -> Result<T> {
+        let too_late = || Error::Timeout { path: path.to_path_buf(), seconds: self.whole.as_secs() };
+        driver.wait(self.deadline, future).ok_or_else(too_late)
+    }
+}
+
 pub(crate) struct Connection {
+    driver: Driver,
     sender: SendRequest<Full<Bytes>>,
     path: PathBuf,
     /// Key of the session whose user asks.
@@ -35,49 +78,55 @@ pub(crate) struct Connection {
 }
 
 impl Connection {
-    pub(crate) async fn open(path: &Path) -> Result<Connection> {
-        let stream = UnixStream::connect(path).await.map_err(|error| refused(path, &error))?;
-        let handshake =
-            Builder::new().read_buf_exact_size(Some(READ_AT_ONCE)).handshake(TokioIo::new(stream));
-        let (sender, driver) = handshake.await.map_err(|error| broken(path, error))?;
-        tokio::spawn(driver);
-        Ok(Connection { sender, path: path.to_path_buf(), session: None, command: None })
+    pub(crate) fn open(path: &Path) -> Result<Connection> {
+        let socket = Socket::connect(path).map_err(|error| refused(path, &error))?;
+        let handshake = Builder::new().read_buf_exact_size(Some(READ_AT_ONCE)).handshake(socket.clone());
+        let mut driver = Driver { socket, http: None };
+        // it sends nothing
+        let parts = Limit::from_now(Duration::ZERO).wait(&mut driver, path, handshake)?;
+        let (sender, http) = parts.map_err(|error| broken(path, error))?;
+        driver.http = Some(http);
+        Ok(Connection { driver, sender, path: path.to_path_buf(), session: None, command: None })
     }
 
     /// One exchange; the whole answer, or the problem that the node sent.
-    pub(crate) async fn request(
+    pub(crate) fn request(
         &mut self,
         method: &str,
         target: &str,
         body: Option<Vec<u8>>,
+        timeout: Duration,
     ) -> Result<Vec<u8>> {
-        if self.sender.ready().await.is_err() {
-            let anew = Connection::open(&self.path).await?;
-            *self = Connection { session: self.session.take(), command: self.command.take(), ..anew };
-        }
-        let answer = self.exchange(method, target, body).await?;
+        let limit = Limit::from_now(timeout);
+        let answer = self.exchange(method, target, body, limit)?;
         let status = answer.status();
-        let bytes = self.read(answer.into_body()).await?;
+        let bytes = self.read(answer.into_body(), limit)?;
         if status.is_success() { Ok(bytes) } else { Err(self.problem(status, &bytes)) }
     }
 
     /// One exchange whose answer is read bit by bit.
-    pub(crate) async fn stream(&mut self, target: &str) -> Result<Incoming> {
-        let answer = self.exchange("GET", target, None).await?;
+    pub(crate) fn stream(mut self, target: &str, timeout: Duration) -> Result<(Driver, Incoming)> {
+        let limit = Limit::from_now(timeout);
+        let answer = self.exchange("GET", target, None, limit)?;
         let status = answer.status();
         if status.is_success() {
-            return Ok(answer.into_body());
+            return Ok((self.driver, answer.into_body()));
         }
-        let bytes = self.read(answer.into_body()).await?;
+        let bytes = self.read(answer.into_body(), limit)?;
         Err(self.problem(status, &bytes))
     }
 
-    async fn exchange(
+    fn exchange(
         &mut self,
         method: &str,
         target: &str,
         body: Option<Vec<u8>>,
+        limit: Limit,
     ) -> Result<hyper::Response<Incoming>> {
+        if limit.wait(&mut self.driver, &self.path, self.sender.ready())?.is_err() {
+            let anew = Connection::open(&self.path)?;
+            *self = Connection { session: self.session.take(), command: self.command.take(), ..anew };
+        }
         let mut request = Request::builder().method(method).uri(target).header("host", "localhost");
         // for the journal, which names who asks
         if let Some(program) = program() {
@@ -110,7 +159,7 @@ impl Connection {
         let request = request
             .body(Full::new(Bytes::from(body.unwrap_or_default())))
             .map_err(|error| broken(&self.path, error))?;
-        let response = self.sender.send_request(request).await;
+        let response = limit.wait(&mut self.driver, &self.path, self.sender.send_request(request))?;
         if let Some(response) = response.as_ref().ok().filter(|_| is_traced) {
             eprintln!("Answer: {}", response.status());
         }
@@ -120,10 +169,10 @@ impl Connection {
         })
     }
 
-    async fn read(&self, mut body: Incoming) -> Result<Vec<u8>> {
+    fn read(&mut self, mut body: Incoming, limit: Limit) -> Result<Vec<u8>> {
         let told = body.size_hint().exact().and_then(|length| usize::try_from(length).ok());
         let mut bytes = Vec::with_capacity(told.unwrap_or(0).min(MAX_ANSWER));
-        while let Some(frame) = body.frame().await {
+        while let Some(frame) = limit.wait(&mut self.driver, &self.path, body.frame())? {
             let frame = frame.map_err(|error| broken(&self.path, error))?;
             if let Some(data) = frame.data_ref() {
                 if bytes.len() + data.len() > MAX_ANSWER {

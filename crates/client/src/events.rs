@@ -1,11 +1,12 @@
 //! The journal as an iterator over server-sent events.
 
 use std::path::PathBuf;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
 
+use crate::connection::Driver;
 use crate::{Error, Result};
 
 /// Longest single event that is accepted, in bytes.
@@ -13,37 +14,39 @@ const MAX_EVENT: usize = 1 << 20;
 
 /// Entries of a node's journal as they come. Ends when the node closes the stream.
 pub struct Events {
-    runtime: tokio::runtime::Runtime,
+    driver: Driver,
     body: Incoming,
     path: PathBuf,
     buffer: Vec<u8>,
+    ended: bool,
 }
 
 impl Events {
-    pub(crate) fn new(runtime: tokio::runtime::Runtime, body: Incoming, path: PathBuf) -> Self {
-        Events { runtime, body, path, buffer: Vec::new() }
+    pub(crate) fn new(driver: Driver, body: Incoming, path: PathBuf) -> Self {
+        Events { driver, body, path, buffer: Vec::new(), ended: false }
     }
 
     /// The next entry; `Ok(None)` if none came within `limit`, or at the end of the stream (see
     /// [`Events::ended`]).
     pub fn next_within(&mut self, limit: Duration) -> Result<Option<api::Event>> {
-        let deadline = std::time::Instant::now() + limit;
-        loop {
-            if let Some(event) = self.take()? {
-                return Ok(Some(event));
-            }
-            let left = deadline.saturating_duration_since(std::time::Instant::now());
-            let body = &mut self.body;
-            match self.runtime.block_on(async { tokio::time::timeout(left, body.frame()).await }) {
-                Err(_) | Ok(None) => return Ok(None),
-                Ok(Some(frame)) => self.feed(frame)?,
-            }
-        }
+        self.next_before(Instant::now().checked_add(limit))
     }
 
     /// Whether the node has closed the stream.
     pub fn ended(&self) -> bool {
-        hyper::body::Body::is_end_stream(&self.body)
+        self.ended
+    }
+
+    fn next_before(&mut self, deadline: Option<Instant>) -> Result<Option<api::Event>> {
+        loop {
+            if let Some(event) = self.take()? {
+                return Ok(Some(event));
+            }
+            let Some(frame) = self.driver.wait(deadline, self.body.frame()) else { return Ok(None) };
+            self.ended = frame.is_none();
+            let Some(frame) = frame else { return Ok(None) };
+            self.feed(frame)?;
+        }
     }
 
     fn feed(
@@ -85,17 +88,6 @@ impl Iterator for Events {
     type Item = Result<api::Event>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        loop {
-            match self.take() {
-                Ok(Some(event)) => return Some(Ok(event)),
-                Ok(None) => {}
-                Err(error) => return Some(Err(error)),
-            }
-            let body = &mut self.body;
-            let frame = self.runtime.block_on(body.frame())?;
-            if let Err(error) = self.feed(frame) {
-                return Some(Err(error));
-            }
-        }
+        self.next_before(None).transpose()
     }
 }

@@ -8,6 +8,7 @@ mod command;
 mod connection;
 mod events;
 mod shell;
+mod socket;
 mod stand_in;
 
 use std::path::{Path, PathBuf};
@@ -85,7 +86,6 @@ pub type Result<T> = std::result::Result<T, Error>;
 
 /// A connection to one node. Requests go one after the other over the same connection.
 pub struct Client {
-    runtime: tokio::runtime::Runtime,
     connection: connection::Connection,
     path: PathBuf,
     timeout: Duration,
@@ -100,13 +100,8 @@ impl Client {
     /// Connects to the node whose socket is `path`.
     pub fn connect(path: impl AsRef<Path>) -> Result<Client> {
         let path = path.as_ref().to_path_buf();
-        let runtime = tokio::runtime::Builder::new_current_thread()
-            .enable_io()
-            .enable_time()
-            .build()
-            .map_err(|error| Error::Broken { path: path.clone(), message: error.to_string() })?;
-        let connection = runtime.block_on(connection::Connection::open(&path))?;
-        Ok(Client { runtime, connection, path, timeout: Duration::from_secs(30) })
+        let connection = connection::Connection::open(&path)?;
+        Ok(Client { connection, path, timeout: Duration::from_secs(30) })
     }
 
     /// Asks as the user of a session from now on.
@@ -209,13 +204,10 @@ impl Client {
     }
 
     /// The journal as an endless (or, with `no_follow`, finite) iterator. Uses up the client.
-    pub fn events(mut self, query: &api::EventQuery) -> Result<Events> {
+    pub fn events(self, query: &api::EventQuery) -> Result<Events> {
         let target = target("/events", &pairs(query));
-        let (limit, stream) = (self.timeout, self.connection.stream(&target));
-        match self.runtime.block_on(async { tokio::time::timeout(limit, stream).await }) {
-            Ok(body) => Ok(Events::new(self.runtime, body?, self.path)),
-            Err(_) => Err(Error::Timeout { path: self.path, seconds: limit.as_secs() }),
-        }
+        let (driver, body) = self.connection.stream(&target, self.timeout)?;
+        Ok(Events::new(driver, body, self.path))
     }
 
     /// Any path, as text: for `systole api GET PATH` and tests.
@@ -240,12 +232,7 @@ impl Client {
     }
 
     fn send(&mut self, method: &'static str, target: &str, body: Option<Vec<u8>>) -> Result<Vec<u8>> {
-        let request = self.connection.request(method, target, body);
-        let limit = self.timeout;
-        match self.runtime.block_on(async { tokio::time::timeout(limit, request).await }) {
-            Ok(answer) => answer,
-            Err(_) => Err(Error::Timeout { path: self.path.clone(), seconds: limit.as_secs() }),
-        }
+        self.connection.request(method, target, body, self.timeout)
     }
 
     fn decode<T: serde::de::DeserializeOwned>(&self, body: &[u8]) -> Result<T> {

@@ -144,13 +144,11 @@ impl Shared {
     /// Until the node closes the connection, or nobody listens any more.
     fn tell(&self, mut events: client::Events) {
         self.step();
-        while self.is_wanted() {
-            let asked = std::time::Instant::now();
+        while self.is_wanted() && !events.ended() {
             match events.next_within(LOOK) {
                 Ok(Some(event)) => self.note(&event),
-                // nothing before the time is over: the stream has ended
-                Ok(None) if asked.elapsed() >= LOOK => {}
-                _ => return,
+                Ok(None) => {}
+                Err(_) => return,
             }
         }
     }
