@@ -63,6 +63,9 @@ impl Node {
             }
             Body::FlushAttributes { names } => self.flush_attributes(&names, out),
             Body::Execute { plan, work } => self.on_execute(&plan, work, out),
+            Body::MigrationExpected { transition, action } => {
+                self.on_migration_expected(transition, action, out)
+            }
             Body::Results(results) => results.into_iter().for_each(|result| self.on_result(result, out)),
             Body::Cancelled { key } => self.on_cancelled(&key),
             Body::Forget { what, at } => self.on_forget(from, &what, at, out),
@@ -333,12 +336,23 @@ impl Node {
             if matches!(item.task, Task::Shutdown) {
                 self.note_leaving(&item.node);
             }
-            if item.executor == self.config.id {
-                match item.node {
-                    AnyNode::Cluster(_) => self.perform(item.task, out),
-                    AnyNode::Remote(name) => self.perform_remotely(&name, item.task, out),
+            let (transition, own) = (plan.transition, self.config.id);
+            match self.receiver_of(&item) {
+                Some(receiver) if receiver == own => {
+                    self.send(Body::MigrationExpected { transition, action: item.action }, out);
                 }
+                _ if item.executor != own => {}
+                Some(_) => self.departures.hold(transition, item),
+                None => self.begin_work(item, out),
             }
+        }
+    }
+
+    /// Begins work of which this node is the executor.
+    pub(super) fn begin_work(&mut self, item: Work, out: &mut Outbox) {
+        match item.node {
+            AnyNode::Cluster(_) => self.perform(item.task, out),
+            AnyNode::Remote(name) => self.perform_remotely(&name, item.task, out),
         }
     }
 
@@ -733,7 +747,7 @@ impl Node {
     }
 }
 
-fn in_flight_key(node: &AnyNode, order: &Job) -> InFlightKey {
+pub(super) fn in_flight_key(node: &AnyNode, order: &Job) -> InFlightKey {
     InFlightKey { node: node.clone(), resource: order.resource.clone(), key: order.key.clone() }
 }
 

@@ -269,6 +269,7 @@ impl Node {
                 body,
                 Body::Idle { .. }
                     | Body::Load(_)
+                    | Body::MigrationExpected { .. }
                     | Body::FenceStarted { .. }
                     | Body::FenceOffer { .. }
                     | Body::FenceExecute(_)

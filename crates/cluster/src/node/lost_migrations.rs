@@ -1,21 +1,76 @@
 //! Migrations of which the source tells no more, because it was fenced, restarted or refreshed: the resource may have
-//! arrived on a target whose history says that it is stopped (rule 1.14.11).
+//! arrived on a target whose history says that it is stopped (rule 1.14.11). So none begins before its target knows of it.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
 
 use super::Node;
+use super::commands::in_flight_key;
 use crate::history::{InFlight, InFlightKey, Migration};
 use crate::interface::Outbox;
-use crate::membership::AnyNode;
+use crate::membership::{AnyNode, NodeId};
+use crate::message::{Task, Work};
 use crate::remote::host::is_connection;
+
+/// Migrations that this node is to begin once their receivers know of them, with the transitions that ordered them.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Departures(#[serde(with = "crate::text::pairs")] BTreeMap<InFlightKey, (u64, Work)>);
+
+impl Departures {
+    pub fn hold(&mut self, transition: u64, item: Work) {
+        if let Task::Run(order) = &item.task {
+            self.0.insert(in_flight_key(&item.node, order), (transition, item));
+        }
+    }
+
+    fn take(&mut self, transition: u64, action: u32) -> Option<(InFlightKey, Work)> {
+        let mut held = self.0.iter();
+        let key = held.find(|(_, (by, item))| (*by, item.action) == (transition, action))?.0.clone();
+        self.0.remove_entry(&key).map(|(key, (_, item))| (key, item))
+    }
+
+    /// What has not begun is no part of what this node tells in a join round: the next plan orders it anew.
+    pub fn begin_round(&mut self) {
+        self.0.clear();
+    }
+
+    pub fn check(&self, is_joining: bool) {
+        assert!(!is_joining || self.0.is_empty(), "no migration waits during a join round");
+    }
+}
 
 impl Node {
     /// Takes an operation that has been ordered.
     pub(super) fn note_migration(&mut self, key: &InFlightKey, operation: &InFlight) {
-        if operation.entry.operation != "migrate_to" || is_connection(&operation.agent) {
-            return;
-        }
-        let target = operation.entry.migration.as_ref().and_then(|(_, target)| self.any_node(target));
+        let target = self.target_of_migration(operation);
         let (resource, source) = (key.resource.clone(), key.node.clone());
         self.history.migrations.extend(target.map(|target| Migration { resource, source, target }));
+    }
+
+    /// Where an operation takes a service, if it does.
+    fn target_of_migration(&self, operation: &InFlight) -> Option<AnyNode> {
+        let is_one = operation.entry.operation == "migrate_to" && !is_connection(&operation.agent);
+        self.any_node(&operation.entry.migration.as_ref().filter(|_| is_one)?.1)
+    }
+
+    /// The member that has to know of this work before it begins, if that is another than its executor (rule 1.14.11).
+    pub(super) fn receiver_of(&self, item: &Work) -> Option<NodeId> {
+        let order = match &item.task {
+            Task::Run(order) if order.operation == "migrate_to" => order,
+            _ => return None,
+        };
+        let target =
+            self.target_of_migration(self.history.in_flight.get(&in_flight_key(&item.node, order))?)?;
+        self.history.executor_of(&target).filter(|id| *id != item.executor && self.members.contains(*id))
+    }
+
+    /// The receiver knows of a migration: it begins, if it is this node's and has not been given up meanwhile.
+    pub(super) fn on_migration_expected(&mut self, transition: u64, action: u32, out: &mut Outbox) {
+        let Some((key, item)) = self.departures.take(transition, action) else { return };
+        if self.history.in_flight.contains_key(&key) {
+            self.begin_work(item, out);
+        }
     }
 
     /// Has the targets of such migrations probed, once nothing can arrive there any more.

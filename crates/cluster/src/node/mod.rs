@@ -60,6 +60,7 @@ use incompatible::Incompatible;
 use journal::Journal;
 use leaving::Leaving;
 use losses::Losses;
+use lost_migrations::Departures;
 use members::Members;
 use outgoing::{BATCH_DELAY, Outgoing};
 use quorum::Quorum;
@@ -99,6 +100,8 @@ pub struct Node {
     quorum: Quorum,
     leaving: Leaving,
     outgoing: Outgoing,
+    #[serde(default)]
+    departures: Departures,
 
     replica: Replica,
     changes: Changes,
@@ -153,6 +156,7 @@ impl Node {
             quorum: Quorum::new(restored.quorum_round),
             leaving: Leaving::default(),
             outgoing: Outgoing::default(),
+            departures: Departures::default(),
             replica,
             changes: restored.changes,
             cib_file: CibFile::default(),
@@ -230,6 +234,7 @@ impl Node {
         self.members.check(self.config.id, is_joined);
         self.leaving.check();
         self.outgoing.check(is_joined);
+        self.departures.check(is_joining);
         self.cib_file.check();
         self.attributes.check();
         self.fencing.check();

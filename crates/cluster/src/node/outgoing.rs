@@ -39,6 +39,7 @@ impl Body {
         !matches!(
             self,
             Body::Execute { .. }
+                | Body::MigrationExpected { .. }
                 // whether there is quorum: the round itself writes that
                 | Body::Change { .. }
                 | Body::FlushAttributes { .. }
