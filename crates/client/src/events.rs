@@ -53,7 +53,8 @@ impl Events {
         &mut self,
         frame: std::result::Result<hyper::body::Frame<hyper::body::Bytes>, hyper::Error>,
     ) -> Result<()> {
-        let frame = frame.map_err(|_| self.broken("the connection broke: has the node's daemon ended?".to_owned()))?;
+        let frame = frame
+            .map_err(|_| self.broken("the connection broke: has the node's daemon ended?".to_owned()))?;
         if let Some(data) = frame.data_ref() {
             self.buffer.extend_from_slice(data);
         }
