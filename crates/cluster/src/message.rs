@@ -56,7 +56,7 @@ pub enum Body {
     FlushAttributes { names: Vec<String> },
     /// The DC says what is to be done, in this order.
     Execute { plan: Box<PlanNotice>, work: Vec<Work> },
-    /// The sender knows that this action takes a service to it, or to a remote node of its own (rule 1.14.11).
+    /// The sender knows that this action takes a service to it, or to a remote node (rule 1.14.11).
     MigrationExpected { transition: u64, action: u32 },
     /// Operations ended, in this order.
     Results(Vec<ResultMessage>),

@@ -62,7 +62,10 @@ impl Node {
         };
         let target =
             self.target_of_migration(self.history.in_flight.get(&in_flight_key(&item.node, order))?)?;
-        self.history.executor_of(&target).filter(|id| *id != item.executor && self.members.contains(*id))
+        let is_another = |id: &NodeId| *id != item.executor && self.members.contains(*id);
+        // a remote node outlives the executor that is connected to it
+        let anybody = || self.members.ids().find(is_another).filter(|_| matches!(target, AnyNode::Remote(_)));
+        self.history.executor_of(&target).filter(is_another).or_else(anybody)
     }
 
     /// The receiver knows of a migration: it begins, if it is this node's and has not been given up meanwhile.
