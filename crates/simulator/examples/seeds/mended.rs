@@ -98,4 +98,5 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
     ("no plan followed one of which a start was left out", Wishes, &[6_045_207, 6_049_695, 6_050_469]),
     ("a service was to move once another had stopped, and waited for the recheck", Wishes, &[6_256_315]),
     ("a service migrated to a node that never heard of it", Wishes, &[6_067_037]),
+    ("the late success of a remote node's reboot counted for its next one", Remotes, &[6_077_820]),
 ];
