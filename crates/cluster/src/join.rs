@@ -63,6 +63,9 @@ pub struct Hello {
     pub power_checks: Vec<PowerCheck>,
     /// The latest run of each node's daemon that it knows of.
     pub runs: BTreeMap<NodeId, String>,
+    /// The same of remote nodes, by their names in lower case.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub remote_runs: BTreeMap<String, String>,
     /// The number of the last round with quorum that it took part in, in this run or an earlier one.
     pub quorum_round: u64,
     /// Of each node of which its status has a state: whether nothing runs there for certain once it is away.
@@ -130,6 +133,7 @@ impl Hello {
             found_off: Vec::new(),
             power_checks: Vec::new(),
             runs: BTreeMap::new(),
+            remote_runs: BTreeMap::new(),
             quorum_round: 0,
             ends: BTreeMap::new(),
             shutting_down: None,
@@ -163,6 +167,8 @@ pub struct Decision {
     pub cib_from: NodeId,
     /// The member whose status is up to date, if any is (rule 4.22.9). Usually the same one.
     pub status_from: Option<NodeId>,
+    /// The accepted members whose status is not: they may have missed a round with quorum.
+    pub behind: Vec<NodeId>,
     /// Some accepted member has another CIB, so that the winner's must be sent.
     pub copy_needed: bool,
 }
@@ -193,8 +199,10 @@ pub fn decide(hellos: &BTreeMap<NodeId, Hello>) -> Option<Decision> {
     refuse_unreadable(dc, hellos, &mut members, &mut refused);
     let accepted = || members.iter().filter_map(|id| hellos.get(id));
     let newest = |hello: &Hello| (hello.version, hello.id == dc.id, Reverse(hello.id));
-    let informed = up_to_date(accepted(), dc.peers.len()).into_iter();
-    let status_from = informed.max_by_key(|hello| (hello.was_quorate, newest(hello))).map(|hello| hello.id);
+    let informed = up_to_date(accepted(), dc.peers.len());
+    let behind = members.iter().copied().filter(|id| informed.iter().all(|hello| hello.id != *id)).collect();
+    let status_from =
+        informed.into_iter().max_by_key(|hello| (hello.was_quorate, newest(hello))).map(|hello| hello.id);
     let winner = accepted().max_by_key(|hello| {
         (hello.version.admin_epoch, hello.version.epoch, Some(hello.id) == status_from, newest(hello))
     })?;
@@ -204,7 +212,7 @@ pub fn decide(hellos: &BTreeMap<NodeId, Hello>) -> Option<Decision> {
     let copy_needed = accepted().any(|hello| {
         (hello.version, &hello.digest) != (winner.version, &winner.digest) || has_other_history(hello)
     });
-    Some(Decision { dc: dc.id, cib_from: winner.id, status_from, copy_needed, members, refused })
+    Some(Decision { dc: dc.id, cib_from: winner.id, status_from, behind, copy_needed, members, refused })
 }
 
 /// The members whose status has all that a partition with quorum has written: tickets, and what runs on nodes that are no members.
@@ -228,23 +236,33 @@ fn witnesses<'a>(
     members.filter(move |hello| !(hello.fresh || hello.was_cut_off && rests_on_silent(hello)))
 }
 
-/// The latest run of each node's daemon, as the accepted members know it together. Where they disagree about a node that
-/// is away, it came back while some of them were not there: `round`, a name that is never used twice, stands for a run
-/// of which no more is known, and of which no fencing that was ordered before is a proof.
+/// The latest run of each node's daemon, as the accepted members know it together. `round`: see [`agreed_runs`].
 #[must_use]
 pub fn latest_runs<'a>(
     members: impl Iterator<Item = &'a Hello> + Clone,
     round: &str,
 ) -> BTreeMap<NodeId, String> {
-    let mut latest: BTreeMap<NodeId, String> = BTreeMap::new();
-    for (id, run) in members.clone().flat_map(|hello| &hello.runs) {
-        let known = latest.entry(*id).or_insert_with(|| run.clone());
+    let mut latest = agreed_runs(members.clone().flat_map(|hello| &hello.runs), round);
+    latest.extend(members.map(|hello| (hello.id, hello.incarnation.clone())));
+    latest
+}
+
+/// One run for each node, of those that members tell. Where they disagree, the node came back while some of them were not
+/// there: `round`, a name that is never used twice, stands for a run of which no more is known, and of which no fencing
+/// that was ordered before is a proof.
+#[must_use]
+pub fn agreed_runs<'a, Node: Clone + Ord + 'a>(
+    told: impl Iterator<Item = (&'a Node, &'a String)>,
+    round: &str,
+) -> BTreeMap<Node, String> {
+    let mut agreed = BTreeMap::new();
+    for (node, run) in told {
+        let known = agreed.entry(node.clone()).or_insert_with(|| run.clone());
         if known != run {
             round.clone_into(known);
         }
     }
-    latest.extend(members.map(|hello| (hello.id, hello.incarnation.clone())));
-    latest
+    agreed
 }
 
 /// Of the nodes that are away: whether they are certainly down. A CIB may win a round although whoever had it was cut off

@@ -108,6 +108,8 @@ pub enum Body {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RemoteUp {
     pub name: String,
+    /// Tells this connection from all others. Even one that is taken over may be to a host that has restarted unnoticed.
+    pub run: String,
     /// From another cluster node, without a gap.
     pub taken_over: bool,
     /// Seconds since the remote host's executor was started, if it tells.

@@ -175,13 +175,12 @@ impl FenceExecutor {
     }
 
     /// Orders that wait to do what has just been done have succeeded too (rule 4.61.2), unless the target has come
-    /// back since, or may have: nobody knows the runs of a remote node.
+    /// back since.
     fn merge(&mut self, order: &FenceOrder) -> Vec<Body> {
         let same = |job: &FenceJob| {
             matches!(job.state, State::Waiting | State::Delay(_))
                 && (&job.order.device, &job.order.target, &job.order.action)
                     == (&order.device, &order.target, &order.action)
-                && job.order.target_incarnation.is_some()
                 && job.order.target_incarnation == order.target_incarnation
         };
         let (merged, kept) = std::mem::take(&mut self.jobs).into_iter().partition(same);

@@ -236,15 +236,16 @@ impl Node {
     /// Fencing, with what it has to know of the rest of the node.
     fn fencing_parts(&mut self) -> (&mut Fencing, (Scene<'_>, Host<'_>)) {
         let (config, now) = (&self.config, self.now);
-        let (view, members, replica) = (&self.view, &self.members, &self.replica);
-        let scene = Scene { config, now, view, members, replica };
-        let host = Host { config, now, agents: &mut self.executor, history: &self.history };
+        let (view, members, replica, history) = (&self.view, &self.members, &self.replica, &self.history);
+        let scene = Scene { config, now, view, members, replica, history };
+        let host = Host { config, now, agents: &mut self.executor, history };
         (&mut self.fencing, (scene, host))
     }
 
     pub(super) fn fencing_scene(&self) -> Scene<'_> {
         let (config, now) = (&self.config, self.now);
-        Scene { config, now, view: &self.view, members: &self.members, replica: &self.replica }
+        let (view, members, replica, history) = (&self.view, &self.members, &self.replica, &self.history);
+        Scene { config, now, view, members, replica, history }
     }
 
     /// Does what fencing wants.

@@ -189,6 +189,7 @@ impl Node {
             found_off: self.found_off(),
             power_checks: self.power_checks(),
             runs: self.members.runs().clone(),
+            remote_runs: self.members.remote_runs().clone(),
             quorum_round: self.quorum.round(),
             ends: self.ends(),
             shutting_down: self.leaving.since(),
@@ -332,6 +333,7 @@ impl Node {
         self.incompatible.end_round();
         let round = format!("{}.{}", self.view.id.0, self.round.number());
         self.members = Members::new(&decision, &hellos, &round);
+        self.doubt_fences(&decision, &hellos, &round);
         if decision.status_from.is_none() {
             self.drop_stale_status(out);
         }

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::join::{Decision, Hello, latest_runs};
+use crate::join::{Decision, Hello, agreed_runs, latest_runs};
 use crate::load::Load;
-use crate::membership::NodeId;
+use crate::membership::{AnyNode, NodeId};
 use crate::protocol::Levels;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -14,6 +14,8 @@ pub(super) struct Members {
     accepted: BTreeMap<NodeId, Member>,
     /// The latest known run of each node's daemon, lost ones included.
     runs: BTreeMap<NodeId, String>,
+    /// The same of remote nodes, by their names in lower case. Each connection begins a run (rule 4.73.13).
+    remote_runs: BTreeMap<String, String>,
     dc: Option<NodeId>,
 }
 
@@ -64,6 +66,7 @@ impl Members {
         Members {
             accepted: accepted().map(|hello| (hello.id, member(hello))).collect(),
             runs: latest_runs(accepted(), round),
+            remote_runs: agreed_runs(accepted().flat_map(|hello| &hello.remote_runs), round),
             dc: Some(decision.dc),
         }
     }
@@ -118,6 +121,27 @@ impl Members {
 
     pub fn runs(&self) -> &BTreeMap<NodeId, String> {
         &self.runs
+    }
+
+    pub fn remote_runs(&self) -> &BTreeMap<String, String> {
+        &self.remote_runs
+    }
+
+    /// The latest known run of a node of any kind.
+    pub fn latest_run(&self, node: &AnyNode) -> Option<&String> {
+        match node {
+            AnyNode::Cluster(id) => self.run(*id),
+            AnyNode::Remote(name) => self.remote_runs.get(&name.to_ascii_lowercase()),
+        }
+    }
+
+    /// A node is in this run from now on, unless it is a member: those have told theirs.
+    pub fn begin_run(&mut self, node: AnyNode, run: String) {
+        match node {
+            AnyNode::Cluster(id) if self.contains(id) => {}
+            AnyNode::Cluster(id) => drop(self.runs.insert(id, run)),
+            AnyNode::Remote(name) => drop(self.remote_runs.insert(name.to_ascii_lowercase(), run)),
+        }
     }
 
     /// Whether a member is in this run.

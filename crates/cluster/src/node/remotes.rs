@@ -238,19 +238,7 @@ impl Node {
         let node = AnyNode::Remote(name.to_owned());
         let now = self.now;
         let is_up = self.remotes.all.get(name).is_some_and(|one| one.connection.is_up());
-        let is_being_fenced = || {
-            let mut pending =
-                self.fencing.records().iter().filter(|one| one.state.is_pending() && one.takes_down());
-            pending.any(|one| one.target.eq_ignore_ascii_case(name))
-        };
         match task {
-            // the host may be back before the device answers, and that answer will count for all that runs there
-            Task::Run(order)
-                if matches!(&*order.operation, "start" | "migrate_from") && is_being_fenced() =>
-            {
-                let refused = self.executor.refuse(*order, &format!("{name} is being fenced"), now);
-                self.tell_results_of(&node, vec![refused]);
-            }
             Task::Run(order) if is_up => {
                 self.with_executor(name, out, |executor, outbox| executor.order(*order, now, outbox));
             }
@@ -308,6 +296,7 @@ impl Node {
         }
         let up = RemoteUp {
             name: name.to_owned(),
+            run: format!("{}-{}", self.config.incarnation, self.remotes.executors),
             taken_over,
             uptime: host.uptime,
             start_state: host.start_state,
@@ -418,6 +407,7 @@ impl Node {
     /// Everybody learns that a remote node can run resources.
     pub(super) fn on_remote_up(&mut self, from: NodeId, up: &RemoteUp, out: &mut Outbox) {
         let name = &up.name;
+        self.members.begin_run(AnyNode::Remote(name.clone()), up.run.clone());
         let state = self.remote_state(name);
         if up.taken_over {
             self.forget_remote_monitors(name);

@@ -4,7 +4,9 @@ use cluster::{EventKind, FenceRecord, FenceRequest, FenceState, Reply, Request, 
 use simulator::invariants::{group_runs_once, replicas_agree};
 use simulator::{World, demo};
 
-use super::{active, change, configured, demo_cluster, modify, planner, property, settled, wait};
+use super::{
+    active, change, configured, demo_cluster, dummies, modify, planner, property, settled, started, wait,
+};
 
 /// Longer than any scenario, in milliseconds.
 const NEVER: u64 = 1_000_000_000;
@@ -492,4 +494,41 @@ fn a_node_that_has_come_back_is_not_fenced_by_what_still_waited_for_the_device()
     );
     world.run(60_000);
     assert!(world.host("node3").node.is_some(), "{}", world.timeline_text());
+}
+
+/// `node1` is cut off and reboots `node5`. All who saw that one come back have restarted when the success arrives.
+#[test]
+fn rule_4_22_10_a_late_success_proves_nothing_if_its_owner_was_away() {
+    let mut world = started(5, 330);
+    world.reboot_after = Some(5000);
+    let more = "<meta_attributes id='m'><nvpair id='q' name='requires' value='quorum'/></meta_attributes></primitive>\
+                <primitive id='pdu' class='stonith' type='fence_pdu'><instance_attributes id='p'>\
+                <nvpair id='h' name='pcmk_host_list' value='node5'/></instance_attributes></primitive>";
+    let text = dummies(&["web"], "<rsc_location id='l' rsc='web' node='node5' score='INFINITY'/>");
+    let text = text.replace("</primitive>", more).replace("value='false'", "value='true'");
+    world.request("node1", demo::load(&text));
+    settled(&mut world, 60_000);
+    world.split(&[&["node1"]]);
+    world.run(5000);
+    world.agents.fence_lag = 55_000;
+    fence(&mut world, "node1", "node5", "reboot", 60_000);
+    wait(&mut world, 5000, |world| world.active_on("web").is_empty());
+    world.agents.fence_lag = 0;
+    wait(&mut world, 30_000, |world| world.active_on("web") == ["node5"]);
+    let wary = "<primitive id='web'><meta_attributes id='m'><nvpair id='q' value='fencing'/></meta_attributes></primitive>";
+    change(&mut world, "node2", modify(wary));
+    world.run(1000);
+    let others = ["node2", "node3", "node4"];
+    others.into_iter().for_each(|name| world.crash(name));
+    // the others meet `node1` at once, or after a round of their own
+    for apart in [0, 3000] {
+        let mut world = world.clone();
+        world.agents.fence_lag = 45_000;
+        world.split(&[&["node5"], &["node1"][..usize::from(apart > 0)]]);
+        others.into_iter().for_each(|name| world.start(name));
+        world.run(apart);
+        world.split(&[&["node5"]]);
+        wait(&mut world, 240_000, |world| world.active_on("web").iter().any(|node| node != "node5"));
+        assert_eq!(world.active_on("web").len(), 1, "{}", world.timeline_text());
+    }
 }

@@ -287,3 +287,27 @@ fn a_cleanup_does_not_hide_that_a_guest_is_still_being_stopped() {
     wait(&mut world, 60_000, |world| !world.active_on("web").is_empty());
     assert_eq!(world.active_anywhere("web"), ["node2"], "{}", world.timeline_text());
 }
+
+/// Rule 4.73.13. `node3` reboots `far` while it is cut off, and hears of its success when the others use that host again.
+#[test]
+fn the_late_success_of_a_reboot_proves_nothing_of_a_later_connection() {
+    let mut world = with_remote(1021, true);
+    world.reboot_after = Some(5000);
+    let only_far = "<primitive id='pdu'><instance_attributes id='pdu-p'><nvpair id='pdu-h' value='far'/>\
+                    </instance_attributes></primitive>";
+    change(&mut world, "node2", modify(only_far));
+    let at_once = "<primitive id='web'><meta_attributes id='web-r'><nvpair id='web-q' name='requires' value='quorum'/>\
+                   </meta_attributes></primitive>";
+    change(&mut world, "node2", modify(at_once));
+    settled(&mut world, 60_000);
+    world.split(&[&["node1", "node2"], &["node3"]]);
+    world.run(5000);
+    world.agents.fence_lag = 55_000;
+    world.request("node3", Request::Fence(demo::fence("far", "reboot")));
+    wait(&mut world, 5000, |world| world.active_anywhere("web").is_empty());
+    world.agents.fence_lag = 0;
+    wait(&mut world, 50_000, |world| world.active_anywhere("web") == ["far"]);
+    world.heal();
+    recovers(&mut world, "the success comes");
+    assert_eq!(world.remotes["far"].starts, 2, "{}", world.timeline_text());
+}

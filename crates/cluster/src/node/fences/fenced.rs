@@ -140,6 +140,25 @@ impl Node {
         }
     }
 
+    /// The target of an operation may have come back while its owner missed a round with quorum, and all who saw that may
+    /// have restarted since (rule 4.22.10). `round` stands for the run that it may be in.
+    pub(in crate::node) fn doubt_fences(
+        &mut self,
+        decision: &Decision,
+        hellos: &BTreeMap<NodeId, Hello>,
+        round: &str,
+    ) {
+        for hello in decision.behind.iter().filter_map(|id| hellos.get(id)) {
+            let is_doubtful = |record: &&FenceRecord| {
+                record.owner == hello.incarnation && record.state.is_pending() && record.takes_down()
+            };
+            for record in hello.fencing.iter().filter(is_doubtful) {
+                let node = self.fencing_scene().node(&record.target);
+                self.members.begin_run(node, round.to_owned());
+            }
+        }
+    }
+
     /// What the members know of fencing. Operations of runs that are gone have failed: the DC's next plan sees to
     /// them (rule 4.55.3), since a node stays unclean until it was fenced (rule 4.55.4).
     pub(in crate::node) fn take_fencing(

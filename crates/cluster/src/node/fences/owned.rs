@@ -171,8 +171,7 @@ impl Owned {
             failure.map_or((0, String::new()), |(status, reason)| (status.number(), reason));
         let at = scene.now.epoch_ms;
         let mut record = FenceRecord { state, reason, status, executor, at, ..operation.record };
-        let is_gone_again = scene.members.id(&record.target).is_none() && !scene.is_about_latest_run(&record);
-        if state == FenceState::Done && record.takes_down() && is_gone_again {
+        if state == FenceState::Done && record.takes_down() && scene.is_gone_again(&record) {
             record.state = FenceState::Failed;
             record.status = ExecutionStatus::Error.number();
             record.reason = "the node came back meanwhile, and was lost again".to_owned();

@@ -7,7 +7,7 @@ use crate::executor::Executor;
 use crate::fencing::devices::Devices;
 use crate::fencing::{FenceRecord, FenceState, watchdog};
 use crate::history::{History, ResourceHistory};
-use crate::membership::{NodeId, View};
+use crate::membership::{AnyNode, NodeId, View};
 use crate::node::members::Members;
 use crate::replica::Replica;
 use crate::time::Now;
@@ -19,6 +19,7 @@ pub(in crate::node) struct Scene<'a> {
     pub view: &'a View,
     pub members: &'a Members,
     pub replica: &'a Replica,
+    pub history: &'a History,
 }
 
 /// The host whose agents use the devices.
@@ -53,12 +54,23 @@ impl Scene<'_> {
         nodes.into_iter().find(|(id, _)| !is_name && id == target).map(|(_, name)| name)
     }
 
-    /// The latest known run of a node's daemon.
-    pub fn latest_run(&self, target: &str) -> Option<String> {
+    /// The node of this name. What is no cluster node counts as a remote one.
+    pub fn node(&self, target: &str) -> AnyNode {
         let by_name =
-            self.replica.all_nodes().into_iter().find(|(_, name)| name.eq_ignore_ascii_case(target));
-        let id = self.members.id(target).or_else(|| by_name?.0.parse().ok().map(NodeId))?;
-        self.members.run(id).cloned()
+            || self.replica.all_nodes().into_iter().find(|(_, name)| name.eq_ignore_ascii_case(target));
+        let id = self.members.id(target).or_else(|| by_name()?.0.parse().ok().map(NodeId));
+        id.map_or_else(|| AnyNode::Remote(target.to_owned()), AnyNode::Cluster)
+    }
+
+    /// The latest known run of a node.
+    pub fn latest_run(&self, target: &str) -> Option<String> {
+        self.members.latest_run(&self.node(target)).cloned()
+    }
+
+    /// Whether the target has come back since a device was ordered, and is away once more.
+    pub fn is_gone_again(&self, record: &FenceRecord) -> bool {
+        let is_there = self.members.id(&record.target).is_some() || self.history.is_connected(&record.target);
+        !is_there && !self.is_about_latest_run(record)
     }
 
     /// Whether nobody has come back under the target's name since a device was ordered. All members know the same latest
