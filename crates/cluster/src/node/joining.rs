@@ -149,7 +149,7 @@ impl Node {
         self.phase = Phase::Joining;
         self.dc = None;
         self.fencing.begin_round();
-        self.departures.begin_round();
+        self.departures.begin_round(&mut self.history);
         self.idle.clear();
         self.round.begin(number, now + self.options().join_integration_timeout);
         self.fenced_hosts.begin_round(&self.view.members, number == 0, now);

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Node;
 use super::commands::in_flight_key;
-use crate::history::{InFlight, InFlightKey, Migration};
+use crate::history::{History, InFlight, InFlightKey, Migration};
 use crate::interface::Outbox;
 use crate::membership::{AnyNode, NodeId};
 use crate::message::{Task, Work};
@@ -30,9 +30,11 @@ impl Departures {
         self.0.remove_entry(&key).map(|(key, (_, item))| (key, item))
     }
 
-    /// What has not begun is no part of what this node tells in a join round: the next plan orders it anew.
-    pub fn begin_round(&mut self) {
-        self.0.clear();
+    /// What has not begun is not under way when this node tells its history in a join round: the next plan orders it anew.
+    pub fn begin_round(&mut self, history: &mut History) {
+        for key in std::mem::take(&mut self.0).keys() {
+            history.in_flight.remove(key);
+        }
     }
 
     pub fn check(&self, is_joining: bool) {

@@ -99,4 +99,9 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
     ("a service was to move once another had stopped, and waited for the recheck", Wishes, &[6_256_315]),
     ("a service migrated to a node that never heard of it", Wishes, &[6_067_037]),
     ("the late success of a remote node's reboot counted for its next one", Remotes, &[6_077_820]),
+    (
+        "a migration that waited for its target was under way for ever after a join round",
+        Wishes,
+        &[6_277_351],
+    ),
 ];

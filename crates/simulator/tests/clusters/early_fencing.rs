@@ -135,6 +135,30 @@ fn an_off_is_void_once_the_host_is_heard_again() {
     ensure(&world, actions(&world) == ["off", "on"], "it is really fenced");
 }
 
+/// `node2` finds `node1` off and is cut off. The others go on without it, and `node3` restarts before they meet again.
+#[test]
+fn an_off_is_void_for_who_has_missed_a_round() {
+    let (mut world, times) = three(1650);
+    property(&mut world, "early-fencing-hurry", "false");
+    world.agents.codes.insert("fence:reboot".to_owned(), 1);
+    world.agents.codes.insert("fence:off".to_owned(), 1);
+    world.power_off("node1");
+    world.run_ring(1200);
+    world.ring.cut_off = [NodeId(2)].into();
+    world.run_ring(times.timeout() + 1000);
+    world.power_on("node1");
+    world.start("node1");
+    world.run_ring(5000);
+    world.crash("node3");
+    world.ring.cut_off = [NodeId(1)].into();
+    world.run_ring(times.timeout() + 1000);
+    world.start("node3");
+    world.run_ring(30_000);
+    let is_taken =
+        |record: &cluster::FenceRecord| record.origin == "node2" && record.state == FenceState::Done;
+    ensure(&world, !world.node("node2").status().fencing.iter().any(is_taken), "node1 counts as fenced");
+}
+
 #[test]
 fn a_living_host_that_a_hurried_ring_leaves_out_loses_nothing() {
     for (hosts, paused) in [(3, "node2"), (5, "node4")] {

@@ -140,8 +140,8 @@ impl Node {
         }
     }
 
-    /// The target of an operation may have come back while its owner missed a round with quorum, and all who saw that may
-    /// have restarted since (rule 4.22.10). `round` stands for the run that it may be in.
+    /// A node may have come back while a member that fences it, or found it off, missed a round with quorum, and all who saw
+    /// that may have restarted since (rule 4.22.10). `round` stands for the run that it may be in.
     pub(in crate::node) fn doubt_fences(
         &mut self,
         decision: &Decision,
@@ -152,7 +152,8 @@ impl Node {
             let is_doubtful = |record: &&FenceRecord| {
                 record.owner == hello.incarnation && record.state.is_pending() && record.takes_down()
             };
-            for record in hello.fencing.iter().filter(is_doubtful) {
+            let found_off = hello.found_off.iter().map(|found| &found.record);
+            for record in hello.fencing.iter().filter(is_doubtful).chain(found_off) {
                 let node = self.fencing_scene().node(&record.target);
                 self.members.begin_run(node, round.to_owned());
             }
