@@ -70,7 +70,7 @@ impl Limit {
 pub(crate) struct Connection {
     driver: Driver,
     sender: SendRequest<Full<Bytes>>,
-    path: PathBuf,
+    pub(crate) path: PathBuf,
     /// Key of the session whose user asks.
     pub(crate) session: Option<String>,
     /// What the history records instead of the command line, encoded.

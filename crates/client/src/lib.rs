@@ -87,7 +87,6 @@ pub type Result<T> = std::result::Result<T, Error>;
 /// A connection to one node. Requests go one after the other over the same connection.
 pub struct Client {
     connection: connection::Connection,
-    path: PathBuf,
     timeout: Duration,
 }
 
@@ -99,9 +98,8 @@ impl Client {
 
     /// Connects to the node whose socket is `path`.
     pub fn connect(path: impl AsRef<Path>) -> Result<Client> {
-        let path = path.as_ref().to_path_buf();
-        let connection = connection::Connection::open(&path)?;
-        Ok(Client { connection, path, timeout: Duration::from_secs(30) })
+        let connection = connection::Connection::open(path.as_ref())?;
+        Ok(Client { connection, timeout: Duration::from_secs(30) })
     }
 
     /// Asks as the user of a session from now on.
@@ -206,8 +204,9 @@ impl Client {
     /// The journal as an endless (or, with `no_follow`, finite) iterator. Uses up the client.
     pub fn events(self, query: &api::EventQuery) -> Result<Events> {
         let target = target("/events", &pairs(query));
+        let path = self.connection.path.clone();
         let (driver, body) = self.connection.stream(&target, self.timeout)?;
-        Ok(Events::new(driver, body, self.path))
+        Ok(Events::new(driver, body, path))
     }
 
     /// Any path, as text: for `systole api GET PATH` and tests.
@@ -241,7 +240,7 @@ impl Client {
     }
 
     fn broken(&self, message: &str) -> Error {
-        Error::Broken { path: self.path.clone(), message: message.to_owned() }
+        Error::Broken { path: self.connection.path.clone(), message: message.to_owned() }
     }
 }
 

@@ -13,11 +13,13 @@ pub mod check;
 pub mod cut;
 pub mod graph;
 mod print;
+mod series;
 pub mod walker;
 
 pub use check::{Fault, Need, Violation, World, check, faults};
 pub use cut::{Cut, cut};
 pub use graph::{Action, Graph, Head, Kind, NodeRef, Primitive, Synapse, Work};
+pub use series::Series;
 pub use walker::{Limits, Outcome, Progress, Walker};
 
 /// A name or value that is shared, not copied.

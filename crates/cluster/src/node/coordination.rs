@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+use transition::Series;
 
 use super::Node;
 use super::joining::modify;
 use super::runner::{LOW_PRIORITY_WAIT, Resolution, Runner, Steps, Surroundings};
-use super::series::{SEQUEL, Series};
 use crate::bystanders;
 use crate::event::{EventId, Severity};
 use crate::history::{Entry, InFlightKey};
@@ -22,6 +22,9 @@ use crate::remote::host::is_connection;
 use crate::replica::Version;
 use crate::request::{AttributeUpdate, TransitionStatus};
 use crate::text::Fragment;
+
+/// The reason for each plan of a series but the first.
+const SEQUEL: &str = "the last plan was carried out";
 
 /// How long a gain of quorum waits for more nodes, in milliseconds (rule 4.20.4).
 const QUORUM_DELAY: u64 = 5000;

@@ -26,7 +26,6 @@ mod remotes;
 mod repeats;
 mod round;
 mod runner;
-mod series;
 mod steps;
 mod tools;
 

@@ -341,10 +341,7 @@ impl<'g> Call<'g> {
 
     /// The id of an element, without the number of an instance.
     fn base<'i>(&self, id: &'i str) -> &'i str {
-        match id.rsplit_once(':') {
-            Some((base, _)) if self.element(id).is_none() => base,
-            _ => id,
-        }
+        if self.element(id).is_some() { id } else { cib::base_name(id) }
     }
 
     /// The full id of what an id means: of the resource of a clone the first instance.

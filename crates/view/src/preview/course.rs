@@ -1,12 +1,13 @@
 //! Carries out plans on paper, one after the other, and notes what is done and when.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use cib::Cib;
 use cib::iso8601::Clock;
 use scheduler::model::PlanOptions;
 use serde::{Deserialize, Serialize};
-use transition::{Action, Graph, Limits, Outcome, Walker, Work};
+use transition::{Action, Graph, Limits, Outcome, Series, Walker, Work};
 use xml::Document;
 
 use super::measured::Measured;
@@ -113,24 +114,23 @@ impl Course {
     /// Plans and carries out until nothing is left to do.
     pub fn go_on(&mut self, document: &mut Document, now: Clock, measured: &Measured) {
         let mut current = super::newest(document);
-        let mut known = BTreeSet::new();
+        let mut series = Series::default();
         for round in 0..=ROUNDS {
             let (cib, _) = Cib::from_document(&current);
             let plan = scheduler::plan(&cib, now, PlanOptions::default());
-            let work: BTreeSet<String> =
-                plan.graph.actions().filter(|it| !it.is_pseudo()).map(name).collect();
             // what paper cannot show as done is planned again and again
-            if work.is_subset(&known) {
+            if series.has_done(&plan.graph) {
                 break;
             }
             if round == ROUNDS {
                 self.endless = true;
                 break;
             }
-            known.extend(work);
             let names = crate::simulation::names(&plan.model);
-            self.note_reasons(&plan.graph);
-            self.carry_out(&mut current, plan.graph, &names, now, measured);
+            let graph = Arc::new(plan.graph);
+            series.add(graph.clone());
+            self.note_reasons(&graph);
+            self.carry_out(&mut current, graph, &names, now, measured);
         }
         take_status(document, &current);
     }
@@ -146,7 +146,7 @@ impl Course {
     fn carry_out(
         &mut self,
         document: &mut Document,
-        graph: Graph,
+        graph: Arc<Graph>,
         names: &BTreeSet<String>,
         now: Clock,
         measured: &Measured,
@@ -240,11 +240,6 @@ impl Course {
 fn resource(action: &Action) -> Option<String> {
     let id = &action.primitive.as_ref()?.id;
     Some(cib::base_name(id).to_owned())
-}
-
-fn name(action: &Action) -> String {
-    let node = action.node.as_ref().map(|node| node.name.to_string()).unwrap_or_default();
-    format!("{} {node}", action.key)
 }
 
 /// Takes over the status only: the configuration stays as the user has it.

@@ -1,15 +1,12 @@
 //! Plans that follow each other without a cause from outside (rule 4.33.5).
 //!
 //! What a plan has done can change what the scheduler decides, so each plan that ends well is followed by another. The
-//! series ends with one that has nothing new, which is also where a preview ends.
+//! series ends with one that has nothing new, in a cluster and in a preview alike.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use transition::{Action, Graph};
-
-/// The reason for each plan of a series but the first.
-pub const SEQUEL: &str = "the last plan was carried out";
+use crate::graph::{Action, Graph};
 
 /// The plans of a series that have ended.
 #[derive(Clone, Debug, Default)]
@@ -24,11 +21,13 @@ impl Series {
         self.0.clear();
     }
 
+    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
     /// Whether all that a plan wants has been done in this series. To do it again would never end.
+    #[must_use]
     pub fn has_done(&self, graph: &Graph) -> bool {
         if graph.is_empty() {
             return true;
