@@ -25,6 +25,8 @@ pub enum Edition {
     Remotes,
     /// Slow agents, services that migrate, and wishes that change while they are carried out.
     Wishes,
+    /// Members that come and go before the cluster has dealt with the last of them, and devices that answer late.
+    Members,
 }
 
 impl Edition {
@@ -34,7 +36,7 @@ impl Edition {
             Edition::Demo => 18,
             Edition::Clusters => 31,
             Edition::Hosts => 49,
-            Edition::Remotes | Edition::Wishes => 64,
+            Edition::Remotes | Edition::Wishes | Edition::Members => 64,
         }
     }
 }
@@ -124,12 +126,31 @@ pub enum Fault {
     Count(u64),
     Remote(&'static str, RemoteFault),
     Wish(Wish),
+    /// The daemons of these hosts are killed and started again.
+    RestartOf(Vec<String>),
+    /// Fence devices take so many milliseconds to tell what they have done.
+    FenceLag(u64),
 }
 
 impl Fault {
     /// Draws one of an edition. What is drawn for a kind, and in which order, never changes.
     pub fn draw(edition: Edition, names: &[String], random: &mut Random) -> Fault {
-        match random.between(0, edition.kinds()) {
+        let kind = random.between(0, edition.kinds());
+        Fault::draw_kind(kind, names, random)
+    }
+
+    /// Draws one that changes who is a member, or how that is dealt with.
+    pub fn draw_of_members(names: &[String], random: &mut Random) -> Fault {
+        const KINDS: [u64; 20] = [0, 2, 2, 5, 5, 6, 6, 7, 7, 7, 11, 12, 15, 15, 19, 28, 29, 30, 31, 47];
+        match random.between(0, 5) {
+            0 if random.chance(50) => Fault::RestartOf(some(names, 50, random)),
+            0 => Fault::FenceLag(if random.chance(50) { random.between(0, 50_000) } else { 0 }),
+            _ => Fault::draw_kind(random.pick(&KINDS).copied().unwrap_or(0), names, random),
+        }
+    }
+
+    fn draw_kind(kind: u64, names: &[String], random: &mut Random) -> Fault {
+        match kind {
             0 | 1 => Fault::Kill,
             2 | 3 => Fault::Start,
             4 => Fault::PowerCycle,

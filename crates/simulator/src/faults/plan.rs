@@ -54,11 +54,11 @@ impl fmt::Display for Step {
 }
 
 impl Plan {
-    /// Any cluster of two to seven hosts, with any of the configurations and all kinds of faults. Odd seeds have
-    /// more changes of mind than faults.
+    /// Any cluster of two to seven hosts, with any of the configurations and all kinds of faults. The last three
+    /// editions take turns.
     #[must_use]
     pub fn draw(seed: u64) -> Plan {
-        let edition = if seed.is_multiple_of(2) { Edition::Remotes } else { Edition::Wishes };
+        let edition = [Edition::Remotes, Edition::Wishes, Edition::Members][(seed % 3) as usize];
         Plan { is_replayed: matches!(seed % 256, 32 | 161), ..Plan::of_edition(edition, seed) }
     }
 
@@ -116,9 +116,17 @@ impl Plan {
                     Fault::Wish(Wish::draw(&self.configuration, random))
                 }
                 Some(remote) if random.chance(30) => Fault::Remote(remote.name, RemoteFault::draw(random)),
+                _ if edition == Edition::Members && random.chance(70) => {
+                    Fault::draw_of_members(&names, random)
+                }
+                _ if edition == Edition::Members => Fault::Wish(Wish::draw(&self.configuration, random)),
                 _ => Fault::draw(edition, &names, random),
             },
-            pause: random.between(0, pause),
+            pause: match edition == Edition::Members && random.chance(50) {
+                // within a join round, or between an order and its answer
+                true => random.between(0, 3 * self.surroundings.delay),
+                false => random.between(0, pause),
+            },
         };
         self.steps = (0..faults).map(step).collect();
         self

@@ -26,6 +26,15 @@ pub fn strike(fault: &Fault, world: &mut World, name: &str) -> bool {
             world.start(name);
             return true;
         }
+        Fault::RestartOf(names) => {
+            names.iter().for_each(|name| world.kill(name));
+            names.iter().for_each(|name| world.start(name));
+            return !names.is_empty();
+        }
+        Fault::FenceLag(lag) => {
+            world.note("agents", &format!("fences answer after {lag} ms"));
+            return std::mem::replace(&mut world.agents.fence_lag, *lag) != *lag;
+        }
         Fault::PowerCycle => {
             cycle_power(world, name);
             return true;
