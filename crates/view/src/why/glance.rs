@@ -23,6 +23,7 @@ pub struct Glance {
     pub shortcomings: Vec<Shortcoming>,
     /// Nodes that are up, and nodes in all.
     pub nodes: (usize, usize),
+    is_fencing_off: bool,
     facts: Facts,
 }
 
@@ -74,7 +75,8 @@ fn look_at(run: &Run<'_>) -> Glance {
         causes.into_iter().map(|(cause, names)| Finding { cause, resources: names.into_iter().collect() });
     let (wished, problems) = found.partition(|finding| is_wished(&finding.cause));
     let up = nodes().filter(|node| run.model.nodes[*node].online).count();
-    Glance { problems, wished, shortcomings, nodes: (up, nodes().count()), facts: run.facts.clone() }
+    let (nodes, is_fencing_off) = ((up, nodes().count()), !run.model.options.fencing_enabled);
+    Glance { problems, wished, shortcomings, nodes, is_fencing_off, facts: run.facts.clone() }
 }
 
 fn of_node(model: &Model, node: NodeId) -> Option<Cause> {
@@ -127,7 +129,10 @@ impl Glance {
             self.complaints().iter().map(|it| it.split(": ").next().unwrap_or_default().to_owned());
         let problems = [texts(&self.problems), complaints.collect()].concat();
         match (problems.len(), self.wished.is_empty()) {
-            (0, true) => format!("All is well: {} of {} nodes are up", self.nodes.0, self.nodes.1),
+            (0, true) => {
+                let but = if self.is_fencing_off { ", but fencing is off" } else { "" };
+                format!("All is well: {} of {} nodes are up{but}", self.nodes.0, self.nodes.1)
+            }
             (0, false) => {
                 format!("All is well but for what was asked for: {}", texts(&self.wished).join("; "))
             }

@@ -180,8 +180,9 @@ fn placement(it: &Cause) -> String {
                 "the agent of {resource} says that it must not be promoted on {node} ({attribute}={score})"
             )
         }
-        Cause::Full { resource, setting, value, .. } => {
-            format!("{resource} has as many instances as {setting}={value} allows")
+        Cause::Full { resource, setting, value, unique } => {
+            let but = if *unique { "" } else { "; more are only for an agent that can run twice on a node" };
+            format!("{resource} has as many instances as {setting}={value} allows{but}")
         }
         _ => String::new(),
     }

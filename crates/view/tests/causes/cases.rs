@@ -174,6 +174,15 @@ fn others() -> Cases {
             },
         ),
         (
+            "an instance whose node is offline is not wanted beside another",
+            "Lock",
+            Case {
+                resources: format!("{clone}{}</clone>", dummy("Lock", "")),
+                members: [UP, DOWN],
+                ..Case::default()
+            },
+        ),
+        (
             "the start of a clone failed, which all wait for",
             "A",
             Case {

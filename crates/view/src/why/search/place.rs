@@ -41,6 +41,8 @@ impl Search<'_, '_> {
         }
         let mut nodes = self.by_effort(leaf).into_iter();
         let Some((_, nearest)) = nodes.next() else { return Vec::new() };
+        // a second instance that is like the first is of no use on a node, and may do harm
+        let nodes = nodes.filter(|(node, _)| self.occupied(leaf, *node).is_none());
         // what holds for all nodes was said
         let others = nodes.map(|(node, mut obstacles)| {
             obstacles.retain(|it| !nearest.contains(it));
