@@ -138,6 +138,7 @@ pub fn check_change(old: &Document, new: &Document, user: &User, exempt: Exempt)
         new,
         old_modes: permissions.modes(old),
         new_modes: permissions.modes(new),
+        is_writer: permissions.granted.iter().any(|(mark, _)| *mark == WRITE),
         exempt,
         old_paths: Finder::default(),
         new_paths: Finder::default(),
@@ -350,6 +351,8 @@ struct Check<'a> {
     new: &'a Document,
     old_modes: Modes,
     new_modes: Modes,
+    /// The user has a permission to write, whatever it is. Nobody else needs scaffolding, and it would raise the epoch.
+    is_writer: bool,
     exempt: Exempt,
     old_paths: Finder,
     new_paths: Finder,
@@ -417,7 +420,7 @@ impl Check<'_> {
             return self.need_write_in_new(parent);
         }
         self.new.descendants(created).try_for_each(|node| {
-            if self.is_scaffolding(node) { Ok(()) } else { self.need_write_in_new(node) }
+            if self.is_writer && self.is_scaffolding(node) { Ok(()) } else { self.need_write_in_new(node) }
         })
     }
 

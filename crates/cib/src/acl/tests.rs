@@ -164,6 +164,16 @@ fn a_new_element_may_bring_its_permission() {
 }
 
 #[test]
+fn a_reader_creates_nothing_however_empty() {
+    let mut cib = cib(&permission("read", "/cib"));
+    let tags = Edit::Replace { scope: Some("tags".into()), xpath: None, xml: "<tags/>".into() };
+    let set = modify(r#"<primitive id="b"><meta_attributes id="b-n"/></primitive>"#);
+    for edit in [tags, set, modify(r#"<status><node_state id="1"/></status>"#)] {
+        assert_eq!(change(&mut cib, &edit), Err(RefusalCode::Denied), "{edit:?}");
+    }
+}
+
+#[test]
 fn replacing_keeps_what_was_hidden() {
     let permissions = permission("read", "/cib")
         + &permission("write", "//resources")
