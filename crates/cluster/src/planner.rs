@@ -172,7 +172,7 @@ fn severity(severity: scheduler::model::Severity) -> Severity {
     match severity {
         Found::Info | Found::Notice => Severity::Info,
         Found::Warning | Found::ConfigurationWarning => Severity::Warning,
-        Found::Error | Found::ConfigurationError => Severity::Error,
+        Found::Error | Found::ConfigurationError | Found::Limit => Severity::Error,
     }
 }
 

@@ -27,9 +27,6 @@ use crate::rights::Right;
 
 pub use cib::Version;
 
-/// The scheduler makes no more replicas of a bundle than this.
-const MOST_REPLICAS: u32 = 200;
-
 /// Bytes. A longer one would count in the memory of a quiet node.
 const LONGEST_KEPT_ANSWER: usize = 1 << 20;
 
@@ -642,8 +639,10 @@ fn remote_nodes(resource: &Resource) -> Vec<String> {
         }
         ResourceKind::Group(members) => members.iter().flat_map(remote_nodes).collect(),
         ResourceKind::Bundle(bundle) if bundle.primitive.is_some() => {
-            let replicas =
-                bundle.container.as_ref().map_or(0, |container| container.replicas.min(MOST_REPLICAS));
+            let replicas = bundle
+                .container
+                .as_ref()
+                .map_or(0, |container| container.replicas.min(scheduler::state::MOST_REPLICAS));
             (0..replicas).map(|number| format!("{}-{number}", resource.id)).collect()
         }
         _ => Vec::new(),

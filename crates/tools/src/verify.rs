@@ -7,7 +7,7 @@ use commands::files::{read_file, well_formed};
 use commands::options::{Given, Table, flag, old_flag, value};
 use commands::output::Output;
 use commands::{Problem, Session, clock, exit, replace_file};
-use scheduler::model::PlanOptions;
+use scheduler::model::{PlanOptions, Severity};
 
 const TABLE: Table = Table {
     tool: "crm_verify",
@@ -32,8 +32,9 @@ const TABLE: Table = Table {
 /// What is given is no CIB at all.
 const PROTOCOL: u8 = 76;
 
-/// Nodes that must be fenced and cannot be: whoever asks about a running cluster must know.
-fn not_to_be_fenced(document: &xml::Document) -> Vec<Finding> {
+/// What asks for more than a bound allows; and nodes that must be fenced and cannot be, for whoever asks about a running
+/// cluster must know.
+fn of_the_state(document: &xml::Document) -> Vec<Finding> {
     let mut newest = document.clone();
     if cib::upgrade::upgrade(&mut newest).is_err() {
         return Vec::new();
@@ -44,11 +45,10 @@ fn not_to_be_fenced(document: &xml::Document) -> Vec<Finding> {
     let lost = model.nodes.iter().filter(|(id, node)| {
         node.unclean && !node.is_guest() && !(is_any_managed && scheduler::state::can_fence(&model, *id))
     });
-    lost.map(|(_, node)| {
-        let text = format!("Node {} is unclean but cannot be fenced", node.name);
-        Finding { is_error: false, plain: text.clone(), text }
-    })
-    .collect()
+    let lost = lost.map(|(_, node)| (false, format!("Node {} is unclean but cannot be fenced", node.name)));
+    let limited = model.notices.iter().filter(|notice| notice.severity == Severity::Limit);
+    let all = limited.map(|notice| (true, notice.to_string())).chain(lost);
+    all.map(|(is_error, text)| Finding { is_error, plain: text.clone(), text }).collect()
 }
 
 /// What only planning finds beside the findings; like typos it does not change the verdict.
@@ -60,9 +60,7 @@ fn of_the_plan(document: &xml::Document, found: &[Finding]) -> Vec<String> {
     let (cib, _) = cib::Cib::from_document(&newest);
     let plan = scheduler::plan(&cib, clock::now().into(), PlanOptions::default());
     let warnings = plan.warnings().into_iter();
-    let new = warnings.filter(|notice| {
-        found.is_empty() || notice.severity < scheduler::model::Severity::ConfigurationError
-    });
+    let new = warnings.filter(|notice| found.is_empty() || notice.severity < Severity::ConfigurationError);
     new.map(ToString::to_string).collect()
 }
 
@@ -91,7 +89,7 @@ fn check(given: &Given, out: &mut Output) -> Result<u8, Problem> {
     }
     commands::files::tell_if_unchecked(&document);
     let mut found = findings(&document, clock::now());
-    found.extend(not_to_be_fenced(&document));
+    found.extend(of_the_state(&document));
     let is_wrong = found.iter().any(|finding| finding.is_error);
     let is_read = commands::hint::is_read();
     if given.has("verbose") || out.is_xml {

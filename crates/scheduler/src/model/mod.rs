@@ -139,12 +139,14 @@ pub enum Severity {
     Error,
     /// A configuration error that makes part of the configuration ignored.
     ConfigurationError,
+    /// The configuration asks for more than a bound of `docs/bounds.md`, and gets less.
+    Limit,
 }
 
 impl Severity {
     /// Whether verifying the configuration tells the same, without a plan.
     pub fn is_of_configuration(self) -> bool {
-        matches!(self, Severity::ConfigurationWarning | Severity::ConfigurationError)
+        matches!(self, Severity::ConfigurationWarning | Severity::ConfigurationError | Severity::Limit)
     }
 }
 

@@ -27,7 +27,7 @@ pub(super) fn is_valid(bundle: &config::Bundle) -> bool {
 
 /// More replicas than a bundle of any cluster has. Each with a primitive inside is a node of its own, so that
 /// the work grows with a power of their number; a slip in `replicas` must not take the cluster down.
-const MOST_REPLICAS: u32 = 200;
+pub const MOST_REPLICAS: u32 = 200;
 
 /// Creates a bundle with its replicas.
 pub(super) fn create<'a>(
@@ -66,7 +66,7 @@ pub(super) fn create<'a>(
     if container.replicas > MOST_REPLICAS {
         let text =
             format!("Limiting bundle '{}' to {MOST_REPLICAS} replicas, not {}", plan.id, container.replicas);
-        model.notice(Severity::ConfigurationError, text, Some(model.state.definitions[plan.definition].line));
+        model.notice(Severity::Limit, text, Some(model.state.definitions[plan.definition].line));
     }
     let addresses = shape.addresses();
     for number in 0..shape.replicas {

@@ -75,7 +75,7 @@ pub(super) fn create<'a>(
     if settings.max > most {
         let text = format!("Limiting clone '{}' to {most} instances, not {}", clone.id, settings.max);
         settings.max = most;
-        model.notice(Severity::ConfigurationError, text, Some(model.state.definitions[plan.definition].line));
+        model.notice(Severity::Limit, text, Some(model.state.definitions[plan.definition].line));
     }
     let count = settings.max;
     clone.kind = ResourceKind::Clone(settings);

@@ -16,6 +16,7 @@ mod resources;
 mod running;
 mod values;
 
+pub use bundle::MOST_REPLICAS;
 pub use clone::{child_id, is_universal};
 pub use definition::{Definition, Operations};
 pub use failcount::{Count, FailCount, fail_count};
