@@ -114,6 +114,7 @@ pub enum EventKind {
         exit_reason: String,
         /// Milliseconds.
         executed: u64,
+        /// A probe that finds its resource running has not.
         failed: bool,
     },
     /// A transition ended: everything done, or stopped early.

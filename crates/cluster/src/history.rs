@@ -106,6 +106,12 @@ impl Entry {
         self.operation == "monitor" && self.interval == 0
     }
 
+    /// A probe that finds its resource running or promoted. No plan expects that, and yet nothing has failed.
+    #[must_use]
+    pub fn has_found(&self) -> bool {
+        self.is_probe() && self.status == ExecutionStatus::Done && matches!(self.plain_exit_code(), 0 | 8)
+    }
+
     /// Whether a resource stays locked to its node after this: a stop that worked, or a probe that found it
     /// inactive (rule 4.35.5). A lock after a failed stop would have the scheduler forget the failure.
     #[must_use]

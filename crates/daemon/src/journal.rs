@@ -108,7 +108,10 @@ impl Entry {
         let Content::Event { kind, .. } = &self.content else { return true };
         match kind {
             EventKind::ActionStarted { operation, .. } => operation != "monitor",
-            EventKind::OperationDone { action, failed, .. } => *failed || action != "monitor",
+            EventKind::OperationDone { action, interval, exit_code, failed, .. } => {
+                // a probe that finds something
+                *failed || action != "monitor" || (*interval == 0 && *exit_code != 7)
+            }
             EventKind::AttributeChanged { .. } => false,
             _ => self.severity > Severity::Debug,
         }
@@ -399,7 +402,9 @@ fn operation(kind: &EventKind) -> String {
     let verb = if action == "monitor" && *interval == 0 { "probe" } else { action };
     let through = through.as_ref().map(|name| format!(" through {name}")).unwrap_or_default();
     let mut text = format!("{verb} {resource} on {node}{through}{every}: ");
-    let result = result_word(*exit_code);
+    // of a probe, and of a monitor that expects the resource to be stopped, "ok" would say the wrong thing
+    let is_found = *exit_code == 0 && action == "monitor" && (*interval == 0 || *failed);
+    let result = if is_found { "running".to_owned() } else { result_word(*exit_code) };
     match (failed, status.as_str()) {
         (true, "Done") => text.push_str(&format!("failed, {result} (exit code {exit_code})")),
         (true, status) => text.push_str(&format!("failed, {status}, exit code {exit_code}")),
@@ -491,6 +496,25 @@ mod tests {
         journal.node(cluster::Event { id, at: 0, kind, why: None, causes: Vec::new() });
         let event = journal.tell(&journal.after(0)[0], None).unwrap();
         assert_eq!((&*event.message, event.severity), ("start WEB on node2", Severity::Info));
+    }
+
+    #[test]
+    fn a_probe_says_what_it_found() {
+        for (exit_code, found) in [(0, "running"), (7, "not running"), (8, "promoted")] {
+            let kind = EventKind::OperationDone {
+                node: "node2".into(),
+                through: None,
+                resource: "WEB".into(),
+                action: "monitor".into(),
+                interval: 0,
+                status: "Done".into(),
+                exit_code,
+                exit_reason: String::new(),
+                executed: 12,
+                failed: false,
+            };
+            assert_eq!(operation(&kind), format!("probe WEB on node2: {found}, 12 ms"));
+        }
     }
 
     #[test]

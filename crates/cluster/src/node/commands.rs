@@ -563,7 +563,7 @@ impl Node {
             exit_code: entry.exit_code,
             exit_reason: entry.exit_reason.clone(),
             executed: entry.executed,
-            failed: entry.is_failure(),
+            failed: entry.is_failure() && !entry.has_found(),
         };
         self.event(kind, None, causes, out)
     }

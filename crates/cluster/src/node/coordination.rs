@@ -520,7 +520,10 @@ impl Node {
         if was_in_flight && !known && self.repeats.count(key, &result.entry, self.now.monotonic) {
             self.notice(Severity::Warning, self.repeats.problem(key, &node), out);
         }
-        let what = format!("{} of {} {word} on {node}", result.entry.operation, result.resource);
+        let what = match result.entry.has_found() {
+            true => format!("{} was found running on {node}", result.resource),
+            false => format!("{} of {} {word} on {node}", result.entry.operation, result.resource),
+        };
         self.journal.note_reason(&what, event);
         let Some(dc) = &mut self.dc else { return };
         let resolution = match (&mut dc.runner, was_in_flight) {

@@ -42,6 +42,9 @@ impl Said {
 
     pub fn print_answer(&self) {
         print!("{}", self.answer);
+        if self.answer.is_empty() {
+            eprintln!("Nothing was done, and nothing would change.");
+        }
     }
 
     /// Only what is true of the change itself.

@@ -75,11 +75,14 @@ impl Narrator {
             EventKind::ActionStarted { operation, resource: Some(resource), node: Some(node), .. } => {
                 TOLD.contains(&operation.as_str()).then(|| format!("{operation} {resource} on {node}"))
             }
-            EventKind::OperationDone { node, resource, action, status, exit_code, failed: true, .. } => {
-                let is_check = action == "monitor" && status == "Done";
+            EventKind::OperationDone {
+                node, resource, action, interval, status, exit_code, failed, ..
+            } => {
+                let is_news = action == "monitor" && status == "Done" && (*failed || *interval == 0);
                 let how = match (status.as_str(), exit_code) {
-                    (_, 0) if is_check => return Some(format!("{resource} was found running on {node}")),
-                    (_, 8) if is_check => return Some(format!("{resource} was found promoted on {node}")),
+                    (_, 0) if is_news => return Some(format!("{resource} was found running on {node}")),
+                    (_, 8) if is_news => return Some(format!("{resource} was found promoted on {node}")),
+                    _ if !failed => return None,
                     ("Done", 7) => "not running".to_owned(),
                     ("Done", code) => format!("exit code {code}"),
                     (status, _) => status.to_lowercase(),

@@ -205,3 +205,14 @@ fn attributes_of_the_root_survive_a_restart_of_the_whole_cluster() {
     active(&world, "a", &[&world.active_on("a")[0].clone()]);
     simulator::invariants::replicas_agree(&world).expect("equal replicas");
 }
+
+#[test]
+fn a_probe_that_finds_a_service_running_is_no_failure() {
+    let mut world = super::demo_cluster(1100);
+    let (resource, node, operation, interval) = (None, None, None, None);
+    world.request("node1", Request::Cleanup { resource, node, operation, interval, only_failed: false });
+    world.run(5000);
+    let timeline = world.timeline_text();
+    assert!(timeline.contains("WEB was found running on node1"), "{timeline}");
+    assert!(!timeline.contains("failed: true") && !timeline.contains(" failed on "), "{timeline}");
+}
