@@ -20,6 +20,9 @@ pub use crate::spawn::Environment;
 /// Most bytes kept of each output; the rest is read and dropped (rule 4.2.1).
 pub const MAX_OUTPUT: usize = 10 << 20;
 
+/// So many of them are its end, where an agent says why it has failed.
+const KEPT_END: usize = 64 << 10;
+
 /// Time after which a killed process that still exists is reported.
 const KILL_GRACE: Duration = Duration::from_secs(5);
 
@@ -80,7 +83,7 @@ pub enum End {
 pub struct Ended {
     /// How it ended.
     pub end: End,
-    /// First [`MAX_OUTPUT`] bytes of its standard output.
+    /// At most [`MAX_OUTPUT`] bytes of its standard output.
     pub stdout: Vec<u8>,
     /// The same of its standard error.
     pub stderr: Vec<u8>,
@@ -405,8 +408,11 @@ impl Capture {
         for _ in 0..128 {
             match self.pipe.read(&mut piece) {
                 Ok(length) if length > 0 => {
-                    let room = MAX_OUTPUT - self.bytes.len();
-                    self.bytes.extend_from_slice(&piece[..length.min(room)]);
+                    let surplus = (self.bytes.len() + length).saturating_sub(MAX_OUTPUT);
+                    if surplus > 0 {
+                        self.bytes.drain(MAX_OUTPUT - KEPT_END..MAX_OUTPUT - KEPT_END + surplus);
+                    }
+                    self.bytes.extend_from_slice(&piece[..length]);
                     much |= length == piece.len();
                 }
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
@@ -520,9 +526,10 @@ mod tests {
 
     #[test]
     fn a_flood_is_bounded() {
-        let ended = run(&shell("head -c 30000000 /dev/zero", 60), Control::default());
+        let ended = run(&shell("echo first; head -c 30000000 /dev/zero; echo last", 60), Control::default());
         assert!(matches!(ended.end, End::Exited(0)), "{:?}", ended.end);
         assert_eq!(ended.stdout.len(), MAX_OUTPUT);
+        assert!(ended.stdout.starts_with(b"first\n") && ended.stdout.ends_with(b"last\n"));
     }
 
     #[test]

@@ -163,8 +163,8 @@ impl Attributes {
             libc::sigemptyset(set.as_mut_ptr());
             let mut set = set.assume_init();
             check(libc::posix_spawnattr_setsigmask(&mut self.0, &set))?;
-            // the one signal that Rust programs ignore
-            libc::sigaddset(&mut set, libc::SIGPIPE);
+            // Rust programs ignore SIGPIPE, and `nohup` has more ignored: a shell could not even trap those
+            libc::sigfillset(&mut set);
             check(libc::posix_spawnattr_setsigdefault(&mut self.0, &set))?;
             check(libc::posix_spawnattr_setpgroup(&mut self.0, 0))?;
             check(libc::posix_spawnattr_setflags(&mut self.0, flags as libc::c_short))

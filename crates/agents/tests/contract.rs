@@ -114,8 +114,8 @@ fn rule_4_2_1_every_agent_starts_in_the_same_surroundings() {
         let masks: Vec<u64> = masks
             .map(|line| u64::from_str_radix(line.split_whitespace().last().unwrap(), 16).unwrap())
             .collect();
-        // SIGPIPE is signal 13
-        assert!(masks.len() == 2 && masks.iter().all(|mask| mask & (1 << 12) == 0), "{text}");
+        // the C library keeps the signals from 32 on for itself
+        assert!(masks.len() == 2 && masks.iter().all(|mask| mask & 0x7fff_ffff == 0), "{text}");
         let line = |start: &str| text.lines().find_map(|line| line.strip_prefix(start)).unwrap();
         let (group, pid) = line("pgrp ").split_once(' ').unwrap();
         assert_eq!(group, pid);

@@ -22,8 +22,16 @@ pub fn wanted() -> bool {
 /// Whether the user allows colours at all (no-color.org; a terminal that can do nothing).
 pub fn allowed() -> bool {
     let forbids = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
-    let dumb = std::env::var_os("TERM").is_some_and(|value| value == "dumb");
-    !forbids && !dumb
+    !forbids && !is_dumb()
+}
+
+/// Whether somebody is at a terminal that can show a whole screen.
+pub fn has_screen() -> bool {
+    std::io::stdin().is_terminal() && std::io::stdout().is_terminal() && !is_dumb()
+}
+
+fn is_dumb() -> bool {
+    std::env::var_os("TERM").is_some_and(|value| value == "dumb")
 }
 
 /// The text with a colour around it.

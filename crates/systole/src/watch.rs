@@ -1,6 +1,6 @@
 //! `systole watch`: the cluster, drawn anew when something changes.
 
-use std::io::{IsTerminal, Write};
+use std::io::Write;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
@@ -18,8 +18,7 @@ const IDLE: Duration = Duration::from_secs(5);
 
 /// `systole watch` and `crm_mon` without `-1`.
 pub fn run() -> ExitCode {
-    let on_terminal = std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
-    match if on_terminal { show() } else { print() } {
+    match if commands::colour::has_screen() { show() } else { print() } {
         Ok(()) => ExitCode::SUCCESS,
         Err(problem) => {
             eprintln!("systole watch: {problem}");

@@ -1,6 +1,5 @@
 //! The demonstration on a terminal: the live view of its three nodes, the website and commands to try.
 
-use std::io::IsTerminal;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::mpsc::{RecvTimeoutError, sync_channel};
@@ -18,7 +17,7 @@ pub fn run(place: &Place) -> Result<ExitCode, Problem> {
     let demo = Demo::start(place, |line| println!("{line}"))?;
     let visitor = Visitor::start(demo.website);
     let console = console(place);
-    if std::io::stdin().is_terminal() && std::io::stdout().is_terminal() {
+    if commands::colour::has_screen() {
         on_terminal(&demo, &visitor, &console)?;
     } else {
         as_text(&demo, &visitor, &console);

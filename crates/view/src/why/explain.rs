@@ -26,8 +26,12 @@ impl Run<'_> {
         let chosen = planned(&self.model, leaf).map(|chosen| (chosen, host(&self.model, chosen)));
         part.outlook = match chosen {
             Some((node, Ok(host))) => {
-                let instead = self.without.place(host, leaf);
-                outlook(&part, &self.model.nodes[host].name, instead.as_deref(), node != host)
+                // an instance does not go where another one is that is like it
+                let search = Search::new(self);
+                let taken = self.model.node_order.iter().filter(|it| search.occupied(leaf, **it).is_some());
+                let taken: Vec<String> = taken.map(|it| self.model.nodes[*it].name.to_string()).collect();
+                let instead = self.without.place(host, leaf).filter(|it| !taken.contains(it));
+                outlook(&part, &self.model.nodes[host].name, instead.as_deref(), node != host, &taken)
             }
             Some((_, Err(launcher))) => {
                 format!("it waits for {}", self.model.resources[launcher].printable_id())
@@ -114,7 +118,14 @@ impl Run<'_> {
             change: signed(score),
             cause: format!("{}, for the promoted role", cause(model, Reason::Location(id))),
         });
-        agent.into_iter().chain(constraints).collect()
+        let mut parts: Vec<Contribution> = agent.into_iter().chain(constraints).collect();
+        let mut around = std::iter::successors(Some(resource), |id| model.resources[*id].parent);
+        let instance = around.find(|id| model.resources[*id].parent == Some(clone));
+        parts.extend(instance.filter(|_| !parts.is_empty()).map(|instance| Contribution {
+            change: format!("= {}", model.resources[instance].sort_index),
+            cause: "in all, colocations included".to_owned(),
+        }));
+        parts
     }
 
     /// What the next plan does with the resource.
@@ -206,8 +217,14 @@ fn is_usable(node: &NodeWhy) -> bool {
 }
 
 /// What would make it move: the scores, and where it would be (`instead`) without `host`, which is its node or
-/// (`in_guest`) runs the guest that is its node.
-fn outlook(part: &ResourceWhy, host: &str, instead: Option<&str>, in_guest: bool) -> String {
+/// (`in_guest`) runs the guest that is its node. `taken`: nodes that have an instance like it.
+fn outlook(
+    part: &ResourceWhy,
+    host: &str,
+    instead: Option<&str>,
+    in_guest: bool,
+    taken: &[String],
+) -> String {
     let planned_on = part.planned_on.as_deref();
     let without = match instead {
         Some(_) if instead == planned_on && in_guest => {
@@ -220,7 +237,10 @@ fn outlook(part: &ResourceWhy, host: &str, instead: Option<&str>, in_guest: bool
     let Some(chosen) = part.nodes.iter().find(|node| Some(node.name.as_str()) == planned_on) else {
         return without;
     };
-    let others = part.nodes.iter().filter(|node| node.name != chosen.name && is_usable(node));
+    let others = part
+        .nodes
+        .iter()
+        .filter(|node| node.name != chosen.name && is_usable(node) && !taken.contains(&node.name));
     match others.max_by_key(|node| node.score) {
         Some(next) if chosen.score < Score::INFINITY => {
             let margin = chosen.score.value().saturating_sub(next.score.value());

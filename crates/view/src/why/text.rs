@@ -2,7 +2,7 @@
 
 use cib::value::Role;
 
-use super::{Obstacle, ResourceWhy, Shortfall, Why};
+use super::{Contribution, Obstacle, ResourceWhy, Shortfall, Why};
 
 /// `started on node1`, or that it is active nowhere.
 pub(super) fn state_text(role: Role, nodes: &[String]) -> String {
@@ -111,8 +111,11 @@ fn nodes(part: &ResourceWhy, out: &mut String) {
         let mark = if node.chosen { '>' } else { ' ' };
         let state = node.unavailable.as_ref().map(|state| format!("  ({state})")).unwrap_or_default();
         out.push_str(&format!("  {mark} {}: {}{state}\n", node.name, node.score));
-        for contribution in node.contributions.iter().chain(&node.promotion) {
-            out.push_str(&format!("      {:>9}  {}\n", contribution.change, contribution.cause));
+        let line = |it: &Contribution| format!("      {:>9}  {}\n", it.change, it.cause);
+        out.extend(node.contributions.iter().map(line));
+        if !node.promotion.is_empty() {
+            out.push_str("      for its promotion there:\n");
+            out.extend(node.promotion.iter().map(line));
         }
     }
 }

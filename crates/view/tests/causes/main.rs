@@ -92,3 +92,18 @@ fn the_answer_as_json_has_cause_and_command() {
     assert!(obstacle["command"].as_str().unwrap().starts_with("pcs stonith create"));
     assert_eq!(json[0]["then"]["planned_on"], "node1");
 }
+
+#[test]
+fn scores_for_a_promotion_have_a_sum_of_their_own_and_no_instance_joins_another() {
+    let promotable = cluster::meta("Db", &[("promotable", "true")]);
+    let score = |id: &str| cluster::transient(id, &[("master-A", "10")]);
+    let why = Case {
+        resources: format!(r#"<clone id="Db">{promotable}{}</clone>"#, cluster::A),
+        constraints: r#"<rsc_location id="l" rsc="Db" role="Promoted" node="node2" score="77"/>"#.to_owned(),
+        states: [score("1"), score("2")],
+        ..Case::default()
+    };
+    let text = view::why::text(&why.why("A").unwrap());
+    assert!(text.contains("for its promotion there:") && text.contains("= 87  in all"), "{text}");
+    assert!(!text.contains("would move to") && !text.contains("would go to"), "{text}");
+}

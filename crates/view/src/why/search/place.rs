@@ -133,7 +133,7 @@ impl Search<'_, '_> {
     }
 
     /// The clone of an instance, if its instances are all alike and another one is on the node.
-    fn occupied(&self, leaf: ResourceId, node: NodeId) -> Option<ResourceId> {
+    pub fn occupied(&self, leaf: ResourceId, node: NodeId) -> Option<ResourceId> {
         let around = std::iter::successors(Some(leaf), |id| self.model.resources[*id].parent);
         let own: Vec<ResourceId> = around.take_while(|id| !self.model.resources[*id].is_clone()).collect();
         let instance = own.last().copied()?;
