@@ -45,6 +45,12 @@ impl Place {
         directory.join("bus").is_dir().then(|| Place { directory: directory.to_path_buf() })
     }
 
+    /// This user's demonstration, if it runs and this process was not told whom to talk to.
+    pub fn unused() -> Option<Place> {
+        let place = std::env::var_os(client::SOCKET_VARIABLE).is_none().then(Place::usual)?;
+        NODES.iter().any(|name| place.is_running(name)).then_some(place)
+    }
+
     /// The node that `SYSTOLE_SOCKET` names.
     pub fn local_node(&self) -> Option<String> {
         let socket = PathBuf::from(std::env::var_os(client::SOCKET_VARIABLE)?);

@@ -1,6 +1,7 @@
 //! Why a command could not do what it was asked for.
 
 use crate::exit;
+use crate::place::Place;
 
 /// A problem that a command reports, with the exit code of the classic tools.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -28,7 +29,12 @@ impl From<change::Refusal> for Problem {
 }
 
 impl From<client::Error> for Problem {
-    fn from(error: client::Error) -> Problem {
+    fn from(mut error: client::Error) -> Problem {
+        if let client::Error::NotRunning { hint, .. } = &mut error
+            && let Some(demo) = Place::unused()
+        {
+            *hint = format!("to talk to the demonstration that runs, type: . {}", demo.settings().display());
+        }
         Problem { code: error.exit_code(), message: error.to_string() }
     }
 }

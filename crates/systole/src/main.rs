@@ -44,7 +44,7 @@ use clap::{CommandFactory, Parser, Subcommand};
     name = "systole",
     version,
     about = "Keeps services running on a cluster of Linux machines",
-    after_help = "Examples:\n  systole demo                   three nodes on this machine, no root\n  systole status                 what runs where\n  systole pcs resource create A ocf:pacemaker:Dummy\n  systole pcs node standby node1 --dry-run     what would happen, and nothing is done\n\nThe names pcs, crm_mon, cibadmin, crm_resource and all others of the field work as commands of\ntheir own where they are links to this program: systole install-links DIR makes these."
+    after_help = "Examples:\n  systole demo                   three nodes on this machine, no root\n  systole status                 what runs where\n  systole pcs resource create A ocf:pacemaker:Dummy\n  systole pcs node standby node1 --dry-run     what would happen, and nothing is done\n\nThe names pcs, crm_mon, cibadmin, crm_resource and all others of the field work as commands of\ntheir own where they are links to this program: systole install-links DIR makes these.\n\nExit codes are those of Pacemaker's tools: 'systole crm_error --exit NUMBER' explains one."
 )]
 struct Arguments {
     #[command(subcommand)]

@@ -241,7 +241,7 @@ fn outlook(
         .nodes
         .iter()
         .filter(|node| node.name != chosen.name && is_usable(node) && !taken.contains(&node.name));
-    match others.max_by_key(|node| node.score) {
+    match others.max_by_key(|node| (node.score, Some(node.name.as_str()) == instead)) {
         Some(next) if chosen.score < Score::INFINITY => {
             let margin = chosen.score.value().saturating_sub(next.score.value());
             format!(

@@ -97,7 +97,7 @@ fn line(model: &Model, source: Option<u32>) -> String {
     let found = source.and_then(|index| constraints.get(index as usize));
     found
         .filter(|found| found.line() > 0)
-        .map(|found| format!(" (line {})", found.line()))
+        .map(|found| format!(" (line {} of the CIB)", found.line()))
         .unwrap_or_default()
 }
 

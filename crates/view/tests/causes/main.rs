@@ -78,7 +78,7 @@ fn a_preference_is_named_with_its_line() {
     let why = Case { constraints: likes, ..Case::default() }.why("A").unwrap();
     assert_eq!(
         view::why::text(&why),
-        "A: stopped, and should be started on node2\n  role: started: A is stopped and should be started on node2\n  next: start on node2\n      because A is stopped and should be started on node2\n      after probe of A on node1: the state of A on node1 is not known yet\n      after probe of A on node2: the state of A on node2 is not known yet\n    node1: 0\n  > node2: 60\n            +60  location constraint likes (line 5)\n  it would move to node1 if that gained more than 60 over node2; without node2 it would go to node1\n"
+        "A: stopped, and should be started on node2\n  role: started: A is stopped and should be started on node2\n  next: start on node2\n      because A is stopped and should be started on node2\n      after probe of A on node1: the state of A on node1 is not known yet\n      after probe of A on node2: the state of A on node2 is not known yet\n    node1: 0\n  > node2: 60\n            +60  location constraint likes (line 5 of the CIB)\n  it would move to node1 if that gained more than 60 over node2; without node2 it would go to node1\n"
     );
 }
 
@@ -106,4 +106,26 @@ fn scores_for_a_promotion_have_a_sum_of_their_own_and_no_instance_joins_another(
     let text = view::why::text(&why.why("A").unwrap());
     assert!(text.contains("for its promotion there:") && text.contains("= 87  in all"), "{text}");
     assert!(!text.contains("would move to") && !text.contains("would go to"), "{text}");
+}
+
+#[test]
+fn of_equal_nodes_one_is_named() {
+    let each = |text: &str| ["1", "2", "3"].map(|id| text.replace('#', id)).concat();
+    let text = format!(
+        "<cib have-quorum='1'><configuration><crm_config>{}</crm_config><nodes>{}</nodes><resources>{}</resources>\
+         <constraints/></configuration><status>{}</status></cib>",
+        "<cluster_property_set id='o'><nvpair id='f' name='stonith-enabled' value='false'/></cluster_property_set>",
+        each("<node id='#' uname='node#'/>"),
+        cluster::A,
+        each(
+            "<node_state id='#' uname='node#' in_ccm='true' crmd='online' join='member' expected='member'/>"
+        ),
+    );
+    let (cib, _) = cib::Cib::from_document(&xml::Document::parse(&text).unwrap());
+    let why =
+        view::why::why_live(&cib, cib::iso8601::Zone::UTC.at(1000).into(), "A", None, &Facts::default());
+    assert_eq!(
+        why.unwrap().parts[0].outlook,
+        "it would move to node2 if that gained more than 0 over node1; without node1 it would go to node2"
+    );
 }
