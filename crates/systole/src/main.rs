@@ -65,6 +65,7 @@ enum Command {
     Bus(BusCommand),
     /// Set up a cluster of several machines
     #[command(subcommand)]
+    #[command(after_help = "Examples:\n  systole cluster init my_cluster\n  systole cluster remove node3")]
     Cluster(cluster::Command),
     /// The hosts that know each other, and the service by which they do
     Host(host_service::Arguments),
@@ -307,6 +308,21 @@ fn run_bus(command: &BusCommand) -> ExitCode {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_help_of_every_command_has_an_example() {
+        let (mut open, mut without) = (vec![Arguments::command()], Vec::new());
+        open[0].build();
+        while let Some(command) = open.pop() {
+            if !command.get_after_help().is_some_and(|text| text.to_string().contains("Example")) {
+                without.push(command.get_name().to_owned());
+            }
+            open.extend(
+                command.get_subcommands().filter(|it| !it.is_hide_set() && it.get_name() != "help").cloned(),
+            );
+        }
+        assert_eq!(without, [""; 0]);
+    }
 
     /// A doc comment on a command's options, or on options that it shares, would take the place of its description.
     #[test]

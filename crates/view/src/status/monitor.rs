@@ -619,7 +619,7 @@ pub fn friendly_failure(failure: &Failure, clock: &dyn Fn(i64) -> String) -> Str
     }
     let task = if failure.task == "monitor" && failure.interval == 0 { "probe" } else { &failure.task };
     line.push_str(&format!(" {task} on {}", failure.node));
-    let reason = failure.exit_reason.as_deref().filter(|reason| !reason.is_empty());
+    let reason = failure.exit_reason.as_deref().filter(|reason| !reason.is_empty()).map(crate::plain::plain);
     if failure.status == 0 {
         line.push_str(&format!(" returned '{}'", words::result(failure.rc)));
         line.push_str(&reason.map(|reason| format!(" ({reason})")).unwrap_or_default());
@@ -644,7 +644,9 @@ fn technical_failure(failure: &Failure, clock: &dyn Fn(i64) -> String) -> String
         failure.call,
         words::execution(failure.status)
     );
-    if let Some(reason) = failure.exit_reason.as_deref().filter(|reason| !reason.is_empty()) {
+    if let Some(reason) =
+        failure.exit_reason.as_deref().filter(|reason| !reason.is_empty()).map(crate::plain::plain)
+    {
         line.push_str(&format!(", exitreason='{reason}'"));
     }
     if let Some(at) = failure.last_rc_change {

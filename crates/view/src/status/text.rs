@@ -5,6 +5,7 @@ use super::{
     BundleStatus, CloneStatus, Common, GroupStatus, InstanceStatus, NodeStatus, PrimitiveStatus,
     ReplicaStatus, ResourceStatus, Status, TargetRole,
 };
+use crate::plain::plain;
 use cib::value::Role;
 use scheduler::model::NodeKind;
 use scheduler::state::Health;
@@ -318,7 +319,7 @@ pub(super) fn primitive_without_node(it: &PrimitiveStatus, options: Options) -> 
         primitive_line(it, &Line { name: it.common.name.clone(), node: None, lost: false }, options);
     let told = it.nodes.len() > 1 || options.detail || options.descriptions;
     if let Some(description) = it.common.description.as_ref().filter(|_| !told) {
-        text.push_str(&format!(" ({description})"));
+        text.push_str(&format!(" ({})", plain(description)));
     }
     text
 }
@@ -360,7 +361,7 @@ fn primitive_line(it: &PrimitiveStatus, line: &Line, options: Options) -> String
     }
     if several || options.detail || options.descriptions {
         if let Some(description) = &it.common.description {
-            text.push_str(&format!(" ({description})"));
+            text.push_str(&format!(" ({})", plain(description)));
         }
     }
     if several && !options.without_nodes {
@@ -426,7 +427,9 @@ fn with_flags(title: String, flags: &[&str]) -> String {
 
 fn described(title: String, common: &Common, options: Options) -> String {
     match &common.description {
-        Some(description) if options.detail || options.descriptions => format!("{title} ({description})"),
+        Some(description) if options.detail || options.descriptions => {
+            format!("{title} ({})", plain(description))
+        }
         _ => title,
     }
 }

@@ -27,7 +27,7 @@ pub fn line(ticket: &TicketStatus, detail: Detail, clock: &dyn Fn(i64) -> String
         Some(_) => format!(" {shown}"),
         None => shown,
     };
-    format!("{id}\t{}{standby}{more}", state(ticket))
+    format!("{id}\t{}{standby}{}", state(ticket), crate::plain::plain(&more))
 }
 
 fn state(ticket: &TicketStatus) -> &'static str {
