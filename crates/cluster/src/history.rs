@@ -386,6 +386,14 @@ impl ResourceHistory {
         })
     }
 
+    /// Whether all that is known is that a probe found nothing.
+    #[must_use]
+    pub fn has_only_probe(&self, resource: &str) -> bool {
+        self.has_ended(resource)
+            && self.shutdown_lock.is_none()
+            && self.entries.values().all(|it| it.is_probe())
+    }
+
     /// Takes in an operation on a remote node whose result will never arrive, though the agent goes on there. Until the
     /// resource is probed, stopped or started again, it counts as being started (or promoted): it may be active, and
     /// nothing relies on that.

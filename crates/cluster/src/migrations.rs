@@ -140,7 +140,7 @@ impl History {
         sources
     }
 
-    fn histories_of(&self, resource: &str) -> impl Iterator<Item = (&AnyNode, &ResourceHistory)> {
+    pub(crate) fn histories_of(&self, resource: &str) -> impl Iterator<Item = (&AnyNode, &ResourceHistory)> {
         self.nodes.iter().filter_map(move |(node, all)| Some((node, all.get(resource)?)))
     }
 }

@@ -351,6 +351,11 @@ impl Node {
         self.write_histories(shown.iter().map(|(node, resource)| (node, resource.as_str())));
         self.finish_round(&decision, dc, &hellos, out);
         self.take_found_off(dc, &hellos, out);
+        let accepted = || decision.members.iter().filter_map(|id| hellos.get(id));
+        let known = known_ends(accepted());
+        for hello in accepted().filter(|hello| hello.fresh && !known.contains_key(&hello.id)) {
+            self.doubt_probes(hello.id, out);
+        }
         self.look_into_lost_migrations(out);
     }
 

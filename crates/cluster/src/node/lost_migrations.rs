@@ -1,17 +1,20 @@
 //! Migrations of which the source tells no more, because it was fenced, restarted or refreshed: the resource may have
 //! arrived on a target whose history says that it is stopped (rule 1.14.11). So none begins before its target knows of it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
 use super::Node;
 use super::commands::in_flight_key;
+use crate::config::Leftover;
 use crate::history::{History, InFlight, InFlightKey, Migration};
 use crate::interface::Outbox;
 use crate::membership::{AnyNode, NodeId};
 use crate::message::{Task, Work};
+use crate::operation::AgentName;
 use crate::remote::host::is_connection;
+use crate::replica::Replica;
 
 /// Migrations that this node is to begin once their receivers know of them, with the transitions that ordered them.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -42,7 +45,57 @@ impl Departures {
     }
 }
 
+/// The migrations that agents of an earlier run of this node's daemon may still carry out. Where they lead is not known.
+pub(super) fn left_over(leftovers: &[Leftover], own: NodeId, replica: &Replica) -> BTreeSet<Migration> {
+    let mut all = BTreeSet::new();
+    for Leftover { resource, .. } in leftovers.iter().filter(|it| it.action == "migrate_to") {
+        let nodes = replica.all_nodes().into_iter().map(|(id, _)| AnyNode::from_id(&id));
+        let to = |target| Migration { resource: resource.clone(), source: own.into(), target };
+        all.extend(nodes.filter(|node| *node != own.into()).map(to));
+    }
+    all
+}
+
 impl Node {
+    /// A node of which nothing was known has joined or is down. Until now it may have sent a service to a node that had been
+    /// probed: what was found nowhere is looked for again.
+    pub(super) fn doubt_probes(&mut self, source: NodeId, out: &mut Outbox) {
+        if !self.replica.mentions("allow-migrate") {
+            return;
+        }
+        let history = &self.history;
+        let is_missing = |resource: &str, agent: &AgentName| {
+            agent.class != "stonith"
+                && !is_connection(agent)
+                && history.histories_of(resource).all(|(_, it)| it.has_only_probe(resource))
+        };
+        let mut probed = Vec::new();
+        for (node, all) in &history.nodes {
+            let missing = all.iter().filter(|(resource, it)| is_missing(resource, &it.agent));
+            probed.extend(missing.map(|(resource, _)| (node.clone(), resource.clone())));
+        }
+        let probing = history
+            .in_flight
+            .iter()
+            .filter(|(key, it)| it.entry.is_probe() && is_missing(&key.resource, &it.agent));
+        let to = |(key, _): (&InFlightKey, _)| Migration {
+            resource: key.resource.clone(),
+            source: source.into(),
+            target: key.node.clone(),
+        };
+        let probing: Vec<Migration> = probing.map(to).collect();
+        self.history.migrations.extend(probing);
+        for (target, resource) in probed {
+            self.probe_again(&target, &resource, out);
+            self.trigger("a service may have migrated", None);
+        }
+    }
+
+    fn probe_again(&mut self, node: &AnyNode, resource: &str, out: &mut Outbox) {
+        self.forget_history(node, resource, out);
+        self.show_history(node, resource);
+    }
+
     /// Takes an operation that has been ordered.
     pub(super) fn note_migration(&mut self, key: &InFlightKey, operation: &InFlight) {
         let target = self.target_of_migration(operation);
@@ -86,8 +139,7 @@ impl Node {
             self.history.migrations.remove(&migration);
             let Migration { resource, target, .. } = &migration;
             if self.history.resource(target, resource).is_some_and(|history| history.has_ended(resource)) {
-                self.forget_history(target, resource, out);
-                self.show_history(target, resource);
+                self.probe_again(target, resource, out);
                 self.trigger(&format!("{resource} may have migrated"), None);
             }
         }

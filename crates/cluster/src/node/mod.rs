@@ -133,6 +133,7 @@ impl Node {
         let (replica, mut problems) = Replica::load(restored.cib.as_deref());
         let mut notices = restored.notices;
         notices.append(&mut problems);
+        let migrations = lost_migrations::left_over(&restored.leftovers, config.id, &replica);
         Node {
             executor: Executor::new(&config.name, restored.leftovers),
             fencing: Fencing::new(config.seed),
@@ -160,7 +161,7 @@ impl Node {
             changes: restored.changes,
             cib_file: CibFile::default(),
             attributes: NodeAttributes::default(),
-            history: History::default(),
+            history: History { migrations, ..History::default() },
             remotes: Remotes::default(),
             tools: Tools::default(),
             load: HostLoad::default(),

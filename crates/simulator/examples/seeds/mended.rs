@@ -1,6 +1,6 @@
 //! Seeds that have broken something once, by what went wrong. A seed keeps its faults within its edition.
 
-use simulator::faults::Edition::{self, Clusters, Demo, Hosts, Remotes, Wishes};
+use simulator::faults::Edition::{self, Clusters, Demo, Hosts, Members, Remotes, Wishes};
 
 pub const MENDED: &[(&str, Edition, &[u64])] = &[
     ("a late fencing of an unknown run counted for the next one", Demo, &[707_642, 3_007_228, 3_007_987]),
@@ -104,4 +104,5 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
         Wishes,
         &[6_277_351],
     ),
+    ("a service arrived after its target's probe, when all daemons had restarted", Members, &[6_117_659]),
 ];
