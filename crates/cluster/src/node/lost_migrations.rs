@@ -64,8 +64,11 @@ impl Node {
             return;
         }
         let history = &self.history;
+        let ordered = history.in_flight.iter().filter(|(_, it)| !it.entry.is_probe());
+        let ordered: BTreeSet<&str> = ordered.map(|(key, _)| key.resource.as_str()).collect();
         let is_missing = |resource: &str, agent: &AgentName| {
             agent.class != "stonith"
+                && !ordered.contains(resource)
                 && !is_connection(agent)
                 && history.histories_of(resource).all(|(_, it)| it.has_only_probe(resource))
         };
