@@ -513,7 +513,11 @@ impl Node {
     /// it would pass for the whole history, and nobody would watch the resource any more.
     fn is_late(&self, result: &ResultMessage) -> bool {
         let history = self.history.resource(&result.node, &result.resource);
-        result.entry.interval > 0 && !history.is_some_and(|history| history.has_beginning(&result.resource))
+        // it ends with the connection that is taken over
+        let is_left = matches!(&result.node, AnyNode::Remote(name)
+            if !result.entry.is_failure() && self.history.is_connected_by_another(name, result.executor));
+        result.entry.interval > 0
+            && (is_left || !history.is_some_and(|history| history.has_beginning(&result.resource)))
     }
 
     fn record(&mut self, result: &ResultMessage) {

@@ -105,4 +105,5 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
         &[6_277_351],
     ),
     ("a service arrived after its target's probe, when all daemons had restarted", Members, &[6_117_659]),
+    ("a monitor that ended with a moved connection counted as running", Remotes, &[6_147_342]),
 ];
