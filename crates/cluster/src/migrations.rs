@@ -6,11 +6,19 @@ use std::sync::Arc;
 
 use crate::history::{self, Entry, History, ResourceHistory};
 use crate::membership::AnyNode;
+use crate::operation::ExecutionStatus;
 
 impl ResourceHistory {
     /// Whether it has the result of a migration away from its node.
     pub(crate) fn has_sent(&self, resource: &str) -> bool {
         self.entries.contains_key(&sent_slot(resource))
+    }
+
+    /// The same, and it is the agent's: that goes on when the connection to its remote node is lost.
+    pub(crate) fn has_finished_sending(&self, resource: &str) -> bool {
+        self.entries
+            .get(&sent_slot(resource))
+            .is_some_and(|sent| sent.status != ExecutionStatus::NotConnected)
     }
 }
 
@@ -81,6 +89,18 @@ impl History {
             .collect();
     }
 
+    /// A target that was apart from its source may have been stopped or probed before the resource arrived. After histories
+    /// were taken from others, all that they say of such a target is older than the migration's result.
+    pub(crate) fn put_targets_before(&mut self) {
+        for history::Migration { resource, source, target } in self.migrations.clone() {
+            let has_ended = self.resource(&target, &resource).is_some_and(|it| it.has_ended(&resource));
+            let sent = self.resource(&source, &resource).and_then(|it| it.entries.get(&sent_slot(&resource)));
+            if let Some(sent) = sent.filter(|_| has_ended).cloned() {
+                self.put_target_before(&resource, &sent);
+            }
+        }
+    }
+
     /// Asserts that no resource with a migration in some history is taken for one without.
     pub(crate) fn check(&self) {
         let mut histories = self.nodes.values().flatten();
@@ -93,7 +113,7 @@ impl History {
     fn note_arrival(&mut self, target: &AnyNode, resource: &str) {
         let mut open = std::mem::take(&mut self.migrations);
         let has_result = |source: &AnyNode| {
-            self.resource(source, resource).is_some_and(|history| history.has_sent(resource))
+            self.resource(source, resource).is_some_and(|history| history.has_finished_sending(resource))
                 && self.pending(source, resource).all(|(_, it)| it.entry.operation != "migrate_to")
         };
         open.retain(|it| !(it.resource == resource && it.target == *target && has_result(&it.source)));

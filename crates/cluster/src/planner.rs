@@ -31,6 +31,8 @@ pub struct Planned {
     pub violations: Vec<String>,
     /// See [`scheduler::Plan::remotes_in_reach`].
     pub remotes_in_reach: BTreeSet<String>,
+    /// See [`scheduler::Plan::migratable`].
+    pub migratable: Vec<String>,
 }
 
 /// Makes plans. Production and simulator use the scheduler; scenario tests may use a simple one.
@@ -151,6 +153,7 @@ impl SchedulerPlanner {
             severity: warnings.iter().map(|notice| severity(notice.severity)).max(),
             violations: violations.iter().map(ToString::to_string).collect(),
             remotes_in_reach: plan.remotes_in_reach(),
+            migratable: plan.migratable(),
             graph: Arc::new(plan.graph),
         })
     }

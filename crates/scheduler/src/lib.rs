@@ -48,6 +48,13 @@ impl Plan<'_> {
         transition::check(&self.graph, &graph::world(&self.model))
     }
 
+    /// The services that may migrate, by the names of their histories.
+    pub fn migratable(&self) -> Vec<String> {
+        let is_service = |it: &&model::Resource| it.children.is_empty() && !it.is_remote_connection;
+        let all = self.model.resources.values().filter(|it| it.allow_migrate).filter(is_service);
+        all.map(|it| if it.unique { &it.id } else { &it.configured_id }.to_string()).collect()
+    }
+
     /// Ids of the remote nodes on which the plan does all that is needed: they are reached, and no action there is blocked.
     pub fn remotes_in_reach(&self) -> BTreeSet<String> {
         let model = &self.model;

@@ -80,10 +80,11 @@ impl Configuration {
         if edition >= Edition::Hosts && random.chance(20) {
             parts.ticketed();
         }
-        if edition >= Edition::Remotes && random.chance(35) {
-            parts.remotes(random);
+        let has_machines = edition == Edition::Machines;
+        if has_machines || edition >= Edition::Remotes && random.chance(35) {
+            parts.remotes(has_machines, random);
         }
-        if edition >= Edition::Wishes && random.chance(60) {
+        if has_machines || edition >= Edition::Wishes && random.chance(60) {
             parts.machine(random);
         }
         parts.finish()
@@ -361,9 +362,7 @@ impl Parts {
 
     /// A service that migrates, perhaps on the storage.
     fn machine(&mut self, random: &mut Random) {
-        let meta = "<meta_attributes id='machine-meta'>\
-                    <nvpair id='machine-migrate' name='allow-migrate' value='true'/></meta_attributes>";
-        self.service("machine", meta);
+        self.service("machine", &migrating("machine"));
         self.made.together.push(vec!["machine"]);
         if self.made.everywhere.contains(&"disk") && random.chance(60) {
             self.after("disks", "machine", "");
@@ -382,21 +381,22 @@ impl Parts {
     }
 
     /// A remote node, perhaps a guest too, each with a service that prefers it and may run anywhere.
-    fn remotes(&mut self, random: &mut Random) {
+    /// `migrates`: that service does.
+    fn remotes(&mut self, migrates: bool, random: &mut Random) {
         self.device("pdu", "fence_demo", &[("pcmk_host_list", "far")]);
         self.resources += &Parts::primitive("far", "remote", "").replace("systole", "pacemaker");
-        self.remote(RemoteNode { name: "far", launcher: None }, "edge-far");
+        self.remote(RemoteNode { name: "far", launcher: None }, "edge-far", migrates);
         if random.chance(40) {
             let meta = "<meta_attributes id='vm-meta'><nvpair id='vm-node' name='remote-node' value='guest'/></meta_attributes>";
             self.resources += &Parts::primitive("vm", "Dummy", meta);
             self.made.together.push(vec!["vm"]);
-            self.remote(RemoteNode { name: "guest", launcher: Some("vm") }, "edge-guest");
+            self.remote(RemoteNode { name: "guest", launcher: Some("vm") }, "edge-guest", migrates);
         }
     }
 
-    fn remote(&mut self, node: RemoteNode, service: &'static str) {
+    fn remote(&mut self, node: RemoteNode, service: &'static str, migrates: bool) {
         let name = node.name;
-        self.service(service, "");
+        self.service(service, &if migrates { migrating(service) } else { String::new() });
         let _ = write!(
             self.constraints,
             "<rsc_location id='{service}-there' rsc='{service}' node='{name}' score='500'/>\
@@ -417,4 +417,11 @@ impl Parts {
         );
         Configuration { text, ..self.made }
     }
+}
+
+/// The meta attributes of a service that migrates.
+fn migrating(id: &str) -> String {
+    format!(
+        "<meta_attributes id='{id}-meta'><nvpair id='{id}-migrate' name='allow-migrate' value='true'/></meta_attributes>"
+    )
 }

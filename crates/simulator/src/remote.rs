@@ -13,6 +13,8 @@ use network::Network;
 #[derive(Clone, Debug, Default)]
 pub struct RemoteHost {
     pub powered: bool,
+    /// When it lost its power last.
+    pub(crate) off_at: Option<u64>,
     /// Nothing gets to it, and nothing from it.
     pub cut: bool,
     /// Milliseconds that packets take more, in each direction.
@@ -67,7 +69,7 @@ impl World {
     /// Cuts the power of a remote host: its connections stay half open.
     pub fn power_off_remote(&mut self, name: &str) {
         let Some(host) = self.remotes.get_mut(name) else { return };
-        (host.powered, host.daemon, host.returns_at) = (false, None, None);
+        (host.powered, host.off_at, host.daemon, host.returns_at) = (false, Some(self.time), None, None);
         (host.active, host.promoted, host.processes) = Default::default();
         host.network.forget();
         self.note(name, "power off");
@@ -175,11 +177,26 @@ impl World {
             Next::Packet => self.deliver_packet(&name),
             Next::Deadline => self.step_remote(&name, Server::deadline),
             Next::Process(at) => {
+                self.migrate_remotely(&name, at);
                 let Some(result) = self.remotes.get_mut(&name).map(|host| host.end(at)) else { return false };
                 self.step_remote(&name, |server, now, out| server.done(result, now, out));
             }
         }
         true
+    }
+
+    /// If this process is a migration that has worked so far, its service goes over to the target, or it fails.
+    fn migrate_remotely(&mut self, name: &str, process: usize) {
+        let Some(host) = self.remotes.get(name) else { return };
+        let is_one = |it: &&Process| it.run.action == "migrate_to" && it.code == 0;
+        let Some(Process { run, began, .. }) = host.processes.get(process).filter(is_one).cloned() else {
+            return;
+        };
+        let target = run.parameters.get("CRM_meta_migrate_target").map_or("", String::as_str);
+        let has_arrived = host.active.contains(&run.resource) && self.receive(target, &run.resource, began);
+        if let Some(host) = self.remotes.get_mut(name).filter(|_| !has_arrived) {
+            host.processes[process].code = 1;
+        }
     }
 
     /// Gives the daemon of a remote host an input, and performs the effects.
@@ -271,8 +288,9 @@ impl RemoteHost {
                 self.starts += 1;
                 self.active.push(run.resource);
             }
-            "stop" => self.active.retain(|one| *one != run.resource),
+            "stop" | "migrate_to" => self.active.retain(|one| *one != run.resource),
             "promote" if is_active => self.promoted.push(run.resource),
+            "migrate_from" if !is_active => code = 1,
             "monitor" if !is_active => code = 7,
             "monitor" if self.promoted.contains(&run.resource) => code = 8,
             _ => {}

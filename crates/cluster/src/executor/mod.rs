@@ -122,6 +122,11 @@ impl Executor {
         self
     }
 
+    /// Its further calls come after this one, which another executor has made.
+    pub fn number_after(&mut self, call: i64) {
+        self.next_call = self.next_call.max(call.saturating_add(1));
+    }
+
     /// Fixes the moments of what was left behind and ends monitors among it. To be called once, first.
     pub fn begin(&mut self, now: Now, out: &mut Outbox) {
         for (resource, slot) in &mut self.resources {

@@ -34,7 +34,7 @@ impl FenceHistory {
     /// Whether a node may still go down because of one of them, whoever manages it.
     #[must_use]
     pub fn is_under_way(&self) -> bool {
-        self.records.iter().any(|record| matches!(record.state, FenceState::Querying | FenceState::Executing))
+        self.records.iter().any(FenceRecord::is_under_way)
     }
 
     /// A join round begins: members may remember different things until it is over.

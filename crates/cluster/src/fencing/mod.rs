@@ -76,6 +76,12 @@ pub struct FenceRecord {
 }
 
 impl FenceRecord {
+    /// Whether it has yet to end.
+    #[must_use]
+    pub fn is_under_way(&self) -> bool {
+        matches!(self.state, FenceState::Querying | FenceState::Executing)
+    }
+
     /// Epoch seconds of [`FenceRecord::at`].
     #[must_use]
     pub fn seconds(&self) -> i64 {

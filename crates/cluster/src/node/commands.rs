@@ -509,18 +509,19 @@ impl Node {
         })
     }
 
-    /// Whether the recurring operation had been ended when its result was on its way: what it watched was forgotten. Alone
-    /// it would pass for the whole history, and nobody would watch the resource any more.
+    /// Whether the recurring operation had been ended when its result was on its way: what it watched was forgotten, or
+    /// its connection was taken over. Alone it would pass for the whole history, and nobody would watch the resource any more.
     fn is_late(&self, result: &ResultMessage) -> bool {
         let history = self.history.resource(&result.node, &result.resource);
-        // it ends with the connection that is taken over
-        let is_left = matches!(&result.node, AnyNode::Remote(name)
-            if !result.entry.is_failure() && self.history.is_connected_by_another(name, result.executor));
+        let is_left = !result.entry.is_failure() && self.is_taken_from(&result.node, result.executor);
         result.entry.interval > 0
             && (is_left || !history.is_some_and(|history| history.has_beginning(&result.resource)))
     }
 
     fn record(&mut self, result: &ResultMessage) {
+        if let AnyNode::Remote(name) = &result.node {
+            self.count_remote_call(name, result.entry.call_id);
+        }
         let last_change = self.history.time_by_migrations(&result.node, &result.resource, &result.entry);
         let history = self.history.resource_mut(&result.node, &result.resource, &result.agent);
         if history.agent != result.agent {

@@ -287,6 +287,7 @@ impl Node {
         let quick = self.plan_without_bystanders();
         let is_whole = quick.is_none();
         let (planned, assumed) = quick.map_or_else(|| self.plan_around_operations(), |it| (it, Vec::new()));
+        self.doubts.note_plan(&planned.migratable, &self.history);
         let Some(dc) = &mut self.dc else { return };
         let because = std::mem::take(&mut dc.triggers);
         dc.recheck_at = None;
@@ -454,6 +455,10 @@ impl Node {
             || self.fencing.is_under_way();
         if busy || self.end_moves(out) {
             return;
+        }
+        let doubted = self.doubts.take_at_rest(&self.history);
+        if !doubted.is_empty() {
+            return self.look_again(doubted, out);
         }
         self.flush_history();
         let Some(dc) = &mut self.dc else { return };

@@ -6,6 +6,7 @@ use super::Node;
 use super::commands::id_in_status;
 use super::coordination::Dc;
 use super::members::Members;
+use super::second_look::Doubts;
 use cib::options::NoQuorumPolicy;
 
 use cib::iso8601::DateTime;
@@ -351,10 +352,8 @@ impl Node {
         self.write_histories(shown.iter().map(|(node, resource)| (node, resource.as_str())));
         self.finish_round(&decision, dc, &hellos, out);
         self.take_found_off(dc, &hellos, out);
-        let accepted = || decision.members.iter().filter_map(|id| hellos.get(id));
-        let known = known_ends(accepted());
-        for hello in accepted().filter(|hello| hello.fresh && !known.contains_key(&hello.id)) {
-            self.doubt_probes(hello.id, out);
+        if dc.quorate {
+            self.drop_stale_wishes(out);
         }
         self.look_into_lost_migrations(out);
     }
@@ -408,6 +407,7 @@ impl Node {
         }
         self.take_remote_history();
         self.history.find_migrated();
+        self.history.put_targets_before();
     }
 
     /// Of remote nodes to which no member is connected the CIB tells what was known last (rule 4.73.4).
@@ -628,6 +628,7 @@ impl Node {
             self.report_older_releases(out);
             let hold = self.planning_hold();
             self.dc = Some(Dc::new(hold));
+            self.doubts = Doubts::default();
             self.trigger(MEMBERSHIP_CHANGED, None);
             if self.round.is_outdated() {
                 // nothing is planned before that is delivered

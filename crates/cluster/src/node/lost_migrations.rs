@@ -4,15 +4,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
+use transition::{Action, Walker, Work as Kind};
 
 use super::Node;
 use super::commands::in_flight_key;
+use super::outgoing::Outgoing;
+use crate::FenceRecord;
 use crate::config::Leftover;
 use crate::history::{History, InFlight, InFlightKey, Migration};
 use crate::interface::Outbox;
 use crate::membership::{AnyNode, NodeId};
-use crate::message::{Task, Work};
-use crate::operation::AgentName;
+use crate::message::{Body, Task, Work};
 use crate::remote::host::is_connection;
 use crate::replica::Replica;
 
@@ -56,49 +58,63 @@ pub(super) fn left_over(leftovers: &[Leftover], own: NodeId, replica: &Replica) 
     all
 }
 
+/// What a plan does not know of migrations.
+pub struct OpenMigrations<'a> {
+    pub(super) open: &'a BTreeSet<Migration>,
+    pub(super) outgoing: &'a Outgoing,
+    pub(super) fences: &'a [FenceRecord],
+}
+
+impl OpenMigrations<'_> {
+    /// Whether an action has to wait. `guests_fenced`: whose end is about to be told.
+    pub fn hold_up(&self, action: &Action, plan: &Walker, guests_fenced: &[String]) -> bool {
+        match (action.work(), &*action.operation) {
+            // the target is probed when the members have heard of the source's end
+            (Kind::Operation, "start") => self.open.iter().filter(|it| is_of(action, it)).any(|it| {
+                let AnyNode::Remote(guest) = &it.source else { return false };
+                let tells = |body: &Body| matches!(body, Body::GuestFenced { name, .. } if name == guest);
+                guests_fenced.contains(guest) || self.outgoing.on_their_way().any(tells)
+            }),
+            // the target may be back from a reset that has yet to be reported, and would then count as empty
+            (Kind::Operation, "migrate_to") => action.meta("migrate_target").is_some_and(|target| {
+                self.fences.iter().any(|it| it.is_under_way() && it.target.eq_ignore_ascii_case(target))
+            }),
+            // the target is probed after the source, and has to be there for that
+            (Kind::Shutdown, _) => self.open.iter().filter(|it| is_on(action, &it.target)).any(|it| {
+                let connects = |one: &Action| &*one.operation == "start" && is_connection_to(one, &it.source);
+                is_to_come(plan, |one| probes_source(one, it) || connects(one))
+            }),
+            (Kind::Operation, "stop") => {
+                let mut open = self.open.iter().filter(|it| is_connection_to(action, &it.target));
+                open.any(|it| is_to_come(plan, |one| probes_source(one, it)))
+            }
+            _ => false,
+        }
+    }
+}
+
+fn is_to_come(plan: &Walker, is_meant: impl Fn(&Action) -> bool) -> bool {
+    plan.graph().actions().any(|action| is_meant(action) && plan.outcome(action.id).is_none())
+}
+
+fn probes_source(action: &Action, migration: &Migration) -> bool {
+    let is_probe = &*action.operation == "monitor" && action.interval() == 0;
+    is_probe && is_of(action, migration) && is_on(action, &migration.source)
+}
+
+fn is_connection_to(action: &Action, node: &AnyNode) -> bool {
+    matches!((&action.primitive, node), (Some(it), AnyNode::Remote(name)) if *it.id == **name)
+}
+
+fn is_of(action: &Action, migration: &Migration) -> bool {
+    action.primitive.as_ref().is_some_and(|it| *it.id == *migration.resource)
+}
+
+fn is_on(action: &Action, node: &AnyNode) -> bool {
+    action.node.as_ref().is_some_and(|it| AnyNode::from_id(&it.id) == *node)
+}
+
 impl Node {
-    /// A node of which nothing was known has joined or is down. Until now it may have sent a service to a node that had been
-    /// probed: what was found nowhere is looked for again.
-    pub(super) fn doubt_probes(&mut self, source: NodeId, out: &mut Outbox) {
-        if !self.replica.mentions("allow-migrate") {
-            return;
-        }
-        let history = &self.history;
-        let ordered = history.in_flight.iter().filter(|(_, it)| !it.entry.is_probe());
-        let ordered: BTreeSet<&str> = ordered.map(|(key, _)| key.resource.as_str()).collect();
-        let is_missing = |resource: &str, agent: &AgentName| {
-            agent.class != "stonith"
-                && !ordered.contains(resource)
-                && !is_connection(agent)
-                && history.histories_of(resource).all(|(_, it)| it.has_only_probe(resource))
-        };
-        let mut probed = Vec::new();
-        for (node, all) in &history.nodes {
-            let missing = all.iter().filter(|(resource, it)| is_missing(resource, &it.agent));
-            probed.extend(missing.map(|(resource, _)| (node.clone(), resource.clone())));
-        }
-        let probing = history
-            .in_flight
-            .iter()
-            .filter(|(key, it)| it.entry.is_probe() && is_missing(&key.resource, &it.agent));
-        let to = |(key, _): (&InFlightKey, _)| Migration {
-            resource: key.resource.clone(),
-            source: source.into(),
-            target: key.node.clone(),
-        };
-        let probing: Vec<Migration> = probing.map(to).collect();
-        self.history.migrations.extend(probing);
-        for (target, resource) in probed {
-            self.probe_again(&target, &resource, out);
-            self.trigger("a service may have migrated", None);
-        }
-    }
-
-    fn probe_again(&mut self, node: &AnyNode, resource: &str, out: &mut Outbox) {
-        self.forget_history(node, resource, out);
-        self.show_history(node, resource);
-    }
-
     /// Takes an operation that has been ordered.
     pub(super) fn note_migration(&mut self, key: &InFlightKey, operation: &InFlight) {
         let target = self.target_of_migration(operation);
@@ -142,7 +158,8 @@ impl Node {
             self.history.migrations.remove(&migration);
             let Migration { resource, target, .. } = &migration;
             if self.history.resource(target, resource).is_some_and(|history| history.has_ended(resource)) {
-                self.probe_again(target, resource, out);
+                self.forget_history(target, resource, out);
+                self.show_history(target, resource);
                 self.trigger(&format!("{resource} may have migrated"), None);
             }
         }
@@ -154,7 +171,9 @@ impl Node {
             return false;
         }
         match self.history.resource(source, resource) {
-            Some(history) => !history.has_sent(resource),
+            // a remote node's history outlasts the connection that ordered the migration, and so does the agent
+            Some(history) if matches!(source, AnyNode::Remote(_)) && !history.has_ended(resource) => false,
+            Some(history) => !history.has_finished_sending(resource),
             None if !self.replica.is_configured(resource) => true,
             None if matches!(source, AnyNode::Cluster(id) if self.members.contains(*id)) => false,
             None => {

@@ -26,6 +26,7 @@ mod remotes;
 mod repeats;
 mod round;
 mod runner;
+mod second_look;
 mod steps;
 mod tools;
 
@@ -66,6 +67,7 @@ use quorum::Quorum;
 use remotes::Remotes;
 use repeats::Repeats;
 use round::Round;
+use second_look::Doubts;
 use serde::{Deserialize, Serialize};
 use tools::Tools;
 
@@ -101,6 +103,8 @@ pub struct Node {
     outgoing: Outgoing,
     #[serde(default)]
     departures: Departures,
+    #[serde(default)]
+    doubts: Doubts,
 
     replica: Replica,
     changes: Changes,
@@ -157,6 +161,7 @@ impl Node {
             leaving: Leaving::default(),
             outgoing: Outgoing::default(),
             departures: Departures::default(),
+            doubts: Doubts::default(),
             replica,
             changes: restored.changes,
             cib_file: CibFile::default(),

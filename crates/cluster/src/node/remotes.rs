@@ -191,8 +191,14 @@ impl Node {
                 Effect::Down { handed_over, running } => self.disconnected(name, handed_over, running, out),
                 Effect::Lost { reason, running } => self.lost_remote(name, &reason, running, out),
                 Effect::Remote(result) => {
-                    let now = self.now;
+                    let (now, is_refused) = (self.now, result.status == ExecutionStatus::Refused);
                     self.with_executor(name, out, |executor, outbox| executor.done(result, now, outbox));
+                    if is_refused && !self.history.is_connected_by_another(name, self.config.id) {
+                        let reason = "the remote host obeys a later connection, whose cluster node is gone";
+                        self.with_connection(name, out, |connection, _, effects| {
+                            connection.cut(reason, effects)
+                        });
+                    }
                 }
                 Effect::Proxy(proxy) => self.on_tool(name, proxy, out),
             }
@@ -267,6 +273,21 @@ impl Node {
             executor.forget_failures(resource);
             Vec::new()
         });
+    }
+
+    /// Whether another member than this one has made the latest connection to a remote node.
+    pub(super) fn is_taken_from(&self, node: &AnyNode, executor: NodeId) -> bool {
+        let run = self.members.latest_run(node).filter(|_| matches!(node, AnyNode::Remote(_)));
+        let maker = run.and_then(|run| run.rsplit_once('-')).map(|(maker, _)| maker);
+        let has_made = |id: NodeId| self.members.run(id).is_some_and(|run| Some(run.as_str()) == maker);
+        self.members.ids().any(|id| id != executor && has_made(id))
+    }
+
+    /// What was under way when the connection was taken over ends with a call that this node's executor has not counted.
+    pub(super) fn count_remote_call(&mut self, name: &str, call: i64) {
+        if let Some(remote) = self.remotes.all.get_mut(name) {
+            remote.executor.number_after(call);
+        }
     }
 
     /// Metadata may be what the executor of a remote node waits for.
@@ -409,7 +430,8 @@ impl Node {
         let name = &up.name;
         self.members.begin_run(AnyNode::Remote(name.clone()), up.run.clone());
         let state = self.remote_state(name);
-        if up.taken_over {
+        // of what a lost member had under way there nobody will hear
+        if up.taken_over && self.history.is_connected_by_another(name, from) {
             self.forget_remote_monitors(name);
             // another connection that was stopped meanwhile has said that the node is down
             if state.is_none_or(|state| state.member.time(up.at) <= 0) {
@@ -448,7 +470,8 @@ impl Node {
     fn forget_remote_monitors(&mut self, name: &str) {
         let node = AnyNode::Remote(name.to_owned());
         let Some(all) = self.history.nodes.get_mut(&node) else { return };
-        all.values_mut().for_each(|history| history.entries.retain(|slot, entry| entry.key != *slot));
+        all.values_mut()
+            .for_each(|history| history.entries.retain(|slot, it| it.interval == 0 || it.key != *slot));
         let resources: Vec<String> = all.keys().cloned().collect();
         self.write_histories(resources.iter().map(|resource| (&node, resource.as_str())));
     }
@@ -502,6 +525,23 @@ impl Node {
         let connected = names.filter(|id| self.replica.is_remote(id) && self.history.is_connected(id));
         let unknown = connected.filter(|name| !self.remote_state(name).is_some_and(is_shown));
         unknown.map(|name| connected_state(&name, at)).collect()
+    }
+
+    /// A remote node's wish to leave ends with its connection: it would keep plans from ever looking there (rule 4.73.14).
+    pub(super) fn drop_stale_wishes(&mut self, out: &mut Outbox) {
+        for (name, _) in self.replica.all_nodes() {
+            if self.history.executor_of(&AnyNode::from_id(&name)).is_some() {
+                continue;
+            }
+            if self.attributes.table().get(SHUTDOWN, &name).is_some() {
+                self.on_attributes(&[AttributeUpdate::delete(&name, SHUTDOWN)], None, out);
+            }
+            let path =
+                format!("{}/transient_attributes/*/nvpair[@name='{SHUTDOWN}']", node_state_path(&name));
+            if self.replica.has(&path) {
+                self.write_status(&[delete(path)]);
+            }
+        }
     }
 
     /// No device can fence this node. If it is a remote one, only its history counts from now on: a connection with a wrong

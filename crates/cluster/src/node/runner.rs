@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use transition::{Action, Graph, Limits, Outcome, Progress, Walker, Work as Kind};
 
+use super::lost_migrations::OpenMigrations;
 use super::members::{Member, Members};
 use super::outgoing::BATCH_DELAY;
 use super::remotes::VACATED;
@@ -74,6 +75,9 @@ pub struct Surroundings<'a> {
     pub run: &'a str,
     pub members: &'a Members,
     pub repeats: &'a Repeats,
+    /// Whether a resource has to be looked for again before it is started.
+    pub is_doubted: &'a dyn Fn(&str) -> bool,
+    pub migrations: &'a OpenMigrations<'a>,
     /// `cluster-delay` in milliseconds.
     pub cluster_delay: u64,
     /// `node-action-limit`; 0: each node's own.
@@ -92,6 +96,8 @@ pub struct Steps {
     pub work: Vec<Work>,
     pub effects: Vec<Effect>,
     pub forgets: Vec<Forget>,
+    /// Resources whose start is held back: the next plan looks for them again.
+    pub doubted: Vec<String>,
 }
 
 /// What an action makes the DC do beside handing out work.
@@ -531,13 +537,20 @@ impl Runner {
             self.begun.entry(action.id).or_insert(around.now);
         }
         let node_name = action.node.as_ref().map(|node| node.name.to_string()).unwrap_or_default();
-        if self.has_to_wait(&action, &node_name) {
+        let awaits_migration = || around.migrations.hold_up(&action, &self.walker, &steps.guests_fenced);
+        if self.has_to_wait(&action, &node_name) || !self.is_adopted(&action) && awaits_migration() {
             self.blocked.push(action);
             return;
         }
         let executor = action.head.executor().and_then(|node| around.members.id(&node.name));
         let resource =
             action.primitive.as_ref().map(|one| one.id.to_string()).or_else(|| history_name(&action));
+        let is_start = action.work() == Kind::Operation && &*action.operation == "start";
+        if is_start && resource.as_deref().is_some_and(around.is_doubted) {
+            steps.doubted.extend(resource);
+            self.blocked.push(action);
+            return;
+        }
         match (action.work(), executor) {
             (Kind::Nothing, _) if &*action.operation == "stonith" => steps.guests_fenced.push(node_name),
             (Kind::Nothing, _) => {}

@@ -1,6 +1,7 @@
 //! What the DC does for the plan that is being carried out: sends work to its nodes, orders fencing, tells how it ended.
 
 use super::Node;
+use super::lost_migrations::OpenMigrations;
 use super::runner::{Effect, Steps, Surroundings};
 use crate::event::{EventKind, Severity};
 use crate::fencing::DC_CLIENT;
@@ -14,17 +15,25 @@ impl Node {
     pub(super) fn advance(&mut self, out: &mut Outbox) {
         let options = self.options();
         let (cluster_delay, action_limit) = (options.cluster_delay, options.node_action_limit as usize);
+        let is_doubted = |resource: &str| self.doubts.holds_back(resource, &self.history);
+        let migrations = OpenMigrations {
+            open: &self.history.migrations,
+            outgoing: &self.outgoing,
+            fences: self.fencing.records(),
+        };
         let around = Surroundings {
             now: self.now.monotonic,
             own: self.config.id,
             run: &self.config.incarnation,
             members: &self.members,
             repeats: &self.repeats,
+            is_doubted: &is_doubted,
+            migrations: &migrations,
             cluster_delay,
             action_limit,
         };
         let Some((transition, steps)) = self.dc.as_mut().and_then(|dc| dc.advance(&around)) else { return };
-        let Steps { problems, guests_fenced, maintenance, work, effects, forgets } = steps;
+        let Steps { problems, guests_fenced, maintenance, work, effects, forgets, doubted } = steps;
         let at = self.now.epoch();
         for problem in problems {
             self.notice(Severity::Error, problem, out);
@@ -47,6 +56,8 @@ impl Node {
         if !forgets.is_empty() {
             self.send(Body::Forget { what: forgets, at }, out);
         }
+        self.doubts.settle(&doubted);
+        self.look_again(doubted, out);
         if let Some((action, plan)) = leave
             && self.history.in_flight.is_empty()
             && self.outgoing.on_their_way().next().is_none()

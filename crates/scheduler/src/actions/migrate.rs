@@ -14,6 +14,12 @@ pub(super) fn is_allowed(model: &Model<'_>, resource: ResourceId, current: NodeI
         && !model.book.amendments.forbids_migration(resource)
         && !model.nodes[current].unclean
         && !model.nodes[assigned].unclean
+        && !(model.plan_options.is_executed && has_failed_connection(model, assigned))
+}
+
+/// Such a node receives nothing before its connection is made again, and that waits for the migration (rule 1.14.10).
+fn has_failed_connection(model: &Model<'_>, node: NodeId) -> bool {
+    model.nodes[node].connection.is_some_and(|it| model.resources[it].failed)
 }
 
 /// Adds the migration; start and stop stay as fallback until all of it is known to be possible.

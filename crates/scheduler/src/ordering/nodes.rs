@@ -115,7 +115,24 @@ fn fence_guest(model: &mut Model<'_>, node: NodeId) {
     action.pseudo = true;
     action.runnable = true;
     order_guest_fencing(model, node, fence, stop);
+    if let Some(launcher) = launcher.filter(|_| model.plan_options.is_executed) {
+        await_launcher(model, node, launcher, fence);
+    }
     fencing::order(model, fence);
+}
+
+/// A launcher that counts as stopped may yet be found running, or run on a node that has yet to be fenced (rule 3.8.7).
+fn await_launcher(model: &mut Model<'_>, node: NodeId, launcher: ResourceId, fence: ActionId) {
+    let mut firsts = model.resources[launcher].actions.clone();
+    firsts.retain(|action| model.actions[*action].is_probe());
+    for host in state::unseen_hosts(model, node) {
+        if state::can_fence(model, host) {
+            firsts.push(book::fence(model, host, None, false, None, false));
+        }
+    }
+    for first in firsts {
+        relate(model, first, fence, Properties::PLAIN);
+    }
 }
 
 fn order_guest_fencing(model: &mut Model<'_>, node: NodeId, fence: ActionId, stop: Option<ActionId>) {

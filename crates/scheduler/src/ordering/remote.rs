@@ -21,6 +21,9 @@ pub fn create(model: &mut Model<'_>) {
             continue;
         }
         order_action(model, action, resource);
+        if model.plan_options.is_executed && model.actions[action].task == Task::MigrateTo {
+            await_target(model, action, resource);
+        }
     }
 }
 
@@ -36,6 +39,14 @@ fn order_action(model: &mut Model<'_>, action: ActionId, resource: ResourceId) {
     match model.resources[connection].launcher {
         Some(launcher) => on_guest(model, action, node, connection, launcher),
         None => on_remote(model, action, node, connection),
+    }
+}
+
+/// A resource is sent to a remote or guest node only when that can be reached (rule 1.14.10).
+fn await_target(model: &mut Model<'_>, action: ActionId, resource: ResourceId) {
+    let connection = model.resources[resource].assigned.and_then(|target| model.nodes[target].connection);
+    if let Some(connection) = connection.filter(|it| model.resources[*it].current_role != Role::Started) {
+        after_start(model, connection, action, Properties::NONE);
     }
 }
 

@@ -279,6 +279,7 @@ fn can_fence_within(model: &Model, node: NodeId, depth: u32) -> bool {
         let hosts = running::guest_hosts(model, node);
         return hosts
             .into_iter()
+            .chain(unseen_hosts(model, node))
             .all(|host| model.nodes[host].online || (depth > 0 && can_fence_within(model, host, depth - 1)));
     }
     if !model.options.fencing_enabled || !model.have_fencing {
@@ -289,6 +290,18 @@ fn can_fence_within(model: &Model, node: NodeId, depth: u32) -> bool {
     }
     it.online
         && (!it.is_remote() || model.options.fence_remote_without_quorum || hosts_are_online(model, node))
+}
+
+/// The unclean cluster nodes that may run a guest whose launcher is active nowhere else (rule 3.8.7).
+pub fn unseen_hosts(model: &Model, guest: NodeId) -> Vec<NodeId> {
+    let is_missing =
+        |it: &ResourceId| model.plan_options.is_executed && model.resources[*it].active_on.is_empty();
+    let Some(launcher) = launcher_of_node(model, guest).filter(is_missing) else { return Vec::new() };
+    let may_run_it = |node: &NodeId| {
+        let it = &model.nodes[*node];
+        it.unclean && !it.is_pacemaker_remote() && !is_probed(model, launcher, *node)
+    };
+    model.node_order.iter().copied().filter(may_run_it).collect()
 }
 
 /// Whether every node allowed for a remote node's connection is online.

@@ -9,7 +9,7 @@
 //! | `planted` | plays each planted fault with the seed that is known to find it, and without the fault |
 //! | `mended` | plays the seeds that have broken something once |
 //! | `speed` | measures how fast simulated time passes |
-//! | `scan FIRST COUNT` | lists all seeds that break something |
+//! | `scan FIRST COUNT [STEP]` | lists all seeds that break something; with a step of 4, those of one edition |
 //! | `show SEED` | tells the story of one, without shrinking it |
 
 #![allow(
@@ -44,12 +44,13 @@ fn main() -> ExitCode {
         (["planted", names @ ..], _) => play_planted(names),
         (["mended"], _) => play_mended(),
         (["speed"], _) => measure(),
-        (["scan", ..], [first, count]) => scan(*first, *count),
+        (["scan", ..], [first, count]) => scan(*first, *count, 1),
+        (["scan", ..], [first, count, step]) => scan(*first, *count, *step),
         (["show", _], [seed]) => show(*seed),
         (_, [first, count, seconds]) => run_seeds(*first, *count, Duration::from_secs(*seconds)),
         _ => {
             eprintln!(
-                "usage: seeds FIRST COUNT SECONDS | seeds planted [NAME...] | seeds mended | seeds speed | seeds scan FIRST COUNT | seeds show SEED"
+                "usage: seeds FIRST COUNT SECONDS | seeds planted [NAME...] | seeds mended | seeds speed | seeds scan FIRST COUNT [STEP] | seeds show SEED"
             );
             ExitCode::from(2)
         }
@@ -103,18 +104,18 @@ fn run_seeds(first: u64, count: u64, time: Duration) -> ExitCode {
 }
 
 /// Goes on after seeds that break something, with a line for each.
-fn scan(first: u64, count: u64) -> ExitCode {
+fn scan(first: u64, count: u64, step: u64) -> ExitCode {
     let (mut tally, mut code) = (Tally::new(), ExitCode::SUCCESS);
-    for seed in first..first + count {
+    for seed in (0..count).map(|number| first + number * step) {
         match outcome(seed, &Plan::draw(seed)) {
-            Ok(world) => tally.add(&world, seed + 1),
+            Ok(world) => tally.add(&world, seed + step),
             Err(problem) => {
                 println!("{seed}: {}", problem.replace('\n', " "));
                 code = ExitCode::FAILURE;
             }
         }
     }
-    tally.tell(first + count);
+    tally.tell(first + count * step);
     code
 }
 

@@ -1,6 +1,6 @@
 //! Seeds that have broken something once, by what went wrong. A seed keeps its faults within its edition.
 
-use simulator::faults::Edition::{self, Clusters, Demo, Hosts, Members, Remotes, Wishes};
+use simulator::faults::Edition::{self, Clusters, Demo, Hosts, Machines, Members, Remotes, Wishes};
 
 pub const MENDED: &[(&str, Edition, &[u64])] = &[
     ("a late fencing of an unknown run counted for the next one", Demo, &[707_642, 3_007_228, 3_007_987]),
@@ -106,4 +106,46 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
     ),
     ("a service arrived after its target's probe, when all daemons had restarted", Members, &[6_117_659]),
     ("a monitor that ended with a moved connection counted as running", Remotes, &[6_147_342]),
+    ("the arrival of a service did not count as its end on the source", Wishes, &[6_335_659]),
+    ("a service left a guest after its connection's node had restarted", Machines, &[7_000_323]),
+    ("a remote target was not stopped when its migration was given up", Machines, &[7_200_087, 7_000_843]),
+    (
+        "a migration to a node whose connection had failed was tried for ever",
+        Machines,
+        &[7_000_967, 7_001_979],
+    ),
+    (
+        "a service arrived after its target's stop, from a source whose connection was lost",
+        Machines,
+        &[7_000_695],
+    ),
+    ("a service migrated to a guest without a connection", Machines, &[7_000_799, 7_200_811]),
+    (
+        "the arrival of a service was forgotten when its node's connection moved",
+        Machines,
+        &[7_004_319, 7_205_675],
+    ),
+    ("a guest without a connection was asked for a stop for ever", Machines, &[7_002_571, 7_005_727]),
+    ("two connections gave their calls the same number", Machines, &[7_204_299]),
+    ("a guest counted as down though its machine could be on an unclean node", Machines, &[7_006_427]),
+    (
+        "a service arrived after its target's stop, on the other side of a split",
+        Machines,
+        &[7_269_843, 7_275_919],
+    ),
+    ("a monitor of the new connection counted as one of the old", Machines, &[7_025_335, 7_041_167]),
+    ("a service was started in the step that told of its guest's end", Machines, &[7_217_319, 7_027_671]),
+    ("the target of a migration left before it was probed", Machines, &[7_214_075, 7_073_451, 7_278_511]),
+    ("a service migrated to a host whose reset had yet to be reported", Machines, &[7_090_843]),
+    (
+        "a guest's wish to leave outlived its connection, and it was never probed",
+        Machines,
+        &[7_285_727, 7_290_619],
+    ),
+    ("a connection stayed in use whose successor was gone", Machines, &[7_064_483, 7_085_371]),
+    (
+        "a connection was taken over from a lost node, and nothing was probed behind it",
+        Machines,
+        &[7_259_899],
+    ),
 ];

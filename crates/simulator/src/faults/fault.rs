@@ -7,6 +7,7 @@ use cluster::NodeId;
 use super::remote::RemoteFault;
 use super::wish::Wish;
 use crate::bus::Loss;
+use crate::configuration::Configuration;
 use crate::demo;
 use crate::world::{Damage, Quirk};
 use random::Random;
@@ -27,6 +28,8 @@ pub enum Edition {
     Wishes,
     /// Members that come and go before the cluster has dealt with the last of them, and devices that answer late.
     Members,
+    /// Services that migrate to and from hosts of all kinds while members come and go.
+    Machines,
 }
 
 impl Edition {
@@ -36,7 +39,7 @@ impl Edition {
             Edition::Demo => 18,
             Edition::Clusters => 31,
             Edition::Hosts => 49,
-            Edition::Remotes | Edition::Wishes | Edition::Members => 64,
+            Edition::Remotes | Edition::Wishes | Edition::Members | Edition::Machines => 64,
         }
     }
 }
@@ -141,11 +144,22 @@ impl Fault {
 
     /// Draws one that changes who is a member, or how that is dealt with.
     pub fn draw_of_members(names: &[String], random: &mut Random) -> Fault {
+        // as `draw_kind` numbers them: kills and starts, splits and their end, stops, fencing, losses of power
         const KINDS: [u64; 20] = [0, 2, 2, 5, 5, 6, 6, 7, 7, 7, 11, 12, 15, 15, 19, 28, 29, 30, 31, 47];
         match random.between(0, 5) {
             0 if random.chance(50) => Fault::RestartOf(some(names, 50, random)),
             0 => Fault::FenceLag(if random.chance(50) { random.between(0, 50_000) } else { 0 }),
             _ => Fault::draw_kind(random.pick(&KINDS).copied().unwrap_or(0), names, random),
+        }
+    }
+
+    /// Draws one that has a service migrate, or that may meet a migration.
+    pub fn draw_of_machines(configuration: &Configuration, names: &[String], random: &mut Random) -> Fault {
+        match random.between(0, 9) {
+            0..=4 => Fault::Wish(Wish::draw_migration(configuration, random)),
+            5 => Fault::RestartOf(some(names, 85, random)),
+            6 => Fault::Wish(Wish::draw(configuration, random)),
+            _ => Fault::draw_of_members(names, random),
         }
     }
 

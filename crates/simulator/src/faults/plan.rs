@@ -54,12 +54,13 @@ impl fmt::Display for Step {
 }
 
 impl Plan {
-    /// Any cluster of two to seven hosts, with any of the configurations and all kinds of faults. The last three
+    /// Any cluster of two to seven hosts, with any of the configurations and all kinds of faults. The last four
     /// editions take turns.
     #[must_use]
     pub fn draw(seed: u64) -> Plan {
-        let edition = [Edition::Remotes, Edition::Wishes, Edition::Members][(seed % 3) as usize];
-        Plan { is_replayed: matches!(seed % 256, 32 | 161), ..Plan::of_edition(edition, seed) }
+        let edition =
+            [Edition::Remotes, Edition::Wishes, Edition::Members, Edition::Machines][(seed % 4) as usize];
+        Plan { is_replayed: matches!(seed % 512, 32 | 161 | 290 | 419), ..Plan::of_edition(edition, seed) }
     }
 
     /// What a seed means in an edition.
@@ -104,7 +105,7 @@ impl Plan {
     fn with_faults(mut self, seed: u64, faults: u32, pause: u64, edition: Edition) -> Plan {
         let random = &mut Random::new(seed ^ 0x5eed);
         self.surroundings = Surroundings::draw(random);
-        if edition == Edition::Wishes {
+        if matches!(edition, Edition::Wishes | Edition::Machines) {
             self.surroundings.longest_agent *= 3;
         }
         self.starts = (0..self.hosts).map(|_| random.between(0, 500)).collect();
@@ -116,13 +117,16 @@ impl Plan {
                     Fault::Wish(Wish::draw(&self.configuration, random))
                 }
                 Some(remote) if random.chance(30) => Fault::Remote(remote.name, RemoteFault::draw(random)),
+                _ if edition == Edition::Machines => {
+                    Fault::draw_of_machines(&self.configuration, &names, random)
+                }
                 _ if edition == Edition::Members && random.chance(70) => {
                     Fault::draw_of_members(&names, random)
                 }
                 _ if edition == Edition::Members => Fault::Wish(Wish::draw(&self.configuration, random)),
                 _ => Fault::draw(edition, &names, random),
             },
-            pause: match edition == Edition::Members && random.chance(50) {
+            pause: match edition >= Edition::Members && random.chance(50) {
                 // within a join round, or between an order and its answer
                 true => random.between(0, 3 * self.surroundings.delay),
                 false => random.between(0, pause),

@@ -39,6 +39,14 @@ impl Wish {
         }
     }
 
+    /// A service that can migrate is drawn to the host, or let go.
+    pub fn draw_migration(configuration: &Configuration, random: &mut Random) -> Wish {
+        let migrates = |top: &&Top| top.id == "machine" || top.id.starts_with("edge-");
+        let tops: Vec<Top> = configuration.tops.iter().filter(migrates).copied().collect();
+        let top = random.pick(&tops).copied().unwrap_or_default();
+        Wish::Location(top, if random.chance(60) { "1000" } else { "0" })
+    }
+
     /// Has it asked for on `host`.
     pub fn strike(self, world: &mut World, host: &str) {
         world.note(host, &format!("{self:?}"));

@@ -7,8 +7,8 @@ use cluster::{
     OperationResult,
 };
 
+use super::World;
 use super::quirk::{FOR_EVER, Quirk};
-use super::{Host, World};
 use crate::invariants;
 
 /// An agent that runs.
@@ -197,16 +197,34 @@ impl World {
         self.report(id, &process, code, String::new());
     }
 
-    /// The service goes over to the target, if it runs and that has had power all the time.
+    /// The service goes over to the target, if it runs.
     fn migrate(&mut self, source: NodeId, process: &Process) -> bool {
         let resource = &process.resource;
         let runs = self.hosts.get(&source).is_some_and(|host| host.active.contains(resource));
-        let target = self.hosts.values_mut().find(|host| Some(&host.name) == process.target.as_ref());
-        let stands = |host: &&mut Host| host.powered && host.off_at.is_none_or(|at| at < process.began);
-        let Some(target) = target.filter(|host| runs && stands(host)) else { return false };
-        target.ended_by_itself.remove(resource);
-        target.active.push(resource.clone());
+        let target = process.target.as_deref().unwrap_or_default();
+        if !runs || !self.receive(target, resource, process.began) {
+            return false;
+        }
         self.hosts.get_mut(&source).into_iter().for_each(|host| host.active.retain(|one| one != resource));
+        true
+    }
+
+    /// A service arrives on a host of any kind, if that has had power since the migration began.
+    pub(crate) fn receive(&mut self, target: &str, resource: &str, began: u64) -> bool {
+        let (powered, off_at, active) = match self.hosts.values_mut().find(|host| host.name == target) {
+            Some(host) => (host.powered, host.off_at, &mut host.active),
+            None => match self.remotes.get_mut(target) {
+                Some(host) => (host.powered, host.off_at, &mut host.active),
+                None => return false,
+            },
+        };
+        if !powered || off_at.is_some_and(|at| at >= began) {
+            return false;
+        }
+        active.push(resource.to_owned());
+        if let Some(host) = self.hosts.values_mut().find(|host| host.name == target) {
+            host.ended_by_itself.remove(resource);
+        }
         true
     }
 

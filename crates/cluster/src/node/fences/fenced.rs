@@ -264,9 +264,6 @@ impl Node {
         if !lost.is_empty() {
             self.write_histories(lost.iter().map(|(node, resource)| (node, resource.as_str())));
         }
-        if let (AnyNode::Cluster(id), false) = (AnyNode::from_id(&id), has_state) {
-            self.doubt_probes(id, out);
-        }
         self.look_into_lost_migrations(out);
     }
 

@@ -4,9 +4,9 @@ use super::entry::{Event, rc, status};
 use super::index::Moves;
 use super::{Replay, mark_failed, order};
 use crate::model::book;
-use crate::model::{Model, Name, NodeId, Task};
+use crate::model::{Model, Name, NodeId, ResourceId, Task};
 use crate::state::running;
-use cib::status::HistoryEntry;
+use cib::status::{HistoryEntry, ResourceHistory};
 use cib::value::Role;
 use std::rc::Rc;
 
@@ -106,9 +106,13 @@ impl<'a> Replay<'a> {
         if from.is_some_and(|from| has_result(from, rc::OK)) {
             self.set_role(model, Role::Stopped);
             self.add_dangling(model, ends.source_node);
+            self.reset_lost_guest(model);
             return;
         }
         self.set_role(model, Role::Started);
+        if !target_changed {
+            self.suspect_target(model, &ends);
+        }
         let online = |model: &Model, node: Option<NodeId>| node.filter(|node| model.nodes[*node].online);
         let online_target = online(model, ends.target_node);
         let active_target = online_target.filter(|_| !target_changed);
@@ -141,10 +145,30 @@ impl<'a> Replay<'a> {
         }
     }
 
+    /// A remote or guest node can be offline and not be fenced: the resource counts as active on such a target
+    /// (rule 1.14.10). One that was fenced or connected again has no history.
+    fn suspect_target(&self, model: &mut Model<'a>, ends: &Ends) {
+        let is_away = |node: &NodeId| model.nodes[*node].is_pacemaker_remote() && !model.nodes[*node].online;
+        let Some(target) = ends.target_node.filter(is_away) else { return };
+        if model.plan_options.is_executed && !self.is_unknown(model, &ends.target) {
+            super::outcome::fence_if_lost(model, self.resource, target);
+            running::mark_active(model, self.resource, target, true);
+        }
+    }
+
     /// The resource must be recovered without migration.
     fn abandon_migration(&self, model: &mut Model) {
         mark_failed(model, self.resource, true);
         model.resources[self.resource].allow_migrate = false;
+    }
+
+    /// What is left on a guest without a connection ends with the guest: no stop gets there (rule 1.14.10).
+    fn reset_lost_guest(&self, model: &mut Model) {
+        let it = &model.nodes[self.node];
+        let is_lost = it.is_guest() && !it.online && !it.maintenance;
+        if model.plan_options.is_executed && is_lost && model.resources[self.resource].managed {
+            book::fence_node(model, self.node, "a migration has yet to be cleaned up there", false);
+        }
     }
 
     /// Remembers that something may be left of the resource on the source.
@@ -164,6 +188,9 @@ impl<'a> Replay<'a> {
             && !self.has_newer_state(model, &ends, End::Target, Some(to), from);
         if let Some(target) = ends.target_node.filter(|node| target_known && model.nodes[*node].online) {
             running::mark_active(model, self.resource, target, false);
+        }
+        if target_known {
+            self.suspect_target(model, &ends);
         }
         if !self.has_changed(model, &ends.source, to) {
             if !target_known {
@@ -201,6 +228,17 @@ impl<'a> Replay<'a> {
             book::request(model, self.resource, Task::Stop, 0, Some(target), false);
         }
     }
+}
+
+/// Whether a history tells of a migration with a remote or guest node of which it is not yet known whether it is online
+/// (rule 1.14.10). What launches a guest cannot wait for that.
+pub(super) fn has_unread_end(model: &Model, history: &ResourceHistory) -> bool {
+    let is_unread =
+        |node: NodeId| model.nodes[node].is_pacemaker_remote() && !model.state.processed.contains_key(&node);
+    let mut ends = history.entries.iter().filter_map(|entry| Ends::of(model, entry));
+    let launches = |resource: ResourceId| !model.resources[resource].launched.is_empty();
+    ends.any(|ends| ends.source_node.into_iter().chain(ends.target_node).any(is_unread))
+        && !crate::state::find_resource(model, &history.id).is_some_and(launches)
 }
 
 fn has_result(entry: &HistoryEntry, result: i64) -> bool {

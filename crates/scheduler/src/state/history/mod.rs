@@ -40,14 +40,21 @@ struct Replay<'a> {
 /// Reads the history of all nodes, each as soon as it can be trusted (rule 1.11.1).
 pub(super) fn replay(model: &mut Model) {
     let mut done = vec![false; model.cib.status.nodes.len()];
-    while pass(model, &mut done, false) {}
+    let mut later = Vec::new();
+    while pass(model, &mut done, &mut later, false) {}
     let fencing = model.options.fencing_enabled;
-    pass(model, &mut done, fencing);
+    pass(model, &mut done, &mut later, fencing);
+    for (node, history) in later {
+        replay_resource(model, node, history);
+    }
     remote::finish(model);
 }
 
+/// Histories that are read when all nodes have been.
+type Later<'a> = Vec<(NodeId, &'a ResourceHistory)>;
+
 /// One pass over all node states; true if it processed at least one.
-fn pass(model: &mut Model, done: &mut [bool], all: bool) -> bool {
+fn pass<'a>(model: &mut Model<'a>, done: &mut [bool], later: &mut Later<'a>, all: bool) -> bool {
     let mut progressed = false;
     for (index, state) in model.cib.status.nodes.iter().enumerate() {
         if done[index] || state.uname.is_none() {
@@ -64,7 +71,7 @@ fn pass(model: &mut Model, done: &mut [bool], all: bool) -> bool {
             remote::set_online(model, node);
             remote::set_attributes(model, node, state);
         }
-        replay_node(model, node, state);
+        replay_node(model, node, state, later);
     }
     progressed
 }
@@ -85,9 +92,13 @@ fn is_early(model: &Model, node: NodeId) -> bool {
 }
 
 /// Rule 1.11.1.4.
-fn replay_node<'a>(model: &mut Model<'a>, node: NodeId, state: &'a NodeState) {
+fn replay_node<'a>(model: &mut Model<'a>, node: NodeId, state: &'a NodeState, later: &mut Later<'a>) {
     let mut found_launched = false;
     for history in &state.history {
+        if model.plan_options.is_executed && migration::has_unread_end(model, history) {
+            later.push((node, history));
+            continue;
+        }
         let resource = replay_resource(model, node, history);
         found_launched |= resource.is_some_and(|it| model.resources[it].removed_launched);
     }

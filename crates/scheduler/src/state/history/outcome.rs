@@ -71,9 +71,7 @@ pub(super) fn settle(model: &mut Model, replay: &Replay) {
     if model.resources[resource].current_role != Role::Unknown {
         running::mark_probed(model, resource, node);
     }
-    if is_lost(model, resource, node) {
-        fence_where_active(model, resource, node);
-    }
+    fence_if_lost(model, resource, node);
     let handling = if model.nodes[node].unclean { OnFail::Ignore } else { replay.handling };
     handle(model, resource, node, handling);
     keep_failed_connection_fenced(model, resource);
@@ -94,10 +92,12 @@ fn is_up(model: &Model, resource: ResourceId) -> bool {
     model.resources[resource].current_role > Role::Stopped
 }
 
-/// Managed and active on a node that is gone.
-fn is_lost(model: &Model, resource: ResourceId, node: NodeId) -> bool {
+/// Has a node fenced that is gone, if the resource is managed and active there.
+pub(super) fn fence_if_lost(model: &mut Model, resource: ResourceId, node: NodeId) {
     let at = &model.nodes[node];
-    is_up(model, resource) && !at.online && !at.maintenance && model.resources[resource].managed
+    if is_up(model, resource) && !at.online && !at.maintenance && model.resources[resource].managed {
+        fence_where_active(model, resource, node);
+    }
 }
 
 /// Rule 1.15.2 step 2.
