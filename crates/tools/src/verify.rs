@@ -34,13 +34,8 @@ const PROTOCOL: u8 = 76;
 
 /// What asks for more than a bound allows; and nodes that must be fenced and cannot be, for whoever asks about a running
 /// cluster must know.
-fn of_the_state(document: &xml::Document) -> Vec<Finding> {
-    let mut newest = document.clone();
-    if cib::upgrade::upgrade(&mut newest).is_err() {
-        return Vec::new();
-    }
-    let (cib, _) = cib::Cib::from_document(&newest);
-    let model = scheduler::state::build(&cib, clock::now().into(), PlanOptions::default());
+fn of_the_state(cib: &cib::Cib) -> Vec<Finding> {
+    let model = scheduler::state::build(cib, clock::now().into(), PlanOptions::default());
     let is_any_managed = model.resources.values().any(|resource| resource.managed);
     let lost = model.nodes.iter().filter(|(id, node)| {
         node.unclean && !node.is_guest() && !(is_any_managed && scheduler::state::can_fence(&model, *id))
@@ -52,16 +47,18 @@ fn of_the_state(document: &xml::Document) -> Vec<Finding> {
 }
 
 /// What only planning finds beside the findings; like typos it does not change the verdict.
-fn of_the_plan(document: &xml::Document, found: &[Finding]) -> Vec<String> {
-    let mut newest = document.clone();
-    if cib::upgrade::upgrade(&mut newest).is_err() {
-        return Vec::new();
-    }
-    let (cib, _) = cib::Cib::from_document(&newest);
-    let plan = scheduler::plan(&cib, clock::now().into(), PlanOptions::default());
+fn of_the_plan(cib: &cib::Cib, found: &[Finding]) -> Vec<String> {
+    let plan = scheduler::plan(cib, clock::now().into(), PlanOptions::default());
     let warnings = plan.warnings().into_iter();
     let new = warnings.filter(|notice| found.is_empty() || notice.severity < Severity::ConfigurationError);
     new.map(ToString::to_string).collect()
+}
+
+/// The CIB as the scheduler reads it, if it can be upgraded for that.
+fn as_planned(document: &xml::Document) -> Option<cib::Cib> {
+    let mut newest = document.clone();
+    cib::upgrade::upgrade(&mut newest).ok()?;
+    Some(cib::Cib::from_document(&newest).0)
 }
 
 pub fn run(words: &[String]) -> ExitCode {
@@ -89,7 +86,8 @@ fn check(given: &Given, out: &mut Output) -> Result<u8, Problem> {
     }
     commands::files::tell_if_unchecked(&document);
     let mut found = findings(&document, clock::now());
-    found.extend(of_the_state(&document));
+    let cib = as_planned(&document);
+    found.extend(cib.iter().flat_map(of_the_state));
     let is_wrong = found.iter().any(|finding| finding.is_error);
     let is_read = commands::hint::is_read();
     if given.has("verbose") || out.is_xml {
@@ -103,7 +101,7 @@ fn check(given: &Given, out: &mut Output) -> Result<u8, Problem> {
         }
     }
     if given.has("verbose") && is_read {
-        for text in of_the_plan(&document, &found) {
+        for text in cib.iter().flat_map(|cib| of_the_plan(cib, &found)) {
             eprintln!("warning: {text}");
         }
     }
