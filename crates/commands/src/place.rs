@@ -16,6 +16,9 @@ pub const NODES: [&str; 3] = ["node1", "node2", "node3"];
 /// The node that commands in other terminals talk to: the one that the proposed commands do no harm.
 const ASKED: &str = "node3";
 
+/// How long processes may take to end after SIGKILL.
+const END_LIMIT: Duration = Duration::from_secs(10);
+
 /// A demonstration's directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Place {
@@ -220,7 +223,22 @@ impl Place {
     pub fn kill(&self, name: &str) -> Result<(), Problem> {
         self.number(name)?;
         let pid = self.daemon_pid(name).ok_or_else(|| Problem::new(1, format!("{name} is not running")))?;
-        end_process(pid)
+        end_process(pid)?;
+        // the signal is only sent: until the process has ended and let go of the bus, the node cannot be started
+        let is_on_bus =
+            || matches!(messaging::embedded::process_of(&self.bus(), name), Ok(Some(it)) if it == pid);
+        let begun = Instant::now();
+        while self.daemon_pid(name) == Some(pid) || is_on_bus() {
+            if begun.elapsed() > END_LIMIT {
+                let seconds = END_LIMIT.as_secs();
+                return Err(Problem::new(
+                    1,
+                    format!("{name}: process {pid} is still there {seconds} s after SIGKILL"),
+                ));
+            }
+            std::thread::sleep(Duration::from_millis(2));
+        }
+        Ok(())
     }
 
     /// Every process of a node: daemon, agents, services.
@@ -250,7 +268,7 @@ impl Place {
         let begun = Instant::now();
         loop {
             let left: Vec<u32> = NODES.iter().flat_map(|node| self.processes(node)).collect();
-            if left.is_empty() || begun.elapsed() > Duration::from_secs(5) {
+            if left.is_empty() || begun.elapsed() > END_LIMIT {
                 return;
             }
             for pid in left {
