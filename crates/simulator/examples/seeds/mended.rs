@@ -107,6 +107,11 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
     ("a service arrived after its target's probe, when all daemons had restarted", Members, &[6_117_659]),
     ("a monitor that ended with a moved connection counted as running", Remotes, &[6_147_342]),
     ("the arrival of a service did not count as its end on the source", Wishes, &[6_335_659]),
+    (
+        "a failed arrival was restarted without quorum, and without word from its source",
+        Members,
+        &[7_401_086],
+    ),
     ("a service left a guest after its connection's node had restarted", Machines, &[7_000_323]),
     ("a remote target was not stopped when its migration was given up", Machines, &[7_200_087, 7_000_843]),
     (

@@ -134,13 +134,13 @@ impl<'a> Replay<'a> {
             }
         } else if !source_changed {
             self.abandon_migration(model);
-            self.doubt_source(model, &ends);
+            self.doubt_this_end(model, ends.target_node);
         }
     }
 
-    /// The resource may be on a target that is out of sight: without quorum it is not started again (rule 1.14.10).
-    fn doubt_source(&self, model: &mut Model, ends: &Ends) {
-        if model.plan_options.is_executed && ends.target_node.is_some_and(|node| !model.nodes[node].online) {
+    /// The resource may be on another end that is out of sight: without quorum it is not started again (rule 1.14.10).
+    fn doubt_this_end(&self, model: &mut Model, other: Option<NodeId>) {
+        if model.plan_options.is_executed && other.is_some_and(|node| !model.nodes[node].online) {
             model.resources[self.resource].guessed_on.push(self.node);
         }
     }
@@ -196,7 +196,7 @@ impl<'a> Replay<'a> {
             if !target_known {
                 self.add_dangling(model, ends.source_node);
             }
-            self.doubt_source(model, &ends);
+            self.doubt_this_end(model, ends.target_node);
         }
     }
 
@@ -207,6 +207,7 @@ impl<'a> Replay<'a> {
             return;
         }
         self.set_role(model, Role::Started);
+        self.doubt_this_end(model, ends.source_node);
         let from = event.entry;
         let to = self.to(model, &ends).filter(|to| has_result(to, rc::OK));
         // the source has done something else since, whatever two clocks say of that (rule 1.14.10)
