@@ -281,10 +281,15 @@ impl ResourceHistory {
         ResourceHistory { agent, container: None, shutdown_lock: None, entries: BTreeMap::new() }
     }
 
+    /// Recurring operations have ended. A failure of one stays in its own slot.
+    pub fn forget_recurring(&mut self) {
+        self.entries.retain(|slot, entry| entry.interval == 0 || *slot != entry.key);
+    }
+
     /// Takes a result in. A one-time operation other than a monitor drops the recurring results (rule 4.29.8).
     pub fn record(&mut self, resource: &str, entry: &Entry) {
         if entry.interval == 0 && entry.operation != "monitor" {
-            self.entries.retain(|slot, earlier| earlier.interval == 0 || *slot != earlier.key);
+            self.forget_recurring();
         }
         if entry.changes_state() && entry.call_id > 0 {
             // what the DC said on behalf of the node would count as the latest result for ever

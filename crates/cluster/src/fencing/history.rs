@@ -121,7 +121,7 @@ impl FenceHistory {
         self.records.iter().find(|known| {
             known.id != request.id
                 && self.in_round.as_ref().is_none_or(|announced| announced.contains(&known.id))
-                && matches!(known.state, FenceState::Querying | FenceState::Executing)
+                && known.is_under_way()
                 && known.target.eq_ignore_ascii_case(&request.target)
                 && known.action == request.action
                 && known.is_about(request.target_incarnation.as_deref())
@@ -132,7 +132,7 @@ impl FenceHistory {
     /// Pending operations of this client that take a node down, that nobody else waits for, and that are wanted so far.
     pub fn taking_down<'a>(&'a self, client: &'a str) -> impl Iterator<Item = &'a FenceRecord> {
         self.records.iter().filter(move |record| {
-            matches!(record.state, FenceState::Querying | FenceState::Executing)
+            record.is_under_way()
                 && record.takes_down()
                 && record.client == client
                 && !self.is_withdrawn(&record.id)
@@ -195,10 +195,7 @@ impl FenceHistory {
     /// Pending operations whose owner's run is not among these any more (rules 4.51.7, 4.62.2).
     #[must_use]
     pub fn abandoned(&self, runs: &[&str]) -> Vec<FenceRecord> {
-        let lost = |record: &&FenceRecord| {
-            matches!(record.state, FenceState::Querying | FenceState::Executing)
-                && !runs.contains(&record.owner.as_str())
-        };
+        let lost = |record: &&FenceRecord| record.is_under_way() && !runs.contains(&record.owner.as_str());
         self.records.iter().filter(lost).cloned().collect()
     }
 

@@ -513,9 +513,9 @@ impl Node {
     /// its connection was taken over. Alone it would pass for the whole history, and nobody would watch the resource any more.
     fn is_late(&self, result: &ResultMessage) -> bool {
         let history = self.history.resource(&result.node, &result.resource);
-        let is_left = !result.entry.is_failure() && self.is_taken_from(&result.node, result.executor);
+        let is_left = || !result.entry.is_failure() && self.is_taken_from(&result.node, result.executor);
         result.entry.interval > 0
-            && (is_left || !history.is_some_and(|history| history.has_beginning(&result.resource)))
+            && (is_left() || !history.is_some_and(|history| history.has_beginning(&result.resource)))
     }
 
     fn record(&mut self, result: &ResultMessage) {

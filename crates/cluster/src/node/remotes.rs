@@ -470,8 +470,7 @@ impl Node {
     fn forget_remote_monitors(&mut self, name: &str) {
         let node = AnyNode::Remote(name.to_owned());
         let Some(all) = self.history.nodes.get_mut(&node) else { return };
-        all.values_mut()
-            .for_each(|history| history.entries.retain(|slot, it| it.interval == 0 || it.key != *slot));
+        all.values_mut().for_each(crate::history::ResourceHistory::forget_recurring);
         let resources: Vec<String> = all.keys().cloned().collect();
         self.write_histories(resources.iter().map(|resource| (&node, resource.as_str())));
     }

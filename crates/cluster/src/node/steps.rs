@@ -56,8 +56,10 @@ impl Node {
         if !forgets.is_empty() {
             self.send(Body::Forget { what: forgets, at }, out);
         }
-        self.doubts.settle(&doubted);
-        self.look_again(doubted, out);
+        if !doubted.is_empty() {
+            self.doubts.settle(&doubted);
+            self.look_again(doubted, out);
+        }
         if let Some((action, plan)) = leave
             && self.history.in_flight.is_empty()
             && self.outgoing.on_their_way().next().is_none()

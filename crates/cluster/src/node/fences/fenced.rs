@@ -65,9 +65,7 @@ impl Fencing {
     /// announcement reached them and not this node. Nobody else would ever end them. `at`: epoch milliseconds.
     fn end_missed(&self, run: &str, at: i64) -> Vec<FenceRecord> {
         let is_missed = |record: &&FenceRecord| {
-            record.owner == run
-                && matches!(record.state, FenceState::Querying | FenceState::Executing)
-                && !self.owned.contains(&record.id)
+            record.owner == run && record.is_under_way() && !self.owned.contains(&record.id)
         };
         let failed = |record: &FenceRecord| FenceRecord {
             state: FenceState::Failed,
