@@ -4,7 +4,7 @@ use std::os::unix::fs::DirBuilderExt;
 use std::process::{Command, ExitCode};
 
 use change::Configuration;
-use cib::patchset::Patchset;
+use cib::patchset::{self, Patchset};
 use commands::Session;
 use commands::files::parse;
 use xml::Document;
@@ -120,22 +120,11 @@ fn read(file: &str, which: &str) -> Result<Document> {
 
 /// Makes of the cluster's configuration what was made of the copy; what others changed meanwhile stays.
 fn push_difference(session: &mut Session, original: &Document, new: &Document) -> Result<bool> {
-    let without_version = |document: &Document| {
-        let mut document = document.clone();
-        for name in ["admin_epoch", "epoch", "num_updates"] {
-            let root = document.root();
-            document.set_attribute(root, name, "0");
-        }
-        document
-    };
-    let (old, changed) = (without_version(original), without_version(new));
-    if old.same(old.root(), &changed, changed.root()) {
+    let Some(patch) = Patchset::compare(original, new, patchset::Options::default()) else {
         return Ok(false);
-    }
-    let patch = Patchset::between(&old, &changed);
+    };
     session.edit("pcs", |configuration: &mut Configuration| -> Result<()> {
-        let current = without_version(&configuration.document);
-        let patched = patch.apply(&current).map_err(|refusal| {
+        let patched = patch.apply(&configuration.document).map_err(|refusal| {
             format!("the changes do not fit the cluster's configuration any more: {refusal}")
         })?;
         let patched = Configuration::new(patched);
