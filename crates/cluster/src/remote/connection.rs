@@ -245,6 +245,10 @@ impl Connection {
         let status =
             if code == errno::SUPERSEDED { ExecutionStatus::Refused } else { ExecutionStatus::Error };
         out.news.push(News::Done(OperationResult::plain(id, status, 1, &reason)));
+        // of two that connect at the same moment, the earlier may have got no notice of the later
+        if code == errno::SUPERSEDED {
+            out.news.push(News::Rival);
+        }
     }
 
     fn finished(&mut self, result: RunResult, out: &mut Outcome) {
