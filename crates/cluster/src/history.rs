@@ -399,6 +399,15 @@ impl ResourceHistory {
             && self.entries.values().all(|it| it.is_probe())
     }
 
+    /// Whether all that is known is that a probe found nothing or failed, and the stop for that.
+    #[must_use]
+    pub fn has_seen_nothing(&self) -> bool {
+        let is_in_vain = |it: &Arc<Entry>| it.is_probe() && !it.has_found();
+        self.shutdown_lock.is_none()
+            && self.entries.values().any(is_in_vain)
+            && self.entries.values().all(|it| is_in_vain(it) || it.operation == "stop")
+    }
+
     /// Takes in an operation on a remote node whose result will never arrive, though the agent goes on there. Until the
     /// resource is probed, stopped or started again, it counts as being started (or promoted): it may be active, and
     /// nothing relies on that.

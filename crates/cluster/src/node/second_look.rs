@@ -43,14 +43,22 @@ impl Doubts {
         let Some(all) = self.resources.as_mut().filter(|_| !self.was_at_rest) else { return Vec::new() };
         self.was_at_rest = true;
         all.retain(|it| is_missing(it, history));
-        all.iter().filter(|it| history.histories_of(it).next().is_some()).cloned().collect()
+        // failures stay as they are
+        let is_nowhere = |resource: &&String| {
+            let mut known = history.histories_of(resource).peekable();
+            known.peek().is_some() && known.all(|(_, it)| it.has_only_probe(resource))
+        };
+        all.iter().filter(is_nowhere).cloned().collect()
     }
 }
 
-/// Whether all that is known of a resource is that probes found nothing.
+/// Whether all that is known of a resource is that probes found nothing, or failed.
 fn is_missing(resource: &str, history: &History) -> bool {
-    history.histories_of(resource).all(|(_, it)| it.has_only_probe(resource))
-        && history.in_flight.iter().all(|(key, it)| key.resource != resource || it.entry.is_probe())
+    history.histories_of(resource).all(|(_, it)| it.has_seen_nothing())
+        && history
+            .in_flight
+            .iter()
+            .all(|(key, it)| key.resource != resource || it.entry.is_probe() || it.entry.operation == "stop")
 }
 
 impl Node {

@@ -153,4 +153,6 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
         Machines,
         &[7_259_899],
     ),
+    ("a failed probe spared a service the second look", Machines, &[7_135_819]),
+    ("a service migrated to a node whose connection was made twice", Machines, &[7_137_907]),
 ];
