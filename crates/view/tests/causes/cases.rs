@@ -183,6 +183,16 @@ fn others() -> Cases {
             },
         ),
         (
+            "nor is one that waits for another clone",
+            "A",
+            Case {
+                resources: format!("{clone}{}</clone><clone id=\"As\">{A}</clone>", dummy("Lock", "")),
+                constraints: r#"<rsc_order id="after-locks" first="Locks" then="As"/>"#.to_owned(),
+                states: [failed(1), failed(2)],
+                ..Case::default()
+            },
+        ),
+        (
             "the start of a clone failed, which all wait for",
             "A",
             Case {
