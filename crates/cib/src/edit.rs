@@ -307,9 +307,6 @@ impl Editor<'_> {
 
     fn set(&mut self, target: NodeId, name: &str, value: &str) {
         let old = self.document.attribute(target, name);
-        if old == Some(value) {
-            return;
-        }
         let sum = old.and_then(|old| incremented(name, value, old));
         let value = sum.as_deref().unwrap_or(value);
         if old == Some(value) {
@@ -580,7 +577,7 @@ pub(crate) fn compare(old: &Document, new: &Document) -> Touched {
 }
 
 /// `name++` and `name+=N` on a value (rule 5c.9.3); nothing for any other text.
-fn incremented(name: &str, value: &str, old: &str) -> Option<String> {
+pub fn incremented(name: &str, value: &str, old: &str) -> Option<String> {
     let rest = value.strip_prefix(name)?;
     let step = match rest {
         "++" => Score::parse("1")?,

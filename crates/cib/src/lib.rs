@@ -35,7 +35,7 @@ pub mod verify;
 pub mod version;
 
 pub use document::{Applied, CibDocument, Origin, Query, feature_numbers};
-pub use edit::Touched;
+pub use edit::{Touched, incremented};
 pub use notice::{Notice, Place, Severity};
 pub use operation::Edit;
 pub use refusal::{Refusal, RefusalCode};

@@ -34,7 +34,7 @@ const TABLE: Table = Table {
         value('i', "id", "ID", "Id of the attribute"),
         flag('z', "utilization", "A utilization attribute of a node"),
         value('W', "wait", "UNTIL", "How far an update must be: no, local or cluster"),
-        flag(NO_SHORT, "score", "Count up with NAME++ and NAME+=N (which is always done)"),
+        flag(NO_SHORT, "score", "Count up with value++ and value+=N also where there is no value yet"),
         value('L', "list-options", "TYPE", "Show what options there are: cluster"),
         flag('a', "all", "With --list-options: advanced and deprecated ones too"),
         old_flag('Q', "old-quiet", "quiet"),
@@ -156,7 +156,7 @@ fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
         }
         "update" => {
             let value = subject.meant(given.value("update").unwrap_or_default())?;
-            update(&mut session, &subject, &value, out)?;
+            update(&mut session, &subject, &value, given.has("score"), out)?;
             Ok(0)
         }
         "delete" => delete(&mut session, &subject, out),
@@ -377,7 +377,14 @@ fn tell_matches(pairs: &[Pair], subject: &Subject, out: &mut Output) {
     }
 }
 
-fn update(session: &mut Session, subject: &Subject, value: &str, out: &mut Output) -> Result<(), Problem> {
+/// `is_score`: an attribute that is not there yet is counted up from 0.
+fn update(
+    session: &mut Session,
+    subject: &Subject,
+    value: &str,
+    is_score: bool,
+    out: &mut Output,
+) -> Result<(), Problem> {
     if subject.section == Section::Status && session.is_live() {
         // the cluster's memory has its own word for "what it was"
         let counted = subject.name.as_ref().and_then(|name| value.strip_prefix(name.as_str()));
@@ -395,7 +402,8 @@ fn update(session: &mut Session, subject: &Subject, value: &str, out: &mut Outpu
     if pairs.is_empty() {
         let name =
             name.or(subject.id.as_deref()).ok_or_else(|| failed(NO_SUCH, "No such device or address"))?;
-        let (set, change) = creation(subject, name, value);
+        let first = cib::incremented("value", value, "0").filter(|_| is_score);
+        let (set, change) = creation(subject, name, first.as_deref().unwrap_or(value));
         return send(session, change).map_err(|text| set_failed(subject, name, value, Some(&set), text, out));
     }
     for pair in pairs {
