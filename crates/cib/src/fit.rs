@@ -88,16 +88,13 @@ fn value(
     info: Option<&OptionInfo>,
 ) -> Option<Wrong> {
     let text = document.attribute(element, attribute)?;
-    let (instead, said) = match info {
-        Some(info) => match info.meant(text) {
-            Meant::Instead(instead) => {
-                let said = format!("{name}={text:?} is written as '{instead}'");
-                (instead, said)
-            }
-            _ => return None,
-        },
+    let (instead, said) = match info.map(|info| info.meant(text)) {
+        Some(Meant::Instead(instead)) => {
+            let said = format!("{name}={text:?} is written as '{instead}'");
+            (instead, said)
+        }
         // what agents are given may be a password
-        None => {
+        _ => {
             let instead = without_strays(text)?;
             (
                 instead,
@@ -136,6 +133,16 @@ mod tests {
         let mut after = document("pacemaker-3.2", &(operation("a", "1d") + &operation("b", "1d")), "");
         assert_eq!(fit(&before, &mut after), ["interval=\"1d\" is written as '24h'"]);
         assert_eq!(after, document("pacemaker-3.2", &(operation("a", "1d") + &operation("b", "24h")), ""));
+    }
+
+    #[test]
+    fn a_value_that_is_read_rightly_loses_its_carriage_return_too() {
+        let with = |interval: &str| {
+            document("pacemaker-3.2", &format!("<op id=\"a\" name=\"monitor\" interval=\"{interval}\"/>"), "")
+        };
+        let mut after = with("10s&#13;");
+        assert_eq!(fit(&document("pacemaker-3.2", "", ""), &mut after).len(), 1);
+        assert_eq!(after, with("10s"));
     }
 
     #[test]

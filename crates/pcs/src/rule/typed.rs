@@ -383,6 +383,7 @@ mod tests {
         assert_eq!(wrong("a eq integer b"), "invalid integer value 'b'");
         assert_eq!(wrong("a and defined b"), "unexpected 'a' before 'and'");
         assert_eq!(wrong("date-spec hours=25"), "invalid hours '25' in 'date-spec'");
+        assert_eq!(wrong("date gt 2026-01-01T10pm"), "'2026-01-01T10pm' is not an ISO 8601 date");
         assert_eq!(wrong("date gt yesterday"), "'yesterday' is not an ISO 8601 date");
     }
 
