@@ -35,3 +35,4 @@ pub use frame::{tool, usage};
 pub use problem::Problem;
 pub use replace::{replace_file, replace_private_file};
 pub use session::Session;
+pub use view::plain::plain;

@@ -7,7 +7,7 @@ use change::Configuration;
 use host::Places;
 
 use super::words::{Failure, Result};
-use super::{Context, cib_file, print_lines, show};
+use super::{Context, cib_file, print_listing, show};
 
 /// The copies that the daemon keeps of each configuration: their numbers, sorted.
 fn numbers() -> Result<Vec<u64>> {
@@ -37,7 +37,7 @@ impl Context<'_> {
             [] => list(),
             ["view", number] => {
                 let found = read(number).ok_or("unable to read the checkpoint")?;
-                print_lines(&show::parts(&found))
+                print_listing(&show::parts(&found))
             }
             ["diff", one, other] => self.differences(one, other),
             ["restore", number] => {
@@ -72,7 +72,7 @@ impl Context<'_> {
             number => format!("checkpoint {number}"),
         };
         println!("Differences between {} (-) and {} (+):", name(one), name(other));
-        print_lines(&compared(&old, &new))
+        print_listing(&compared(&old, &new))
     }
 }
 

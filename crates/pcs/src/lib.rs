@@ -217,6 +217,11 @@ fn print_lines(lines: &[String]) -> Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
+/// Lines for people, with values of the configuration in them: none of those begins a line or steers the terminal.
+fn print_listing(lines: &[String]) -> Result<ExitCode> {
+    print_lines(&lines.iter().map(|line| commands::plain(line).into_owned()).collect::<Vec<_>>())
+}
+
 impl Context<'_> {
     fn session(&self) -> Result<Session> {
         Ok(Session::open(self.options.file.as_deref())?)
@@ -391,7 +396,7 @@ impl Context<'_> {
                 (name.unwrap_or_default(), Vec::new())
             }
         };
-        print_lines(&show::config(&configuration, &name, &members))?;
+        print_listing(&show::config(&configuration, &name, &members))?;
         if let Some(whole) = corosync {
             println!("\nQuorum:");
             quorum::shown(&whole).lines().for_each(|line| println!("  {line}"));

@@ -58,10 +58,10 @@ fn show(_: &mut Shell, given: &Given<'_>) -> Done {
         println!("{}: {kind}{offline}", if id == name { name.to_owned() } else { format!("{name}({id})") });
         let others =
             cib.document.attributes(node).filter(|(name, _)| !matches!(*name, "id" | "uname" | "type"));
-        others.for_each(|(name, value)| println!("\t{name}: {value}"));
+        others.for_each(|(name, value)| println!("\t{name}: {}", commands::plain(value)));
         for set in cib.children(node).into_iter().filter(|set| cib.name(*set) == "instance_attributes") {
             let pairs = cib.pairs(set).into_iter().map(|(name, value)| format!("{name}={value}"));
-            println!("\t{}", pairs.collect::<Vec<_>>().join(" "));
+            println!("\t{}", commands::plain(&pairs.collect::<Vec<_>>().join(" ")));
         }
     }
     Ok(())

@@ -42,11 +42,11 @@ impl Context<'_> {
         let text = text(&configuration)?;
         let with_expired = self.options.flag("--all") || self.options.flag("--no-expire-check");
         let elements = part.elements(&configuration, with_expired);
-        print_lines(&match self.options.output_format.as_deref() {
-            Some("cmd") => recreate::some(&configuration, &elements),
-            Some("json") => vec![part.object(&configuration, &elements).to_string()],
-            _ => text,
-        })
+        match self.options.output_format.as_deref() {
+            Some("cmd") => print_lines(&recreate::some(&configuration, &elements)),
+            Some("json") => print_lines(&[part.object(&configuration, &elements).to_string()]),
+            _ => crate::print_listing(&text),
+        }
     }
 
     fn show_resources(&self, ids: &[String], fence_devices: bool) -> Result<ExitCode> {
@@ -78,7 +78,7 @@ impl Context<'_> {
             _ => {
                 let mut lines = show::resources(&configuration, ids, fence_devices);
                 lines.extend(levels);
-                print_lines(&lines)
+                crate::print_listing(&lines)
             }
         }
     }

@@ -156,7 +156,7 @@ impl Context<'_> {
             [] | ["config"] => self.list(Part::Alerts, |it| Ok(listing::alerts(it))),
             ["show"] => {
                 outdated("alert config");
-                print_lines(&listing::alerts(&self.configuration()?))
+                crate::print_listing(&listing::alerts(&self.configuration()?))
             }
             _ => Err(Failure::words()),
         }

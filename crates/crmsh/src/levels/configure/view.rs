@@ -1,6 +1,6 @@
 //! Objects as text: on the screen, in a file, in an editor, through a program.
 
-use std::io::Write;
+use std::io::{IsTerminal, Write};
 use std::process::{Command, Stdio};
 
 use change::configuration::RESOURCE_TAGS;
@@ -120,7 +120,12 @@ fn put_last(document: &mut Document, element: NodeId) {
 pub fn show(shell: &mut Shell, given: &Given<'_>) -> Done {
     with_work(shell, |work, shell| {
         let chosen = chosen(work, shell, &given.texts())?;
-        print!("{}", text(work, shell, &chosen, &chosen.hidden));
+        let text = text(work, shell, &chosen, &chosen.hidden);
+        // what goes into a file or a pipe is loaded again, so it stays as it is
+        match std::io::stdout().is_terminal() {
+            true => text.split_terminator('\n').for_each(|line| println!("{}", commands::plain(line))),
+            false => print!("{text}"),
+        }
         Ok(())
     })
 }
