@@ -66,6 +66,11 @@ pub struct OpenMigrations<'a> {
 }
 
 impl OpenMigrations<'_> {
+    /// Whether a service may still arrive on this remote node.
+    pub fn lead_to(&self, remote: &str) -> bool {
+        self.open.iter().any(|it| matches!(&it.target, AnyNode::Remote(name) if name == remote))
+    }
+
     /// Whether an action has to wait. `guests_fenced`: whose end is about to be told.
     pub fn hold_up(&self, action: &Action, plan: &Walker, guests_fenced: &[String]) -> bool {
         match (action.work(), &*action.operation) {

@@ -659,7 +659,7 @@ impl Runner {
             self.awaited.insert(key, action.id);
             let mut order =
                 Job { awaited: self.walker.is_waited_for(action.id), ..order(action, self.id, around.run) };
-            if order.operation == "stop" && is_connection(&order.agent) && self.vacates(&order.resource) {
+            if order.operation == "stop" && is_connection(&order.agent) && self.vacates(&order.resource, around) {
                 order.parameters.insert(VACATED.to_owned(), true.to_string());
             }
             steps.work.push(work(action, executor, Task::Run(Box::new(order))));
@@ -667,8 +667,9 @@ impl Runner {
         true
     }
 
-    /// Whether the plan neither connects to a remote node again nor has anything left to do there, fencing included.
-    fn vacates(&self, name: &str) -> bool {
+    /// Whether the plan neither connects to a remote node again nor has anything left to do there, fencing included,
+    /// and nothing may be on its way there.
+    fn vacates(&self, name: &str, around: &Surroundings<'_>) -> bool {
         let concerns = |action: &&Action| {
             let is_there = action.node.as_ref().is_some_and(|node| *node.id == *name);
             let connects =
@@ -676,7 +677,7 @@ impl Runner {
             connects || is_there && matches!(action.work(), Kind::Operation | Kind::Fence)
         };
         let is_done = |action: &Action| self.walker.outcome(action.id) == Some(Outcome::Done);
-        self.remotes_in_reach.contains(name) && self.walker.graph().actions().filter(concerns).all(is_done)
+        self.remotes_in_reach.contains(name) && !around.migrations.lead_to(name) && self.walker.graph().actions().filter(concerns).all(is_done)
     }
 
     fn cancel(

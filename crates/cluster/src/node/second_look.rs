@@ -64,9 +64,6 @@ fn is_missing(resource: &str, history: &History) -> bool {
 impl Node {
     /// Has the probes of these resources forgotten, so that the next plan has them again.
     pub(super) fn look_again(&mut self, resources: Vec<String>, out: &mut Outbox) {
-        if resources.is_empty() {
-            return;
-        }
         let what =
             resources.into_iter().map(|it| Forget { node: None, ..Forget::planned(it, String::new()) });
         self.send(Body::Forget { what: what.collect(), at: self.now.epoch() }, out);

@@ -242,11 +242,11 @@ impl Connection {
             return self.run(operation, now, out);
         }
         let reason = format!("the remote executor refused the operation (error {})", -code);
-        let status =
-            if code == errno::SUPERSEDED { ExecutionStatus::Refused } else { ExecutionStatus::Error };
+        let is_superseded = code == errno::SUPERSEDED;
+        let status = if is_superseded { ExecutionStatus::Refused } else { ExecutionStatus::Error };
         out.news.push(News::Done(OperationResult::plain(id, status, 1, &reason)));
         // of two that connect at the same moment, the earlier may have got no notice of the later
-        if code == errno::SUPERSEDED {
+        if is_superseded {
             out.news.push(News::Rival);
         }
     }

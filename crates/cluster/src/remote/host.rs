@@ -363,8 +363,8 @@ impl Host {
                 }
             }
             News::Rival => {
-                let reason = "somebody else has connected to the remote host: another cluster with the same key, or a \
-                              test program";
+                let reason = "somebody else has connected to the remote host: another node at the same moment, another \
+                              cluster with the same key, or a test program";
                 self.lose(reason.to_owned(), out);
             }
             News::Proxy(proxy) => out.push(Effect::Proxy(proxy)),

@@ -106,7 +106,7 @@ impl<'a> Replay<'a> {
         if from.is_some_and(|from| has_result(from, rc::OK)) {
             self.set_role(model, Role::Stopped);
             self.add_dangling(model, ends.source_node);
-            self.reset_lost_guest(model);
+            super::outcome::fence_if_left_behind(model, self.resource, self.node);
             return;
         }
         self.set_role(model, Role::Started);
@@ -160,15 +160,6 @@ impl<'a> Replay<'a> {
     fn abandon_migration(&self, model: &mut Model) {
         mark_failed(model, self.resource, true);
         model.resources[self.resource].allow_migrate = false;
-    }
-
-    /// What is left on a guest without a connection ends with the guest: no stop gets there (rule 1.14.10).
-    fn reset_lost_guest(&self, model: &mut Model) {
-        let it = &model.nodes[self.node];
-        let is_lost = it.is_guest() && !it.online && !it.maintenance;
-        if model.plan_options.is_executed && is_lost && model.resources[self.resource].managed {
-            book::fence_node(model, self.node, "a migration has yet to be cleaned up there", false);
-        }
     }
 
     /// Remembers that something may be left of the resource on the source.

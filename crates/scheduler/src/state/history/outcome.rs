@@ -92,31 +92,46 @@ fn is_up(model: &Model, resource: ResourceId) -> bool {
     model.resources[resource].current_role > Role::Stopped
 }
 
-/// Has a node fenced that is gone, if the resource is managed and active there.
+/// Has a node fenced that is gone, if the resource is managed and active there (rule 1.15.2 step 2).
 pub(super) fn fence_if_lost(model: &mut Model, resource: ResourceId, node: NodeId) {
-    let at = &model.nodes[node];
-    if is_up(model, resource) && !at.online && !at.maintenance && model.resources[resource].managed {
-        fence_where_active(model, resource, node);
+    if is_up(model, resource) && is_out_of_reach(model, resource, node) {
+        if model.nodes[node].is_guest() {
+            mark_failed(model, resource, true);
+        }
+        let id = model.resources[resource].id.clone();
+        let revocable = format!("{id} is active there");
+        fence_unless_reconnected(model, node, &format!("{id} is thought to be active there"), &revocable);
     }
 }
 
-/// Rule 1.15.2 step 2.
-fn fence_where_active(model: &mut Model, resource: ResourceId, node: NodeId) {
-    let id = model.resources[resource].id.clone();
-    let mut reason = format!("{id} is thought to be active there");
-    if model.nodes[node].is_guest() {
-        mark_failed(model, resource, true);
-    } else if !model.options.fencing_enabled {
-        return;
-    } else if let Some(connection) = model.nodes[node].connection.filter(|_| model.nodes[node].is_remote()) {
-        if !model.resources[connection].failed {
-            model.nodes[node].seen = false;
-            reason = format!(
-                "{id} is active there (fencing will be revoked if remote connection can be re-established elsewhere)"
-            );
-        }
+/// No stop gets to what a migration left on a remote or guest node without a connection (rule 1.14.10).
+pub(super) fn fence_if_left_behind(model: &mut Model, resource: ResourceId, node: NodeId) {
+    let is_remote = model.nodes[node].is_pacemaker_remote();
+    if model.plan_options.is_executed && is_remote && is_out_of_reach(model, resource, node) {
+        let reason = "a migration has yet to be cleaned up there";
+        fence_unless_reconnected(model, node, reason, reason);
     }
-    fence_node(model, node, &reason, false);
+}
+
+fn is_out_of_reach(model: &Model, resource: ResourceId, node: NodeId) -> bool {
+    let at = &model.nodes[node];
+    !at.online && !at.maintenance && model.resources[resource].managed
+}
+
+/// `revocable` is the reason for a remote node whose connection may yet be made.
+fn fence_unless_reconnected(model: &mut Model, node: NodeId, reason: &str, revocable: &str) {
+    let at = &model.nodes[node];
+    if !at.is_guest() && !model.options.fencing_enabled {
+        return;
+    }
+    if at.is_remote() && at.connection.is_some_and(|connection| !model.resources[connection].failed) {
+        model.nodes[node].seen = false;
+        let reason =
+            format!("{revocable} (fencing will be revoked if remote connection can be re-established elsewhere)");
+        fence_node(model, node, &reason, false);
+    } else {
+        fence_node(model, node, reason, false);
+    }
 }
 
 /// Rule 1.15.3, the table.
