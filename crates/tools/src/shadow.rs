@@ -1,5 +1,7 @@
 //! `crm_shadow`: copies of the configuration to try changes on (rule 5a.14.2).
 
+mod crmsh;
+
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 
@@ -166,6 +168,7 @@ fn begin(command: &'static str, given: &Given, out: &mut Output) -> Result<u8, P
             read(name, &path)?;
             return activate(name, "To switch to the named shadow instance", given, out);
         }
+        "reset" if crmsh::is_caller() => {}
         "reset" => {
             forced(
                 name,
@@ -197,7 +200,8 @@ fn checked_file(name: &str) -> Result<PathBuf, Problem> {
 }
 
 fn empty(given: &Given, out: &mut Output) -> Result<String, Problem> {
-    let schema = given.value("validate-with").unwrap_or(cib::upgrade::NEWEST);
+    let usual = || if crmsh::is_caller() { crmsh::SCHEMA } else { cib::upgrade::NEWEST };
+    let schema = given.value("validate-with").unwrap_or_else(usual);
     if cib::upgrade::schema_rank(schema).is_none() {
         return Err(Problem::new(
             78,

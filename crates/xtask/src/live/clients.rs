@@ -71,6 +71,9 @@ const CRM: &[Part] = &[
             Refused("crm_resource -r d5 -q", "d5"),
             Refused("crm configure order bad Mandatory: d1 nothere", "nothere"),
             Shows("crm configure schema", "pacemaker-4.0"),
+            Do("crm cib new bare empty && crm -c bare configure primitive P ocf:pacemaker:Stateful"),
+            Do("crm -c bare configure ms M P"),
+            Do("crm cib reset bare && crm cib delete bare"),
         ],
     ),
     (
