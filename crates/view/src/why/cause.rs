@@ -14,6 +14,13 @@ pub struct Obstacle {
     pub cause: Cause,
 }
 
+impl Obstacle {
+    /// Whether the node has an instance already that is like this one.
+    pub(super) fn is_surplus(&self) -> bool {
+        matches!(self.cause, Cause::Full { unique: false, .. })
+    }
+}
+
 /// One resource needs another one.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct Link {

@@ -84,11 +84,10 @@ impl<'c> Run<'c> {
 
     /// Whether the primitive is not as wished. A surplus instance of a clone that has one on each node is.
     pub fn falls_short(&self, leaf: ResourceId) -> bool {
-        let is_surplus = |it: &Obstacle| matches!(it.cause, Cause::Full { unique: false, .. });
         let may_be_surplus =
             self.model.resources[leaf].instance.is_some() || self.model.resources[leaf].parent.is_some();
         shortfall(&self.model, leaf).is_some()
-            && !(may_be_surplus && self.obstacles(leaf).iter().any(is_surplus))
+            && !(may_be_surplus && self.obstacles(leaf).iter().any(Obstacle::is_surplus))
     }
 
     /// What keeps a resource from being as it should be.

@@ -42,8 +42,7 @@ impl Search<'_, '_> {
         let mut nodes = self.by_effort(leaf).into_iter();
         let Some((_, nearest)) = nodes.next() else { return Vec::new() };
         // a second instance that is like the first is of no use on a node, and may do harm
-        let is_surplus = |it: &Obstacle| matches!(it.cause, Cause::Full { unique: false, .. });
-        let nodes = nodes.filter(|(_, obstacles)| !obstacles.iter().any(is_surplus));
+        let nodes = nodes.filter(|(_, obstacles)| !obstacles.iter().any(Obstacle::is_surplus));
         // what holds for all nodes was said
         let others = nodes.map(|(node, mut obstacles)| {
             obstacles.retain(|it| !nearest.contains(it));
