@@ -298,6 +298,12 @@ impl DateTime {
     }
 }
 
+/// Whether a date ends in a word that is passed over: `10pm` is read as ten in the morning.
+pub fn ends_in_word(text: &str) -> bool {
+    let mut letters = text.trim_end().chars().rev().take_while(|it| it.is_alphabetic());
+    text != "epoch" && letters.any(|it| it != 'Z')
+}
+
 impl fmt::Display for DateTime {
     /// `YYYY-MM-DD HH:MM:SSZ` or with `+HH:MM`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

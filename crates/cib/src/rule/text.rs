@@ -297,7 +297,7 @@ impl Parser<'_> {
 
     fn moment(&mut self) -> Result<String, ExpressionError> {
         let date = self.next("a date is missing")?;
-        if DateTime::parse_absolute(&date).is_err() {
+        if crate::iso8601::ends_in_word(&date) || DateTime::parse_absolute(&date).is_err() {
             self.at -= 1;
             return Err(self.fail("this is not a date"));
         }

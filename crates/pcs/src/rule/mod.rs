@@ -174,9 +174,7 @@ fn wrong_kind(kind: &str, value: &str) -> Option<String> {
 }
 
 fn is_date(text: &str) -> bool {
-    // the cluster passes over words behind the time of day: `10pm` would be ten in the morning
-    let ends_in_word = text != "epoch" && text.ends_with(|it: char| it.is_alphabetic() && it != 'Z');
-    !ends_in_word && cib::iso8601::DateTime::parse_absolute(text).is_ok()
+    !cib::iso8601::ends_in_word(text) && cib::iso8601::DateTime::parse_absolute(text).is_ok()
 }
 
 fn check_fields(pairs: &Pairs, kind: &str, problems: &mut Vec<String>) {
