@@ -2,6 +2,7 @@
 //! this host. Nothing here has words of its own for users but where a file or the cluster cannot be reached.
 
 pub mod authors;
+pub mod beside_demo;
 pub mod cib_file;
 pub mod clock;
 pub mod codes;

@@ -48,6 +48,11 @@ impl Place {
         directory.join("bus").is_dir().then(|| Place { directory: directory.to_path_buf() })
     }
 
+    /// The same, but not other daemons that share a machine.
+    pub fn shown() -> Option<Place> {
+        Place::of_environment().filter(|place| place.settings().exists())
+    }
+
     /// This user's demonstration, if it runs and this process was not told whom to talk to.
     pub fn unused() -> Option<Place> {
         let place = std::env::var_os(client::SOCKET_VARIABLE).is_none().then(Place::usual)?;
@@ -310,6 +315,13 @@ impl Place {
         }
         fallback.ok_or(last)
     }
+}
+
+/// The files of the daemon that this process talks to.
+pub fn node_paths() -> daemon::Paths {
+    let socket = Client::default_socket();
+    let below = socket.parent().filter(|parent| parent.join("daemon.pid").exists());
+    below.map_or_else(daemon::Paths::system, daemon::Paths::below)
 }
 
 /// SIGKILL to one process.

@@ -362,10 +362,9 @@ impl Shell {
         }
         let path = format!("{}{}", level.prefix(), command.name);
         // by its full name: it may have been typed in part, or have come from a script
-        if commands::copies::are_used()
-            && let Some(refusal) =
-                commands::trial::refusal("crm", &[level.name, command.name].map(str::to_owned))
-        {
+        let names = [level.name, command.name].map(str::to_owned);
+        let untried = commands::copies::are_used().then(|| commands::trial::refusal("crm", &names)).flatten();
+        if let Some(refusal) = untried.or_else(|| commands::beside_demo::refusal("crm", &names)) {
             return Err(Trouble::general(refusal));
         }
         if given.words.len() < command.least || given.words.len() > command.most() {

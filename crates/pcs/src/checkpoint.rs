@@ -4,14 +4,14 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use change::Configuration;
-use host::Places;
+use commands::place::node_paths;
 
 use super::words::{Failure, Result};
-use super::{Context, cib_file, print_listing, show};
+use super::{Context, cib_file, print_lines, show};
 
 /// The copies that the daemon keeps of each configuration: their numbers, sorted.
 fn numbers() -> Result<Vec<u64>> {
-    let folder = Places::system().cib();
+    let folder = node_paths().cib;
     let entries = std::fs::read_dir(&folder)
         .map_err(|error| format!("unable to list checkpoints: {}: {error}", folder.display()))?;
     let names = entries.flatten().filter_map(|entry| entry.file_name().into_string().ok());
@@ -22,7 +22,7 @@ fn numbers() -> Result<Vec<u64>> {
 }
 
 fn file(number: &str) -> PathBuf {
-    Places::system().cib().join(format!("cib-{number}.raw"))
+    node_paths().cib.join(format!("cib-{number}.raw"))
 }
 
 fn read(number: &str) -> Option<Configuration> {
@@ -37,7 +37,7 @@ impl Context<'_> {
             [] => list(),
             ["view", number] => {
                 let found = read(number).ok_or("unable to read the checkpoint")?;
-                print_listing(&show::parts(&found))
+                print_lines(&show::parts(&found))
             }
             ["diff", one, other] => self.differences(one, other),
             ["restore", number] => {
@@ -72,7 +72,7 @@ impl Context<'_> {
             number => format!("checkpoint {number}"),
         };
         println!("Differences between {} (-) and {} (+):", name(one), name(other));
-        print_listing(&compared(&old, &new))
+        print_lines(&compared(&old, &new))
     }
 }
 

@@ -113,6 +113,11 @@ fn dispatch(options: &Options, words: &[String]) -> Result<ExitCode> {
     {
         return Err(refusal.into());
     }
+    let is_on_paper =
+        options.corosync_conf.is_some() || options.value("booth-conf").is_some() || options.flag("--dry-run");
+    if !is_on_paper && let Some(refusal) = commands::beside_demo::refusal("pcs", words) {
+        return Err(refusal.into());
+    }
     if options.flag("--debug") {
         client::trace();
     }
@@ -210,7 +215,8 @@ fn print_told(told: &Told) {
     }
 }
 
-fn print_lines(lines: &[String]) -> Result<ExitCode> {
+/// For shells and programs: these quote values in their own way.
+fn print_verbatim(lines: &[String]) -> Result<ExitCode> {
     for line in lines {
         println!("{line}");
     }
@@ -218,8 +224,8 @@ fn print_lines(lines: &[String]) -> Result<ExitCode> {
 }
 
 /// Lines for people, with values of the configuration in them: none of those begins a line or steers the terminal.
-fn print_listing(lines: &[String]) -> Result<ExitCode> {
-    print_lines(&lines.iter().map(|line| commands::plain(line).into_owned()).collect::<Vec<_>>())
+fn print_lines(lines: &[String]) -> Result<ExitCode> {
+    print_verbatim(&lines.iter().map(|line| commands::plain(line).into_owned()).collect::<Vec<_>>())
 }
 
 impl Context<'_> {
@@ -355,7 +361,7 @@ impl Context<'_> {
 
     fn config(&self, words: &[String]) -> Result<ExitCode> {
         if self.options.output_format.as_deref() == Some("cmd") && matches!(strs(words)[..], [] | ["show"]) {
-            return print_lines(&recreate::whole(&self.configuration()?));
+            return print_verbatim(&recreate::whole(&self.configuration()?));
         }
         if self.options.output_format.as_deref() == Some("json") {
             return Err(
@@ -396,7 +402,7 @@ impl Context<'_> {
                 (name.unwrap_or_default(), Vec::new())
             }
         };
-        print_listing(&show::config(&configuration, &name, &members))?;
+        print_lines(&show::config(&configuration, &name, &members))?;
         if let Some(whole) = corosync {
             println!("\nQuorum:");
             quorum::shown(&whole).lines().for_each(|line| println!("  {line}"));

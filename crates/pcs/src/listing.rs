@@ -591,7 +591,7 @@ pub fn nodes(
     let mut lines = vec![title.to_owned()];
     nodes.sort_by_key(|node| configuration.attribute(*node, "uname"));
     for node in nodes {
-        let words = words(configuration, node, tag, name, &|value| view::plain::plain(value).into_owned());
+        let words = words(configuration, node, tag, name, &str::to_owned);
         if !words.is_empty() {
             lines.push(format!(" {}: {words}", configuration.attribute(node, "uname")));
         }

@@ -190,10 +190,15 @@ fn main() -> ExitCode {
 /// A command that is Systole's own.
 fn own(name: &str, rest: &[String]) -> ExitCode {
     let words = ["systole", name].into_iter().filter(|word| !word.is_empty()).map(str::to_owned);
-    let arguments = match Arguments::try_parse_from(words.chain(rest.iter().cloned())) {
+    let words: Vec<String> = words.chain(rest.iter().cloned()).collect();
+    let arguments = match Arguments::try_parse_from(&words) {
         Ok(arguments) => arguments,
         Err(error) => return usage(&error),
     };
+    if let Some(refusal) = commands::beside_demo::refusal("systole", &words[1..]) {
+        eprintln!("{refusal}");
+        return ExitCode::from(commands::exit::ERROR);
+    }
     match arguments.command {
         Command::Daemon(arguments) => node::run(arguments),
         Command::Remote(arguments) => remote::run(arguments),

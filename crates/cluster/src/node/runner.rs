@@ -659,7 +659,10 @@ impl Runner {
             self.awaited.insert(key, action.id);
             let mut order =
                 Job { awaited: self.walker.is_waited_for(action.id), ..order(action, self.id, around.run) };
-            if order.operation == "stop" && is_connection(&order.agent) && self.vacates(&order.resource, around) {
+            if order.operation == "stop"
+                && is_connection(&order.agent)
+                && self.vacates(&order.resource, around)
+            {
                 order.parameters.insert(VACATED.to_owned(), true.to_string());
             }
             steps.work.push(work(action, executor, Task::Run(Box::new(order))));
@@ -677,7 +680,9 @@ impl Runner {
             connects || is_there && matches!(action.work(), Kind::Operation | Kind::Fence)
         };
         let is_done = |action: &Action| self.walker.outcome(action.id) == Some(Outcome::Done);
-        self.remotes_in_reach.contains(name) && !around.migrations.lead_to(name) && self.walker.graph().actions().filter(concerns).all(is_done)
+        self.remotes_in_reach.contains(name)
+            && !around.migrations.lead_to(name)
+            && self.walker.graph().actions().filter(concerns).all(is_done)
     }
 
     fn cancel(

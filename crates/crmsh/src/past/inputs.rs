@@ -8,9 +8,6 @@ use xml::{Document, NodeId};
 
 use super::Past;
 
-/// Where the cluster saves them.
-const FOLDER: &str = "/var/lib/pacemaker/pengine";
-
 /// One saved input.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Input {
@@ -30,7 +27,7 @@ impl Input {
 /// All inputs of the time that is looked at, the oldest first.
 pub fn inputs(past: &Past) -> Vec<Input> {
     let mut found = Vec::new();
-    let folder = past.report.clone().unwrap_or_else(|| FOLDER.into());
+    let folder = past.report.clone().unwrap_or_else(|| commands::place::node_paths().plans);
     collect(&folder, 4, &mut found);
     found.retain(|input| past.covers(input.time));
     found.sort_by_key(|input| (input.time, input.number()));

@@ -46,9 +46,9 @@ impl Context<'_> {
             _ if self.options.output_format.as_deref().is_some_and(|format| format != "text") => {
                 Err("only the text format can be grouped by resources or nodes".into())
             }
-            [by, names @ ..] if only == Some(listing::Family::Location) => crate::print_listing(
-                &listing::locations(&self.configuration()?, *by == "nodes", names, detail),
-            ),
+            [by, names @ ..] if only == Some(listing::Family::Location) => {
+                print_lines(&listing::locations(&self.configuration()?, *by == "nodes", names, detail))
+            }
             _ => Err(Failure::words()),
         }
     }

@@ -43,9 +43,9 @@ impl Context<'_> {
         let with_expired = self.options.flag("--all") || self.options.flag("--no-expire-check");
         let elements = part.elements(&configuration, with_expired);
         match self.options.output_format.as_deref() {
-            Some("cmd") => print_lines(&recreate::some(&configuration, &elements)),
-            Some("json") => print_lines(&[part.object(&configuration, &elements).to_string()]),
-            _ => crate::print_listing(&text),
+            Some("cmd") => crate::print_verbatim(&recreate::some(&configuration, &elements)),
+            Some("json") => crate::print_verbatim(&[part.object(&configuration, &elements).to_string()]),
+            _ => print_lines(&text),
         }
     }
 
@@ -73,12 +73,12 @@ impl Context<'_> {
                     println!("{}", recreate::object(&configuration, ids, fence_devices));
                     return Ok(ExitCode::SUCCESS);
                 }
-                print_lines(&recreate::commands(&configuration, ids, fence_devices))
+                crate::print_verbatim(&recreate::commands(&configuration, ids, fence_devices))
             }
             _ => {
                 let mut lines = show::resources(&configuration, ids, fence_devices);
                 lines.extend(levels);
-                crate::print_listing(&lines)
+                print_lines(&lines)
             }
         }
     }

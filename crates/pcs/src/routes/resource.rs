@@ -142,7 +142,7 @@ impl Context<'_> {
         match strs(words).as_slice() {
             [] | [_] => {
                 let only = words.first().map(String::as_str);
-                crate::print_listing(&property::show_resource_utilization(&self.configuration()?, only)?)
+                print_lines(&property::show_resource_utilization(&self.configuration()?, only)?)
             }
             _ => self.change(|configuration| {
                 Told::of(|told| {

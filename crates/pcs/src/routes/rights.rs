@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use super::constraint::outdated;
 use crate::words::{Failure, Result};
-use crate::{Context, acl, print_listing, property, strs};
+use crate::{Context, acl, print_lines, property, strs};
 
 impl Context<'_> {
     pub(crate) fn acl(&self, words: &[String]) -> Result<ExitCode> {
@@ -56,6 +56,6 @@ impl Context<'_> {
             name == "enable-acl" && cib::value::parse_boolean(value) == Some(true)
         };
         let enabled = change::properties::configured(&configuration).iter().any(is_on);
-        print_listing(&acl::config(&configuration, enabled))
+        print_lines(&acl::config(&configuration, enabled))
     }
 }

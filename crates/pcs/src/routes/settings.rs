@@ -156,7 +156,7 @@ impl Context<'_> {
             [] | ["config"] => self.list(Part::Alerts, |it| Ok(listing::alerts(it))),
             ["show"] => {
                 outdated("alert config");
-                crate::print_listing(&listing::alerts(&self.configuration()?))
+                print_lines(&listing::alerts(&self.configuration()?))
             }
             _ => Err(Failure::words()),
         }

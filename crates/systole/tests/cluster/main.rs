@@ -5,6 +5,7 @@
 
 mod agents;
 mod changes;
+mod demo;
 mod fencing;
 mod host;
 mod kills;

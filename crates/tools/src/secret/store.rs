@@ -15,10 +15,7 @@ pub struct Store {
 impl Store {
     /// Where the daemon that this command talks to looks for them.
     pub fn of_this_host() -> Store {
-        let socket = client::Client::default_socket();
-        let below = socket.parent().filter(|parent| parent.join("daemon.pid").exists());
-        let paths = below.map_or_else(daemon::Paths::system, daemon::Paths::below);
-        Store { directory: paths.secrets }
+        Store { directory: commands::place::node_paths().secrets }
     }
 
     fn file(&self, resource: &str, parameter: &str) -> PathBuf {

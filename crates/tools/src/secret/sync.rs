@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 
 use client::{Client, shell_word};
 use commands::output::Output;
+use commands::place::{NODES, Place};
 use commands::{Problem, Session};
 use host::{Places, fleet::Fleet, wire::Request};
 
@@ -21,6 +22,9 @@ const SSH_OPTIONS: [&str; 6] =
 pub fn one(store: &Store, resource: &str, parameter: &str, session: Option<&Session>, out: &mut Output) {
     if session.is_some_and(|session| !session.is_live()) {
         return;
+    }
+    if let Some(demo) = Place::shown() {
+        return mirror(store, &demo, out);
     }
     let folder = store.directory.join(resource);
     let names = [parameter.to_owned(), format!("{parameter}.sign")];
@@ -58,6 +62,10 @@ pub fn all(store: &Store, out: &mut Output) -> Result<(), Problem> {
         out.info(format!("there are no secrets in {}", store.directory.display()));
         return Ok(());
     }
+    if let Some(demo) = Place::shown() {
+        mirror(store, &demo, out);
+        return Ok(());
+    }
     let peers = peers()?;
     if peers.is_empty() {
         out.info("there are no other nodes");
@@ -67,6 +75,18 @@ pub fn all(store: &Store, out: &mut Output) -> Result<(), Problem> {
         report(&peer, copy(&peer, &store.directory, &["."]), out);
     }
     Ok(())
+}
+
+/// The nodes of a demonstration are directories of this host.
+fn mirror(store: &Store, demo: &Place, out: &mut Output) {
+    for peer in NODES.iter().filter(|node| demo.local_node().as_deref() != Some(node)) {
+        let theirs = daemon::Paths::below(&demo.node(peer)).secrets;
+        // it is not there before the first secret
+        let _ = std::fs::remove_dir_all(&theirs);
+        let copied = Command::new("cp").arg("-a").arg(&store.directory).arg(&theirs).status();
+        let done = copied.is_ok_and(|it| it.success()).then_some(());
+        report(peer, done.ok_or_else(|| format!("cannot write {}", theirs.display())), out);
+    }
 }
 
 /// Sends a request about this host's secrets to those peers that are known hosts. Gives the others.

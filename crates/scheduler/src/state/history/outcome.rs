@@ -126,8 +126,9 @@ fn fence_unless_reconnected(model: &mut Model, node: NodeId, reason: &str, revoc
     }
     if at.is_remote() && at.connection.is_some_and(|connection| !model.resources[connection].failed) {
         model.nodes[node].seen = false;
-        let reason =
-            format!("{revocable} (fencing will be revoked if remote connection can be re-established elsewhere)");
+        let reason = format!(
+            "{revocable} (fencing will be revoked if remote connection can be re-established elsewhere)"
+        );
         fence_node(model, node, &reason, false);
     } else {
         fence_node(model, node, reason, false);

@@ -1,0 +1,53 @@
+//! Commands in a terminal that is pointed at the demonstration.
+
+use std::fs;
+
+use crate::host::{Answer, Tools, answer};
+
+/// The directories of a demonstration whose nodes do not run.
+fn beside_demo() -> Tools {
+    let tools = Tools::new();
+    for folder in ["bus", "node1", "node2", "node3/cib"] {
+        fs::create_dir_all(tools.path(folder)).unwrap();
+    }
+    for file in ["use", "node3/daemon.pid", "node3/cib/cib-7.raw"] {
+        tools.write(file, "");
+    }
+    tools
+}
+
+fn run(tools: &Tools, line: &str) -> Answer {
+    let mut command = tools.command(line);
+    command.env("SYSTOLE_SOCKET", tools.path("node3/api.sock")).env("S", env!("CARGO_BIN_EXE_systole"));
+    answer(command)
+}
+
+#[test]
+fn the_real_host_is_not_changed() {
+    let tools = beside_demo();
+    // each would do no harm if it were carried out
+    for line in
+        ["pcs cluster uidgid", "pcs qdevice status net", "$S crm corosync set no.such", "$S host status"]
+    {
+        let answer = run(&tools, line);
+        assert!(answer.code == 1 && answer.err.contains("would act on this real host"), "{line}: {answer:?}");
+    }
+    let on_paper = run(&tools, "pcs cluster setup c a addr=127.0.0.1 --corosync_conf=c.conf");
+    assert!(tools.path("c.conf").exists(), "{on_paper:?}");
+}
+
+#[test]
+fn checkpoints_are_those_of_its_node() {
+    let answer = run(&beside_demo(), "pcs config checkpoint");
+    assert!(answer.out.starts_with("checkpoint 7:"), "{answer:?}");
+}
+
+#[test]
+fn secrets_are_copied_to_its_other_nodes() {
+    let tools = beside_demo();
+    fs::create_dir_all(tools.path("node3/secrets/db")).unwrap();
+    tools.write("node3/secrets/db/password", "kept");
+    let answer = run(&tools, "cibsecret sync");
+    let copy = fs::read_to_string(tools.path("node1/secrets/db/password"));
+    assert_eq!(copy.ok().as_deref(), Some("kept"), "{answer:?}");
+}
