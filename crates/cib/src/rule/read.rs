@@ -3,7 +3,6 @@
 
 use super::*;
 use crate::iso8601::{DateTime, Duration};
-use crate::notice::Severity;
 use crate::reader::Reader;
 use crate::value::{parse_integer, parse_interval};
 use xml::Element;
@@ -171,14 +170,7 @@ impl<'a> Reader<'a> {
     fn date(&mut self, element: Element<'a>, name: &str) -> Result<Option<DateText>, String> {
         let Some(text) = self.attr(element, name) else { return Ok(None) };
         match DateTime::parse_absolute(&text) {
-            Ok(fixed) => {
-                if crate::iso8601::ends_in_word(&text) {
-                    let advice = "write hours from 00 to 23, and a zone as Z or +HH:MM";
-                    let said = format!("The word at the end of '{text}' is not read: {advice}");
-                    self.report(Severity::Note, element, said);
-                }
-                Ok(Some(DateText { text, fixed }))
-            }
+            Ok(fixed) => Ok(Some(DateText { text, fixed })),
             Err(error) => Err(format!("its {name} {error}")),
         }
     }

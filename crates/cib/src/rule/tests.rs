@@ -258,11 +258,3 @@ fn the_local_zone_completes_dates_and_the_effective_time_has_its_own() {
     assert!(passes(&after("2026-11-28 09:29:59"), repeated));
     assert!(!passes(&after("2026-11-28 09:30:00"), repeated));
 }
-
-#[test]
-fn a_word_behind_the_time_is_told() {
-    let told =
-        |start: &str| read(&format!("<rule id=\"r\"><date_expression id=\"e\" start=\"{start}\"/></rule>")).1;
-    assert!(told("2026-01-01 10pm")[0].text.contains("is not read"));
-    assert!(told("2026-01-01 22:00:00Z").is_empty());
-}

@@ -50,6 +50,9 @@ impl<'c> Check<'c> {
                 ),
             );
         }
+        if let Some(rule) = &constraint.rule {
+            self.dates(rule);
+        }
         let rule_role = constraint.rule.as_ref().and_then(|rule| rule.role.as_ref());
         for role in constraint.role.iter().chain(rule_role) {
             if Role::parse(role).is_none() {

@@ -225,6 +225,22 @@ fn slips_of_the_finger_are_told_with_what_was_meant() {
 }
 
 #[test]
+fn a_word_behind_the_time_is_told() {
+    let typos = |start: &str| {
+        let text = format!(
+            "<cib validate-with='pacemaker-4.0'><configuration><crm_config/><nodes/><resources>\
+             <primitive id='A' class='ocf' provider='pacemaker' type='Dummy'/></resources><constraints>\
+             <rsc_location id='l' rsc='A'><rule id='r' score='1'><date_expression id='d' operation='gt' start='{start}'/>\
+             </rule></rsc_location></constraints></configuration><status/></cib>"
+        );
+        let (cib, _) = Cib::from_document(&xml::Document::parse(&text).unwrap());
+        super::typos(&cib, DateTime::from_timestamp(0, 0)).texts().into_iter().collect::<Vec<_>>()
+    };
+    assert!(typos("2026-01-01 10pm")[0].contains("is not read"));
+    assert_eq!(typos("2026-01-01 22:00:00Z"), [] as [&str; 0]);
+}
+
+#[test]
 fn a_node_is_in_standby_or_not() {
     let typos = |name: &str, value: &str| {
         let text = format!(

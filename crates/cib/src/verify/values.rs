@@ -6,6 +6,7 @@ use crate::config::Operation;
 use crate::options::{
     CLUSTER_OPTIONS, Meant, OPERATION_ATTRIBUTES, OptionKind, RESOURCE_META_ATTRIBUTES, find, without_strays,
 };
+use crate::rule::{Condition, DateTest, RangeEnd, Rule};
 use crate::value::{parse_boolean, parse_interval, parse_with_unit, readable_duration};
 
 const NO_VALUE: &str = "is no value for";
@@ -63,6 +64,7 @@ impl<'c> Check<'c> {
     }
 
     fn values(&mut self, blocks: &[Block], table: &'static [OptionInfo], what: &str) {
+        self.dates_in_rules(blocks);
         for pair in all_pairs(blocks) {
             self.option_value(pair, table, what);
         }
@@ -82,6 +84,7 @@ impl<'c> Check<'c> {
 
     /// What agents are given may be anything, but for what nobody types.
     fn parameters(&mut self, blocks: &[Block]) {
+        self.dates_in_rules(blocks);
         for pair in all_pairs(blocks) {
             // the value itself may be a password
             if without_strays(&pair.value).is_some() {
@@ -90,6 +93,37 @@ impl<'c> Check<'c> {
                     pair.name
                 );
                 self.report_pair(Severity::Note, pair, text);
+            }
+        }
+    }
+
+    fn dates_in_rules(&mut self, blocks: &[Block]) {
+        blocks.iter().filter_map(|block| block.rule.as_deref()).for_each(|rule| self.dates(rule));
+    }
+
+    /// Dates that are read as another time than they say.
+    pub(super) fn dates(&mut self, rule: &Rule) {
+        for condition in &rule.conditions {
+            let date = match condition {
+                Condition::Date(date) => date,
+                Condition::Rule(inner) => {
+                    self.dates(inner);
+                    continue;
+                }
+                _ => continue,
+            };
+            let bounds = match &date.test {
+                DateTest::After(it) | DateTest::Before(it) => [Some(it), None],
+                DateTest::InRange { start, end: Some(RangeEnd::At(end)) } => [start.as_ref(), Some(end)],
+                DateTest::InRange { start, .. } => [start.as_ref(), None],
+                DateTest::Matches(_) => [None, None],
+            };
+            for it in bounds.into_iter().flatten().filter(|it| crate::iso8601::ends_in_word(&it.text)) {
+                let text = format!(
+                    "The word at the end of '{}' is not read: write hours from 00 to 23, and a zone as Z or +HH:MM",
+                    it.text
+                );
+                self.report(Severity::Note, "date_expression", Some(&date.id), date.line, text);
             }
         }
     }
