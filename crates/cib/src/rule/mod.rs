@@ -4,7 +4,6 @@
 mod check;
 mod evaluate;
 mod read;
-pub mod text;
 
 pub use check::RuleStatus;
 pub use evaluate::{Verdict, expand_submatches};
