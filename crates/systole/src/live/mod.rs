@@ -122,9 +122,11 @@ fn run(
         back: 0,
         commands: true,
     };
-    let mut changed = true;
+    let (mut changed, mut size) = (true, terminal.size()?);
     loop {
-        if changed {
+        // without a controlling terminal no signal tells of a new size
+        let before = std::mem::replace(&mut size, terminal.size()?);
+        if changed || size != before {
             terminal.draw(|area| draw::draw(area, frame, &shown))?;
         }
         changed = false;
