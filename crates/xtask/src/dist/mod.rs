@@ -77,15 +77,27 @@ pub fn run(root: &Path, options: &[&str]) -> ExitCode {
 /// Makes all packages of this program, and prints their files.
 pub fn build(root: &Path, binary: &Path, folder: &Path, with_rpm: bool) -> Result<(), String> {
     std::fs::create_dir_all(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
+    let mut sums = String::new();
     for package in &PACKAGES {
         let tree = Tree::new(root, binary)?;
         (package.fill)(&tree)?;
-        println!("{}", package.deb(&tree, folder)?.display());
+        let path = package.deb(&tree, folder)?;
+        println!("{}", path.display());
+        sums += &checksum(&path)?;
         if with_rpm && let Some(path) = rpm::build(package, &tree, folder)? {
             println!("{} (untested on an RPM system)", path.display());
+            sums += &checksum(&path)?;
         }
     }
-    Ok(())
+    let list = folder.join("SHA256SUMS");
+    std::fs::write(&list, sums).map_err(|error| format!("{}: {error}", list.display()))
+}
+
+/// The line for `sha256sum --check` in the file's folder.
+fn checksum(file: &Path) -> Result<String, String> {
+    let said = run_program("sha256sum", &[&file.to_string_lossy()])?;
+    let sum = said.trim_start_matches('\\').split(' ').next().unwrap_or_default();
+    Ok(format!("{sum}  {}\n", file.file_name().unwrap_or_default().to_string_lossy()))
 }
 
 /// Runs a program; its words are the error if it fails.
