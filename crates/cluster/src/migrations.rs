@@ -109,14 +109,19 @@ impl History {
         assert!(is_known, "every resource with a migration in its history is known to have migrated");
     }
 
+    /// Whether the source has told how a migration ended.
+    pub(crate) fn has_result(
+        &self,
+        history::Migration { resource, source, .. }: &history::Migration,
+    ) -> bool {
+        self.resource(source, resource).is_some_and(|history| history.has_finished_sending(resource))
+            && self.pending(source, resource).all(|(_, it)| it.entry.operation != "migrate_to")
+    }
+
     /// The history of `target` tells of the migrations there whose results are known.
     fn note_arrival(&mut self, target: &AnyNode, resource: &str) {
         let mut open = std::mem::take(&mut self.migrations);
-        let has_result = |source: &AnyNode| {
-            self.resource(source, resource).is_some_and(|history| history.has_finished_sending(resource))
-                && self.pending(source, resource).all(|(_, it)| it.entry.operation != "migrate_to")
-        };
-        open.retain(|it| !(it.resource == resource && it.target == *target && has_result(&it.source)));
+        open.retain(|it| !(it.resource == resource && it.target == *target && self.has_result(it)));
         self.migrations = open;
     }
 

@@ -474,6 +474,9 @@ impl Node {
         let known = self.already_recorded(&result);
         if result.recorded && result.entry.status != ExecutionStatus::Cancelled && !self.is_late(&result) {
             self.record(&result);
+            if !known {
+                self.doubt_absent_target(&result);
+            }
         } else if was_in_flight
             && result.entry.exit_code == crate::history::PENDING_EXIT_CODE
             && result.entry.changes_state()

@@ -8,15 +8,18 @@ use transition::{Action, Walker, Work as Kind};
 
 use super::Node;
 use super::commands::in_flight_key;
+use super::joining::modify_status;
 use super::outgoing::Outgoing;
 use crate::FenceRecord;
 use crate::config::Leftover;
 use crate::history::{History, InFlight, InFlightKey, Migration};
 use crate::interface::Outbox;
 use crate::membership::{AnyNode, NodeId};
-use crate::message::{Body, Task, Work};
+use crate::message::{Body, ResultMessage, Task, Work};
+use crate::operation::ExecutionStatus;
 use crate::remote::host::is_connection;
 use crate::replica::Replica;
+use crate::text::Fragment;
 
 /// Migrations that this node is to begin once their receivers know of them, with the transitions that ordered them.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -60,7 +63,7 @@ pub(super) fn left_over(leftovers: &[Leftover], own: NodeId, replica: &Replica) 
 
 /// What a plan does not know of migrations.
 pub struct OpenMigrations<'a> {
-    pub(super) open: &'a BTreeSet<Migration>,
+    pub(super) history: &'a History,
     pub(super) outgoing: &'a Outgoing,
     pub(super) fences: &'a [FenceRecord],
 }
@@ -68,14 +71,19 @@ pub struct OpenMigrations<'a> {
 impl OpenMigrations<'_> {
     /// Whether a service may still arrive on this remote node.
     pub fn lead_to(&self, remote: &str) -> bool {
-        self.open.iter().any(|it| matches!(&it.target, AnyNode::Remote(name) if name == remote))
+        let leads_there = |it: &&Migration| matches!(&it.target, AnyNode::Remote(name) if name == remote);
+        self.open().filter(leads_there).any(|it| !self.history.has_result(it))
+    }
+
+    fn open(&self) -> impl Iterator<Item = &Migration> {
+        self.history.migrations.iter()
     }
 
     /// Whether an action has to wait. `guests_fenced`: whose end is about to be told.
     pub fn hold_up(&self, action: &Action, plan: &Walker, guests_fenced: &[String]) -> bool {
         match (action.work(), &*action.operation) {
             // the target is probed when the members have heard of the source's end
-            (Kind::Operation, "start") => self.open.iter().filter(|it| is_of(action, it)).any(|it| {
+            (Kind::Operation, "start") => self.open().filter(|it| is_of(action, it)).any(|it| {
                 let AnyNode::Remote(guest) = &it.source else { return false };
                 let tells = |body: &Body| matches!(body, Body::GuestFenced { name, .. } if name == guest);
                 guests_fenced.contains(guest) || self.outgoing.on_their_way().any(tells)
@@ -85,12 +93,12 @@ impl OpenMigrations<'_> {
                 self.fences.iter().any(|it| it.is_under_way() && it.target.eq_ignore_ascii_case(target))
             }),
             // the target is probed after the source, and has to be there for that
-            (Kind::Shutdown, _) => self.open.iter().filter(|it| is_on(action, &it.target)).any(|it| {
+            (Kind::Shutdown, _) => self.open().filter(|it| is_on(action, &it.target)).any(|it| {
                 let connects = |one: &Action| &*one.operation == "start" && is_connection_to(one, &it.source);
                 is_to_come(plan, |one| probes_source(one, it) || connects(one))
             }),
             (Kind::Operation, "stop") => {
-                let mut open = self.open.iter().filter(|it| is_connection_to(action, &it.target));
+                let mut open = self.open().filter(|it| is_connection_to(action, &it.target));
                 open.any(|it| is_to_come(plan, |one| probes_source(one, it)))
             }
             _ => false,
@@ -153,6 +161,31 @@ impl Node {
         if self.history.in_flight.contains_key(&key) {
             self.begin_work(item, out);
         }
+    }
+
+    /// An order may take so long to reach a remote node that the migration's target is back from a reset by then. So a
+    /// service that has arrived on an absent host counts as a new run of that, which no fencing so far has ended.
+    pub(super) fn doubt_absent_target(&mut self, result: &ResultMessage) {
+        let ResultMessage { node: source, resource, entry, .. } = result;
+        let has_arrived =
+            entry.operation == "migrate_to" && entry.status == ExecutionStatus::Done && entry.exit_code == 0;
+        let ends = entry.migration.as_ref().filter(|_| has_arrived && matches!(source, AnyNode::Remote(_)));
+        let Some((name, target)) = ends.and_then(|(_, name)| Some((name, self.any_node(name)?))) else {
+            return;
+        };
+        let is_there = match &target {
+            AnyNode::Cluster(id) => self.members.contains(*id),
+            AnyNode::Remote(name) => self.history.is_connected(name),
+        };
+        if is_there {
+            return;
+        }
+        let mut state = Fragment::new();
+        state.open("node_state").attribute("id", target.to_string()).attribute("uname", name);
+        state.attribute("expected", "member");
+        self.write_status(&[modify_status(state.finish())]);
+        self.members.begin_run(target, format!("{resource} {}", entry.transition_key));
+        self.trigger(&format!("{resource} has migrated to {name}, which is absent"), None);
     }
 
     /// Has the targets of such migrations probed, once nothing can arrive there any more.

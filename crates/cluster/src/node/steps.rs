@@ -17,7 +17,7 @@ impl Node {
         let (cluster_delay, action_limit) = (options.cluster_delay, options.node_action_limit as usize);
         let is_doubted = |resource: &str| self.doubts.holds_back(resource, &self.history);
         let migrations = OpenMigrations {
-            open: &self.history.migrations,
+            history: &self.history,
             outgoing: &self.outgoing,
             fences: self.fencing.records(),
         };
