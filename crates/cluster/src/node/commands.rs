@@ -475,7 +475,7 @@ impl Node {
         if result.recorded && result.entry.status != ExecutionStatus::Cancelled && !self.is_late(&result) {
             self.record(&result);
             if !known {
-                self.doubt_absent_target(&result);
+                self.doubt_target(&result);
             }
         } else if was_in_flight
             && result.entry.exit_code == crate::history::PENDING_EXIT_CODE

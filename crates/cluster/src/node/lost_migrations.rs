@@ -163,16 +163,19 @@ impl Node {
         }
     }
 
-    /// An order may take so long to reach a remote node that the migration's target is back from a reset by then. So a
-    /// service that has arrived on an absent host counts as a new run of that, which no fencing so far has ended.
-    pub(super) fn doubt_absent_target(&mut self, result: &ResultMessage) {
+    /// The target of a migration may be back from a reset unnoticed: a remote one behind a connection that is dead, any if
+    /// the order was long on its way to a remote source. So no fencing so far has ended a service that arrives there.
+    pub(super) fn doubt_target(&mut self, result: &ResultMessage) {
         let ResultMessage { node: source, resource, entry, .. } = result;
-        let has_arrived =
-            entry.operation == "migrate_to" && entry.status == ExecutionStatus::Done && entry.exit_code == 0;
-        let ends = entry.migration.as_ref().filter(|_| has_arrived && matches!(source, AnyNode::Remote(_)));
-        let Some((name, target)) = ends.and_then(|(_, name)| Some((name, self.any_node(name)?))) else {
+        let has_arrived = entry.operation == "migrate_to"
+            && !is_connection(&result.agent)
+            && (entry.status, entry.exit_code) == (ExecutionStatus::Done, 0);
+        let Some((_, name)) = entry.migration.as_ref().filter(|_| has_arrived) else { return };
+        let is_remote = |node: &AnyNode| matches!(node, AnyNode::Remote(_));
+        let Some(target) = self.any_node(name).filter(|it| is_remote(it) || is_remote(source)) else {
             return;
         };
+        self.members.renew_run(target.clone(), (entry.last_change, entry.call_id));
         let is_there = match &target {
             AnyNode::Cluster(id) => self.members.contains(*id),
             AnyNode::Remote(name) => self.history.is_connected(name),
@@ -184,7 +187,6 @@ impl Node {
         state.open("node_state").attribute("id", target.to_string()).attribute("uname", name);
         state.attribute("expected", "member");
         self.write_status(&[modify_status(state.finish())]);
-        self.members.begin_run(target, format!("{resource} {}", entry.transition_key));
         self.trigger(&format!("{resource} has migrated to {name}, which is absent"), None);
     }
 

@@ -144,6 +144,14 @@ impl Members {
         }
     }
 
+    /// The same, where nothing was heard from the node: the run's name only gets another ending, the time and call of an
+    /// operation that shows it to be alive.
+    pub fn renew_run(&mut self, node: AnyNode, (time, call): (i64, i64)) {
+        let name = self.latest_run(&node).and_then(|run| run.split('+').next()).unwrap_or_default();
+        let run = format!("{name}+{time}.{call}");
+        self.begin_run(node, run);
+    }
+
     /// Whether a member is in this run.
     pub fn has_run(&self, run: &str) -> bool {
         self.ids().any(|id| self.runs.get(&id).is_some_and(|known| known == run))

@@ -158,4 +158,5 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
     ("a lost remote node was asked for a stop for ever", Machines, &[7_151_303, 7_199_919, 7_294_711]),
     ("a remote node counted as down while a service was on its way there", Machines, &[1_000_829_143]),
     ("a late order took a service to a host that had been reset", Machines, &[7_382_187]),
+    ("the late end of a reset counted for a service that had arrived since", Machines, &[1_000_866_611]),
 ];
