@@ -87,17 +87,10 @@ impl Tree {
         self.unit()?;
         self.schemas()?;
         self.agents()?;
-        for page in ["README.md", "CHANGELOG.md"] {
-            self.copy(&self.root.join(page), &format!("usr/share/doc/systole/{page}"), 0o644)?;
-        }
+        self.documents()?;
         for name in ["grafana-dashboard.json", "prometheus-alerts.yml"] {
             let source = self.root.join("packaging/monitoring").join(name);
             self.copy(&source, &format!("usr/share/doc/systole/{name}"), 0o644)?;
-        }
-        let pages = fs::read_dir(self.root.join("docs")).map_err(|error| format!("docs: {error}"))?;
-        for page in pages.flatten().map(|entry| entry.path()) {
-            let name = page.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-            self.copy(&page, &format!("usr/share/doc/systole/{name}"), 0o644)?;
         }
         self.write("usr/share/doc/systole/copyright", &self.read("packaging/debian/copyright")?, 0o644)?;
         let described: Vec<String> = ["systole".to_owned()]
@@ -105,6 +98,24 @@ impl Tree {
             .chain(names.into_iter().filter(|name| !name.starts_with("pacemaker-") && name != "pcs"))
             .collect();
         manual::write(self, &self.binary, &described)
+    }
+
+    /// The documents keep the layout of the sources, so that their links work.
+    fn documents(&self) -> Result<(), String> {
+        let pages = ["README.md", "CHANGELOG.md", "BENCHMARKS.md", "ARCHITECTURE.md", "CONTRIBUTING.md"];
+        pages.into_iter().chain(["LICENSE", "docs", "spec"]).try_for_each(|path| self.document(path))
+    }
+
+    /// Installs a file, or a folder with everything in it.
+    fn document(&self, path: &str) -> Result<(), String> {
+        let source = self.root.join(path);
+        if !source.is_dir() {
+            return self.copy(&source, &format!("usr/share/doc/systole/{path}"), 0o644);
+        }
+        let failed = |error| format!("{path}: {error}");
+        fs::read_dir(source).map_err(failed)?.try_for_each(|entry| {
+            self.document(&format!("{path}/{}", entry.map_err(failed)?.file_name().to_string_lossy()))
+        })
     }
 
     /// The names that `systole install-links` makes.
