@@ -21,8 +21,12 @@ use crate::replica::Version;
 /// The feature set this program has: what it can do, and what the CIB it writes needs.
 pub const FEATURE_SET: &str = "3.20.5";
 
-/// Version and build as `dc-version` shows them.
-pub const DC_VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), "-systole");
+/// The value of `dc-version`. Every member writes it into its own replica, and members of level 1 always write their own
+/// release, so the others have to follow them.
+#[must_use]
+pub fn dc_version(dc: &Hello, level: u16) -> String {
+    format!("{}-systole", if level >= 2 { &dc.release } else { "0.1.0" })
+}
 
 /// Who a member is and what it knows, at the moment it entered the round.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -96,6 +100,9 @@ pub struct Hello {
     pub newest_schema: Schema,
     /// The levels of the protocol that it speaks.
     pub levels: Levels,
+    /// The version of its program; empty if it speaks only level 1.
+    #[serde(default)]
+    pub release: String,
 }
 
 /// Major and minor number of a schema; zeros for what has none.
@@ -151,6 +158,7 @@ impl Hello {
             schema: Schema::default(),
             newest_schema: schema_number(cib::upgrade::NEWEST),
             levels: Levels::OWN,
+            release: env!("CARGO_PKG_VERSION").to_owned(),
         }
     }
 }

@@ -37,6 +37,7 @@ pub mod ring;
 pub mod sight;
 pub mod silences;
 mod started;
+mod state_form;
 pub mod text;
 pub mod time;
 

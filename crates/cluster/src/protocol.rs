@@ -10,9 +10,14 @@
 //! Every member must do the same at the same point of the order. So whatever changes what a member does with a message is
 //! a new form, which is used only when all know it:
 //!
-//! 1. Raise [`Levels::OWN`]`.newest` once for the release, and `oldest` to what was the newest before.
-//! 2. A new field has `#[serde(default)]`; it is filled in, and a new kind of message sent, only from that level on.
-//! 3. The form of before goes with the release after, when no node needs it any more.
+//! 1. Raise [`Levels::OWN`]`.newest` and the program's version. A released level never changes.
+//! 2. A new field has `#[serde(default)]`; members act on it, and a new kind of message is sent, only from that level on.
+//! 3. `oldest` stays as long as clusters of that level are promised a rolling upgrade.
+//!
+//! | level | since | what members do differently |
+//! | --- | --- | --- |
+//! | 1 | 0.1.0 (b948fccf) | |
+//! | 2 | 0.2.0 | `dc-version` is the DC's release; `node_state` has words, not times; work for a fenced member is dropped |
 //!
 //! `tests/messages` in the simulator has recorded messages of each level, which must be read and written alike as long as
 //! the level is spoken.
@@ -40,7 +45,7 @@ pub struct Levels {
 
 impl Levels {
     /// Those of this release.
-    pub const OWN: Levels = Levels { oldest: 1, newest: 1 };
+    pub const OWN: Levels = Levels { oldest: 1, newest: 2 };
 }
 
 /// Why bytes are not a message.

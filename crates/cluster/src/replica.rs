@@ -131,21 +131,22 @@ impl Replica {
             }
             None => (empty(), Vec::new()),
         };
-        (
-            Replica {
-                document,
-                behind: BTreeMap::new(),
-                typed: OnceCell::new(),
-                states: OnceCell::new(),
-                digest: OnceCell::new(),
-                whole: OnceCell::new(),
-                configured: OnceCell::new(),
-                settings: OnceCell::new(),
-                names: OnceCell::new(),
-                words: OnceCell::new(),
-            },
-            problems,
-        )
+        (Replica::of(document), problems)
+    }
+
+    fn of(document: CibDocument) -> Replica {
+        Replica {
+            document,
+            behind: BTreeMap::new(),
+            typed: OnceCell::new(),
+            states: OnceCell::new(),
+            digest: OnceCell::new(),
+            whole: OnceCell::new(),
+            configured: OnceCell::new(),
+            settings: OnceCell::new(),
+            names: OnceCell::new(),
+            words: OnceCell::new(),
+        }
     }
 
     /// Why a stored CIB must be left alone: its schema is not known here (rule 4.23.3). Starting without it would
@@ -247,6 +248,15 @@ impl Replica {
     #[must_use]
     pub fn configuration(&self) -> xml::Document {
         self.document.without_status().into_document()
+    }
+
+    /// A copy for readers, with words where the node states have times.
+    #[must_use]
+    pub(crate) fn in_words(&self) -> Replica {
+        let mut document = self.shown().document().clone();
+        let root = document.root();
+        crate::state_form::convert_to_words(&mut document, root);
+        Replica::of(CibDocument::from_document(document).expect("only the status was changed"))
     }
 
     /// Becomes a copy of another replica. Refused, with the reason, if the text is no CIB this program knows.

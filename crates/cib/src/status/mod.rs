@@ -35,6 +35,8 @@ pub struct NodeState {
     pub uname: Option<Text>,
     /// `in_ccm`.
     pub member: MemberState,
+    /// [`MEMBER_SINCE`], if it is a time and `in_ccm` is `true`.
+    pub member_since: Option<Timestamp>,
     /// `crmd`.
     pub peer: PeerState,
     pub join: Option<Text>,
@@ -52,6 +54,19 @@ pub struct NodeState {
     /// `lrm_resource` elements with an `id`, in document order.
     pub history: Vec<ResourceHistory>,
     pub line: u32,
+}
+
+/// The attribute of `node_state` with the epoch second at which the node became a member (rule 4.24.1).
+pub const MEMBER_SINCE: &str = "member_since";
+
+impl NodeState {
+    /// The membership with its time, whichever attribute holds that.
+    pub fn dated_member(&self) -> MemberState {
+        match (self.member, self.member_since) {
+            (MemberState::Member, Some(time)) => MemberState::Since(time),
+            (member, _) => member,
+        }
+    }
 }
 
 /// Reading of `in_ccm` (rule 1.7.7.1).

@@ -32,6 +32,8 @@ impl<'a> Reader<'a> {
             id,
             uname: self.attr(element, "uname"),
             member: member_state(element.attr("in_ccm")),
+            member_since: (element.attr(super::MEMBER_SINCE).and_then(parse_integer))
+                .filter(|time| *time > 1 && element.attr("in_ccm") == Some("true")),
             peer: peer_state(element.attr("crmd")),
             join: self.attr(element, "join"),
             expected: self.attr(element, "expected"),

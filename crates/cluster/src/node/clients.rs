@@ -11,6 +11,7 @@ use crate::request::{
     AttributeUpdate, CibChange, Client, Edit, NodeStatus, PeerStatus, Refusal, RefusalCode, Reply, Request,
     RequestId,
 };
+use crate::state_form::StateForm;
 use crate::text::{Fragment, as_id};
 
 impl Node {
@@ -55,8 +56,11 @@ impl Node {
         self.note_request(&request, &asker, out);
         match request {
             Request::Query(query) => {
-                let reply = self.replica.query(&query, client).map_or_else(Reply::Refused, Reply::Xml);
-                self.reply(id, reply, out);
+                let answer = match self.state_form() {
+                    StateForm::Words => self.replica.query(&query, client),
+                    StateForm::Times => self.replica.in_words().query(&query, client),
+                };
+                self.reply(id, answer.map_or_else(Reply::Refused, Reply::Xml), out);
             }
             Request::QueryAttribute { name, node } => {
                 let found = self.attributes.table().select(name.as_deref(), node.as_deref());

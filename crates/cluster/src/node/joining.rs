@@ -20,12 +20,13 @@ use crate::config::StartState;
 use crate::event::{EventKind, Severity};
 use crate::history::{History, ResourceHistory};
 use crate::interface::{Outbox, Output};
-use crate::join::{DC_VERSION, Decision, Hello, known_ends, last_quorum_round};
+use crate::join::{Decision, Hello, dc_version, known_ends, last_quorum_round};
 use crate::membership::{AnyNode, NodeId, View};
 use crate::message::Body;
 use crate::operation::AgentName;
 use crate::replica::{Version, node_state_path};
 use crate::request::{AttributeUpdate, Edit, Phase};
+use crate::state_form::StateForm;
 use crate::text::Fragment;
 
 /// The reason of the first plan after a round.
@@ -486,7 +487,7 @@ impl Node {
         dc: &Hello,
         hellos: &BTreeMap<NodeId, Hello>,
     ) -> Vec<Edit> {
-        let cib = self.replica.states();
+        let (cib, form) = (self.replica.states(), self.state_form());
         let mut changes = vec![modify(root_text(dc, cib.root.feature_set.as_deref()))];
         changes.extend(self.configuration_changes(decision, dc, hellos));
         for hello in decision.members.iter().filter_map(|id| hellos.get(id)) {
@@ -496,17 +497,17 @@ impl Node {
                 changes.push(delete(format!("{path}/transient_attributes")));
             }
             let time = |since: i64| if since > 1 && !hello.fresh { since } else { dc.now };
-            let since = time(known.map_or(0, |state| state.member.time(dc.now)));
+            let since = time(known.map_or(0, |state| form.member(state).time(dc.now)));
             let online = time(known.map_or(0, |state| state.peer.time()));
             let mut out = Fragment::new();
             out.open("node_state").attribute("id", hello.id).attribute("uname", &hello.name);
-            out.attribute("in_ccm", since).attribute("crmd", online);
-            out.attribute("join", "member").attribute("expected", "member");
-            out.attribute("crm-debug-origin", "join");
+            let joined = [("join", "member"), ("expected", "member"), ("crm-debug-origin", "join")];
+            form.write(&mut out, since, Some(online), &joined);
             out.open("lrm").attribute("id", hello.id).open("lrm_resources");
             changes.push(modify_status(out.finish()));
         }
         changes.extend(self.changes_of_lost(decision, dc, hellos));
+        changes.extend(self.remote_states_in_words());
         changes.extend(self.states_of_connected(dc.now));
         let id = |name: &str| id_in_status(name, &self.members, &cib.status.nodes, &self.replica);
         let flush = self.attributes.flush_all(&id);
@@ -540,7 +541,8 @@ impl Node {
                 None => node_state_path(&id),
             };
             changes.extend(state.map(|_| delete(gone)));
-            changes.extend(end.map(|is_down| modify_status(state_of_lost(&id, &name, state, is_down, dc))));
+            let lost = |is_down| state_of_lost(&id, &name, state, is_down, dc, self.state_form());
+            changes.extend(end.map(lost).map(modify_status));
         }
         changes
     }
@@ -585,7 +587,7 @@ impl Node {
             changes.push(modify_scope("nodes", out.finish()));
         }
         let mut properties = vec![
-            ("dc-version", DC_VERSION.to_owned()),
+            ("dc-version", dc_version(dc, self.level())),
             ("cluster-infrastructure", dc.infrastructure.clone()),
             ("have-watchdog", dc.have_watchdog.to_string()),
         ];
@@ -682,23 +684,30 @@ impl Node {
 }
 
 /// What is said of a node that is away. `is_down`: it is so for certain.
-fn state_of_lost(id: &str, name: &str, state: Option<&NodeState>, is_down: bool, dc: &Hello) -> String {
+fn state_of_lost(
+    id: &str,
+    name: &str,
+    state: Option<&NodeState>,
+    is_down: bool,
+    dc: &Hello,
+    form: StateForm,
+) -> String {
     let is_host = dc.hosts.iter().any(|host| *id == *host.to_string());
-    let since = state.map_or(dc.now, |state| since_when_without_manager(state, dc.now));
+    let since = state.map_or(dc.now, |state| since_when_without_manager(state, dc.now, form));
     let mut out = Fragment::new();
     out.open("node_state").attribute("id", id);
     if state.is_none() {
         out.attribute("uname", name);
     }
-    out.attribute("in_ccm", if is_host { since } else { 0 }).attribute("crmd", 0);
-    out.attribute("join", "down").attribute("expected", if is_down { "down" } else { "member" });
+    let away = [("join", "down"), ("expected", if is_down { "down" } else { "member" })];
+    form.write(&mut out, if is_host { since } else { 0 }, Some(0), &away);
     out.finish()
 }
 
 /// `in_ccm` of a host whose manager does not run (rule 4.24.1): 1 if it did, else since when the host is a member, so
 /// that `node-pending-timeout` counts from then (rule 4.24.6). `now`: epoch seconds.
-fn since_when_without_manager(state: &NodeState, now: i64) -> i64 {
-    match state.member {
+fn since_when_without_manager(state: &NodeState, now: i64, form: StateForm) -> i64 {
+    match form.member(state) {
         _ if state.peer.time() > 0 => 1,
         MemberState::Member => 1,
         MemberState::Since(time) => time,

@@ -17,6 +17,7 @@ pub(super) struct Members {
     /// The same of remote nodes, by their names in lower case. Each connection begins a run (rule 4.73.13).
     remote_runs: BTreeMap<String, String>,
     dc: Option<NodeId>,
+    level: u16,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,6 +69,7 @@ impl Members {
             runs: latest_runs(accepted(), round),
             remote_runs: agreed_runs(accepted().flat_map(|hello| &hello.remote_runs), round),
             dc: Some(decision.dc),
+            level: accepted().map(|hello| hello.levels.newest).min().unwrap_or(0),
         }
     }
 
@@ -87,9 +89,9 @@ impl Members {
         self.accepted.contains_key(&id)
     }
 
-    /// The newest level of the protocol that all members speak.
+    /// The newest level of the protocol that all members speak. It changes only with a join round.
     pub fn level(&self) -> u16 {
-        self.all().map(|member| member.levels.newest).min().unwrap_or(0)
+        self.level
     }
 
     /// Names of the members of an older release, if there are members of a newer one.

@@ -47,6 +47,7 @@ use crate::planner::Planner;
 use crate::protocol::{Levels, PROTOCOL};
 use crate::replica::Replica;
 use crate::request::Phase;
+use crate::state_form::StateForm;
 use crate::time::Now;
 use attributes::NodeAttributes;
 use cib_file::CibFile;
@@ -189,6 +190,10 @@ impl Node {
     #[must_use]
     pub fn level(&self) -> u16 {
         self.members.level()
+    }
+
+    fn state_form(&self) -> StateForm {
+        StateForm::of_level(self.level())
     }
 
     /// Takes one input and appends what is to be done. `now.monotonic` must not decrease from step to step.

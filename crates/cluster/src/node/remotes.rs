@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use cib::status::NodeState;
+use cib::status::{MemberState, NodeState};
 use serde::{Deserialize, Serialize};
 
 use super::Node;
@@ -24,6 +24,7 @@ use crate::remote::message::Registered;
 use crate::remote::{LinkEvent, LinkId};
 use crate::replica::node_state_path;
 use crate::request::{AttributeUpdate, Edit, RunningOperation};
+use crate::state_form::StateForm;
 use crate::text::{Fragment, as_id};
 use crate::time::Now;
 
@@ -435,11 +436,12 @@ impl Node {
             self.forget_remote_monitors(name);
             // another connection that was stopped meanwhile has said that the node is down
             if state.is_none_or(|state| state.member.time(up.at) <= 0) {
-                self.write_status(&[connected_state(name, up.at)]);
+                self.write_status(&[connected_state(name, up.at, self.state_form())]);
             }
         } else {
-            self.forget_remote(name, state.as_ref().is_some_and(|state| has_run_since(state, up)));
-            self.write_status(&[connected_state(name, up.at)]);
+            let member = state.map(|state| self.state_form().member(&state));
+            self.forget_remote(name, member.is_some_and(|member| has_run_since(member, up)));
+            self.write_status(&[connected_state(name, up.at, self.state_form())]);
             self.set_start_state(up);
         }
         if !self.replica.states().root.have_quorum {
@@ -512,9 +514,21 @@ impl Node {
         let is_down =
             is_vacated && self.history.is_connected(name) || self.remote_state(name).is_some_and(was_down);
         let expected = if is_down { "down" } else { "member" };
-        self.write_status(&[state_change(name, &[("in_ccm", "0"), ("expected", expected)])]);
+        self.write_status(&[membership(name, 0, &[("expected", expected)], self.state_form())]);
         let event = self.notice(Severity::Info, format!("{name} is not connected any more"), out);
         self.trigger(&format!("{name} was disconnected"), Some(event));
+    }
+
+    /// Converts what was written before a rolling upgrade. A join round rewrites the states of cluster nodes anyway.
+    pub(super) fn remote_states_in_words(&self) -> Vec<Edit> {
+        if self.state_form() != StateForm::Words {
+            return Vec::new();
+        }
+        let convert = |known: &NodeState| membership(&known.id, known.member.time(0), &[], StateForm::Words);
+        let may_be_number = |state: &&NodeState| {
+            state.remote_node && matches!(state.member, MemberState::Since(_) | MemberState::NotMember)
+        };
+        self.replica.states().status.nodes.iter().filter(may_be_number).map(convert).collect()
     }
 
     /// The states of remote nodes to which a member is connected, where the CIB that won a join round does not say so.
@@ -523,7 +537,7 @@ impl Node {
         let names = self.replica.all_nodes().into_iter().map(|(id, _)| id);
         let connected = names.filter(|id| self.replica.is_remote(id) && self.history.is_connected(id));
         let unknown = connected.filter(|name| !self.remote_state(name).is_some_and(is_shown));
-        unknown.map(|name| connected_state(&name, at)).collect()
+        unknown.map(|name| connected_state(&name, at, self.state_form())).collect()
     }
 
     /// A remote node's wish to leave ends with its connection: it would keep plans from ever looking there (rule 4.73.14).
@@ -564,28 +578,42 @@ impl Node {
     }
 }
 
-/// Sets attributes of a remote node's state.
-fn state_change(name: &str, attributes: &[(&str, &str)]) -> Edit {
+/// The start tag of a remote node's state.
+fn open_state(name: &str) -> Fragment {
     let mut state = Fragment::new();
     state.open("node_state").attribute("id", name).attribute("uname", name).attribute("remote_node", true);
+    state
+}
+
+/// Sets attributes of a remote node's state.
+fn state_change(name: &str, attributes: &[(&str, &str)]) -> Edit {
+    let mut state = open_state(name);
     for (name, value) in attributes {
         state.attribute(name, value);
     }
     modify_status(state.finish())
 }
 
-fn connected_state(name: &str, at: i64) -> Edit {
-    let since = at.to_string();
-    state_change(
+/// Says since when a remote node is connected (0: it is not), and sets further attributes.
+fn membership(name: &str, since: i64, others: &[(&str, &str)], form: StateForm) -> Edit {
+    let mut state = open_state(name);
+    form.write(&mut state, since, None, others);
+    modify_status(state.finish())
+}
+
+fn connected_state(name: &str, at: i64, form: StateForm) -> Edit {
+    membership(
         name,
-        &[("in_ccm", &since), ("node_fenced", "0"), ("expected", "member"), ("crm-debug-origin", "remote")],
+        at,
+        &[("node_fenced", "0"), ("expected", "member"), ("crm-debug-origin", "remote")],
+        form,
     )
 }
 
 /// Whether the remote host's daemon has run since before the last connection to it, and so nothing of the host was lost
 /// when the cluster node that held it was (rule 4.73.6).
-fn has_run_since(state: &NodeState, up: &RemoteUp) -> bool {
-    let since = state.member.time(0);
+fn has_run_since(member: MemberState, up: &RemoteUp) -> bool {
+    let since = member.time(0);
     let uptime = up.uptime.and_then(|uptime| i64::try_from(uptime).ok());
     since > 1 && uptime.is_some_and(|uptime| up.at - uptime <= since + TOLERANCE)
 }

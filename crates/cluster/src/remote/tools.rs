@@ -410,19 +410,7 @@ fn show_as_before(xml: &mut Document, from: NodeId) {
     if xml.name(from) == "cib" {
         set(xml, from, "crm_feature_set", FEATURE_SET);
     }
-    let states: Vec<NodeId> =
-        xml.subtree(from).filter(|id| xml.kind(*id) == xml::NodeKind::Element).collect();
-    for state in states.into_iter().filter(|id| xml.name(*id) == "node_state").collect::<Vec<_>>() {
-        let is_set = |value: &str| value.parse::<i64>().ok().map(|time| time > 0);
-        let member = xml.attribute(state, "in_ccm").and_then(is_set);
-        let peer = xml.attribute(state, "crmd").and_then(is_set);
-        if let Some(member) = member {
-            set(xml, state, "in_ccm", if member { "true" } else { "false" });
-        }
-        if let Some(peer) = peer {
-            set(xml, state, "crmd", if peer { "online" } else { "offline" });
-        }
-    }
+    crate::state_form::convert_to_words(xml, from);
 }
 
 /// The values of an attribute.

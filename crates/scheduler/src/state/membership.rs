@@ -89,7 +89,7 @@ fn online_without_fencing(model: &mut Model, node: NodeId, state: &NodeState) ->
 
 /// Rule 1.7.7.4, first match; text comparisons are exact.
 fn online_with_fencing(model: &mut Model, node: NodeId, state: &NodeState) -> bool {
-    let member = state.member.time(model.now);
+    let member = state.dated_member().time(model.now);
     let peer = state.peer.time();
     let join = state.join.as_deref();
     if model.nodes[node].shutdown {

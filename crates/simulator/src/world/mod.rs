@@ -71,6 +71,8 @@ pub struct World {
     pub newer_by: BTreeMap<NodeId, u16>,
     /// Hosts whose daemons are of the next release, which speaks this one's protocol and more.
     pub next_release: BTreeSet<NodeId>,
+    /// Hosts whose daemons speak only the oldest supported level.
+    pub oldest_release: BTreeSet<NodeId>,
     /// All messages that are sent, if they are wanted.
     pub recorded: Option<Vec<Vec<u8>>>,
     /// Hosts whose daemons send nothing but rubbish.
@@ -126,6 +128,7 @@ impl World {
             ring: Ring::default(),
             newer_by: BTreeMap::new(),
             next_release: BTreeSet::new(),
+            oldest_release: BTreeSet::new(),
             recorded: None,
             garbled: BTreeSet::new(),
             notes: Vec::new(),

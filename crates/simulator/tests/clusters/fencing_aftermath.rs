@@ -219,7 +219,7 @@ fn rule_4_57_1_a_fenced_node_is_down_in_every_copy_with_nothing_left_of_it() {
         let own = state.split("<node_state ").next().unwrap_or_default();
         assert!(own.contains("join=\"down\"") && own.contains("expected=\"down\""), "{own}");
         assert!(!own.contains("<lrm") && !own.contains("transient_attributes"), "{own}");
-        assert!(own.contains("in_ccm=\"0\"") && own.contains("crmd=\"0\""), "{own}");
+        assert!(own.contains("in_ccm=\"false\"") && own.contains("crmd=\"offline\""), "{own}");
     }
     world.notice_loss("node3");
     settled(&mut world, 60_000);
@@ -272,7 +272,7 @@ fn rule_4_57_4_a_node_that_was_never_seen_is_down_once_it_was_fenced() {
     world.start("node2");
     wait(&mut world, 60_000, |world| world.active_on("WEB") == ["node1"]);
     let state = state_of(&world, "node2", "node3");
-    for part in ["id=\"3\"", "in_ccm=\"0\"", "join=\"down\"", "expected=\"down\""] {
+    for part in ["id=\"3\"", "in_ccm=\"false\"", "join=\"down\"", "expected=\"down\""] {
         assert!(state.contains(part), "{part}: {state}");
     }
     settled(&mut world, 60_000);
@@ -353,7 +353,7 @@ fn rule_4_57_5_the_connection_to_a_fenced_remote_node_fails_at_once_and_is_made_
     let state = state_of(&world, "node3", "far");
     let own = state.split("<node_state ").next().unwrap_or_default();
     assert!(own.contains(&format!("node_fenced=\"{}\"", record.seconds())), "{own}");
-    assert!(own.contains("in_ccm=\"0\"") && !own.contains("join="), "{own}");
+    assert!(own.contains("in_ccm=\"false\"") && !own.contains("join="), "{own}");
     assert!(!own.contains("<lrm") && !own.contains("transient_attributes"), "{own}");
     settled(&mut world, 60_000);
     assert!(world.node("node1").cib_text().contains("fail-count-far#monitor_300000"));

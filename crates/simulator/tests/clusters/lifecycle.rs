@@ -61,7 +61,9 @@ fn a_host_whose_manager_does_not_come_is_fenced_when_its_time_is_up() {
     world.run(110_000);
     assert!(world.host("node3").powered, "{}", world.timeline_text());
     let text = world.node("node1").cib_text();
-    assert!(text.contains("uname=\"node3\" in_ccm=\"1800000"), "{text}");
+    assert!(text.contains("uname=\"node3\" in_ccm=\"true\" crmd=\"offline\""), "{text}");
+    let since = world.node("node1").cib().status.node("3").and_then(|state| state.member_since);
+    assert!(since.is_some_and(|time| time / 1000 == 1_800_000), "{text}");
     wait(&mut world, 20_000, |world| !world.host("node3").powered);
     assert_eq!(handed_out(&world, "node1", "start WEB node1"), 1);
 }
@@ -77,7 +79,11 @@ fn a_host_whose_manager_has_gone_is_a_member_without_a_time() {
     world.run(300_000);
     assert!(world.host("node3").powered, "{}", world.timeline_text());
     let text = world.node("node1").cib_text();
-    assert!(text.contains("uname=\"node3\" in_ccm=\"1\" crmd=\"0\""), "{text}");
+    assert!(
+        text.contains("uname=\"node3\" in_ccm=\"true\" crmd=\"offline\"")
+            && text.contains("member_since=\"1\""),
+        "{text}"
+    );
 }
 
 /// Rule 4.22.4: whoever has the best CIB and never sends it does not hold up the others for ever.
@@ -173,7 +179,7 @@ fn dc_leaves(seed: u64) {
     world.run(60_000);
     assert!(world.host("node1").powered, "{}", world.timeline_text());
     let state = state_of(&world, "node2", 1);
-    for attribute in ["in_ccm=\"0\"", "crmd=\"0\"", "join=\"down\"", "expected=\"down\""] {
+    for attribute in ["in_ccm=\"false\"", "crmd=\"offline\"", "join=\"down\"", "expected=\"down\""] {
         assert!(state.contains(attribute), "{attribute}: {state}");
     }
 }
@@ -187,7 +193,7 @@ fn a_lost_node_stays_expected() {
     world.kill("node3");
     world.run(1000);
     let state = state_of(&world, "node1", 3);
-    for attribute in ["in_ccm=\"0\"", "crmd=\"0\"", "join=\"down\"", "expected=\"member\""] {
+    for attribute in ["in_ccm=\"false\"", "crmd=\"offline\"", "join=\"down\"", "expected=\"member\""] {
         assert!(state.contains(attribute), "{attribute}: {state}");
     }
 }

@@ -16,6 +16,7 @@ mod joins;
 mod lifecycle;
 mod limits;
 mod lost_nodes;
+mod node_states;
 mod policies;
 mod previews;
 mod random;

@@ -167,13 +167,13 @@ fn said() -> BTreeMap<String, Value> {
     messages.iter().map(|message| content(message)).map(|content| (kind(&content), content)).collect()
 }
 
-/// What a level says is final with the release that has it. Until then `UPDATE=1` records it anew.
+/// Recorded messages are final: `UPDATE=1` writes only those that are missing.
 #[test]
 fn messages_are_read_and_written_as_their_level_has_them() {
     let folder = recorded(Levels::OWN.newest);
     for (kind, content) in said() {
         let file = folder.join(format!("{kind}.json"));
-        if std::env::var_os("UPDATE").is_some() {
+        if std::env::var_os("UPDATE").is_some() && !file.exists() {
             std::fs::create_dir_all(&folder).expect("the folder can be made");
             std::fs::write(&file, format!("{content:#}\n")).expect("the file can be written");
         }
@@ -190,4 +190,14 @@ fn messages_are_read_and_written_as_their_level_has_them() {
             assert!(has_all(&new, &old), "{} is written otherwise now:\n{new:#}", path.display());
         }
     }
+}
+
+/// The release that introduced each level. A new level needs a row here, and so a new version.
+#[test]
+fn the_version_rises_with_each_level() {
+    let releases = ["0.1.0", "0.2.0"];
+    assert_eq!(releases.len(), usize::from(Levels::OWN.newest));
+    assert!(releases.is_sorted_by(|a, b| cib::value::compare_versions(a, b).is_lt()));
+    assert!(releases.iter().all(|it| cib::value::compare_versions(it, env!("CARGO_PKG_VERSION")).is_le()));
+    assert_eq!(Levels::OWN.oldest, 1, "clusters of level 1 are promised a rolling upgrade");
 }

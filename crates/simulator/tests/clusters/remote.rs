@@ -103,7 +103,7 @@ fn a_refresh_does_not_forget_what_runs_on_a_remote_host_that_is_away() {
     world.run(100);
     settled(&mut world, 60_000);
     world.cut_remote("far", true);
-    wait(&mut world, 60_000, |world| state(world).contains("in_ccm=\"0\""));
+    wait(&mut world, 60_000, |world| state(world).contains("in_ccm=\"false\""));
     let (resource, node, operation, interval) = (None, None, None, None);
     world.request("node1", Request::Cleanup { resource, node, operation, interval, only_failed: false });
     world.run(20_000);

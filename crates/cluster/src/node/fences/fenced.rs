@@ -240,11 +240,12 @@ impl Node {
         let path = node_state_path(&id);
         let has_state = self.replica.has(&path);
         let mut state = Fragment::new();
-        state.open("node_state").attribute("id", &id).attribute("uname", &name).attribute("in_ccm", 0);
+        state.open("node_state").attribute("id", &id).attribute("uname", &name);
         if self.replica.is_remote(&id) {
-            state.attribute("remote_node", true).attribute("node_fenced", at).attribute("expected", "down");
+            let fenced = [("remote_node", "true"), ("node_fenced", &at.to_string()), ("expected", "down")];
+            self.state_form().write(&mut state, 0, None, &fenced);
         } else {
-            state.attribute("crmd", 0).attribute("join", "down").attribute("expected", "down");
+            self.state_form().write(&mut state, 0, Some(0), &[("join", "down"), ("expected", "down")]);
         }
         // its wish to leave goes too, so the plan that fenced it cannot have connected to it again
         if self.replica.is_remote(&id) && self.replica.has(&format!("{path}/transient_attributes/*/nvpair")) {

@@ -1,0 +1,72 @@
+//! The form of `node_state` that scripts read (rule 4.24.1), also during a rolling upgrade.
+
+use cluster::{CibQuery, Input, Reply, Request};
+use simulator::invariants::replicas_agree;
+use simulator::{World, demo};
+
+use super::{planner, settled, wait};
+
+/// Three nodes and the remote node `far`; node3 speaks only level 1 if `is_mixed`.
+fn cluster(is_mixed: bool) -> World {
+    let mut world = World::new(3, 1, planner);
+    let old = world.id("node3");
+    world.oldest_release.extend(is_mixed.then_some(old));
+    world.add_remote("far");
+    ["node1", "node2", "node3"].into_iter().for_each(|name| world.start(name));
+    settled(&mut world, 60_000);
+    let remote = "<primitive id='far' class='ocf' provider='pacemaker' type='remote'/></resources>";
+    world.request("node1", demo::load(&demo::CONFIGURATION.replace("</resources>", remote)));
+    settled(&mut world, 60_000);
+    world
+}
+
+fn query(world: &mut World, query: CibQuery) -> String {
+    let id = world.request("node1", Request::Query(query));
+    match &world.replies[&id] {
+        Reply::Xml(text) => text.clone(),
+        other => panic!("{other:?}"),
+    }
+}
+
+/// The node has these attributes in the whole CIB, in the status section, and for an XPath that selects by them.
+#[track_caller]
+fn shows(world: &mut World, node: &str, attributes: &[&str]) {
+    let conditions: String = attributes.iter().map(|pair| format!("[@{pair}]")).collect();
+    let section = CibQuery { scope: Some("status".to_owned()), ..CibQuery::default() };
+    let selected = CibQuery { xpath: Some(format!("//node_state{conditions}")), ..CibQuery::default() };
+    for kind in [CibQuery::default(), section, selected] {
+        let text = query(world, kind);
+        let name = format!("uname=\"{node}\"");
+        let line = text.lines().find(|line| line.contains("<node_state ") && line.contains(&name));
+        assert!(line.is_some_and(|line| attributes.iter().all(|pair| line.contains(pair))), "{text}");
+    }
+}
+
+#[test]
+fn scripts_see_whether_a_peer_is_online_lost_or_fenced() {
+    for is_mixed in [false, true] {
+        let mut world = cluster(is_mixed);
+        shows(&mut world, "node2", &[r#"in_ccm="true""#, r#"crmd="online""#]);
+        shows(&mut world, "far", &[r#"in_ccm="true""#]);
+        world.agents.durations.insert("fence:reboot".to_owned(), 20_000);
+        world.power_off("node2");
+        world.run(5000);
+        shows(&mut world, "node2", &[r#"in_ccm="false""#, r#"crmd="offline""#, r#"expected="member""#]);
+        settled(&mut world, 60_000);
+        shows(&mut world, "node2", &[r#"in_ccm="false""#, r#"crmd="offline""#, r#"expected="down""#]);
+    }
+}
+
+#[test]
+fn replicas_keep_the_form_of_level_1_until_its_last_member_leaves() {
+    let mut world = cluster(true);
+    let stored = world.node("node1").cib_text();
+    assert!(stored.contains("0.1.0-systole") && !stored.contains("in_ccm=\"true\""), "{stored}");
+    world.step(world.id("node3"), Input::Shutdown { escalate: false });
+    wait(&mut world, 60_000, |world| world.host("node3").node.is_none());
+    settled(&mut world, 60_000);
+    assert!(world.node("node1").cib_text().contains(concat!(env!("CARGO_PKG_VERSION"), "-systole")));
+    shows(&mut world, "node2", &[r#"in_ccm="true""#, r#"crmd="online""#]);
+    shows(&mut world, "far", &[r#"in_ccm="true""#]);
+    replicas_agree(&world).expect("equal replicas");
+}
