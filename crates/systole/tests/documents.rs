@@ -1,12 +1,13 @@
 //! Commands that the documents name in their text are there, with the options that stand beside them. Blocks of commands are
-//! typed by the live tests.
+//! typed by the live tests, and those of `docs/configure` by the test `manual`.
 
 // scenario tests touch files and processes: that is what they are for
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, clippy::unwrap_used)]
 
+mod markdown;
+
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::Path;
 use std::process::{Command, Stdio};
 
 /// What the program answers to a command line of which only the usage is asked for: exit code and text.
@@ -25,8 +26,7 @@ fn usage(line: &str) -> (i32, String) {
 
 /// Text in backticks of a page, but for its blocks.
 fn named(page: &str) -> Vec<String> {
-    let text: Vec<&str> = page.lines().filter(|line| !line.starts_with("    ")).collect();
-    text.join(" ").split('`').skip(1).step_by(2).map(str::to_owned).collect()
+    markdown::prose(page).join(" ").split('`').skip(1).step_by(2).map(str::to_owned).collect()
 }
 
 /// Why a command line is none.
@@ -45,7 +45,7 @@ fn problem(line: &str) -> Option<String> {
 
 #[test]
 fn named_commands_are_there() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    let root = markdown::root();
     let links = tempfile::tempdir().unwrap();
     let made =
         Command::new(env!("CARGO_BIN_EXE_systole")).arg("install-links").arg(links.path()).output().unwrap();
@@ -54,7 +54,7 @@ fn named_commands_are_there() {
         .unwrap()
         .map(|link| link.unwrap().file_name().into_string().unwrap())
         .collect();
-    let pages = fs::read_dir(root.join("docs")).unwrap().map(|page| page.unwrap().path());
+    let pages = markdown::pages(&root.join("docs")).into_iter();
     let (mut count, mut problems) = (0, Vec::new());
     for page in pages.chain([root.join("README.md")]) {
         for line in named(&fs::read_to_string(&page).unwrap()) {
