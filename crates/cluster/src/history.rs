@@ -76,6 +76,12 @@ impl Entry {
         self.interval == 0 && !matches!(self.operation.as_str(), "monitor" | "notify")
     }
 
+    /// Whether its result goes into the history (rule 4.29.7), whatever `record-pending` says.
+    #[must_use]
+    pub fn is_recorded(&self) -> bool {
+        self.operation != "notify"
+    }
+
     /// Orders the results of a resource. What the DC says on behalf of a node has no number, and is the latest.
     fn turn(&self) -> (bool, i64) {
         (self.call_id < 0, self.call_id)
@@ -492,7 +498,7 @@ pub struct InFlight {
     pub agent: AgentName,
     /// The pending entry.
     pub entry: Entry,
-    /// Whether it is written into the CIB (`record-pending`, and not for notifications).
+    /// Whether it is written into the CIB (`record-pending`, and not for notifications). No decision may depend on this.
     pub recorded: bool,
     /// Parameter digest as ordered: whether a new plan means the same.
     pub digest: String,

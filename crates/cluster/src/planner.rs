@@ -97,7 +97,7 @@ pub fn view_for_planner(cib: &mut cib::Cib, history: &History, assumed: &[InFlig
 
 /// Adds the expected result, unless it says nothing about where the resource is active.
 fn assume(operation: &InFlight, resource: &str, confirmed: &mut Option<ResourceHistory>) {
-    if operation.entry.operation == "monitor" || !operation.recorded {
+    if operation.entry.operation == "monitor" || !operation.entry.is_recorded() {
         return;
     }
     let mut entry = operation.entry.clone();

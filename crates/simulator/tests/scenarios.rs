@@ -36,6 +36,25 @@ fn problem(path: &Path, update: bool) -> Option<String> {
     Some(format!("{}: {difference}", path.display()))
 }
 
+/// Rule 4.29.6.
+#[test]
+fn record_pending_changes_nothing_of_what_the_cluster_does() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/scenarios");
+    let read = |name: &str| fs::read_to_string(root.join(name)).map_err(|error| error.to_string());
+    let differs = |path: PathBuf| {
+        let text = fs::read_to_string(&path).expect("a file").replacen(
+            "\nstart",
+            "\nop_defaults record-pending=false\nstart",
+            1,
+        );
+        assert!(text.contains("record-pending"), "{}", path.display());
+        let difference = play(&text, &read).expect("it plays").difference(&text)?;
+        Some(format!("{}: {difference}", path.display()))
+    };
+    let problems: Vec<String> = files(&root).into_iter().filter_map(differs).collect();
+    assert!(problems.is_empty(), "{}", problems.join("\n"));
+}
+
 fn files(folder: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for entry in fs::read_dir(folder).expect("a folder").flatten() {

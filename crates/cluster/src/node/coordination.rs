@@ -250,7 +250,7 @@ impl Node {
                 container: None,
                 shutdown_lock: None,
                 entry,
-                recorded: operation.recorded,
+                recorded: operation.entry.is_recorded(),
                 repeated: false,
                 on_fail: None,
             };
