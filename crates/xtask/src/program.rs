@@ -16,15 +16,15 @@ pub fn build_for_tests() {
 pub fn binary(root: &Path) -> Result<PathBuf, String> {
     match std::env::var_os("SYSTOLE_TEST_BINARY") {
         Some(given) => Ok(given.into()),
-        None => Ok(build(root, &["--bin", "systole"])?.join("systole")),
+        None => Ok(build(root, PROFILE.get_or_init(|| "release"), &["--bin", "systole"])?.join("systole")),
     }
 }
 
-/// Builds the runner of seeds and says where it is.
+/// Builds the runner of seeds, always with assertions and overflow checks, and says where it is.
 pub fn seeds(root: &Path) -> Result<PathBuf, String> {
     // with the program: alone it would have other features, and everything below it would be built twice
     let targets = ["-p", "systole", "-p", "simulator", "--example", "seeds", "--bin", "systole"];
-    Ok(build(root, &targets)?.join("examples/seeds"))
+    Ok(build(root, "tested", &targets)?.join("examples/seeds"))
 }
 
 /// The cargo that runs xtask, in the workspace.
@@ -35,8 +35,7 @@ pub fn cargo(root: &Path, arguments: &[&str]) -> Command {
 }
 
 /// The folder in which these targets are then.
-fn build(root: &Path, targets: &[&str]) -> Result<PathBuf, String> {
-    let profile = PROFILE.get_or_init(|| "release");
+fn build(root: &Path, profile: &str, targets: &[&str]) -> Result<PathBuf, String> {
     let status = cargo(root, &["build", "--quiet", "--profile", profile])
         .args(targets)
         .status()

@@ -127,6 +127,7 @@ impl Node {
         if changes.is_empty() {
             return;
         }
+        self.flush_history();
         let before = self.replica.version();
         let origin = self.dc().unwrap_or_default().to_owned();
         let outcome = self.replica.apply(changes, &origin, at);
@@ -317,7 +318,7 @@ impl Node {
             || self.replica.mentions(attribute)
     }
 
-    fn on_execute(&mut self, plan: &PlanNotice, work: Vec<Work>, out: &mut Outbox) {
+    fn on_execute(&mut self, plan: &PlanNotice, mut work: Vec<Work>, out: &mut Outbox) {
         self.clear_idle();
         if plan.first {
             let causes = self.journal.take_reasons(&plan.because);
@@ -328,6 +329,10 @@ impl Node {
             };
             let event = self.event(kind, Some(plan.because.join("; ")), causes, out);
             self.journal.planned(event);
+        }
+        if self.level() >= 2 {
+            // its executor was fenced while this message was on its way; that has triggered a new plan
+            work.retain(|item| self.members.contains(item.executor));
         }
         // rule 4.15.3: before any agent is started
         self.note_pending(plan, &work);
@@ -359,7 +364,6 @@ impl Node {
     /// From now on the node is expected to go: nothing runs on it any more. Not before (rule 4.24.4): one that wants to
     /// leave and dies while it still stops its resources must be fenced like any other.
     fn note_leaving(&mut self, node: &AnyNode) {
-        self.flush_history();
         self.write_status(&[modify_status(format!("<node_state id=\"{node}\" expected=\"down\"/>"))]);
     }
 
@@ -402,6 +406,7 @@ impl Node {
 
     /// The same at once, and without a step if everything is shown so already.
     pub(super) fn write_histories<'a>(&mut self, of: impl IntoIterator<Item = (&'a AnyNode, &'a str)>) {
+        self.flush_history();
         let before = self.replica.version();
         let changes: Vec<HistoryChange<'_>> =
             of.into_iter().map(|(node, resource)| self.history.change(node, resource)).collect();

@@ -192,6 +192,10 @@ impl Node {
 
     /// Has the targets of such migrations probed, once nothing can arrive there any more.
     pub(super) fn look_into_lost_migrations(&mut self, out: &mut Outbox) {
+        if self.history.migrations.is_empty() {
+            return;
+        }
+        self.flush_history();
         let lost: Vec<Migration> =
             self.history.migrations.iter().filter(|it| self.is_lost(it)).cloned().collect();
         for migration in lost {
@@ -203,6 +207,8 @@ impl Node {
                 self.trigger(&format!("{resource} may have migrated"), None);
             }
         }
+        // callers go on to read the status
+        self.flush_history();
     }
 
     fn is_lost(&self, Migration { resource, source, target }: &Migration) -> bool {

@@ -37,6 +37,10 @@ static MEMORY: mimalloc::MiMalloc = mimalloc::MiMalloc;
 const PAUSE: Duration = Duration::from_secs(5);
 
 fn main() -> ExitCode {
+    if !cfg!(debug_assertions) {
+        eprintln!("seeds: this build has no assertions: build it with --profile tested");
+        return ExitCode::from(2);
+    }
     let words: Vec<String> = std::env::args().skip(1).collect();
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     let numbers: Vec<u64> = words.iter().filter_map(|word| word.parse().ok()).collect();

@@ -159,4 +159,6 @@ pub const MENDED: &[(&str, Edition, &[u64])] = &[
     ("a remote node counted as down while a service was on its way there", Machines, &[1_000_829_143]),
     ("a late order took a service to a host that had been reset", Machines, &[7_382_187]),
     ("the late end of a reset counted for a service that had arrived since", Machines, &[1_000_866_611]),
+    ("the status was read before deferred histories were written", Members, &[81_000_014]),
+    ("work was dispatched to a member that had just been fenced", Machines, &[81_002_487]),
 ];

@@ -1,5 +1,5 @@
 //! Random runs. `SEED=n` repeats one, `SEEDS=n` makes that many fresh ones; `cargo xtask soak` runs them for hours.
-//! These have all assertions on; the seeds that have broken something are played optimised (`examples/seeds`).
+//! Regression seeds are played optimised (`examples/seeds`).
 
 use simulator::faults::{Edition, Plan, run};
 
