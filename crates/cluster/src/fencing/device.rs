@@ -118,6 +118,24 @@ impl Device {
         self.agent == WATCHDOG_AGENT
     }
 
+    /// Of the agent and its parameters, without those that only concern other nodes or the moment of its use. Stored
+    /// proofs contain it, so it must stay the same in later releases.
+    pub(super) fn digest(&self, target: &str) -> String {
+        const IGNORED: [&str; 6] = [
+            "pcmk_host_list",
+            "pcmk_host_map",
+            "pcmk_delay_base",
+            "pcmk_delay_max",
+            "pcmk_action_limit",
+            "pcmk_early_fencing",
+        ];
+        let target = target.to_lowercase();
+        let port = if self.may_fence(&target) { self.alias(&target) } else { "" };
+        let parameters = self.parameters.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+        let parameters = parameters.filter(|(name, _)| !IGNORED.contains(name));
+        cib::digest::parameters([("#agent", &*self.agent), ("#port", port)].into_iter().chain(parameters))
+    }
+
     fn duration(&self, name: &str) -> Option<u64> {
         self.parameters.get(name).and_then(|text| parse_interval(text))
     }

@@ -10,7 +10,7 @@ use cib::text::Text;
 use cib::value::{HealthScores, Score};
 use serde::{Deserialize, Serialize};
 
-use super::device::Device;
+use super::device::{Device, HostCheck};
 use super::{WATCHDOG_AGENT, WATCHDOG_DEVICE};
 
 /// What is configured for fencing.
@@ -96,6 +96,24 @@ impl Devices {
     #[must_use]
     pub fn get(&self, id: &str) -> Option<&Device> {
         self.devices.iter().find(|device| device.id == id)
+    }
+
+    /// The devices with `provides=unfencing` that are responsible for a node, as far as the configuration says.
+    pub(super) fn unfencing(&self, target: &str) -> Vec<String> {
+        let is_responsible = |one: &&Device| {
+            one.unfences
+                && matches!(one.check, Some(HostCheck::Static | HostCheck::None))
+                && one.may_fence(target)
+        };
+        self.devices.iter().filter(is_responsible).map(|one| one.id.clone()).collect()
+    }
+
+    /// Changes whenever one of these devices is configured to do something else to the target.
+    #[must_use]
+    pub fn digest(&self, target: &str, ids: &[String]) -> String {
+        let of_device = |id: &String| self.get(id).map(|device| device.digest(target)).unwrap_or_default();
+        let digests: BTreeMap<&str, String> = ids.iter().map(|id| (id.as_str(), of_device(id))).collect();
+        cib::digest::parameters(digests.iter().map(|(id, digest)| (*id, digest.as_str())))
     }
 
     /// Adds a device, in place of one with the same id.

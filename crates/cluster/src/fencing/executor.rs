@@ -147,7 +147,7 @@ impl FenceExecutor {
         if succeeded {
             agents.release_device(&device);
             let mut all = vec![told(&job.order, ExecutionStatus::Done, "")];
-            all.extend(self.merge(&job.order));
+            all.extend(self.merge(&job));
             if job.is_split {
                 let FenceOrder { operation, executor, target, timeout, .. } = &job.order;
                 let on = switch_on(operation, *executor, &device, target, *timeout);
@@ -175,12 +175,12 @@ impl FenceExecutor {
     }
 
     /// Orders that wait to do what has just been done have succeeded too (rule 4.61.2), unless the target has come
-    /// back since.
-    fn merge(&mut self, order: &FenceOrder) -> Vec<Body> {
+    /// back or the device was reconfigured since.
+    fn merge(&mut self, FenceJob { order, device, .. }: &FenceJob) -> Vec<Body> {
         let same = |job: &FenceJob| {
             matches!(job.state, State::Waiting | State::Delay(_))
-                && (&job.order.device, &job.order.target, &job.order.action)
-                    == (&order.device, &order.target, &order.action)
+                && (&job.device, &job.order.target, &job.order.action)
+                    == (device, &order.target, &order.action)
                 && job.order.target_incarnation == order.target_incarnation
         };
         let (merged, kept) = std::mem::take(&mut self.jobs).into_iter().partition(same);
@@ -248,7 +248,8 @@ impl FenceJob {
         let metadata = agents.agent_metadata(&agent(&self.device));
         // without knowledge of a reboot it is switched off (rules 4.8.5, 4.51.3)
         let only_off = self.order.action == "reboot" && !offers(metadata, "reboot");
-        self.is_split &= ["reboot", "off", "on"].iter().all(|action| offers(metadata, action));
+        self.is_split &= ["reboot", "off", "on"].iter().all(|action| offers(metadata, action))
+            && !has_automatic_on(metadata);
         let action = if only_off || self.is_split { "off" } else { self.order.action.as_str() };
         if only_off && self.runs == 1 {
             self.budget = self.device.timeout("off", self.order.timeout);
@@ -295,6 +296,12 @@ pub fn told(order: &FenceOrder, status: ExecutionStatus, reason: &str) -> Body {
 
 fn offers(metadata: Option<&AgentMetadata>, action: &str) -> bool {
     metadata.is_some_and(|metadata| metadata.actions.iter().any(|one| one.name == action))
+}
+
+/// Whether the agent's `on` is unfencing, which no reboot may do (rule 4.52.5).
+#[must_use]
+pub fn has_automatic_on(metadata: Option<&AgentMetadata>) -> bool {
+    metadata.is_some_and(|metadata| metadata.actions.iter().any(|one| one.name == "on" && one.automatic))
 }
 
 fn says_timeout(stderr: &str) -> bool {

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use super::devices::Devices;
 use super::{FenceOrder, FenceRecord, FenceState};
 use crate::operation::ExecutionStatus;
 
@@ -61,7 +62,10 @@ impl FenceHistory {
             Some(known) if rank(known.state) >= rank(record.state) && known.survived == record.survived => {
                 return false;
             }
-            Some(known) => *known = record.clone(),
+            Some(known) => {
+                let devices_changed = known.devices_changed || record.devices_changed;
+                *known = FenceRecord { devices_changed, ..record.clone() };
+            }
             None => self.records.push(record.clone()),
         }
         if let Some(announced) = &mut self.in_round {
@@ -101,6 +105,17 @@ impl FenceHistory {
             surplus -= usize::from(dropped);
             !dropped
         });
+    }
+
+    /// Marks the operations that a change of the devices has outdated. A pending one may yet use any device.
+    pub fn note_reconfiguration(&mut self, old: &Devices, new: &Devices) {
+        if old.devices == new.devices {
+            return;
+        }
+        for record in self.records.iter_mut().filter(|record| !record.devices_changed) {
+            let digest = |all: &Devices| all.digest(&record.target, &record.devices);
+            record.devices_changed = record.state.is_pending() || digest(old) != digest(new);
+        }
     }
 
     /// Notes that a node uses a device now.
@@ -250,6 +265,7 @@ mod tests {
             merged_into: None,
             target_incarnation: None,
             survived: false,
+            devices_changed: false,
         }
     }
 

@@ -38,6 +38,9 @@ pub const DC_CLIENT: &str = "systole";
 /// Its agent, which is part of the cluster manager.
 pub const WATCHDOG_AGENT: &str = "fence_watchdog";
 
+/// The node attributes that record an unfencing: its time, and the full and secure digests of its devices (rule 4.56.3).
+pub const UNFENCING_ATTRIBUTES: [&str; 3] = ["#node-unfenced", "#digests-all", "#digests-secure"];
+
 /// One fencing operation, as every node remembers it (rule 4.62.1).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FenceRecord {
@@ -73,6 +76,10 @@ pub struct FenceRecord {
     /// The target's daemon was heard after the operation had been announced as done: the device lies, or
     /// cuts off something else than power.
     pub survived: bool,
+    /// Devices were reconfigured since it was requested, so it says nothing about them as they are now. Each node notes
+    /// that by itself.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub devices_changed: bool,
 }
 
 impl FenceRecord {

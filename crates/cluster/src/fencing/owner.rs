@@ -1,6 +1,8 @@
 //! The owner's side of a fencing operation: hearing who could use what, ordering one use of a device after
 //! the other, and knowing when it is over (rules 4.51 to 4.54).
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use super::devices::Devices;
@@ -37,6 +39,8 @@ pub struct FenceOperation {
     pub request: FenceRequest,
     /// Monotonic millisecond after which it fails.
     pub deadline: u64,
+    /// It is the cluster's unfencing of a node that is not there any more: no further device is switched on.
+    pub has_lost_target: bool,
     topology: Vec<Vec<String>>,
     /// Members that were asked for their devices.
     asked: Vec<NodeId>,
@@ -98,6 +102,7 @@ impl FenceOperation {
             used_delay: false,
             last_failure: None,
             is_withdrawn: false,
+            has_lost_target: false,
             after: Vec::new(),
             record,
             request,
@@ -113,11 +118,13 @@ impl FenceOperation {
         }
     }
 
-    /// Waits for these operations, which switch the same target on, if several devices must be off together (rule 4.52.9).
-    pub fn wait_for(&mut self, earlier: Vec<String>) {
-        if self.request.takes_down() && self.topology.iter().any(|level| level.len() > 1) {
-            self.after = earlier;
-        }
+    /// Waits for those of these earlier operations on the same target that must not overlap with it (rule 4.52.9).
+    pub fn wait_for<'a>(&mut self, earlier: impl Iterator<Item = &'a FenceRecord>) {
+        let takes_down = self.request.takes_down();
+        let needs_several = takes_down && self.topology.iter().any(|level| level.len() > 1);
+        let conflicts =
+            |one: &&FenceRecord| one.takes_down() != takes_down || needs_several && one.action == "reboot";
+        self.after = earlier.filter(conflicts).map(|one| one.id.clone()).collect();
     }
 
     /// Waits no longer for those that have ended.
@@ -134,6 +141,9 @@ impl FenceOperation {
     pub fn next(&mut self, context: &Context<'_>) -> Next {
         if self.awaiting.is_some() || !self.after.is_empty() {
             return Next::Wait;
+        }
+        if self.has_lost_target {
+            return Next::Failed(ExecutionStatus::Cancelled, "the node is not in the cluster".to_owned());
         }
         if self.walk.is_none() {
             if !self.is_ready(context) {
@@ -182,7 +192,8 @@ impl FenceOperation {
     }
 
     fn begin(&mut self, context: &Context<'_>) {
-        let walk = Walk::new(&self.request.action, &self.topology, &self.offers);
+        let unfencing = context.devices.unfencing(&self.request.target);
+        let walk = Walk::new(&self.request.action, &self.topology, &unfencing, &self.offers);
         let uses = walk.uses(&self.offers);
         let longest = uses.iter().map(|(device, action)| self.time_of(device, action, context)).sum::<u64>();
         let limit = 6 * longest.max(self.request.timeout) / 5 + self.request.delay.unwrap_or(0);
@@ -235,9 +246,11 @@ impl FenceOperation {
             return self.wait_for_watchdog(context);
         }
         let (status, reason) = self.last_failure.clone().unwrap_or_else(|| {
+            let missing = self.missing_devices();
             let reason = match self.topology.is_empty() {
-                true => "no device can fence it".to_owned(),
-                false => format!("no node can use all devices of a level: {}", self.missing_devices()),
+                true if missing.is_empty() => "no device can fence it".to_owned(),
+                true => format!("no node can use {missing}: check its agent and location constraints"),
+                false => format!("no node can use all devices of a level: nobody offers {missing}"),
             };
             (ExecutionStatus::NoFenceDevice, reason)
         });
@@ -245,10 +258,10 @@ impl FenceOperation {
     }
 
     fn missing_devices(&self) -> String {
-        let offered = |device: &&String| self.offers.all().any(|offer| offer.device == **device);
-        let missing: Vec<&str> =
-            self.topology.iter().flatten().filter(|device| !offered(device)).map(String::as_str).collect();
-        format!("nobody offers {}", missing.join(", "))
+        let needed = self.walk.iter().flat_map(|walk| walk.uses(&self.offers)).map(|(device, _)| device);
+        let missing: BTreeSet<String> =
+            needed.filter(|device| !self.offers.all().any(|offer| offer.device == *device)).collect();
+        Vec::from_iter(missing).join(", ")
     }
 
     fn wait_for_watchdog(&mut self, context: &Context<'_>) -> Next {

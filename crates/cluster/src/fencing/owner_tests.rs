@@ -82,6 +82,7 @@ impl<'a> Scenario<'a> {
             merged_into: None,
             target_incarnation: None,
             survived: false,
+            devices_changed: false,
         };
         let request = FenceRequest {
             target: "node3".to_owned(),

@@ -81,7 +81,7 @@ impl Offers {
     }
 
     /// Members that may use the device for the action, best first: where it was verified, the target last
-    /// and never to switch itself on, unless the device works only there (rules 4.8.3, 4.51.6).
+    /// (rules 4.8.3, 4.51.6).
     fn executors(&self, device: &str, action: &str, members: &[NodeId]) -> Vec<NodeId> {
         let only_target = self.only_on_target(device, action);
         let may = |node: &&NodeId| {
@@ -89,10 +89,7 @@ impl Offers {
             if action == "on" && !offer.offers_on {
                 return false;
             }
-            match self.is_target(**node) {
-                true => only_target || action != "on",
-                false => !only_target,
-            }
+            !only_target || self.is_target(**node)
         };
         let mut nodes: Vec<NodeId> = members.iter().filter(may).copied().collect();
         let verified = |node: NodeId| self.offer(node, device).is_some_and(|offer| offer.verified);
@@ -129,25 +126,11 @@ pub enum Walk {
 
 impl Walk {
     /// The way for an action, as far as is known now. `levels`: the topology of the target, if it has one, which
-    /// is then the only way (rule 4.51.5).
+    /// is then the only way (rule 4.51.5). `unfencing`: devices that an `on` needs even if nobody offers them.
     #[must_use]
-    pub fn new(action: &str, levels: &[Vec<String>], offers: &Offers) -> Walk {
-        if action == "on" {
-            let mut first = levels.first().cloned().unwrap_or_default();
-            let automatic: BTreeSet<&str> =
-                offers.all().filter(|offer| offer.automatic).map(|offer| offer.device.as_str()).collect();
-            let others: Vec<String> = automatic
-                .into_iter()
-                .filter(|device| !first.iter().any(|one| one == device))
-                .map(str::to_owned)
-                .collect();
-            first.extend(others);
-            let mut all = vec![first];
-            all.extend(levels.iter().skip(1).cloned());
-            if !all[0].is_empty() {
-                return Walk::Levels(LevelWalk::new(action, &all, offers));
-            }
-        } else if !levels.is_empty() {
+    pub fn new(action: &str, levels: &[Vec<String>], unfencing: &[String], offers: &Offers) -> Walk {
+        let levels = if action == "on" { &levels_for_on(levels, unfencing, offers) } else { levels };
+        if !levels.is_empty() {
             return Walk::Levels(LevelWalk::new(action, levels, offers));
         }
         Walk::Nodes(NodeWalk { action: action.to_owned(), ..NodeWalk::default() })
@@ -183,6 +166,19 @@ impl Walk {
             Walk::Levels(walk) => walk.uses(),
         }
     }
+}
+
+/// Whichever level succeeds, all automatic devices must be on (rule 4.56.2). A watchdog switches nothing on.
+fn levels_for_on(levels: &[Vec<String>], unfencing: &[String], offers: &Offers) -> Vec<Vec<String>> {
+    let offered = offers.all().filter(|offer| offer.automatic).map(|offer| &offer.device);
+    let automatic: BTreeSet<&String> = offered.chain(unfencing).collect();
+    let complete = |level: &Vec<String>| -> Vec<String> {
+        let missing = automatic.iter().copied().filter(|device| !level.contains(device));
+        level.iter().filter(|device| *device != WATCHDOG_DEVICE).chain(missing).cloned().collect()
+    };
+    let without_topology = [Vec::new()];
+    let levels = if levels.is_empty() { &without_topology } else { levels };
+    levels.iter().map(complete).filter(|level| !level.is_empty()).collect()
 }
 
 /// One node after the other tries all devices it has (rule 4.51.4).
@@ -288,7 +284,9 @@ impl LevelWalk {
             if device == WATCHDOG_DEVICE {
                 return Some(Pick { device, action, executor: None });
             }
-            let able = offers.executors(&device, &action, members);
+            let mut able = offers.executors(&device, &action, members);
+            // a node that was just switched off does not finish its own reboot
+            able.retain(|node| !step.optional || !offers.is_target(*node));
             if let Some(node) = able.into_iter().find(|node| !self.tried.contains(node)) {
                 self.tried.push(node);
                 return Some(Pick { device, action, executor: Some(node) });
@@ -347,8 +345,10 @@ fn steps(action: &str, level: &[String], offers: &Offers) -> Vec<Step> {
         return level.iter().map(|device| step(device, action, false)).collect();
     }
     let comes_back = |device: &&String| {
-        let on = |offer: &Offer| offer.device == **device && offer.offers_on && !offer.stays_off;
-        offers.all().any(on)
+        let of_device = || offers.all().filter(|offer| offer.device == **device);
+        // the target may still run: it gets its storage back only by unfencing, when it has joined again
+        let unfences = of_device().any(|offer| offer.automatic);
+        !unfences && of_device().any(|offer| offer.offers_on && !offer.stays_off)
     };
     let off = level.iter().map(|device| step(device, "off", false));
     off.chain(level.iter().filter(comes_back).map(|device| step(device, "on", true))).collect()

@@ -66,8 +66,15 @@ impl Fencing {
 
     /// Takes over the devices of the configuration.
     pub fn configure(&mut self, configured: Devices) {
-        self.devices.configure(configured);
+        self.change_devices(|devices| devices.configure(configured));
+    }
+
+    fn change_devices<T>(&mut self, change: impl FnOnce(&mut OwnDevices) -> T) -> T {
+        let old = self.devices.all().clone();
+        let outcome = change(&mut self.devices);
+        self.history.note_reconfiguration(&old, self.devices.all());
         self.early.outdate();
+        outcome
     }
 
     /// Configured and registered devices.
@@ -131,6 +138,7 @@ impl Fencing {
             merged_into: None,
             target_incarnation: scene.latest_run(&request.target),
             survived: false,
+            devices_changed: false,
         }
     }
 
@@ -287,11 +295,10 @@ impl Node {
     /// A device or level is registered with this node, or forgotten (rule 4.50.2).
     pub(super) fn on_registration(&mut self, id: RequestId, change: RegistryChange, out: &mut Outbox) {
         let text = change.to_string();
-        if let Err(problem) = self.fencing.devices.register(change) {
+        if let Err(problem) = self.fencing.change_devices(|devices| devices.register(change)) {
             self.reply(id, refused(RefusalCode::Invalid, problem), out);
             return;
         }
-        self.fencing.early.outdate();
         self.notice(Severity::Info, text, out);
         self.reply(id, Reply::Done, out);
     }

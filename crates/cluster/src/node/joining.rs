@@ -18,6 +18,7 @@ use crate::attributes::Attributes;
 use crate::changes::Changes;
 use crate::config::StartState;
 use crate::event::{EventKind, Severity};
+use crate::fencing::UNFENCING_ATTRIBUTES;
 use crate::history::{History, ResourceHistory};
 use crate::interface::{Outbox, Output};
 use crate::join::{Decision, Hello, dc_version, known_ends, last_quorum_round};
@@ -461,6 +462,12 @@ impl Node {
             attributes
                 .update(&AttributeUpdate::set(&hello.name, "#feature-set", &hello.feature_set), &hello.name);
             attributes.update(&without_quorum(&hello.name, !hello.had_quorum && !dc.quorate), &hello.name);
+            // a node that was cut off from its storage during a split still remembers its earlier unfencing
+            if self.level() >= 2 && hellos.values().any(|other| was_fenced_by(other, hello)) {
+                for name in UNFENCING_ATTRIBUTES {
+                    attributes.update(&AttributeUpdate::delete(&hello.name, name), &hello.name);
+                }
+            }
             if let Some(at) = hello.shutting_down {
                 attributes.update(&AttributeUpdate::set(&hello.name, SHUTDOWN, &at.to_string()), &hello.name);
             }
@@ -681,6 +688,11 @@ impl Node {
         let wait = self.options().dc_deadtime.saturating_sub(age);
         (missing && wait > 0).then_some(self.now.monotonic + wait)
     }
+}
+
+/// Whether one member knows the present incarnation of another as down.
+fn was_fenced_by(witness: &Hello, member: &Hello) -> bool {
+    witness.ends.get(&member.id) == Some(&true) && witness.runs.get(&member.id) == Some(&member.incarnation)
 }
 
 /// What is said of a node that is away. `is_down`: it is so for certain.

@@ -14,7 +14,7 @@ use super::outgoing::BATCH_DELAY;
 use super::remotes::VACATED;
 use super::repeats::Repeats;
 use crate::executor::Job;
-use crate::history::InFlightKey;
+use crate::history::{History, InFlightKey};
 use crate::join::FEATURE_SET;
 use crate::load::{self, Load};
 use crate::membership::{AnyNode, NodeId};
@@ -74,6 +74,7 @@ pub struct Surroundings<'a> {
     /// The run of this node's daemon, for transition keys.
     pub run: &'a str,
     pub members: &'a Members,
+    pub history: &'a History,
     pub repeats: &'a Repeats,
     /// Whether a resource has to be looked for again before it is started.
     pub is_doubted: &'a dyn Fn(&str) -> bool,
@@ -538,7 +539,7 @@ impl Runner {
         }
         let node_name = action.node.as_ref().map(|node| node.name.to_string()).unwrap_or_default();
         let awaits_migration = || around.migrations.hold_up(&action, &self.walker, &steps.guests_fenced);
-        if self.has_to_wait(&action, &node_name) || !self.is_adopted(&action) && awaits_migration() {
+        if self.has_to_wait(&action, &node_name, around) || !self.is_adopted(&action) && awaits_migration() {
             self.blocked.push(action);
             return;
         }
@@ -594,10 +595,17 @@ impl Runner {
 
     /// Whether something else has to end first that the plan does not order. What is under way already waits for
     /// nothing: held back, it would be done again after its result.
-    fn has_to_wait(&self, action: &Action, node: &str) -> bool {
+    fn has_to_wait(&self, action: &Action, node: &str, around: &Surroundings<'_>) -> bool {
         match action.work() {
             Kind::Operation => {
                 !self.is_adopted(action) && (self.is_blocked(action) || self.awaits_change_of_role(action))
+            }
+            Kind::Fence => {
+                let is_unfencing = action.fence_operation().is_some_and(|word| **word == *"on");
+                is_unfencing
+                    && around.members.id(node).is_none()
+                    && !around.history.is_connected(node)
+                    && self.will_connect(node)
             }
             Kind::Forget => self.is_blocked(action),
             // an aborted plan may not know yet what a probe has just found there
@@ -606,6 +614,12 @@ impl Runner {
             }
             _ => false,
         }
+    }
+
+    /// Whether the plan has yet to start the connection to this remote node. Until then, the node is not unfenced (rule 4.56.5).
+    fn will_connect(&self, node: &str) -> bool {
+        let mut actions = self.walker.graph().actions();
+        actions.any(|action| starts(action, node) && self.walker.outcome(action.id).is_none())
     }
 
     /// Whether the action may rely on a change of role that the plan takes for done and that is still under way. The plan
@@ -675,9 +689,7 @@ impl Runner {
     fn vacates(&self, name: &str, around: &Surroundings<'_>) -> bool {
         let concerns = |action: &&Action| {
             let is_there = action.node.as_ref().is_some_and(|node| *node.id == *name);
-            let connects =
-                &*action.operation == "start" && action.primitive.as_ref().is_some_and(|it| *it.id == *name);
-            connects || is_there && matches!(action.work(), Kind::Operation | Kind::Fence)
+            starts(action, name) || is_there && matches!(action.work(), Kind::Operation | Kind::Fence)
         };
         let is_done = |action: &Action| self.walker.outcome(action.id) == Some(Outcome::Done);
         self.remotes_in_reach.contains(name)
@@ -723,6 +735,10 @@ impl Runner {
         assert!(held_back.all(|action| is_awaited(&action.id)), "what has ended does not begin again");
         assert_eq!(self.paused.is_empty(), self.paused_until.is_none(), "what pauses goes on");
     }
+}
+
+fn starts(action: &Action, resource: &str) -> bool {
+    &*action.operation == "start" && action.primitive.as_ref().is_some_and(|it| *it.id == *resource)
 }
 
 /// An action for a node.

@@ -26,6 +26,7 @@ impl Node {
             own: self.config.id,
             run: &self.config.incarnation,
             members: &self.members,
+            history: &self.history,
             repeats: &self.repeats,
             is_doubted: &is_doubted,
             migrations: &migrations,

@@ -424,6 +424,7 @@ fn fence_record(entry: Element<'_>) -> FenceRecord {
         merged_into: None,
         target_incarnation: None,
         survived: false,
+        devices_changed: false,
     }
 }
 

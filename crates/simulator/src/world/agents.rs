@@ -11,6 +11,9 @@ use super::World;
 use super::quirk::{FOR_EVER, Quirk};
 use crate::invariants;
 
+/// The agent of a simulated storage switch: it has no reboot, its `on` is automatic, and hosts keep their power.
+const STORAGE_SWITCH: &str = "fence_simulated_fabric";
+
 /// An agent that runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Process {
@@ -239,7 +242,11 @@ impl World {
         if let (Some(target), false, 0, false) =
             (&run.target, process.timed_out, process.code, self.agents.fence_lies)
         {
-            self.switch(id, &run.device, &run.action, target);
+            if run.agent == STORAGE_SWITCH {
+                self.ports_switched.push((target.clone(), format!("{} {}", run.device, run.action)));
+            } else {
+                self.switch(id, &run.device, &run.action, target);
+            }
         }
         self.report(id, process, process.code, stdout);
     }
@@ -335,11 +342,16 @@ impl World {
 
 /// What every simulated agent says of itself.
 pub(super) fn metadata(agent: &AgentName) -> AgentMetadata {
-    let action = |name: &str| cluster::AgentAction { name: name.to_owned(), ..Default::default() };
+    let action = |name: &str| cluster::AgentAction {
+        name: name.to_owned(),
+        automatic: name == "on" && agent.agent_type == STORAGE_SWITCH,
+        ..Default::default()
+    };
     let fencing = agent.class == "stonith";
     let names: &[&str] = match (fencing, agent.agent_type.as_str()) {
         // a device that knows by itself whom it fences
         (true, "fence_list") => &["on", "off", "reboot", "list", "status", "monitor", "metadata"],
+        (true, STORAGE_SWITCH) => &["on", "off", "monitor", "metadata"],
         (true, _) => &["on", "off", "reboot", "monitor", "metadata"],
         (false, _) => &["start", "stop", "monitor"],
     };

@@ -86,6 +86,8 @@ pub struct World {
     /// How many there were.
     pub happened: usize,
     pub replies: BTreeMap<RequestId, Reply>,
+    /// What storage switches did, in order: the target, and `DEVICE ACTION`.
+    pub ports_switched: Vec<(String, String)>,
     /// Alert agents that nodes had run.
     pub alerts: Vec<(NodeId, AlertRun)>,
     /// What must never happen, and did.
@@ -129,6 +131,7 @@ impl World {
             newer_by: BTreeMap::new(),
             next_release: BTreeSet::new(),
             oldest_release: BTreeSet::new(),
+            ports_switched: Vec::new(),
             recorded: None,
             garbled: BTreeSet::new(),
             notes: Vec::new(),

@@ -25,6 +25,7 @@ mod remote;
 mod repeats;
 mod requests;
 mod rights;
+mod unfencing;
 
 use cluster::{CibChange, Edit, Planner, Reply, Request, SchedulerPlanner};
 use simulator::World;

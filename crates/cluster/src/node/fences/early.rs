@@ -12,7 +12,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::event::Severity;
-use crate::fencing::executor::switch_on;
+use crate::fencing::executor::{has_automatic_on, switch_on};
+use crate::fencing::inquiry::agent;
 use crate::fencing::power::{EARLY_CLIENT, FoundOff, Power, PowerCheck, PowerLevel};
 use crate::fencing::{FenceOrder, FenceRecord, FenceState};
 use crate::interface::Outbox;
@@ -296,7 +297,10 @@ impl Node {
             return;
         }
         for id in &record.devices {
-            if self.fencing.devices().get(id).is_some_and(|device| device.word("reboot") != "off") {
+            let Some(device) = self.fencing.devices().get(id) else { continue };
+            if device.word("reboot") != "off"
+                && !has_automatic_on(self.executor.agent_metadata(&agent(device)))
+            {
                 let timeout = self.options().fencing_timeout;
                 self.on_fence_execute(
                     switch_on(&record.id, self.config.id, id, &record.target, timeout),

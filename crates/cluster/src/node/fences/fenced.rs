@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use crate::alerts::Occasion;
 use crate::event::{Asker, EventKind, Severity};
 use crate::fencing::owner::Waiting;
-use crate::fencing::{FenceRecord, FenceState};
+use crate::fencing::{FenceRecord, FenceState, UNFENCING_ATTRIBUTES};
 use crate::interface::{Outbox, Output};
 use crate::join::{Decision, Hello};
 use crate::membership::{AnyNode, NodeId};
@@ -280,7 +280,11 @@ impl Node {
     /// Answers everybody on this node who waits for the operation.
     pub(in crate::node) fn tell_waiting(&mut self, record: &FenceRecord, out: &mut Outbox) {
         let success = record.state == FenceState::Done;
-        let counts = success && (!record.takes_down() || self.fencing_scene().proves_end(record));
+        // the plan may count on a device that this unfencing did not know (rule 4.56.3)
+        let is_outdated = !record.takes_down()
+            && self.fencing.history.get(&record.id).is_none_or(|known| known.devices_changed);
+        let counts =
+            success && !is_outdated && (!record.takes_down() || self.fencing_scene().proves_end(record));
         let mut planned = false;
         let mut unfenced = None;
         for waiting in self.fencing.waiting.remove(&record.id).unwrap_or_default() {
@@ -291,7 +295,7 @@ impl Node {
                 Waiting::Action(transition, action) => {
                     let Some(runner) = self.runner_mut(transition) else { continue };
                     planned = true;
-                    if record.action == "on" && success {
+                    if record.action == "on" && counts {
                         unfenced = runner.digests(action);
                     }
                     runner.finish(action, counts);
@@ -300,12 +304,14 @@ impl Node {
         }
         if let Some((all, secure)) = unfenced {
             let now = self.now.epoch().to_string();
-            let set = |name: &str, value: &str| AttributeUpdate::set(&record.target, name, value);
+            let values = UNFENCING_ATTRIBUTES.into_iter().zip([now, all, secure]);
             let updates =
-                vec![set("#node-unfenced", &now), set("#digests-all", &all), set("#digests-secure", &secure)];
+                values.map(|(name, value)| AttributeUpdate::set(&record.target, name, &value)).collect();
             self.send(Body::Attributes { updates }, out);
         }
-        if !success {
+        if is_outdated {
+            self.trigger(&format!("fence devices changed during the unfencing of {}", record.target), None);
+        } else if !success {
             self.after_failed_fence(record, planned, out);
         } else if !planned || !counts {
             self.trigger(&format!("{} was fenced", record.target), None);
@@ -315,7 +321,8 @@ impl Node {
     /// Tried again at once, unless there is no hope for now (rule 4.55.1): nothing else keeps two nodes from fencing
     /// each other again and again (rule 4.55.5). The same for unfencing (rule 4.56.4).
     fn after_failed_fence(&mut self, record: &FenceRecord, planned: bool, out: &mut Outbox) {
-        if self.dc.is_none() {
+        // the return of an absent node triggers a plan
+        if self.dc.is_none() || self.fencing_scene().unfences_absent_node(record, &self.fencing.history) {
             return;
         }
         let most = self.options().fencing_max_attempts;

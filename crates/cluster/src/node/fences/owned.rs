@@ -50,17 +50,13 @@ impl Owned {
         self.operations.insert(id, FenceOperation::new(record, request, target, &context));
     }
 
-    /// Lets a new operation wait for those that may switch its target on.
+    /// Lets a new operation wait for those that could undo it, or that it could undo.
     pub fn queue(&mut self, new: &FenceRecord, history: &FenceHistory) {
-        let may_switch_on = |one: &&FenceRecord| {
-            one.id != new.id
-                && one.state.is_pending()
-                && one.action != "off"
-                && one.target.eq_ignore_ascii_case(&new.target)
+        let is_earlier = |one: &&FenceRecord| {
+            one.id != new.id && one.state.is_pending() && one.target.eq_ignore_ascii_case(&new.target)
         };
         if let Some(operation) = self.operations.get_mut(&new.id) {
-            operation
-                .wait_for(history.records().iter().filter(may_switch_on).map(|one| one.id.clone()).collect());
+            operation.wait_for(history.records().iter().filter(is_earlier));
         }
     }
 
@@ -147,6 +143,7 @@ impl Owned {
         for id in ids {
             let Some(operation) = self.operations.get_mut(&id) else { continue };
             operation.keep_waiting(|id| history.get(id).is_some_and(|record| record.state.is_pending()));
+            operation.has_lost_target = scene.unfences_absent_node(&operation.record, history);
             if operation.deadline <= now {
                 let failure = (ExecutionStatus::TimedOut, "it took too long".to_owned());
                 let failure = Some(failure).filter(|_| !operation.only_optional_left());

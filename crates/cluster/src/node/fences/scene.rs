@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::config::Config;
 use crate::executor::Executor;
 use crate::fencing::devices::Devices;
-use crate::fencing::{FenceRecord, FenceState, watchdog};
+use crate::fencing::{DC_CLIENT, FenceHistory, FenceRecord, FenceState, watchdog};
 use crate::history::{History, ResourceHistory};
 use crate::membership::{AnyNode, NodeId, View};
 use crate::node::members::Members;
@@ -82,6 +82,17 @@ impl Scene<'_> {
     /// Whether the target is certainly down now because of this.
     pub fn proves_end(&self, record: &FenceRecord) -> bool {
         record.state == FenceState::Done && record.takes_down() && self.is_about_latest_run(record)
+    }
+
+    /// Whether the cluster would give storage back to a node that was lost or fenced and has not returned (rule 4.56.5).
+    pub fn unfences_absent_node(&self, record: &FenceRecord, history: &FenceHistory) -> bool {
+        let fenced_it =
+            |one: &FenceRecord| one.target.eq_ignore_ascii_case(&record.target) && self.proves_end(one);
+        let is_absent = || match self.node(&record.target) {
+            AnyNode::Cluster(id) => !self.members.contains(id),
+            AnyNode::Remote(_) => history.records().iter().any(fenced_it),
+        };
+        record.client == DC_CLIENT && !record.takes_down() && is_absent()
     }
 
     /// Milliseconds after which the target's watchdog has fired, if that can be relied on (rules 4.59.4,

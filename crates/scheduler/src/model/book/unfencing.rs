@@ -9,12 +9,18 @@ pub(super) fn add_digests(model: &mut Model<'_>, node: NodeId, action: ActionId)
     let (mut all, mut secure) = (String::new(), String::new());
     let mut differs = false;
     for device in devices(model) {
+        // nobody switches a disabled device on, so the node is unfenced again when it is enabled
+        let role = model.resources[device].meta.get("target-role");
+        let is_disabled = role.is_some_and(|role| role.eq_ignore_ascii_case("stopped"));
+        if is_disabled && model.plan_options.is_executed {
+            continue;
+        }
         let (full, private_left_out) = digest::of_device(model, device, node);
         let it = &model.resources[device];
         let kind = it.agent().map(|agent| agent.kind.clone()).unwrap_or_else(|| "".into());
         let full = format!("{}:{kind}:{full},", it.id);
         let private_left_out = format!("{}:{kind}:{private_left_out},", it.id);
-        differs |= has_changed(model, device, node, &full, &private_left_out);
+        differs |= !is_disabled && has_changed(model, device, node, &full, &private_left_out);
         all.push_str(&full);
         secure.push_str(&private_left_out);
     }
