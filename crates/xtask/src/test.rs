@@ -45,6 +45,10 @@ impl Options {
 pub fn run(options: &Options) -> ExitCode {
     let root = &workspace_root();
     program::build_for_tests();
+    if options.ci {
+        // unit tests start a private bus, and fail if this did
+        let _ = crate::live::install_only(&["dbus-daemon"]);
+    }
     let report = match &options.only {
         Some(step) => steps(root, &[step]),
         None => everything(root),

@@ -2,9 +2,9 @@
 //! systemd's words, and nothing of resources.
 
 use tokio::sync::broadcast;
-use tokio_stream::StreamExt;
-use zbus::message::Type;
-use zbus::{Connection, Message, MessageStream, OwnedObjectPath, Variant};
+use zbus::{Connection, Message, OwnedObjectPath, Variant};
+
+use super::sender::{DBUS, DBUS_PATH, ServiceSignals, add_match, connect};
 
 const SYSTEMD: &str = "org.freedesktop.systemd1";
 const ROOT: &str = "/org/freedesktop/systemd1";
@@ -12,8 +12,6 @@ const MANAGER: &str = "org.freedesktop.systemd1.Manager";
 const UNIT: &str = "org.freedesktop.systemd1.Unit";
 const JOB: &str = "org.freedesktop.systemd1.Job";
 const PROPERTIES: &str = "org.freedesktop.DBus.Properties";
-const DBUS: &str = "org.freedesktop.DBus";
-const DBUS_PATH: &str = "/org/freedesktop/DBus";
 
 /// Signals that are kept for one that does not come to read them; it is told if there were more.
 const KEPT_SIGNALS: usize = 4096;
@@ -131,25 +129,17 @@ pub(super) struct Bus {
 impl Bus {
     /// Connects, and asks for the signals that are needed.
     pub(super) async fn connect(address: Option<&str>) -> Result<Bus, BusError> {
-        let builder = match address {
-            Some(address) => zbus::connection::Builder::address(address),
-            None => zbus::connection::Builder::system(),
-        };
-        let connection = builder.build().await.map_err(|error| BusError::Unavailable(error.to_string()))?;
+        let connection = connect(address).await.map_err(|error| BusError::Unavailable(error.to_string()))?;
         Bus::over(connection).await
     }
 
     async fn over(connection: Connection) -> Result<Bus, BusError> {
         let (sender, signals) = broadcast::channel(KEPT_SIGNALS);
-        let stream = MessageStream::from(&connection);
+        let stream = ServiceSignals::new(&connection, SYSTEMD).await?;
         tokio::spawn(pass_on(stream, sender));
         let bus = Bus { connection, signals };
         bus.add_match(&format!(
             "type='signal',sender='{SYSTEMD}',path='{ROOT}',interface='{MANAGER}',member='JobRemoved'"
-        ))
-        .await?;
-        bus.add_match(&format!(
-            "type='signal',sender='{DBUS}',interface='{DBUS}',member='NameOwnerChanged',arg0='{SYSTEMD}'"
         ))
         .await?;
         bus.manager("Subscribe", &()).await?;
@@ -244,8 +234,7 @@ impl Bus {
     }
 
     async fn add_match(&self, rule: &str) -> Result<(), BusError> {
-        self.connection.call_method(Some(DBUS), DBUS_PATH, Some(DBUS), "AddMatch", &(rule,)).await?;
-        Ok(())
+        Ok(add_match(&self.connection, rule).await?)
     }
 
     async fn manager<B>(&self, method: &str, body: &B) -> Result<Message, BusError>
@@ -269,8 +258,8 @@ fn path_in(message: &Message) -> Result<String, BusError> {
 }
 
 /// Reads every message at once: one that is left lying holds up all that come after it, answers included.
-async fn pass_on(mut messages: MessageStream, sender: broadcast::Sender<Signal>) {
-    while let Some(Ok(message)) = messages.next().await {
+async fn pass_on(mut messages: ServiceSignals, sender: broadcast::Sender<Signal>) {
+    while let Some(message) = messages.next().await {
         if let Some(signal) = signal(&message) {
             // nobody may be interested at the moment
             let _ = sender.send(signal);
@@ -279,9 +268,6 @@ async fn pass_on(mut messages: MessageStream, sender: broadcast::Sender<Signal>)
 }
 
 fn signal(message: &Message) -> Option<Signal> {
-    if message.message_type() != Type::Signal {
-        return None;
-    }
     let header = message.header();
     match (header.interface()?.as_str(), header.member()?.as_str()) {
         (MANAGER, "JobRemoved") => {

@@ -6,7 +6,11 @@
 //! but the operation that waits for it.
 
 mod bus;
+pub mod logind;
 mod overrides;
+mod sender;
+#[cfg(test)]
+mod sender_tests;
 #[cfg(test)]
 mod tests;
 pub mod units;

@@ -7,6 +7,9 @@ use super::*;
 use tokio_stream::StreamExt;
 use zbus::{Connection, Message, MessageStream, ObjectPath, Variant};
 
+/// The unique name of the made-up systemd.
+const SYSTEMD: &str = ":1.0";
+
 const LONG: Duration = Duration::from_secs(60);
 
 /// What the made-up systemd does with a unit's job.
@@ -90,6 +93,10 @@ impl Fake {
         let body = message.body();
         match member.as_str() {
             "Hello" => connection.reply(&header, &":1.1").await.unwrap(),
+            "GetNameOwner" => {
+                let reply = Message::method_return(&header).sender(sender::DBUS).build(&SYSTEMD).unwrap();
+                connection.send(&reply).await.unwrap();
+            }
             "LoadUnit" => {
                 let (unit,): (String,) = body.deserialize().unwrap();
                 lock(&self.0).units.entry(unit.clone()).or_insert(FakeUnit {
@@ -175,7 +182,8 @@ impl Fake {
                 ("org.freedesktop.systemd1.Unit", BTreeMap::<&str, Variant<'_>>::new(), [""; 0].as_slice());
             let properties = "org.freedesktop.DBus.Properties";
             let path = path_of(unit);
-            connection.emit_signal(None::<&str>, path, properties, "PropertiesChanged", &body).await.unwrap();
+            let signal = Message::signal(path, properties, "PropertiesChanged").sender(SYSTEMD);
+            connection.send(&signal.build(&body).unwrap()).await.unwrap();
         }
     }
 }
@@ -183,7 +191,8 @@ impl Fake {
 async fn removed(connection: &Connection, id: u32, unit: &str, result: &str) {
     let body = (id, ObjectPath::try_from(format!("/job/{id}")).unwrap(), unit, result);
     let (path, manager) = ("/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager");
-    connection.emit_signal(None::<&str>, path, manager, "JobRemoved", &body).await.unwrap();
+    let signal = Message::signal(path, manager, "JobRemoved").sender(SYSTEMD);
+    connection.send(&signal.build(&body).unwrap()).await.unwrap();
 }
 
 fn scenario<F: Future<Output = ()>>(play: impl FnOnce(Fake, Systemd, std::path::PathBuf) -> F) {

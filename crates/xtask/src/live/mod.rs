@@ -147,8 +147,12 @@ fn is_root() -> bool {
 
 /// Installs what is missing; asks the package tools for nothing if all is there.
 pub fn install(more: &[&'static str]) -> Result<(), String> {
-    let wanted = PACKAGES.iter().chain(more).copied();
-    let missing: Vec<&str> = wanted.filter(|package| !installed(package)).collect();
+    install_only(&[&PACKAGES[..], more].concat())
+}
+
+/// The same without the packages of the live tests.
+pub fn install_only(wanted: &[&str]) -> Result<(), String> {
+    let missing: Vec<&str> = wanted.iter().copied().filter(|package| !installed(package)).collect();
     if missing.is_empty() {
         return Ok(());
     }
