@@ -20,9 +20,6 @@ pub const REASON_PREFIX: &str = "ocf-exit-reason:";
 /// Marks parameters in an agent's environment.
 const PARAMETER_PREFIX: &str = "OCF_RESKEY_";
 
-/// Value of a parameter that stands for a secret (rule 4.12.1).
-const SECRET: &str = "lrm://";
-
 /// Longest pause between two attempts of a nagios plugin's start (rule 4.9.3).
 const NAGIOS_PAUSE: Duration = Duration::from_secs(2);
 
@@ -32,7 +29,7 @@ type Secrets<'a> = Result<Cow<'a, BTreeMap<String, String>>, ()>;
 impl Agents {
     /// Runs a resource agent once.
     pub async fn run(&self, run: &Run, control: Control) -> Outcome {
-        match run.agent.class {
+        let outcome = match run.agent.class {
             Class::Ocf => self.run_ocf(run, control).await,
             Class::Lsb => self.run_lsb(run, control).await,
             Class::Nagios => self.run_nagios(run, control).await,
@@ -46,7 +43,29 @@ impl Agents {
                 exit_code::ERROR,
                 "a fence agent is run with a fencing action, not as a resource agent",
             ),
+        };
+        self.mask_secrets(outcome, &run.resource, &run.parameters)
+    }
+
+    /// Agents quote their parameters in error messages, which go to the log, the events and the CIB's status.
+    fn mask_secrets(
+        &self,
+        mut outcome: Outcome,
+        resource: &str,
+        parameters: &BTreeMap<String, String>,
+    ) -> Outcome {
+        if outcome.stderr.is_empty() {
+            return outcome;
         }
+        let secret = |(name, value): (&String, &String)| match value.as_str() {
+            api::STASHED => self.secret(resource, name),
+            _ => api::sounds_secret(name).then(|| value.clone()),
+        };
+        let secrets: Vec<String> = parameters.iter().filter_map(secret).collect();
+        for text in [&mut outcome.stderr, &mut outcome.exit_reason] {
+            *text = api::mask_values(text, secrets.iter().map(String::as_str));
+        }
+        outcome
     }
 
     /// Agent types of a class (and provider, for `ocf`; without one those of all providers).
@@ -185,7 +204,8 @@ impl Agents {
             Ok(spec) => process::execute(&spec, control).await,
             Err(refusal) => return refusal,
         };
-        fence_outcome(outcome(ended, "Fence agent", run.timeout, |code| code))
+        let outcome = fence_outcome(outcome(ended, "Fence agent", run.timeout, |code| code));
+        self.mask_secrets(outcome, &run.device, &pairs)
     }
 
     /// How a fence agent is run that reads its parameters from standard input; `input` has its secrets filled in.
@@ -225,7 +245,8 @@ impl Agents {
         environment.iter().for_each(|(name, value)| spec.environment.set(name, value));
         spec.identity = identity;
         let ended = process::execute(&spec, Control::default()).await;
-        outcome(ended, "Alert agent", timeout, |code| code)
+        let outcome = outcome(ended, "Alert agent", timeout, |code| code);
+        self.mask_secrets(outcome, "", &environment.iter().cloned().collect())
     }
 
     /// Common part of every run (rule 4.2.1). `arguments`: the action for agents of classes `ocf` and `lsb`, nothing
@@ -247,7 +268,7 @@ impl Agents {
     /// earlier, so that digests are made of the text that stands for them (rule 4.12.3).
     fn secrets<'a>(&self, resource: &str, parameters: &'a BTreeMap<String, String>) -> Secrets<'a> {
         let mut filled = Cow::Borrowed(parameters);
-        for (name, _) in parameters.iter().filter(|(_, value)| *value == SECRET) {
+        for (name, _) in parameters.iter().filter(|(_, value)| *value == api::STASHED) {
             filled.to_mut().insert(name.clone(), self.secret(resource, name).ok_or(())?);
         }
         Ok(filled)

@@ -23,6 +23,21 @@ const OBJECTS: [&str; 6] = ["resources", "constraints", "fencing-topology", "acl
 const PARTS: [&str; 6] =
     ["fencing-level", "instance_attributes", "meta_attributes", "utilization", "nvpair", "op"];
 
+/// Describes a file for which [`is_blank`] holds.
+pub const BLANK: &str = "the file defines no resources, constraints or options";
+
+/// Whether a CIB configures nothing but nodes. A failed or truncated export looks like that.
+pub fn is_blank(cib: &Document) -> bool {
+    let mut sections = cib.root_element().children_named("configuration").flat_map(xml::Element::children);
+    sections.all(|section| match section.name() {
+        name if OBJECTS.contains(&name) => section.children().next().is_none(),
+        name if SETTINGS.iter().any(|it| it.0 == name) => {
+            section.descendants().all(|it| it.name() != "nvpair")
+        }
+        _ => true,
+    })
+}
+
 /// Makes all that `wanted` has; with `prune` what it does not have goes, but for nodes and what the cluster itself writes.
 ///
 /// # Errors

@@ -35,7 +35,7 @@ pub enum What {
 }
 
 /// Elements that have a name of their own for people.
-const OBJECTS: [&str; 17] = [
+pub(crate) const OBJECTS: [&str; 17] = [
     "primitive",
     "template",
     "group",
@@ -83,12 +83,12 @@ pub fn differences(before: &Document, after: &Document) -> Vec<Difference> {
         let (was, is) = (old.get(key).unwrap_or(&none), new.get(key).unwrap_or(&none));
         let names = was.keys().chain(is.keys().filter(|name| !was.contains_key(*name)));
         for name in names.filter(|name| was.get(*name) != is.get(*name)) {
-            let told = |value: &String| if sounds_secret(name) { SECRET.to_owned() } else { value.clone() };
-            let (before, after) = (was.get(name).map(told), is.get(name).map(told));
+            let (before, after) = (was.get(name).cloned(), is.get(name).cloned());
             let what = What::Setting { name: name.clone(), before, after };
             found.push(Difference { kind: key.0.clone(), id: key.1.clone(), what });
         }
     }
+    found.iter_mut().for_each(|it| it.hide_values(sounds_secret));
     found
 }
 
@@ -181,6 +181,15 @@ fn note(document: &Document, element: NodeId, owner: &(String, String), objects:
 }
 
 impl Difference {
+    /// Hides both values if this is about a setting whose name `is_secret` accepts.
+    pub fn hide_values(&mut self, is_secret: impl Fn(&str) -> bool) {
+        if let What::Setting { name, before, after } = &mut self.what
+            && is_secret(name)
+        {
+            before.iter_mut().chain(after).for_each(|value| *value = SECRET.to_owned());
+        }
+    }
+
     /// What it is about, for people.
     fn subject(&self) -> String {
         match SETTINGS.iter().find(|(known, _)| *known == self.kind) {

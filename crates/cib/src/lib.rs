@@ -29,6 +29,7 @@ pub mod status;
 pub mod temporary;
 pub mod text;
 pub mod typed;
+pub mod unmask;
 pub mod upgrade;
 pub mod value;
 pub mod verify;

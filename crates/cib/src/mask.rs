@@ -1,15 +1,9 @@
 //! What reports, pages, the history and logs must not tell: values of parameters whose names sound secret, and known
 //! secrets wherever they appear.
 
-pub use api::sounds_secret;
+pub use api::{MASKED, STASHED, mask_values, sounds_secret};
 
 use crate::pattern::Pattern;
-
-/// What stands in the place of a secret.
-pub const MASKED: &str = "******";
-
-/// Shorter values would mask words that only look like them.
-const SHORTEST: usize = 4;
 
 /// Masks texts.
 #[derive(Default)]
@@ -35,9 +29,8 @@ impl Mask {
 
     /// Values that are secret wherever they appear.
     pub fn add_values(&mut self, values: impl IntoIterator<Item = String>) {
-        self.values.extend(values.into_iter().filter(|value| value.len() >= SHORTEST));
-        // a secret that contains another one goes first
-        self.values.sort_by_key(|value| std::cmp::Reverse(value.len()));
+        self.values.extend(values);
+        self.values.sort();
         self.values.dedup();
     }
 
@@ -69,23 +62,19 @@ impl Mask {
         self.add_values(found);
     }
 
-    /// Masks a text line by line: `NAME=VALUE`, `NAME: VALUE`, and known values.
+    /// Masks a text line by line: `NAME=VALUE`, `NAME: VALUE`, `name="NAME" value="VALUE"`, and known values.
     pub fn text(&self, text: &str) -> String {
         let mut masked = String::with_capacity(text.len());
         for line in text.split_inclusive('\n') {
             masked.push_str(&self.line(line));
         }
-        for value in &self.values {
-            if masked.contains(value.as_str()) {
-                masked = masked.replace(value.as_str(), MASKED);
-            }
-        }
-        masked
+        mask_values(&masked, self.values.iter().map(String::as_str))
     }
 
     fn line(&self, line: &str) -> String {
         let mut done = String::new();
         let mut rest = line;
+        let mut pair_name = "";
         while let Some(at) = rest.find(['=', ':']) {
             let (before, after) = (&rest[..at], &rest[at + 1..]);
             let name = before
@@ -95,12 +84,18 @@ impl Mask {
             done.push_str(before);
             done.push_str(&rest[at..=at]);
             rest = after;
-            if name.is_empty() || !self.is_secret(name) {
+            let named = if name == "name" { after.split(['"', '\'']).nth(1) } else { None };
+            let previous = std::mem::replace(&mut pair_name, named.unwrap_or_default());
+            let is_pair = name == "value" && !previous.is_empty() && self.is_secret(previous);
+            if !is_pair && (name.is_empty() || !self.is_secret(name)) {
                 continue;
             }
             let blanks = after.len() - after.trim_start_matches(' ').len();
             let value = value_length(&after[blanks..]);
-            if value > 0 {
+            let bare = after[blanks..blanks + value].trim_matches(['"', '\'']);
+            // Corosync's `token` is a timeout
+            let is_timeout = name == "token" && bare.parse::<u32>().is_ok();
+            if !is_timeout && !["", MASKED, STASHED].contains(&bare) {
                 done.push_str(&after[..blanks]);
                 done.push_str(MASKED);
                 rest = &after[blanks + value..];
@@ -116,7 +111,11 @@ fn value_length(text: &str) -> usize {
     let quote = text.chars().next().filter(|c| *c == '"' || *c == '\'');
     match quote {
         Some(quote) => text[1..].find(quote).map_or(text.trim_end().len(), |end| end + 2),
-        None => text.find(|c: char| c.is_whitespace() || c == ',' || c == ';').unwrap_or(text.len()),
+        None => {
+            let word = text.split(|c: char| c.is_whitespace() || c == ',' || c == ';').next().unwrap_or(text);
+            // the end of an XML attribute or JSON string around it stays
+            word.trim_end_matches(['/', '>', '}']).strip_suffix('"').unwrap_or(word).len()
+        }
     }
 }
 
@@ -131,7 +130,7 @@ fn hide(
         return;
     }
     if let Some(value) =
-        document.attribute(element, name).filter(|value| !value.is_empty() && *value != "lrm://")
+        document.attribute(element, name).filter(|value| !value.is_empty() && *value != STASHED)
     {
         found.push(value.to_owned());
         document.set_attribute(element, name, MASKED);

@@ -66,6 +66,15 @@ impl Edit {
         })
     }
 
+    /// The single edits that this one consists of, in order.
+    pub(crate) fn steps_mut(&mut self) -> Vec<&mut Edit> {
+        match self {
+            Edit::Transaction(steps) => steps.iter_mut().flat_map(Edit::steps_mut).collect(),
+            Edit::Expecting(_, edit) => edit.steps_mut(),
+            single => vec![single],
+        }
+    }
+
     /// Refuses a request that was made for another configuration than that of `current`.
     pub(crate) fn check_version(&self, current: api::Version) -> Result<(), Refusal> {
         let epochs = |version: &api::Version| format!("{}.{}", version.admin_epoch, version.epoch);

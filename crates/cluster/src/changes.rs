@@ -1,6 +1,8 @@
 //! The history of the configuration: who changed what, when, from where and by which command. Every node has the same, for
 //! all of them carry out every change; a join round gives the history together with the CIB that wins it.
 
+mod secrets;
+
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -83,12 +85,15 @@ impl Changes {
             at: made.at,
             user: made.client.login.clone().or_else(|| made.client.user.clone()),
             program: made.client.program.clone(),
-            command: made.client.command.clone(),
+            command: made.client.command.as_ref().map(|it| secrets::mask_command(it, made)),
             node: made.node.to_owned(),
             version: made.version.clone(),
             differences,
             patches: is_short.then_some(Patches { forward, backward }),
         }));
+        for stashed in secrets::newly_stashed(made) {
+            self.entries.iter_mut().for_each(|entry| stashed.remove_from(Arc::make_mut(entry)));
+        }
         self.forget_oldest();
         true
     }

@@ -22,8 +22,8 @@ use crate::fencing::devices::Devices;
 use crate::history::History;
 use crate::join::{FEATURE_SET, Schema, schema_number};
 use crate::membership::AnyNode;
-use crate::request::{CibChange, CibQuery, Client, Edit, Refusal, RefusalCode, Request};
-use crate::rights::Right;
+use crate::request::{AttributeValue, CibChange, CibQuery, Client, Edit, Refusal, RefusalCode, Request};
+use crate::rights::{Part, Right};
 
 pub use cib::Version;
 
@@ -380,21 +380,87 @@ impl Replica {
             feature_set: feature_set.to_owned(),
             in_file: false,
         };
+        let reader = self.partial_reader(client);
         if change.dry_run {
             let mut copy = self.shown().clone();
-            copy.apply(&change.operation, &origin).map_err(refusal)?;
-            return Ok(Changed { would_be: Some(copy.to_file()), ..Changed::default() });
+            copy.apply(&change.operation, &origin).map_err(|it| self.refusal_for(reader.as_ref(), it))?;
+            let would_be = match &reader {
+                None => copy.to_file(),
+                Some(user) => cib::acl::readable_result(self.document.document(), copy.document(), user)
+                    .map_err(refusal)?
+                    .to_pretty(),
+            };
+            return Ok(Changed { would_be: Some(would_be), ..Changed::default() });
         }
-        let applied = self.shown_mut().apply(&change.operation, &origin).map_err(refusal)?;
+        let applied = self.shown_mut().apply(&change.operation, &origin);
+        let mut applied = applied.map_err(|it| self.refusal_for(reader.as_ref(), it))?;
         self.forget_after(&applied);
+        if let Some(user) = &reader {
+            let is_hidden = cib::acl::hidden_paths(self.document.document(), user);
+            applied.warnings.retain(|warning| !is_hidden(&warning.path));
+        }
         let warnings = applied.warnings.iter().map(ToString::to_string).collect();
         Ok(Changed { would_be: None, warnings, root: applied.touched.root })
     }
 
-    /// Names and values in the configuration that are probably mistakes.
+    /// Schema errors quote values, also those of elements that the change did not touch.
+    fn refusal_for(&self, reader: Option<&cib::acl::User>, mut refused: cib::Refusal) -> Refusal {
+        if let Some(user) = reader.filter(|_| refused.code == RefusalCode::Schema && !refused.path.is_empty())
+        {
+            refused.details.clear();
+            if cib::acl::hidden_paths(self.document.document(), user)(&refused.path) {
+                refused = cib::Refusal::new(
+                    refused.code,
+                    "an element that this user may not read would be invalid",
+                );
+            }
+        }
+        refusal(refused)
+    }
+
+    /// A client's edit as it is broadcast: without masks, and without tests of values that the client may not read.
+    pub fn resolve(&self, mut edit: Edit, client: &Client) -> Result<Edit, Refusal> {
+        let (document, reader) = (self.shown().document(), self.partial_reader(client));
+        if let Some(user) = &reader {
+            cib::acl::confine(document, &mut edit, user).map_err(refusal)?;
+        }
+        cib::unmask::request(document, edit, reader.as_ref()).map_err(refusal)
+    }
+
+    /// Names and values that are probably mistakes, in the part of the configuration that the client may read.
     #[must_use]
-    pub fn typos(&self, now: DateTime) -> cib::verify::Typos {
-        cib::verify::typos(self.configured(), now)
+    pub fn typos(&self, client: &Client, now: DateTime) -> cib::verify::Typos {
+        let Some(user) = self.partial_reader(client) else {
+            return cib::verify::typos(self.configured(), now);
+        };
+        let readable = cib::acl::readable(self.document.document(), &user);
+        readable.map(|it| cib::verify::typos(&cib::Cib::without_status(&it), now)).unwrap_or_default()
+    }
+
+    /// Removes the transient attributes that access control hides from the client, except the `exempt` ones.
+    pub fn hide_attributes(
+        &self,
+        client: &Client,
+        values: &mut Vec<AttributeValue>,
+        exempt: impl Fn(&str) -> bool,
+    ) {
+        let Some(user) = self.partial_reader(client) else { return };
+        let document = self.shown().document();
+        let (rights, nodes) = (Rights::of(document, &user), self.all_nodes());
+        let is_hidden = cib::acl::hidden_paths(document, &user);
+        let is_readable = |AttributeValue { name, node, value }: &AttributeValue| {
+            let state = node_state_path(self.node_id(node).unwrap_or(node));
+            let xpath = format!("{state}/transient_attributes/*/nvpair[@name={}]", xml::xpath::literal(name));
+            match xml::xpath::select(document, &xpath).unwrap_or_default().first() {
+                Some(pair) => !is_hidden(&xml::diff::path_of(document, *pair)),
+                // private, or not written yet
+                None => {
+                    let part = Part::Attribute { node: Some(node), name, value: Some(value) };
+                    rights.as_ref().is_some_and(|rights| part.is_open(rights, Mode::Readable, &nodes))
+                }
+            }
+        };
+        values.retain(|it| exempt(&it.name) || is_readable(it));
     }
 
     /// Answers a query.
@@ -518,6 +584,10 @@ impl Replica {
             Right::Root if client.restricted => {
                 return Err(denied("this may be done by root only, or by the cluster's own user"));
             }
+            Right::WholeCib if self.partial_reader(client).is_some() => {
+                return Err(denied("this needs permission to read and change the CIB as a whole"));
+            }
+            Right::WholeCib => vec![Part::Root],
             Right::Write(parts) => parts,
             Right::Member | Right::Cib | Right::Root => return Ok(()),
         };
@@ -528,6 +598,12 @@ impl Replica {
             None => Ok(()),
             Some(part) => Err(denied(&format!("access control does not let this user change {part}"))),
         }
+    }
+
+    /// The client's user, if access control hides any part of the CIB from it.
+    fn partial_reader(&self, client: &Client) -> Option<cib::acl::User> {
+        self.restriction(client)
+            .filter(|user| Rights::of(self.document.document(), user).is_some_and(|it| !it.reads_all()))
     }
 
     fn restriction(&self, client: &Client) -> Option<cib::acl::User> {

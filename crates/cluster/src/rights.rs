@@ -19,6 +19,8 @@ pub enum Right<'a> {
     Cib,
     /// With access control: to write all these parts of the CIB.
     Write(Vec<Part<'a>>),
+    /// With access control: to write `/cib`, with nothing denied.
+    WholeCib,
     /// To be root or the cluster's own user, whatever access control says.
     Root,
 }
@@ -28,10 +30,10 @@ impl Request {
     #[must_use]
     pub fn right(&self) -> Right<'_> {
         match self {
-            Request::Query(_) | Request::Change(_) => Right::Cib,
-            Request::QueryAttribute { .. } | Request::Status | Request::WaitSettled => Right::Member,
+            Request::Query(_) | Request::Change(_) | Request::QueryAttribute { .. } => Right::Cib,
+            Request::Status | Request::WaitSettled => Right::Member,
             // it tells of all that the configuration ever was
-            Request::Changes { .. } => Right::Write(vec![Part::Root]),
+            Request::Changes { .. } => Right::WholeCib,
             // it never gets into the CIB
             Request::UpdateAttribute(update) if update.private => Right::Member,
             Request::UpdateAttribute(update) => {

@@ -53,6 +53,11 @@ pub fn readable(text: String) -> Result<String, Problem> {
     if restricted().is_none() { Ok(text) } else { query(text, &CibQuery::default()) }
 }
 
+/// Replaces the masks in an edited CIB with the values of `stored`, so that a comparison finds no change in them.
+pub fn unmask(stored: &xml::Document, edited: &mut xml::Document) -> Result<(), Problem> {
+    cib::unmask::document(stored, edited).map_err(|refusal| Problem::new(crate::exit::DATA, refusal.message))
+}
+
 /// Carries out a change on a file, completely or not at all.
 pub fn change(path: &Path, change: &CibChange) -> Result<CibChanged, Problem> {
     let mut document = parse(read_cib_file(path)?)?;
@@ -69,6 +74,8 @@ pub fn apply(document: &mut CibDocument, change: &CibChange) -> Result<(CibChang
     let origin = Origin { restricted: restricted(), in_file: true, ..Origin::default() };
     let typos_before = typos(document.document(), clock::now());
     let edit = Edit::of(change.clone()).ok_or_else(|| Problem::new(64, "the request has no XML"))?;
+    let edit =
+        cib::unmask::request(document.document(), edit, origin.restricted.as_ref()).map_err(refused)?;
     let applied = document.apply(&edit, &origin).map_err(refused)?;
     let version = Version {
         admin_epoch: applied.after.admin_epoch.into(),

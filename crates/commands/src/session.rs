@@ -146,6 +146,7 @@ impl Session {
             copies::check(&before)?;
             let mut after = Configuration::new(before.clone());
             let outcome = edit(&mut after)?;
+            crate::cib_file::unmask(&before, &mut after.document)?;
             let fitted = cib::fit::fit(&before, &mut after.document);
             if before.same(before.root(), &after.document, after.document.root()) {
                 return Ok(outcome);
@@ -170,6 +171,7 @@ impl Session {
         let fitted = cib::fit::fit(known, &mut edited.document);
         let is_written = self.is_live()
             && !copies::are_used()
+            && crate::cib_file::unmask(known, &mut edited.document).is_ok()
             && !known.same(known.root(), &edited.document, edited.document.root())
             && self.write(known, &edited, client_name).is_ok();
         fitted.iter().filter(|_| is_written).for_each(|text| eprintln!("Warning: {text}"));

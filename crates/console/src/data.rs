@@ -148,7 +148,7 @@ fn overview(request: &Request<'_>, certificate: Option<&Pair>) -> Answer<pages::
 
 fn all_versions(request: &Request<'_>) -> Answer<Vec<versions::Version>> {
     let scene = request.scene()?;
-    if !scene.rights.write_all {
+    if !(scene.rights.write_all && scene.rights.read_all) {
         return Err(Problem::new(
             4,
             "The history of the configuration is only for users who may change all of it.",

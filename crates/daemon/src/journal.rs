@@ -66,6 +66,16 @@ enum Content {
 }
 
 impl Content {
+    /// An event of the node, without the value of a secret attribute.
+    fn event(mut kind: EventKind, why: Option<String>) -> Content {
+        if let EventKind::AttributeChanged { name, value: Some(value), .. } = &mut kind
+            && api::sounds_secret(name)
+        {
+            api::MASKED.clone_into(value);
+        }
+        Content::Event { kind, why }
+    }
+
     fn is_plan(&self) -> bool {
         matches!(self, Content::Event { kind: EventKind::Planned { .. }, .. })
     }
@@ -139,7 +149,7 @@ impl Entry {
 /// An event of this node as its journal would show it.
 pub fn describe(node: &str, event: cluster::Event) -> Event {
     let ((severity, kind), time_ms) = (class(&event.kind), u64::try_from(event.at).unwrap_or(0));
-    let content = Content::Event { kind: event.kind, why: event.why };
+    let content = Content::event(event.kind, event.why);
     let entry = Entry { sequence: event.id.0, time_ms, severity, kind, content };
     entry.event(node, &entry.content)
 }
@@ -249,7 +259,7 @@ impl Journal {
         let (severity, kind) = class(&event.kind);
         let logged =
             if self.is_routine_elsewhere(&event.kind, severity) { Severity::Debug } else { severity };
-        self.add(severity, logged, kind, Content::Event { kind: event.kind, why: event.why }, at);
+        self.add(severity, logged, kind, Content::event(event.kind, event.why), at);
     }
 
     /// What other nodes do, and do well, is in their own logs, and the whole of it in the DC's plans.

@@ -20,7 +20,7 @@ pub struct Statement {
     pub text: String,
 }
 
-/// The statements of a text. Lines end with LF or CRLF and go on after a backslash; lines that begin with `#` are
+/// The statements of a text. Lines end with LF, CRLF or CR and go on after a backslash; lines that begin with `#` are
 /// comments.
 pub fn statements(text: &str) -> Result<Vec<Statement>, Fault> {
     let mut found = Vec::new();
@@ -54,9 +54,19 @@ impl<'a> Reader<'a> {
         Reader { rest: text.chars().peekable(), place: Place { line: 1, column: 1 } }
     }
 
+    /// The next character outside quotes, where a CR that is not part of a CRLF counts as LF.
+    fn peek(&self) -> Option<char> {
+        let mut ahead = self.rest.clone();
+        let next = ahead.next()?;
+        // a file that was converted twice has CR CR LF
+        let ends_line = next == '\r' && ahead.take(2).find(|it| *it != '\r') != Some('\n');
+        Some(if ends_line { '\n' } else { next })
+    }
+
     fn next(&mut self) -> Option<char> {
+        let ends_line = self.peek()? == '\n';
         let next = self.rest.next()?;
-        if next == '\n' {
+        if ends_line {
             self.place = Place { line: self.place.line + 1, column: 1 };
         } else {
             self.place.column += 1;
@@ -66,8 +76,8 @@ impl<'a> Reader<'a> {
 
     /// One statement's line with all that continues it.
     fn logical_line(&mut self) -> Result<Option<Line>, Fault> {
-        while self.rest.next_if(|next| is_blank(*next)).is_some() {
-            self.place.column += 1;
+        while self.peek().is_some_and(is_blank) {
+            self.next();
         }
         match self.rest.peek() {
             None => return Ok(None),
@@ -76,7 +86,7 @@ impl<'a> Reader<'a> {
         }
         let mut words = Vec::new();
         let mut text = String::new();
-        while let Some(next) = self.rest.peek().copied() {
+        while let Some(next) = self.peek() {
             match next {
                 '\n' => {
                     self.next();
@@ -95,7 +105,8 @@ impl<'a> Reader<'a> {
 
     fn rest_of_line(&mut self) -> String {
         let mut line = String::new();
-        while let Some(next) = self.next() {
+        while let Some(next) = self.peek() {
+            self.next();
             if next == '\n' {
                 break;
             }
@@ -106,23 +117,16 @@ impl<'a> Reader<'a> {
 
     /// Takes a backslash together with the end of its line, and tells whether it was one.
     fn continues(&mut self) -> bool {
-        let mut ahead = self.rest.clone();
-        ahead.next();
-        let end = ahead.find(|next| !matches!(next, ' ' | '\t' | '\r'));
-        if end.is_some_and(|end| end != '\n') {
-            return false;
+        let is_last = self.is_last_of_line();
+        if is_last {
+            self.rest_of_line();
         }
-        while let Some(next) = self.next() {
-            if next == '\n' {
-                break;
-            }
-        }
-        true
+        is_last
     }
 
     fn word(&mut self, text: &mut String) -> Result<Word, Fault> {
         let mut word = Word { text: String::new(), place: self.place, quoted: false };
-        while let Some(next) = self.rest.peek().copied() {
+        while let Some(next) = self.peek() {
             if next == '\n' || is_blank(next) || (next == '\\' && self.is_last_of_line()) {
                 break;
             }
@@ -152,7 +156,7 @@ impl<'a> Reader<'a> {
     fn is_last_of_line(&self) -> bool {
         let mut ahead = self.rest.clone();
         ahead.next();
-        ahead.find(|next| !matches!(next, ' ' | '\t' | '\r')).is_none_or(|next| next == '\n')
+        ahead.find(|next| !matches!(next, ' ' | '\t')).is_none_or(|next| matches!(next, '\n' | '\r'))
     }
 
     /// The inside of quotes. In double quotes a backslash stands before `"`, `\`, `$` and `` ` `` only.

@@ -27,7 +27,8 @@ enum Kind {
 /// Whether a text is YAML: its first word is a name with a colon, which no statement begins with.
 pub fn is_yaml(text: &str) -> bool {
     let text = text.trim_start_matches('\u{feff}');
-    let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
+    let mut lines =
+        text.split(['\n', '\r']).map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
     let first = lines.next().and_then(|line| line.split_whitespace().next()).unwrap_or_default();
     first == "---" || first.starts_with('{') || first.ends_with(':')
 }

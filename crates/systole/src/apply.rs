@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::ExitCode;
 
-use change::wanted::reach;
+use change::wanted::{BLANK, is_blank, reach};
 use change::{Configuration, findings};
 use cib::difference::{Difference, What, differences};
 use commands::colour::{self, Colour};
@@ -28,6 +28,12 @@ pub struct Arguments {
     exit_code: bool,
     #[command(flatten)]
     _options: trial::Options,
+}
+
+impl Arguments {
+    fn unusable(&self, reason: String) -> Problem {
+        Problem::new(exit::DATA, format!("{}: {reason}; nothing was changed", self.file))
+    }
 }
 
 /// Ends with `--exit-code` if there was nothing to do.
@@ -55,7 +61,11 @@ fn apply(arguments: &Arguments) -> Result<Vec<Difference>, Problem> {
     let text = read_file(Path::new(&arguments.file))?;
     Session::open(None)?.strict().edit("systole", |configuration: &mut Configuration| {
         let before = configuration.document.clone();
-        let wanted = wanted(arguments, &text, &before)?;
+        let mut wanted = wanted(arguments, &text, &before)?;
+        if arguments.prune && is_blank(&wanted) {
+            return Err(arguments.unusable(format!("{BLANK}, so --prune would remove everything")));
+        }
+        cib::unmask::document(&before, &mut wanted).map_err(|refusal| arguments.unusable(refusal.message))?;
         reach(configuration, &wanted, arguments.prune).map_err(|text| Problem::new(exit::DATA, text))?;
         refuse_errors(&before, &configuration.document)?;
         let changes = differences(&before, &configuration.document);
@@ -67,8 +77,7 @@ fn apply(arguments: &Arguments) -> Result<Vec<Difference>, Problem> {
 }
 
 fn wanted(arguments: &Arguments, text: &str, cluster: &Document) -> Result<Document, Problem> {
-    let file = &arguments.file;
-    let unusable = |text: String| Problem::new(exit::DATA, format!("{file}: {text}; nothing was changed"));
+    let unusable = |text: String| arguments.unusable(text);
     if !text.trim_start().starts_with('<') {
         return crmsh::configuration(text, cluster, !arguments.prune).map_err(unusable);
     }

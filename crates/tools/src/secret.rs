@@ -159,6 +159,13 @@ impl<'s> Secret<'s> {
     }
 
     fn set(&mut self, value: &str, out: &mut Output) -> Result<(), Problem> {
+        if value == api::MASKED {
+            let stored = self.configured.clone().filter(|it| it != MARK).or_else(|| self.stored().ok());
+            let missing =
+                || Problem::new(code::CONFIG, cib::unmask::no_stored_value(self.parameter, self.resource));
+            let stored = stored.filter(|it| it != api::MASKED).ok_or_else(missing)?;
+            return self.set(&stored, out);
+        }
         match self.configured.as_deref() {
             None | Some("" | MARK) => {}
             Some(other) if other == value => {}

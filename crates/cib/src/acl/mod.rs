@@ -3,12 +3,13 @@
 //! Permissions mark elements; an element's mode follows from the nearest marks at or above it. The lists in
 //! force are always those of the document *before* a change, so that nobody can grant himself anything.
 
+mod confine;
 mod show;
 
 #[cfg(test)]
 mod tests;
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
 use xml::diff::{self, AttributeChange, AttributeOrder, Change, Finder};
 use xml::xpath::XPath;
@@ -18,6 +19,7 @@ use crate::refusal::{Refusal, RefusalCode};
 use crate::value::is_true;
 use crate::version::VERSION_ATTRIBUTES;
 
+pub use confine::confine;
 pub use show::{Style, show};
 
 /// A user, with the names of its system groups.
@@ -88,9 +90,44 @@ pub fn readable(document: &Document, user: &User) -> Result<Document, Refusal> {
     if !in_force(document) {
         return Ok(document.clone());
     }
+    filtered(document, &Permissions::of(document, user).modes(document))
+}
+
+/// The part of a dry run's result that the user may read. The permissions are those of `old`, and elements that are hidden
+/// there stay hidden, so trying a change reveals nothing.
+///
+/// # Errors
+/// Nothing is readable.
+pub fn readable_result(old: &Document, new: &Document, user: &User) -> Result<Document, Refusal> {
+    fn key(document: &Document, node: NodeId) -> Option<(&str, &str)> {
+        Some((document.name(node), document.attribute(node, "id")?))
+    }
+    if !in_force(old) {
+        return Ok(new.clone());
+    }
+    let permissions = Permissions::of(old, user);
+    let (old_modes, mut modes) = (permissions.modes(old), permissions.modes(new));
+    let hidden = old.descendants(old.root()).filter(|node| old_modes.of(*node) == Mode::Denied);
+    let hidden: FxHashSet<(&str, &str)> = hidden.filter_map(|node| key(old, node)).collect();
+    for node in new.descendants(new.root()) {
+        if key(new, node).is_some_and(|key| hidden.contains(&key)) {
+            modes.modes.remove(&node);
+        }
+    }
+    filtered(new, &modes)
+}
+
+/// A test whether the element at a path is hidden from the user. An empty path, the whole document, always is.
+pub fn hidden_paths<'d>(document: &'d Document, user: &User) -> impl Fn(&str) -> bool + use<'d> {
     let modes = Permissions::of(document, user).modes(document);
+    move |path| {
+        path.is_empty() || diff::find(document, path).is_some_and(|node| modes.of(node) == Mode::Denied)
+    }
+}
+
+fn filtered(document: &Document, modes: &Modes) -> Result<Document, Refusal> {
     let mut copy = document.clone();
-    if !hide(&mut copy, document, &modes, document.root()) {
+    if !hide(&mut copy, document, modes, document.root()) {
         return Err(denied("nothing in the CIB is readable"));
     }
     copy.compact();

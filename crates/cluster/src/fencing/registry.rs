@@ -93,12 +93,19 @@ impl Registry {
     /// What is wrong with the device or level, and what to do.
     pub fn change(&mut self, change: RegistryChange) -> Result<(), String> {
         match change {
-            RegistryChange::Device(new) => {
+            RegistryChange::Device(mut new) => {
                 if let Some(problem) = watchdog_problem(&new.id, &new.agent, self.configured.watchdog) {
                     return Err(problem);
                 }
                 if new.id.is_empty() || new.agent.is_empty() {
                     return Err("a fence device needs a name and an agent".to_owned());
+                }
+                let known = self.devices.get(&new.id).or(self.configured.get(&new.id));
+                for (name, value) in
+                    new.parameters.iter_mut().filter(|(_, value)| *value == cib::mask::MASKED)
+                {
+                    let stored = known.and_then(|device| device.parameters.get(name));
+                    value.clone_from(stored.ok_or_else(|| cib::unmask::no_stored_value(name, &new.id))?);
                 }
                 let device = new.device();
                 self.devices.insert(new.id, device);

@@ -1,5 +1,7 @@
 //! Requests of clients: where they are asked, and at their places in the order of all.
 
+use cib::mask::{MASKED, sounds_secret};
+
 use super::commands::refused;
 use super::joining::{modify_scope, set_property};
 use super::{MOST_WAITING, Node, incompatible, members::Member};
@@ -8,8 +10,8 @@ use crate::interface::{Outbox, Output};
 use crate::membership::NodeId;
 use crate::message::{Asked, Body, Forget};
 use crate::request::{
-    AttributeUpdate, CibChange, Client, Edit, NodeStatus, PeerStatus, Refusal, RefusalCode, Reply, Request,
-    RequestId,
+    AttributeAction, AttributeUpdate, AttributeValue, CibChange, Client, Edit, NodeStatus, PeerStatus,
+    Refusal, RefusalCode, Reply, Request, RequestId,
 };
 use crate::state_form::StateForm;
 use crate::text::{Fragment, as_id};
@@ -37,13 +39,54 @@ impl Node {
         } else if request.is_for_all() {
             // rights count where it is carried out
             let at = self.now.epoch();
-            self.send(Body::Asked(Box::new(Asked { id, client, request, at })), out);
+            match self.resolve(&client, request) {
+                Ok(request) => self.send(Body::Asked(Box::new(Asked { id, client, request, at })), out),
+                Err(refusal) => self.reply(id, Reply::Refused(refusal), out),
+            }
         } else {
             match self.permit(&client, &request) {
                 Ok(()) => self.answer(id, &client, request, out),
                 Err(refusal) => self.reply(id, Reply::Refused(refusal), out),
             }
         }
+    }
+
+    /// Replaces masks with stored values (rule 5c.9.4) before the broadcast: members of every release then apply the same.
+    fn resolve(&self, client: &Client, request: Request) -> Result<Request, Refusal> {
+        match request {
+            Request::Change(CibChange { operation, dry_run }) => Ok(Request::Change(CibChange {
+                operation: self.replica.resolve(operation, client)?,
+                dry_run,
+            })),
+            Request::UpdateAttribute(update) if matches!(&update.action, AttributeAction::Set(it) if it == MASKED) =>
+            {
+                let node = update.node.as_deref().unwrap_or_default();
+                let stored = self.readable_attributes(client, Some(&update.name), Some(node)).pop();
+                let stored = stored.filter(|_| !update.pattern).ok_or_else(|| Refusal {
+                    code: RefusalCode::Invalid,
+                    message: cib::unmask::no_stored_value(&update.name, node),
+                })?;
+                Ok(Request::UpdateAttribute(AttributeUpdate {
+                    action: AttributeAction::Set(stored.value),
+                    ..update
+                }))
+            }
+            other => Ok(other),
+        }
+    }
+
+    /// Private attributes are not in the CIB, so access control covers them only if their names sound secret.
+    pub(super) fn readable_attributes(
+        &self,
+        client: &Client,
+        name: Option<&str>,
+        node: Option<&str>,
+    ) -> Vec<AttributeValue> {
+        let table = self.attributes.table();
+        let mut found = table.select(name, node);
+        let is_exempt = |name: &str| table.is_private(name) == Some(true) && !sounds_secret(name);
+        self.replica.hide_attributes(client, &mut found, is_exempt);
+        found
     }
 
     pub(super) fn reply(&mut self, id: RequestId, reply: Reply, out: &mut Outbox) {
@@ -63,7 +106,7 @@ impl Node {
                 self.reply(id, answer.map_or_else(Reply::Refused, Reply::Xml), out);
             }
             Request::QueryAttribute { name, node } => {
-                let found = self.attributes.table().select(name.as_deref(), node.as_deref());
+                let found = self.readable_attributes(client, name.as_deref(), node.as_deref());
                 self.reply(id, Reply::Attributes(found), out);
             }
             Request::Status => {

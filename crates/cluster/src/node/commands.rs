@@ -148,7 +148,7 @@ impl Node {
         let origin = self.name_of(from);
         let asked_here = from == self.config.id && !change.dry_run;
         let present = self.now.local();
-        let typos = if asked_here { self.replica.typos(present) } else { Default::default() };
+        let typos = if asked_here { self.replica.typos(client, present) } else { Default::default() };
         // the DC has the oldest (rule 4.21.3)
         let dc = self.members.dc().and_then(|dc| self.members.get(dc));
         let feature_set = dc.map_or(FEATURE_SET, Member::feature_set).to_owned();
@@ -177,7 +177,7 @@ impl Node {
                     self.trigger(what, Some(event));
                 }
                 if asked_here && configuration {
-                    warnings.extend(self.replica.typos(present).since(&typos));
+                    warnings.extend(self.replica.typos(client, present).since(&typos));
                     for warning in &warnings {
                         self.notice(Severity::Warning, warning.clone(), out);
                     }

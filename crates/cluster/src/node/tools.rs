@@ -63,6 +63,11 @@ impl Tools {
     }
 }
 
+/// Access control counts the remote node as the user (rule 4.96.5).
+fn client_of(node: &str) -> Client {
+    Client { user: Some(node.to_owned()), restricted: true, ..Client::default() }
+}
+
 impl Node {
     /// A tool on a remote host, or its daemon, says something.
     pub(super) fn on_tool(&mut self, node: &str, proxy: Proxy, out: &mut Outbox) {
@@ -103,7 +108,8 @@ impl Node {
                 self.answer_tool(node, &said, tools::acknowledged(0), out);
             }
             Wish::Values { name, node: of } => {
-                let found = self.attributes.table().select(name.as_deref(), of.as_deref());
+                self.flush_history();
+                let found = self.readable_attributes(&client_of(node), name.as_deref(), of.as_deref());
                 self.answer_tool(node, &said, tools::values(name.as_deref(), &found), out);
             }
             Wish::Controller { task, reference, node: of } => {
@@ -125,7 +131,6 @@ impl Node {
         }
     }
 
-    /// Access control counts the remote node as the user (rule 4.96.5).
     fn ask_for_tool(&mut self, node: &str, said: Said, form: Form, mut request: Request, out: &mut Outbox) {
         let (program, command) = match &form {
             Form::Native(client) => (client.program.clone(), client.command.clone()),
@@ -134,8 +139,7 @@ impl Node {
         if let Request::UpdateAttribute(update) = &mut request {
             update.node.get_or_insert_with(|| node.to_owned());
         }
-        let client =
-            Client { program, command, user: Some(node.to_owned()), restricted: true, ..Client::default() };
+        let client = Client { program, command, ..client_of(node) };
         self.tools.last += 1;
         let id = FIRST + self.tools.last;
         self.tools.waiting.insert(id, Waiting { node: node.to_owned(), said, form });

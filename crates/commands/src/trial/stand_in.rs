@@ -85,6 +85,11 @@ impl Copy {
             return Err(cannot("this change of attributes"));
         }
         let node = here(change.node.as_deref())?;
+        if change.value.as_deref() == Some(api::MASKED) {
+            let mut edited = self.trial.document().clone();
+            view::simulation::set_transient(&mut edited, &node, &change.name, api::MASKED);
+            return cib_file::unmask(self.trial.document(), &mut edited).map(|()| Done::default());
+        }
         self.trial.set_transient(&node, &change.name, change.value.as_deref());
         Ok(Done::default())
     }

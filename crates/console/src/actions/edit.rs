@@ -1,7 +1,6 @@
 //! Wishes as edits of the configuration.
 
 use change::{Change, Configuration, Pair};
-use cib::mask::MASKED;
 use commands::Problem;
 
 use super::{Owner, Wish, constraints, moves, refusal, resources, text};
@@ -75,9 +74,7 @@ pub fn apply(configuration: &mut Configuration, change: &Change) -> Notes {
 }
 
 fn set(configuration: &mut Configuration, of: Owner, id: &str, values: &[Pair]) -> Notes {
-    // a masked value that comes back is unchanged
-    let values: Vec<Pair> = values.iter().filter(|(_, value)| value != MASKED).cloned().collect();
-    let id = id.to_owned();
+    let (id, values) = (id.to_owned(), values.to_vec());
     let change = match of {
         Owner::Meta => Change::SetMeta { resource: id, values },
         Owner::Utilization => Change::SetResourceUtilization { resource: id, values },

@@ -117,6 +117,7 @@ fn configure(
     for wish in wishes {
         notes.extend(edit::edit(&mut after, wish, cluster)?);
     }
+    commands::cib_file::unmask(before, &mut after.document)?;
     notes.extend(cib::fit::fit(before, &mut after.document));
     let expect = target.is_shared().then(|| scene.live.as_ref().map(|live| live.version)).flatten();
     notes.extend(target.patch(before, &after.document, expect)?);

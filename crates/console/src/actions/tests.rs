@@ -103,7 +103,7 @@ fn a_move_is_refused_unless_it_arrives_and_lasts() {
 fn secrets_survive_editing_and_appear_in_no_preview() {
     let write = |parameters: &str| json!([{ "do": "write", "replace": true, "text": format!("primitive a ocf:pacemaker:Dummy params {parameters}") }]);
     assert!(statement(&after(&running(), write("passwd=****** fake=1")), "a").contains("passwd=hunter2"));
-    assert!(tried(&running(), write("fake=******")).unwrap_err().contains("type its value"));
+    assert!(tried(&running(), write("fake=******")).unwrap_err().contains("give the real value"));
     let set = json!([{ "do": "set", "of": "parameters", "id": "a", "values": [["passwd", "hunter3"]] }]);
     for sent in [set, write("passwd=hunter3"), json!([{ "do": "delete", "resource": "a" }])] {
         let told = json!(tried(&running(), sent).unwrap()).to_string();

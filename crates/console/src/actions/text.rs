@@ -1,10 +1,9 @@
 //! Objects as statements of `crm configure`: the way to edit whatever has no form.
 
 use change::Configuration;
-use cib::mask::MASKED;
 use commands::Problem;
 use language::{Existing, Listed};
-use xml::{Document, Element};
+use xml::Document;
 
 use super::edit::Notes;
 use super::refusal;
@@ -28,7 +27,6 @@ pub fn find(document: &Document, id: &str) -> Result<Listed, Problem> {
 }
 
 pub fn write(configuration: &mut Configuration, text: &str, replace: bool) -> Notes {
-    let before = configuration.document.clone();
     let mut put = || {
         let statements = language::statements(text)?;
         let objects =
@@ -40,27 +38,7 @@ pub fn write(configuration: &mut Configuration, text: &str, replace: bool) -> No
         )
     };
     let notes = put().map_err(|fault| refusal(fault.to_string()))?;
-    restore_secrets(&before, &mut configuration.document)?;
     Ok(notes.into_iter().map(|note| note.0).collect())
-}
-
-/// A masked value stands for the one that the same parameter of the same object had. It is never carried to another
-/// name, where it might be shown.
-fn restore_secrets(before: &Document, after: &mut Document) -> Result<(), Problem> {
-    fn key(pair: Element<'_>) -> Option<[&str; 3]> {
-        Some([pair.parent()?.parent()?.attr("id").unwrap_or_default(), pair.attr("id")?, pair.attr("name")?])
-    }
-    let masked = after.root_element().descendants().filter(|it| it.attr("value") == Some(MASKED));
-    for pair in masked.map(Element::id).collect::<Vec<_>>() {
-        let wanted = key(after.element(pair));
-        let old = before.root_element().descendants().find(|it| wanted.is_some() && key(*it) == wanted);
-        let Some(value) = old.and_then(|old| old.attr("value")) else {
-            let name = after.attribute(pair, "name").unwrap_or_default();
-            return Err(refusal(format!("{name} is new here: type its value instead of {MASKED}.")));
-        };
-        after.set_attribute(pair, "value", value);
-    }
-    Ok(())
 }
 
 pub fn remove(configuration: &mut Configuration, id: &str) -> Notes {

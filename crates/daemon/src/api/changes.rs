@@ -12,7 +12,7 @@ use super::caller::Caller;
 use super::routes::{Answer, Asked, Sent, change_cib};
 use super::{ANSWER, Failure};
 
-/// The history of the configuration, the oldest change first. With access control: for who may write all of the CIB.
+/// The history of the configuration, the oldest change first. With access control: for users who may read and write all of the CIB.
 #[utoipa::path(get, path = "/v1/changes", params(ChangesQuery),
     responses((status = 200, body = Vec<api::Change>), (status = 403, body = Problem)))]
 pub(super) async fn changes(
@@ -88,7 +88,9 @@ fn told(change: ConfigurationChange, with_patches: bool) -> api::Change {
     }
 }
 
-fn difference(it: cib::difference::Difference) -> api::Difference {
+fn difference(mut it: cib::difference::Difference) -> api::Difference {
+    // the release that recorded it may have known fewer names
+    it.hide_values(api::sounds_secret);
     let text = it.to_string();
     let (what, (setting, before, after)) = match it.what {
         What::Added => (DifferenceKind::Added, Default::default()),

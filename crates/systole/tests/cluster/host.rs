@@ -98,6 +98,7 @@ impl Host {
             .arg("--log-file")
             .arg(tools.path("daemon.log"))
             .env("SYSTOLE_AGENTS", tools.path("agents"))
+            .env("PCMK_authkey_location", tools.path("authkey"))
             .spawn()
             .unwrap();
         let host = Host { tools, daemon };

@@ -69,8 +69,12 @@ pub fn node(
     fs::create_dir_all(folder).map_err(|error| Problem::new(73, format!("{}: {error}", folder.display())))?;
     mask.add_values(Store::of_this_host().values());
     let mut collector = Collector { folder, window, mask, notes: Vec::new() };
-    // first, because later texts may repeat what it has to hide
+    // first, because later texts may repeat what these two have to hide
+    let status = collector.status();
     collector.configuration();
+    if let Some(status) = status {
+        collector.save("node.json", &status);
+    }
     collector.events();
     collector.settings();
     if !no_search {
@@ -147,11 +151,17 @@ impl Collector<'_> {
         }
         self.save("events.jsonl", &lines);
         self.save("events.txt", &words);
-        if let Some(status) =
-            Client::connect(Client::default_socket()).ok().and_then(|mut client| client.status().ok())
-        {
-            self.save("node.json", &serde_json::to_string_pretty(&status).unwrap_or_default());
+    }
+
+    /// The node's status, which has the parameters of fence devices that are not in the CIB.
+    fn status(&mut self) -> Option<String> {
+        let mut status = Client::connect(Client::default_socket()).ok()?.status().ok()?;
+        for (name, value) in status.registered.iter_mut().flat_map(|device| &mut device.parameters) {
+            if self.mask.is_secret(name) && value != api::STASHED {
+                self.mask.add_values([std::mem::replace(value, api::MASKED.to_owned())]);
+            }
         }
+        serde_json::to_string_pretty(&status).ok()
     }
 
     fn settings(&mut self) {

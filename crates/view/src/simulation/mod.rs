@@ -448,7 +448,7 @@ pub(crate) fn set_down(document: &mut Document, node: &str) {
 }
 
 /// Sets a node attribute that does not outlast the node's restart.
-pub(crate) fn set_transient(document: &mut Document, node: &str, name: &str, value: &str) {
+pub fn set_transient(document: &mut Document, node: &str, name: &str, value: &str) {
     let id = history::node_id(document, node).unwrap_or_else(|| node.to_owned());
     let state = history::node_state(document, node, &id);
     history::set_attribute(document, state, name, value);

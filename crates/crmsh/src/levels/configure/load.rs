@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use change::wanted::{BLANK, is_blank};
 use xml::Document;
 
 use super::change::is_running;
@@ -45,6 +46,11 @@ pub fn file(shell: &mut Shell, method: &str, path: &str, as_xml: bool) -> Done {
                 _ => exchange(work, shell, &all, own, Existing::Merge),
             }
         };
+        let is_emptied = method != "update" && is_blank(&work.edited) && !is_blank(&before);
+        let outcome = outcome.and_then(|()| match is_emptied {
+            true => Err(Trouble::new(format!("{BLANK} (use 'erase' to remove everything)"))),
+            false => Ok(()),
+        });
         outcome.map_err(|trouble| {
             work.edited = before;
             Trouble::new(format!("{path}: {}; nothing of it was taken", trouble.message))

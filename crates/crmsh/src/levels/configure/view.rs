@@ -98,7 +98,7 @@ fn as_xml(document: &Document, chosen: &Chosen, hidden: &[String]) -> String {
         shown.name(*element) == "nvpair" && hidden.iter().any(|pattern| fits(pattern, name))
     };
     let secrets: Vec<NodeId> = shown.subtree(shown.root()).filter(secret).collect();
-    secrets.iter().for_each(|pair| shown.set_attribute(*pair, "value", "******"));
+    secrets.iter().for_each(|pair| shown.set_attribute(*pair, "value", api::MASKED));
     format!("<?xml version=\"1.0\" ?>\n{}\n", shown.to_pretty())
 }
 
