@@ -10,6 +10,12 @@ use crate::mask::MASKED;
 use crate::operation::Prepared;
 use crate::{Edit, Refusal, RefusalCode, Version, difference, edit};
 
+/// Whether a message is the refusal of a mask. Over the API it travels as text alone.
+#[must_use]
+pub fn is_refusal(message: &str) -> bool {
+    message.contains(&format!(" is the mask {MASKED}, "))
+}
+
 /// The error message for a mask that has no stored value.
 #[must_use]
 pub fn no_stored_value(name: &str, owner: &str) -> String {

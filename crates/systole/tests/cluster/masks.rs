@@ -65,6 +65,7 @@ fn a_mask_keeps_the_stored_value_or_is_refused() {
         "pcs alert recipient add mail value=c options 'password=******'",
         "systole crm -F configure primitive new ocf:pacemaker:Dummy params 'passwd=******'",
         "crm_attribute -N node1 -n other -v '******'",
+        "crm_attribute -l reboot -n other -v '******'",
         "attrd_updater -n other -U '******'",
         "attrd_updater -n other -U '******' --dry-run",
         "stonith_admin -R new -a fence_none -o 'password=******'",
@@ -78,7 +79,7 @@ fn a_mask_keeps_the_stored_value_or_is_refused() {
 
 #[track_caller]
 fn refused(host: &Host, line: &str) {
-    let answer = run(host, line);
+    let answer = run(host, &format!("unset SYSTOLE_HINTS; {line}"));
     assert!(answer.code != 0 && answer.err.contains("no stored value"), "{line}: {answer:#?}");
 }
 

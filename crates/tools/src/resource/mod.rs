@@ -191,7 +191,7 @@ fn with_verdict(outcome: Result<u8, Problem>) -> Result<u8, Problem> {
 /// Of a change that is refused only what the exit code means is told; a person at a terminal hears the reasons.
 fn verdict_alone(problem: Problem) -> Problem {
     commands::hint::tell(&problem.message);
-    Problem::new(problem.code, "")
+    Problem::new(if cib::unmask::is_refusal(&problem.message) { exit::DATA } else { problem.code }, "")
 }
 
 fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {

@@ -83,7 +83,7 @@ fn a_stashed_value_leaves_the_history() {
     says(&run(&host, stash), 0, "");
     let history = || std::fs::read_to_string(host.tools.path("node/changes.json")).ok();
     let history = wait("the history on disk", || history().filter(|it| it.contains("stash db fake")));
-    assert_eq!(leak("changes.json", &history, &["S3CR-old", "S3CR-new", HIDDEN]), None);
+    assert_eq!(leak("changes.json", &history, &["S3CR-old", "S3CR-new", "H1DD-fake", "H1DD-2"]), None);
     let undo = format!("systole undo {}", history.matches("\"number\"").count() - 2);
     says(&run(&host, &undo), 0, "");
     says(&run(&host, "! crm_resource -r db -q | grep op_sleep && cibsecret get db fake"), 0, "H1DD-2");

@@ -19,7 +19,7 @@ const USERS: [&str; 5] = ["norole", "narrow", "reader", "operator", "admin"];
 
 const SETUP: &str = r#"set -e
 pcs property set stop-all-resources=false
-pcs resource create db ocf:pacemaker:Dummy passwd=S3CR-old fake=H1DD-fake --force
+pcs resource create db ocf:pacemaker:Dummy passwd=S3CR-old fake=H1DD-fake target-role=H1DD-role --force
 cibadmin -M -X '<nvpair id="db-instance_attributes-passwd" value="S3CR-new"/>'
 pcs resource update db community=S3CR-1 hexadecimal_kg=S3CR-2 token=S3CR-3 test_pass=S3CR-4 --force
 pcs resource create loud ocf:test:Loud passwd=S3CR-loud --force

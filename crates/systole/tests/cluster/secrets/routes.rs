@@ -79,7 +79,7 @@ fn cib_changes() -> Vec<Value> {
     changes.iter_mut().for_each(|change| change["dry_run"] = true.into());
     // the warning about an invalid value quotes it
     changes.push(modify(
-        "<primitive id='A'><meta_attributes id='m'><nvpair id-ref='db-instance_attributes-fake' name='priority'/>\
+        "<primitive id='A'><meta_attributes id='m'><nvpair id-ref='db-instance_attributes-target-role'/>\
          </meta_attributes></primitive>",
     ));
     changes.push(json!({ "operation": "delete", "xpath": "//meta_attributes[@id='m']" }));
@@ -141,6 +141,7 @@ fn no_route_answers_with_a_hidden_value() {
     for route in ["cib?", "cib {", "changes?", "changes/undo", "plans", "attributes", "status", "events?"] {
         assert!(of_root.contains(&format!("root: /v1/{route}")), "the search finds nothing in {route}");
     }
+    assert!(of_root.contains("id-ref"), "no warning quotes a value");
     let dry_run =
         ask(&host.socket(), "reader", "/v1/cib", &json!({ "operation": "upgrade", "dry_run": true }));
     assert!(dry_run.contains("readable"), "{dry_run}");
