@@ -1,7 +1,7 @@
 //! A node's run as lines of JSON, from which it can be repeated: a header, the node's whole state, then the inputs of each step.
 //!
-//! The state is that of one release's data structures, so a recording is replayed by the release that wrote it. It holds the
-//! CIB, passwords included.
+//! The state is that of one release's data structures, so a recording is replayed by the release that wrote it. Every later
+//! release reads its header and the times of its steps. It holds the CIB, passwords included.
 
 use serde::{Deserialize, Serialize};
 
@@ -19,6 +19,29 @@ const RELEASE: &str = env!("CARGO_PKG_VERSION");
 struct Header {
     systole_recording: u32,
     release: String,
+}
+
+/// The release that wrote a recording with this first line, unless this one can replay it.
+pub fn other_release(header: &[u8]) -> Result<Option<String>, String> {
+    let header: Header = serde_json::from_slice(header).map_err(|_| "this is no recording of Systole")?;
+    Ok(((header.systole_recording, header.release.as_str()) != (FORMAT, RELEASE)).then_some(header.release))
+}
+
+/// Epoch milliseconds of a step, whichever release wrote its line.
+pub fn time_of_step(line: &[u8]) -> Result<i64, String> {
+    #[derive(Deserialize)]
+    struct Timed {
+        now: Time,
+    }
+    #[derive(Deserialize)]
+    struct Time {
+        epoch_ms: i64,
+    }
+    read_step(line).map(|step: Timed| step.now.epoch_ms)
+}
+
+fn read_step<T: serde::de::DeserializeOwned>(line: &[u8]) -> Result<T, String> {
+    serde_json::from_slice(line).map_err(|error| format!("a step cannot be read: {error}"))
 }
 
 /// One step.
@@ -99,9 +122,10 @@ pub struct Replay {
 impl Replay {
     /// Begins with the first two lines of a recording.
     pub fn begin(header: &[u8], state: &[u8]) -> Result<Replay, String> {
-        let header: Header = serde_json::from_slice(header).map_err(|_| "this is no recording of Systole")?;
-        if (header.systole_recording, header.release.as_str()) != (FORMAT, RELEASE) {
-            return Err(format!("it was written by Systole {}: replay it with that release", header.release));
+        if let Some(release) = other_release(header)? {
+            return Err(format!(
+                "it was written by Systole {release}: replay it with that release, or list its inputs with --inputs"
+            ));
         }
         let node = serde_json::from_slice(state)
             .map_err(|error| format!("the node's state cannot be read: {error}"))?;
@@ -110,8 +134,7 @@ impl Replay {
 
     /// Reads the line of the next step.
     pub fn read(&self, line: &[u8]) -> Result<Step, String> {
-        let step: Step =
-            serde_json::from_slice(line).map_err(|error| format!("a step cannot be read: {error}"))?;
+        let step: Step = read_step(line)?;
         match step.events == self.node.event_count() {
             true => Ok(step),
             false => Err(

@@ -5,7 +5,7 @@ use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use cluster::recording::{Replay, Step};
+use cluster::recording::{Replay, Step, other_release, time_of_step};
 use cluster::{EventKind, Output};
 use commands::{Problem, clock, exit};
 use daemon::recording::{Batches, list};
@@ -27,7 +27,7 @@ pub struct Arguments {
     /// Wait for Enter after each plan
     #[arg(long)]
     step: bool,
-    /// Show each input too, as JSON; passwords are not hidden
+    /// Show each input too, as JSON, also from recordings of other releases; passwords are not hidden
     #[arg(long)]
     inputs: bool,
     /// Print only the CIB as the node had it at the end
@@ -117,16 +117,15 @@ fn own_directory() -> PathBuf {
 
 /// When a recording begins, in epoch milliseconds.
 fn first_step(path: &Path) -> Option<i64> {
-    let (replay, mut batches) = open(path).ok()?;
-    Some(replay.read(lines(&batches.read().ok()??).next()?).ok()?.now.epoch_ms)
+    let (_, mut batches) = open(path).ok()?;
+    time_of_step(lines(&batches.read().ok()??).next()?).ok()
 }
 
-/// The node at the beginning of a recording, and the steps.
-fn open(path: &Path) -> Result<(Replay, Batches), String> {
+/// The first two lines of a recording, and the steps.
+fn open(path: &Path) -> Result<(Vec<u8>, Batches), String> {
     let mut batches = Batches::open(path).map_err(|error| error.to_string())?;
     let beginning = batches.read().map_err(|error| error.to_string())?.ok_or("it is empty")?;
-    let mut lines = lines(&beginning);
-    Ok((Replay::begin(lines.next().unwrap_or_default(), lines.next().unwrap_or_default())?, batches))
+    Ok((beginning, batches))
 }
 
 fn lines(batch: &[u8]) -> impl Iterator<Item = &[u8]> {
@@ -145,7 +144,38 @@ struct Player<'a> {
 impl Player<'_> {
     fn play(&mut self, path: &Path) -> Result<(), String> {
         self.reached = None;
-        let (replay, mut batches) = open(path)?;
+        let (beginning, batches) = open(path)?;
+        let mut beginning = lines(&beginning);
+        let (header, state) = (beginning.next().unwrap_or_default(), beginning.next().unwrap_or_default());
+        match other_release(header)?.filter(|_| self.arguments.inputs) {
+            Some(release) => {
+                let (path, release) = (path.display(), plain(&release));
+                eprintln!(
+                    "systole replay: {path}: only inputs are shown; events and plans need Systole {release}"
+                );
+                self.list_inputs(batches)
+            }
+            None => self.execute(Replay::begin(header, state)?, batches, path),
+        }
+    }
+
+    /// Prints the steps as they were recorded.
+    fn list_inputs(&mut self, mut batches: Batches) -> Result<(), String> {
+        let wanted = self.arguments.since.unwrap_or(i64::MIN)..=self.arguments.until.unwrap_or(i64::MAX);
+        while let Some(batch) = batches.read().map_err(|error| error.to_string())? {
+            for line in lines(&batch) {
+                let at = time_of_step(line)?;
+                if wanted.contains(&at) {
+                    println!("{}", plain(String::from_utf8_lossy(line).trim_end()));
+                    self.has_shown = true;
+                }
+                self.reached = Some(at);
+            }
+        }
+        Ok(())
+    }
+
+    fn execute(&mut self, replay: Replay, mut batches: Batches, path: &Path) -> Result<(), String> {
         let mut screen =
             Screen { arguments: self.arguments, node: replay.node().status().name, path, day: None };
         let replay = self.replay.insert(replay);

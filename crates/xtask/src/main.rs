@@ -23,7 +23,7 @@ const HELP: &str = "\
 cargo xtask COMMAND
 
   test [--ci] [--only STEP]   run everything that must pass; --ci: a skip is a failure
-                              steps: tidy, fmt, clippy, unit, seeds, demo, console, live
+                              steps: tidy, fmt, clippy, unit, state, seeds, demo, console, live
   bench scheduler [--runs N] [--only TEXT] [--limit SECONDS]
                               one scheduler run of generated clusters, side by side with the reference
   bench cases DIR [--runs N] [--step N]

@@ -20,6 +20,8 @@ pub struct Report {
     pub passed: u64,
     pub failed: u64,
     skipped: Vec<(String, String)>,
+    /// How many of those lack only the samples outside the checkout.
+    without_samples: usize,
     failures: Vec<String>,
 }
 
@@ -38,10 +40,17 @@ impl Report {
         self.skipped.push((what.into(), why.into()));
     }
 
+    /// The one kind of skip that CI accepts: a clone cannot have these files.
+    pub fn skip_without_samples(&mut self, what: &str) {
+        self.skip(what, "the samples in ../shared are absent");
+        self.without_samples += 1;
+    }
+
     /// Adds what another report has.
     pub fn add(&mut self, other: Report) {
         self.passed += other.passed;
         self.failed += other.failed;
+        self.without_samples += other.without_samples;
         self.skipped.extend(other.skipped);
         self.failures.extend(other.failures);
     }
@@ -69,7 +78,7 @@ impl Report {
         for failure in &self.failures {
             println!("failed: {failure}");
         }
-        let complete = self.skipped.is_empty() || !skips_fail;
+        let complete = self.skipped.len() == self.without_samples || !skips_fail;
         let good = self.failures.is_empty() && self.failed == 0 && complete;
         if !complete {
             println!("a skip is a failure here (--ci)");

@@ -10,7 +10,7 @@ use crate::report::Report;
 use crate::tidy;
 
 /// The steps, as `--only` names them.
-const STEPS: [&str; 8] = ["tidy", "fmt", "clippy", "unit", "seeds", "demo", "console", "live"];
+const STEPS: [&str; 9] = ["tidy", "fmt", "clippy", "unit", "state", "seeds", "demo", "console", "live"];
 
 pub struct Options {
     ci: bool,
@@ -68,7 +68,7 @@ fn everything(root: &Path) -> Report {
         });
         report.add(steps(root, &["unit"]));
         let _ = packages.join();
-        report.add(steps(root, &["demo", "console", "live", "seeds"]));
+        report.add(steps(root, &["state", "demo", "console", "live", "seeds"]));
         lints.join().map(|lints| report.add(lints)).unwrap_or_else(|_| report.fail("clippy broke off", 1));
     });
     report
@@ -87,7 +87,8 @@ fn steps(root: &Path, steps: &[&str]) -> Report {
                 cargo(root, &["fmt", "--all", "--check"]),
             ),
             "clippy" => command_step(&mut report, "clippy", clippy(root)),
-            "unit" => unit_tests(root, &mut report),
+            "unit" => cargo_tests(root, &[], &mut report),
+            "state" => saved_states(root, &mut report),
             "seeds" => crate::soak::test(root, &mut report),
             "demo" => demo(root, &mut report),
             "console" => crate::console::test(root, &mut report),
@@ -101,7 +102,7 @@ fn steps(root: &Path, steps: &[&str]) -> Report {
 
 /// With the lowest priority and a folder of its own, so that tests beside it keep their times and wait for no lock.
 fn clippy(root: &Path) -> Command {
-    let words = "clippy --workspace --all-targets --quiet --target-dir target/clippy -- -D warnings";
+    let words = "clippy --workspace --all-targets --test saved_state --quiet --target-dir target/clippy -- -D warnings";
     let cargo = cargo(root, &words.split(' ').collect::<Vec<_>>());
     let mut command = Command::new("nice");
     command
@@ -127,9 +128,18 @@ fn command_step(report: &mut Report, name: &str, mut command: Command) {
     }
 }
 
-/// All unit, scenario and conformance tests, with the harness's counts added up.
-fn unit_tests(root: &Path, report: &mut Report) {
-    let mut command = cargo(root, &["test", "--workspace", "--no-fail-fast"]);
+/// Starts clusters from what earlier releases stored.
+fn saved_states(root: &Path, report: &mut Report) {
+    if root.join("../shared").is_dir() {
+        cargo_tests(root, &["--test", "saved_state"], report);
+    } else {
+        report.skip_without_samples("saved states of earlier releases");
+    }
+}
+
+/// These targets, or else all unit, scenario and conformance tests, with the harness's counts added up.
+fn cargo_tests(root: &Path, targets: &[&str], report: &mut Report) {
+    let mut command = cargo(root, &[&["test", "--workspace", "--no-fail-fast"], targets].concat());
     command.stdout(Stdio::piped());
     let mut child = match command.spawn() {
         Ok(child) => child,

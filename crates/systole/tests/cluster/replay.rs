@@ -33,6 +33,9 @@ fn a_replay_shows_what_the_node_did_as_far_as_its_recording_is_whole() {
     }
     let other = r#"echo '{"systole_recording":1,"release":"0.0.1"}' | gzip >old.gz; systole replay old.gz"#;
     says(&run(&host, other), 65, "written by Systole 0.0.1");
+    let step = r#"{"now":{"epoch_ms":5000},"inputs":["UnknownToday"]}"#;
+    says(&run(&host, &format!("echo '{step}' | gzip >>old.gz; systole replay old.gz --inputs")), 0, step);
+    says(&run(&host, "systole replay old.gz --inputs --since '1h ago'"), 66, "no event was recorded");
 }
 
 #[test]

@@ -1,0 +1,86 @@
+//! Three daemons on the embedded bus, with their state in one directory.
+
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::time::{Duration, Instant};
+
+use client::Client;
+
+pub const PROGRAM: &str = env!("CARGO_BIN_EXE_systole");
+
+pub struct Cluster {
+    directory: PathBuf,
+    daemons: [Option<Child>; 3],
+}
+
+impl Cluster {
+    /// Starts node1 to node3 on the bus in `directory`, and waits until they have joined.
+    pub fn start(directory: &Path) -> Cluster {
+        let mut cluster = Cluster { directory: directory.to_owned(), daemons: [None, None, None] };
+        (1..=3).for_each(|number| cluster.start_node(number));
+        (1..=3).for_each(|number| cluster.wait_for_members(number, 3));
+        cluster
+    }
+
+    pub fn start_node(&mut self, number: usize) {
+        let node = format!("node{number}");
+        let mut command = Command::new(PROGRAM);
+        command.args(["daemon", "--node", &node, "--bus"]).arg(self.directory.join("bus"));
+        command.arg("--state-dir").arg(self.directory.join(&node));
+        command.arg("--log-file").arg(self.directory.join(format!("{node}.log")));
+        command.env("SYSTOLE_AGENTS", self.directory.join("agents"));
+        self.daemons[number - 1] = Some(command.spawn().unwrap());
+    }
+
+    pub fn kill_node(&mut self, number: usize) {
+        if let Some(mut daemon) = self.daemons[number - 1].take() {
+            let _ = daemon.kill();
+            let _ = daemon.wait();
+        }
+    }
+
+    /// Waits until this node counts so many joined members.
+    pub fn wait_for_members(&self, number: usize, count: usize) {
+        wait("the members", || {
+            let status = Client::connect(self.socket(number)).and_then(|mut client| client.status());
+            status.is_ok_and(|status| status.members.iter().filter(|one| one.joined).count() == count)
+        });
+    }
+
+    pub fn socket(&self, number: usize) -> PathBuf {
+        self.directory.join(format!("node{number}/api.sock"))
+    }
+
+    /// `systole` with these arguments, on node1.
+    pub fn command(&self, arguments: &str) -> Command {
+        let mut command = Command::new(PROGRAM);
+        command.args(arguments.split(' ')).current_dir(&self.directory).stdin(Stdio::null());
+        command
+            .env("SYSTOLE_SOCKET", self.socket(1))
+            .env("SYSTOLE_AGENTS", self.directory.join("agents"))
+            .env("TZ", "UTC");
+        command
+    }
+
+    /// Its output, after it has succeeded.
+    #[track_caller]
+    pub fn run(&self, arguments: &str) -> String {
+        let output = self.command(arguments).output().unwrap();
+        assert!(output.status.success(), "{arguments}: {output:?}");
+        String::from_utf8(output.stdout).unwrap()
+    }
+}
+
+impl Drop for Cluster {
+    fn drop(&mut self) {
+        (1..=3).for_each(|number| self.kill_node(number));
+    }
+}
+
+pub fn wait(what: &str, is_done: impl Fn() -> bool) {
+    let deadline = Instant::now() + Duration::from_secs(120);
+    while !is_done() {
+        assert!(Instant::now() < deadline, "timed out waiting for {what}");
+        std::thread::sleep(Duration::from_millis(20));
+    }
+}
