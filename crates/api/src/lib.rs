@@ -337,6 +337,9 @@ pub struct Fencing {
     /// else than power.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub survived: bool,
+    /// Its devices were reconfigured since it was requested.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub devices_changed: bool,
     /// Seconds since 1970-01-01 UTC of its end, of the request while pending.
     pub at: i64,
     /// The same in milliseconds.
@@ -364,6 +367,9 @@ pub struct Member {
     pub online: bool,
     /// Whether the join is complete.
     pub joined: bool,
+    /// An opaque name of the latest known start of its daemon.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub incarnation: Option<String>,
     /// Its feature set, if it is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub feature_set: Option<String>,

@@ -377,6 +377,8 @@ pub struct PeerStatus {
     pub online: bool,
     /// The DC has accepted it.
     pub joined: bool,
+    /// The latest known incarnation of its daemon.
+    pub incarnation: Option<String>,
     pub feature_set: Option<String>,
     /// Why its manager, which is there, takes no part.
     pub problem: Option<String>,

@@ -8,6 +8,7 @@ use change::Configuration;
 use cib::Cib;
 use cib::iso8601::Clock;
 use cib::mask::Mask;
+use cluster::fencing::devices::Devices;
 use commands::fencing::Fences;
 use view::status::Status;
 use view::status::history::NodeHistory;
@@ -31,6 +32,8 @@ pub struct Picture {
     pub glance: Glance,
     pub facts: Facts,
     pub fencing: BTreeMap<String, FenceWays>,
+    /// With their secrets.
+    pub devices: Devices,
     pub fail_counts: Vec<FailCount>,
     /// By primitive.
     pub policies: BTreeMap<String, Policy>,
@@ -103,11 +106,12 @@ impl Picture {
         });
         let policies = policies.collect();
         drop(model);
-        let fencing = fence_ways(&cib, &status);
-        let devices = fencing.iter().map(|(node, ways)| (node.clone(), ways.devices.concat())).collect();
+        let devices = Fences::of_cib(&cib).devices;
+        let fencing = fence_ways(&devices, &status);
+        let by_node = fencing.iter().map(|(node, ways)| (node.clone(), ways.devices.concat())).collect();
         let facts = Facts {
             authors: commands::authors::authors(&changes),
-            ..commands::fencing::facts(devices, live)
+            ..commands::fencing::facts(by_node, live)
         };
         let glance = view::why::glance(&cib, now, &facts);
         status.annotate(&glance.notes().into_iter().map(|(id, note)| (id, mask.text(&note))).collect());
@@ -121,6 +125,7 @@ impl Picture {
             glance,
             facts,
             fencing,
+            devices,
             fail_counts,
             policies,
             history,
@@ -131,12 +136,12 @@ impl Picture {
     }
 }
 
-fn fence_ways(cib: &Cib, status: &Status) -> BTreeMap<String, FenceWays> {
+fn fence_ways(devices: &Devices, status: &Status) -> BTreeMap<String, FenceWays> {
     // a guest is fenced by stopping its container
     let hosts = status.nodes.iter().filter(|node| node.launcher.is_none());
     let names: Vec<String> = hosts.map(|node| node.name.clone()).collect();
     let watchdog = status.options.fencing_watchdog_timeout != 0;
-    let all = cluster::fencing::outlook::outlook(&Fences::of_cib(cib).devices, &names, watchdog).into_iter();
+    let all = cluster::fencing::outlook::outlook(devices, &names, watchdog).into_iter();
     all.map(|it| {
         (
             it.node,

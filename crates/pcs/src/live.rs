@@ -307,11 +307,12 @@ const LEAVES_WITHIN: Duration = Duration::from_secs(5);
 /// `pcs stonith fence N [--off]`.
 pub fn fence(session: &mut Session, node: &str, off: bool) -> Result<ExitCode> {
     let action = if off { "off" } else { "reboot" };
+    let observer = commands::fencing::observer::Observer::begin(session, node);
     match commands::fencing::fence_now(session.client()?, node, action, "pcs") {
         Ok(()) => {
             eprintln!("Node: {node} fenced");
             // whoever asks later is told that this node can be fenced; without it the fencing is as good
-            let _ = commands::fencing::record::keep_proof(session, node, LEAVES_WITHIN);
+            let _ = observer.and_then(|observer| observer.keep_proof(session, LEAVES_WITHIN));
             Ok(ExitCode::SUCCESS)
         }
         Err(error) => Err(format!("unable to fence '{node}'\n{error}").into()),

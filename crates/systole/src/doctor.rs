@@ -117,11 +117,16 @@ fn fencing_findings(
     let history = live.map(|status| status.fencing.as_slice()).unwrap_or_default();
     if found.is_empty() {
         let nodes = configuration.node_names().into_iter();
-        let unproven = nodes.filter(|node| record::proven(configuration, node, history).is_none());
-        found.extend(unproven.map(|node| Finding {
+        let unproven = nodes.filter_map(|node| Some((overview.proven(&node, history).err()?, node)));
+        found.extend(unproven.map(|(reason, node)| Finding {
             number: 12,
             severity: Severity::Warning,
-            what: format!("nobody has ever proven that {node} can be fenced"),
+            what: match reason {
+                record::Unproven::Never => format!("nobody has ever proven that {node} can be fenced"),
+                record::Unproven::DevicesChanged => {
+                    format!("fencing of {node} has not been tested since its devices were changed")
+                }
+            },
             why: "a wrong password or plug shows only when the node is lost".to_owned(),
             command: format!("systole fence test {node}"),
         }));

@@ -1,5 +1,7 @@
 //! Fence devices that can tell whether a host has power, and what they said (rules 4.64.2 to 4.64.4).
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
 use super::FenceRecord;
@@ -8,29 +10,50 @@ use super::devices::Devices;
 use crate::membership::NodeId;
 use crate::operation::{ExecutionStatus, OperationResult};
 
-/// The node attribute that `systole fence test` writes: `TIME ACTION by DEVICE+DEVICE on NODE`.
+/// The node attribute that `systole fence test` writes: `TIME ACTION by DEVICE+DEVICE on NODE digest=DIGEST`.
 pub const PROVEN: &str = "fence-proven";
+
+/// What precedes [`Devices::digest`] in that value. Releases before 0.2.0 wrote neither.
+pub const DIGEST_MARK: &str = " digest=";
+
+/// The devices that a value of [`PROVEN`] names.
+fn tested_devices(proof: &str) -> Vec<String> {
+    proof.split(' ').nth(3).unwrap_or_default().split('+').map(str::to_owned).collect()
+}
+
+/// Whether the devices of a value of [`PROVEN`] are configured as they were then; `None` if the value does not say.
+#[must_use]
+pub fn is_current(proof: &str, target: &str, all: &Devices) -> Option<bool> {
+    proof.rsplit_once(DIGEST_MARK).map(|(_, digest)| digest == all.digest(target, &tested_devices(proof)))
+}
 
 /// The client in the record of a host that was found off.
 pub const EARLY_CLIENT: &str = "early-fencing";
 
-/// How the agents of power switches and management boards are named after `fence_`. Hypervisors and clouds are left
-/// out: while a guest migrates, its old host truthfully says "off".
-const POWER_AGENTS: [&str; 14] = [
-    "amt",
+/// Agents of power switches and BMCs, without `fence_`, that say "off" only when the device does. Left out are:
+///
+/// * those that take every answer but "on" for "off": `amt`, `apc_snmp`, `ilo_mp`, `ilo*_ssh`, `ipdu`, and for groups of
+///   outlets `raritan_px3` and `wti`;
+/// * hypervisors and clouds: while a guest migrates, its old host truthfully says "off".
+const POWER_AGENTS: [&str; 18] = [
     "apc",
     "bladecenter",
     "drac",
-    "eaton",
+    "drac5",
+    "eaton_snmp",
     "hpblade",
     "idrac",
     "ilo",
+    "ilo2",
+    "ilo3",
+    "ilo4",
+    "ilo5",
+    "ilo_moonshot",
     "imm",
-    "ipdu",
     "ipmilan",
+    "ipmilanplus",
     "raritan",
     "redfish",
-    "wti",
 ];
 
 impl Device {
@@ -40,10 +63,14 @@ impl Device {
         let kind = self.agent.strip_prefix("fence_").unwrap_or_default();
         let is_wanted = match self.parameters.get("pcmk_early_fencing") {
             Some(text) => cib::value::parse_boolean(text) == Some(true),
-            None => POWER_AGENTS.iter().any(|known| kind.starts_with(known)),
+            None => POWER_AGENTS.contains(&kind),
         };
         let is_plain = ["off", "on", "status"].iter().all(|action| self.word(action) == *action);
-        is_wanted && is_plain && !self.unfences && !self.is_watchdog()
+        // agents accept both spellings
+        let mut missing_as_off =
+            ["missing_as_off", "missing-as-off"].into_iter().filter_map(|name| self.parameters.get(name));
+        let guesses = missing_as_off.any(|text| cib::value::parse_boolean(text) != Some(false));
+        is_wanted && is_plain && !guesses && !self.unfences && !self.is_watchdog()
     }
 
     /// Whether its reboot is the same as `off` and then `on` (rule 4.64.8).
@@ -78,11 +105,18 @@ impl PowerLevel {
             return Err("no fence device is known to be a power switch (pcmk_early_fencing)".to_owned());
         }
         let proof = all.node_attribute(target, PROVEN).unwrap_or_default();
-        let proven = proof.split(' ').nth(3).unwrap_or_default();
-        let is_proven = |device: &Device| proven.split('+').any(|id| id == device.id);
-        let devices = levels.into_iter().find(|level| level.iter().all(is_proven));
-        let devices = devices.ok_or_else(|| format!("not proven yet: systole fence test {target}"))?;
-        Ok(PowerLevel { devices, proof: proof.to_owned() })
+        let tested = tested_devices(proof);
+        // all of them: one of two power supplies proves nothing
+        let is_tested = |level: &Vec<Device>| {
+            BTreeSet::from_iter(level.iter().map(|device| &device.id)) == BTreeSet::from_iter(&tested)
+        };
+        let problem = match (levels.into_iter().find(is_tested), is_current(proof, target, all)) {
+            (Some(devices), Some(true)) => return Ok(PowerLevel { devices, proof: proof.to_owned() }),
+            (Some(_), Some(false)) => "not proven since its fence devices were changed",
+            (Some(_), None) => "the last test did not record the devices' settings",
+            (None, _) => "not proven yet by a test",
+        };
+        Err(format!("{problem}: systole fence test {target}"))
     }
 
     #[must_use]
@@ -151,13 +185,66 @@ mod tests {
             let parameters = [(name.to_owned(), value.to_owned())].into();
             Device::new("d", agent, parameters, Vec::new(), false).is_power_switch()
         };
-        assert!(is_switch("fence_ipmilan", "ip", "a") && is_switch("fence_apc_snmp", "ip", "a"));
+        assert!(is_switch("fence_ipmilan", "ip", "a") && is_switch("fence_apc", "ip", "a"));
+        for kind in
+            ["apc_snmp", "ipdu", "ilo_ssh", "ilo4_ssh", "ilo_mp", "amt", "amt_ws", "wti", "ipmilan_own"]
+        {
+            let agent = format!("fence_{kind}");
+            assert!(
+                !is_switch(&agent, "ip", "a") && is_switch(&agent, "pcmk_early_fencing", "true"),
+                "{agent}"
+            );
+        }
         for agent in ["fence_virsh", "fence_aws", "fence_sbd", "fence_scsi", "fence_own"] {
             assert!(!is_switch(agent, "ip", "a"), "{agent}");
         }
         assert!(is_switch("fence_virsh", "pcmk_early_fencing", "true"));
         assert!(!is_switch("fence_ipmilan", "pcmk_early_fencing", "false"));
         assert!(!is_switch("fence_ipmilan", "pcmk_status_action", "reboot"));
+    }
+
+    fn device(id: &str, agent: &str, parameters: &str) -> Device {
+        let pairs = parameters.split(' ').filter_map(|pair| pair.split_once('='));
+        let parameters = pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+        Device::new(id, agent, parameters, Vec::new(), false)
+    }
+
+    #[test]
+    fn a_device_that_takes_missing_for_off_is_never_asked() {
+        for parameters in
+            ["missing_as_off=1", "missing-as-off=yes", "missing_as_off=true pcmk_early_fencing=true"]
+        {
+            assert!(!device("d", "fence_hpblade", parameters).is_power_switch(), "{parameters}");
+        }
+        assert!(device("d", "fence_hpblade", "missing_as_off=false").is_power_switch());
+    }
+
+    #[test]
+    fn a_proof_ends_with_any_change_that_concerns_its_node() {
+        let holds = |agent: &str, change: &str| {
+            let mut all = Devices::default();
+            all.put(device("pdu", agent, &format!("ip=x pcmk_host_map=a:1;b:2 {change}")));
+            // as 0.2.0 has stored it
+            is_current(
+                "2027-01-01T00:00:00Z off by pdu on b digest=ed13ebe3b15f4fc8c75c1123082b369e",
+                "a",
+                &all,
+            ) == Some(true)
+        };
+        for change in ["", "pcmk_host_map=a:1;b:7;c:3", "pcmk_delay_max=5s", "pcmk_early_fencing=true"] {
+            assert!(holds("fence_apc", change), "{change}");
+        }
+        for change in [
+            "pcmk_host_map=a:2;b:1",
+            "pcmk_host_map=b:2",
+            "ip=y",
+            "plug=4",
+            "password=p",
+            "pcmk_host_argument=none",
+        ] {
+            assert!(!holds("fence_apc", change), "{change}");
+        }
+        assert!(!holds("fence_wti", ""));
     }
 
     #[test]

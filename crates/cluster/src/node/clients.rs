@@ -255,6 +255,7 @@ impl Node {
             member: self.view.hosts.contains(&id),
             online: self.view.members.contains(&id) && !self.incompatible_now().contains_key(&id),
             joined: self.is_joined() && self.members.contains(id),
+            incarnation: self.members.run(id).cloned(),
             problem: (self.incompatible(id))
                 .map(|protocol| incompatible::problem(&[&self.known_name(id)], protocol)),
             feature_set: self.members.get(id).map(Member::feature_set).map(str::to_owned),

@@ -375,6 +375,7 @@ pub fn status(name: String, membership: &Document, history: Option<&Document>) -
             member: is_set(state, "in_ccm"),
             online: is_set(state, "crmd"),
             joined: state.attr("join") == Some("member"),
+            incarnation: None,
             feature_set: None,
             problem: None,
         })

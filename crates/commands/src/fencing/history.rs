@@ -134,6 +134,7 @@ mod tests {
             phase: String::new(),
             merged: false,
             survived: false,
+            devices_changed: false,
             at: at_ms / 1000,
             at_ms,
             status: 0,

@@ -2,6 +2,7 @@
 //! only they know.
 
 pub mod history;
+pub mod observer;
 pub mod record;
 
 use std::cell::OnceCell;

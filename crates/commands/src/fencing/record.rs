@@ -1,13 +1,12 @@
 //! When it was last proven that a node can be fenced: by the newest operation that the cluster remembers, or by a
 //! permanent attribute of the node, so that all nodes have it and restarts keep it.
 
-use std::time::{Duration, Instant};
-
 use api::Fencing;
 use change::{Change, Configuration};
 use cluster::fencing::WATCHDOG_DEVICE;
-use cluster::fencing::power::EARLY_CLIENT;
+use cluster::fencing::devices::Devices;
 pub use cluster::fencing::power::PROVEN;
+use cluster::fencing::power::{DIGEST_MARK, EARLY_CLIENT, is_current};
 
 use crate::{Problem, Session};
 
@@ -50,50 +49,50 @@ impl Proof {
     }
 }
 
-/// The newest proof that a node goes down by its devices. One that was written down counts only if the node was not heard
-/// after that very operation.
-pub fn proven(configuration: &Configuration, node: &str, history: &[Fencing]) -> Option<Proof> {
+/// Why no proof holds for a node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Unproven {
+    Never,
+    DevicesChanged,
+}
+
+/// The newest proof that a node goes down by its devices as they are configured now. One that was written down counts only
+/// if the node was not heard after that very operation.
+pub fn proven(
+    configuration: &Configuration,
+    devices: &Devices,
+    node: &str,
+    history: &[Fencing],
+) -> Result<Proof, Unproven> {
     let own = || history.iter().filter(|one| one.target.eq_ignore_ascii_case(node));
     let was_a_lie = |proof: &Proof| own().any(|one| one.survived && one.at == proof.at);
-    let written = read(configuration, node, PROVEN).filter(|proof| !was_a_lie(proof));
-    own().filter_map(Proof::of).chain(written).max_by_key(|proof| proof.at)
+    let written = read(configuration, node, PROVEN).filter(|proof| !was_a_lie(proof)).map(|proof| {
+        let holds = is_current(&proof.to_value(), node, devices) != Some(false);
+        let how = match proof.how.rsplit_once(DIGEST_MARK) {
+            Some((how, _)) => how.to_owned(),
+            None => format!("{}; unknown whether the devices have changed since", proof.how),
+        };
+        (holds, Proof { how, ..proof })
+    });
+    let remembered = own().filter_map(|one| Some((!one.devices_changed, Proof::of(one)?)));
+    match remembered.chain(written).max_by_key(|(holds, proof)| (*holds, proof.at)) {
+        Some((true, proof)) => Ok(proof),
+        Some((false, _)) => Err(Unproven::DevicesChanged),
+        None => Err(Unproven::Never),
+    }
 }
 
-/// Watches a node that was just fenced leave the membership, and writes the proof down. One that stays for longer than
-/// `patience`, or is heard again, is none.
-pub fn keep_proof(session: &mut Session, node: &str, patience: Duration) -> Result<Proof, Problem> {
-    if crate::copies::are_used() {
-        return Err(Problem::new(1, "nothing is proven by what is only tried"));
-    }
-    let proof = Proof::by(&vanished(session, node, Instant::now() + patience)?);
-    write(session, node, PROVEN, &proof)?;
+/// Writes down that this operation took the node down, with the devices as they were before it.
+pub(super) fn keep(
+    session: &mut Session,
+    node: &str,
+    operation: &Fencing,
+    devices: &Devices,
+) -> Result<Proof, Problem> {
+    let proof = Proof::by(operation);
+    let how = format!("{}{DIGEST_MARK}{}", proof.how, devices.digest(node, &operation.devices));
+    write(session, node, PROVEN, &Proof { at: proof.at, how })?;
     Ok(proof)
-}
-
-/// Waits until the host has left the membership; the record of the operation that did it.
-fn vanished(session: &mut Session, node: &str, until: Instant) -> Result<Fencing, Problem> {
-    loop {
-        let status = session.client()?.status()?;
-        let of_node =
-            |one: &&Fencing| one.target.eq_ignore_ascii_case(node) && one.state == "done" && !one.merged;
-        let record = status.fencing.iter().rev().find(of_node).cloned();
-        let record = record
-            .ok_or_else(|| Problem::new(1, "the operation is not in the history: it cannot be judged"))?;
-        let is_there = status.members.iter().any(|one| one.member && one.name.eq_ignore_ascii_case(node));
-        if record.survived || is_there && Instant::now() >= until {
-            let devices = record.devices.join(" and ");
-            return Err(Problem::new(
-                1,
-                format!(
-                    "NOT proven: {devices} said that {node} is down, and it is not. Unless it cuts off storage or network instead of power, {devices} must not be relied on"
-                ),
-            ));
-        }
-        if !is_there {
-            return Ok(record);
-        }
-        std::thread::sleep(Duration::from_millis(200));
-    }
 }
 
 /// What is written down about a node.
@@ -142,15 +141,19 @@ mod tests {
                     </instance_attributes></node></nodes></configuration></cib>";
         let configuration = Configuration::new(xml::Document::parse(text).unwrap());
         let told = |history: &[Fencing]| {
-            proven(&configuration, "NODE2", history).map(|proof| format!("{} {}", proof.at, proof.how))
+            proven(&configuration, &Devices::default(), "NODE2", history)
+                .ok()
+                .map(|proof| format!("{} {}", proof.at, proof.how))
         };
-        let written = Some("5 off by old on node1".to_owned());
+        let written =
+            Some("5 off by old on node1; unknown whether the devices have changed since".to_owned());
         assert_eq!(told(&[]), written);
         assert_eq!(told(&[event("reboot", 9), event("off", 3)]).unwrap(), "9 reboot by pdu on node1");
         let waited = Fencing { devices: vec!["watchdog".to_owned()], ..event("off", 9) };
         let confirmed = Fencing { devices: Vec::new(), ..event("off", 9) };
         let survived = Fencing { survived: true, ..event("off", 9) };
-        assert_eq!(told(&[event("on", 9), waited, confirmed, survived]), written);
+        let outdated = Fencing { devices_changed: true, ..event("off", 9) };
+        assert_eq!(told(&[event("on", 9), waited, confirmed, survived, outdated]), written);
         assert_eq!(told(&[Fencing { survived: true, ..event("off", 5) }]), None);
     }
 }

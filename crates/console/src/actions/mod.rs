@@ -18,6 +18,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::Operation;
+use commands::fencing::observer::Observer;
 use commands::{Problem, Session};
 
 pub use preview::{loss, preview};
@@ -64,6 +65,10 @@ pub fn apply(account: &Arc<Account>, wishes: &[Wish], promise: &str, from: IpAdd
     if has_job && !account.has_room_for_job() {
         return Err(refusal("Too many of your moves are still under way. Try again when they are done."));
     }
+    let observer = match wishes {
+        [Wish::TestFencing { node }] => Some(Observer::of(&client.status()?, scene.devices.clone(), node)?),
+        _ => None,
+    };
     let command = format!("{} # console at {from}, preview accepted", preview.commands.join("; "));
     tracing::info!(user = account.user, command, "a change is requested");
     client.set_command(&command);
@@ -72,10 +77,9 @@ pub fn apply(account: &Arc<Account>, wishes: &[Wish], promise: &str, from: IpAdd
     let operated = operate(&scene, wishes, &mut client);
     if has_job {
         let (wishes, is_fenced) = (wishes.to_vec(), operated.is_ok());
-        account.start_job(move || match &wishes[..] {
-            [Wish::TestFencing { node }] if is_fenced => {
-                commands::fencing::record::keep_proof(&mut Session::of(client), node, VANISHES_WITHIN)
-                    .map(drop)
+        account.start_job(move || match observer {
+            Some(observer) if is_fenced => {
+                observer.keep_proof(&mut Session::of(client), VANISHES_WITHIN).map(drop)
             }
             _ => moves::finish(&wishes, &mut client),
         });

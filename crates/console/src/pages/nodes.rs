@@ -100,7 +100,7 @@ fn fence_history(scene: &Scene) -> &[api::Fencing] {
 }
 
 pub fn proof(scene: &Scene, node: &str) -> Option<record::Proof> {
-    record::proven(&scene.shown, node, fence_history(scene))
+    record::proven(&scene.shown, &scene.devices, node, fence_history(scene)).ok()
 }
 
 /// How long the fencing took that ended at this second.

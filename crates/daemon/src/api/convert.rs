@@ -195,6 +195,7 @@ fn member(peer: cluster::PeerStatus) -> api::Member {
         member: peer.member,
         online: peer.online,
         joined: peer.joined,
+        incarnation: peer.incarnation,
         feature_set: peer.feature_set,
         problem: peer.problem,
     }
@@ -245,6 +246,7 @@ pub(super) fn fencing(record: cluster::FenceRecord) -> api::Fencing {
         phase: phase.to_owned(),
         merged: record.merged_into.is_some(),
         survived: record.survived,
+        devices_changed: record.devices_changed,
         status: record.status,
         reason: record.reason,
     }

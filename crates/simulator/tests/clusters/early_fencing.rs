@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use cluster::fencing::devices::Devices;
 use cluster::ring::RingTimes;
 use cluster::{EventKind, FenceState, NodeId, Request};
 use simulator::{Random, World, demo};
@@ -12,21 +13,31 @@ use super::{active, change, modify, property, settled, started};
 /// The site runs on node1. Its switch takes 0.3 s to answer, and is proven but not checked yet.
 fn unchecked(hosts: u32, seed: u64, token: u64) -> (World, RingTimes) {
     let mut world = started(hosts, seed);
-    let node = |id| {
-        format!(
-            "<node id='{id}' uname='node{id}'><instance_attributes id='n{id}'><nvpair id='proof{id}' \
-             name='fence-proven' value='2027-01-01T00:00:00Z off by fence on node1'/></instance_attributes></node>"
-        )
-    };
-    let nodes = format!("<nodes>{}</nodes>", (1..=hosts).map(node).collect::<String>());
     let options = "<nvpair id='p-early-fencing' name='early-fencing' value='if-off'/>\
                    <nvpair id='p-early-fencing-hurry' name='early-fencing-hurry' value='true'/></cluster_property_set>";
-    let text = demo::CONFIGURATION.replace("<nodes/>", &nodes).replace("</cluster_property_set>", options);
+    let text = demo::CONFIGURATION.replace("</cluster_property_set>", options);
     world.request("node1", demo::load(&text.replace("fence_demo", "fence_apc")));
+    settled(&mut world, 60_000);
+    for id in 1..=hosts {
+        let xml = format!(
+            "<node id='{id}'><instance_attributes id='n{id}'><nvpair id='proof{id}' name='fence-proven' \
+             value='2027-01-01T00:00:00Z {}'/></instance_attributes></node>",
+            proof(&world, &format!("node{id}"), "fence")
+        );
+        change(&mut world, "node1", modify(&xml));
+    }
     settled(&mut world, 60_000);
     world.agents.durations.insert("fence:status".to_owned(), 300);
     let times = world.use_ring(token);
     (world, times)
+}
+
+/// What a fence test with these devices (`a+b`) records after its time.
+fn proof(world: &World, target: &str, devices: &str) -> String {
+    let input = cib::rule::RuleInput::at(cib::iso8601::DateTime::EPOCH);
+    let ids: Vec<String> = devices.split('+').map(str::to_owned).collect();
+    let digest = Devices::read(&world.node("node2").cib(), &input).digest(target, &ids);
+    format!("off by {devices} on node2 digest={digest}")
 }
 
 fn three(token: u64) -> (World, RingTimes) {
@@ -114,13 +125,38 @@ fn a_switch_that_was_wrong_is_not_believed_until_it_is_proven_again() {
     }
     assert!(world.node("node3").status().problems[0].starts_with("fence said that node1 is off"));
     let prove = |world: &mut World, device: &str| {
-        let xml = format!("<nvpair id='proof1' value='2027-02-02T00:00:00Z off by {device} on node2'/>");
+        let xml =
+            format!("<nvpair id='proof1' value='2027-02-02T00:00:00Z {}'/>", proof(world, "node1", device));
         change(world, "node2", modify(&xml));
         world.run_ring(3000);
         forecast(world)
     };
-    assert_eq!(prove(&mut world, "other"), (3630, "not proven yet: systole fence test node1".to_owned()));
+    for devices in ["other", "fence+other"] {
+        assert_eq!(
+            prove(&mut world, devices),
+            (3630, "not proven yet by a test: systole fence test node1".to_owned())
+        );
+    }
     assert_eq!(prove(&mut world, "fence").0, 1000);
+}
+
+#[test]
+fn a_switch_is_not_asked_unless_its_settings_are_those_of_the_test() {
+    let other_outlet = "<instance_attributes id='fence-params'><nvpair id='map' name='pcmk_host_map' value='node1:7'/>\
+                        </instance_attributes>";
+    let older_release = "<nvpair id='proof1' value='2027-01-01T00:00:00Z off by fence on node2'/>";
+    for (xml, reason) in [(other_outlet, "devices were changed"), (older_release, "did not record")] {
+        let (mut world, times) = three(1650);
+        change(&mut world, "node2", modify(xml));
+        world.run_ring(3000);
+        let (after, said) = forecast(&world);
+        ensure(&world, after == times.timeout() && said.contains(reason), &said);
+        world.ring.said_off.insert(NodeId(1));
+        world.begin_pause("node1", 1500);
+        world.run_ring(6000);
+        ensure(&world, world.ring.hurried.is_empty(), "a wrong answer has no effect");
+        active(&world, "WEB", &["node1"]);
+    }
 }
 
 #[test]

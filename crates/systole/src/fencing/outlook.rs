@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use api::Fencing;
 use change::Configuration;
 use cluster::fencing::outlook::{NodeOutlook, Way, gaps, outlook};
-use commands::fencing::record::{self, CHECKED, Proof};
+use commands::fencing::record::{self, CHECKED, Proof, Unproven};
 use commands::fencing::{Fences, history};
 use view::status::{ResourceStatus, Status};
 
@@ -63,12 +63,21 @@ impl<'a> Overview<'a> {
         gaps(&self.fences.devices, &self.nodes, self.watchdog, self.has_watchdog)
     }
 
+    /// The newest proof that the node can be fenced.
+    pub fn proven(&self, node: &str, history: &[Fencing]) -> Result<Proof, Unproven> {
+        record::proven(self.configuration, &self.fences.devices, node, history)
+    }
+
     /// For programs; `proven` is in seconds since 1970.
     pub fn json(&self, history: &[Fencing]) -> serde_json::Value {
         let node = |one: NodeOutlook| {
             let levels: Vec<_> = one.ways.iter().map(|way| &way.devices).collect();
-            let proven = record::proven(self.configuration, &one.node, history).map(|proof| proof.at);
-            serde_json::json!({"node": one.node, "levels": levels, "proven": proven, "missing": one.missing})
+            let digests: Vec<_> =
+                levels.iter().map(|ids| self.fences.devices.digest(&one.node, ids)).collect();
+            let proven = self.proven(&one.node, history).ok().map(|proof| proof.at);
+            serde_json::json!({
+                "node": one.node, "levels": levels, "digests": digests, "proven": proven, "missing": one.missing
+            })
         };
         let nodes: Vec<_> =
             outlook(&self.fences.devices, &self.nodes, self.watchdog).into_iter().map(node).collect();
@@ -89,7 +98,7 @@ impl<'a> Overview<'a> {
         for one in outlook(&self.fences.devices, &self.nodes, self.watchdog) {
             lines.push(format!("  * {}: {}", one.node, ways(&one, &running)));
             lines.extend(history::trouble(history, &one.node).map(|text| format!("    * {text}")));
-            lines.push(format!("    * {}", proofs(self.configuration, &one, history)));
+            lines.push(format!("    * {}", proofs(self, &one, history)));
             lines.extend(one.missing.iter().map(|text| format!("    * missing: {text}")));
         }
         let devices = &self.fences.devices;
@@ -134,15 +143,18 @@ fn ways(one: &NodeOutlook, running: &[(String, String)]) -> String {
     format!("by {}", all.join(", else by "))
 }
 
-fn proofs(configuration: &Configuration, one: &NodeOutlook, history: &[Fencing]) -> String {
+fn proofs(overview: &Overview<'_>, one: &NodeOutlook, history: &[Fencing]) -> String {
     let text = |proof: Proof| format!("{} ({})", commands::clock::ctime(proof.at), proof.how);
-    let proven = record::proven(configuration, &one.node, history);
-    let checked = record::read(configuration, &one.node, CHECKED);
+    let proven = overview.proven(&one.node, history);
+    let checked = record::read(overview.configuration, &one.node, CHECKED);
     match (proven, checked) {
-        (Some(proven), _) => format!("proven at {}", text(proven)),
-        (None, Some(checked)) => {
+        (Ok(proven), _) => format!("proven at {}", text(proven)),
+        (Err(Unproven::DevicesChanged), _) => {
+            format!("not proven since its devices were changed: 'systole fence test {}'", one.node)
+        }
+        (Err(Unproven::Never), Some(checked)) => {
             format!("never proven; its devices answered at {}", text(checked))
         }
-        (None, None) => format!("never proven: 'systole fence test {}'", one.node),
+        (Err(Unproven::Never), None) => format!("never proven: 'systole fence test {}'", one.node),
     }
 }

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use cluster::fencing::outlook::{Way, outlook};
 use commands::fencing::Fences;
+use commands::fencing::observer::Observer;
 use commands::fencing::record::{self, CHECKED, Proof};
 use commands::{Problem, Session};
 
@@ -126,6 +127,7 @@ fn check_device(fences: &Fences, id: &str, node: &str) -> Result<bool, Problem> 
 
 /// Fences the node and watches it vanish.
 fn prove(session: &mut Session, node: &str, action: &str) -> Result<ExitCode, Problem> {
+    let observer = Observer::begin(session, node)?;
     let client = session.client()?;
     let begun = Instant::now();
     commands::fencing::fence_now(client, node, action, "systole fence test")?;
@@ -133,7 +135,7 @@ fn prove(session: &mut Session, node: &str, action: &str) -> Result<ExitCode, Pr
         "The devices say that {node} is down, after {:.1} s. Watching whether it is …",
         begun.elapsed().as_secs_f64()
     );
-    let proof = record::keep_proof(session, node, VANISHES_WITHIN)?;
+    let proof = observer.keep_proof(session, VANISHES_WITHIN)?;
     println!("Proven: {node} went down by {}.", proof.how);
     Ok(ExitCode::SUCCESS)
 }

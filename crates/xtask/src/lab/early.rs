@@ -42,8 +42,11 @@ pub fn prepare(cluster: &Cluster) -> io::Result<()> {
     load(cluster, if is_own { &[("pcmk_early_fencing", "true")] } else { &[] })?;
     if is_own {
         // as `systole fence test` leaves it, which would cost a reboot of each host
-        let proof = format!("2026-01-01T00:00:00Z off by fence on lab{}", now());
-        for name in &cluster.names() {
+        let status: serde_json::Value = serde_json::from_str(&cluster.ask(&["fence", "status", "--json"])?)?;
+        for node in status["nodes"].as_array().into_iter().flatten() {
+            let [name, digest] =
+                [&node["node"], &node["digests"][0]].map(|it| it.as_str().unwrap_or_default());
+            let proof = format!("2026-01-01T00:00:00Z off by fence on lab{} digest={digest}", now());
             cluster.ask(&["crm_attribute", "-N", name, "-n", "fence-proven", "-v", &proof])?;
         }
         cluster.property("early-fencing", "if-off")?;

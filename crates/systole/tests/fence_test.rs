@@ -1,0 +1,66 @@
+//! What `systole fence test` proves, and for how long.
+
+#![allow(clippy::unwrap_used)]
+
+mod three_nodes;
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use std::process::Command;
+
+use three_nodes::{Cluster, PROGRAM, wait};
+
+/// Its reboot is done by the test, which then removes the file `rebooting`.
+const AGENT: &str = r#"#!/bin/sh
+file=$(dirname "$0")/rebooting
+case "$* $(cat)" in
+*metadata*) echo '<resource-agent name="fence_slow"><parameters/><actions><action name="reboot"/></actions></resource-agent>' ;;
+*action=reboot*) touch "$file"; while [ -e "$file" ]; do sleep 0.05; done ;;
+esac
+"#;
+
+fn cluster(directory: &Path) -> Cluster {
+    let agent = directory.join("agents/sbin/fence_slow");
+    fs::create_dir_all(agent.parent().unwrap()).unwrap();
+    fs::write(&agent, AGENT).unwrap();
+    fs::set_permissions(&agent, fs::Permissions::from_mode(0o755)).unwrap();
+    let bus = Command::new(PROGRAM)
+        .args("bus create bus test node1 node2 node3".split(' '))
+        .current_dir(directory)
+        .status();
+    assert!(bus.unwrap().success());
+    let cluster = Cluster::start(directory);
+    cluster.run("pcs stonith create pdu fence_slow pcmk_host_map=node1:1;node2:2;node3:3");
+    cluster
+}
+
+fn is_proven(cluster: &Cluster) -> bool {
+    let status: serde_json::Value = serde_json::from_str(&cluster.run("fence status --json")).unwrap();
+    status["nodes"].as_array().unwrap().iter().any(|one| one["node"] == "node3" && one["proven"].is_i64())
+}
+
+#[test]
+fn a_node_that_is_back_before_its_agent_returns_is_proven_until_its_outlet_changes() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut cluster = cluster(directory.path());
+    let mut test = cluster.command("fence test node3 --yes").spawn().unwrap();
+    let rebooting = directory.path().join("agents/sbin/rebooting");
+    wait("the fence agent", || rebooting.exists());
+    cluster.kill_node(3);
+    cluster.wait_for_members(1, 2);
+
+    let offline = cluster.command("fence test node3 --yes").output().unwrap();
+    assert!(String::from_utf8_lossy(&offline.stderr).contains("node3 is offline"), "{offline:?}");
+
+    cluster.start_node(3);
+    cluster.wait_for_members(1, 3);
+    fs::remove_file(rebooting).unwrap();
+    assert!(test.wait().unwrap().success() && is_proven(&cluster));
+
+    cluster.run("pcs stonith update pdu pcmk_host_map=node1:1;node2:2;node3:4");
+    assert!(!is_proven(&cluster));
+    assert!(cluster.run("fence status").contains("not proven since its devices were changed"));
+    cluster.run("pcs stonith update pdu pcmk_host_map=node1:8;node2:9;node3:3");
+    assert!(is_proven(&cluster), "the stored result holds for the outlet that was tested");
+}
