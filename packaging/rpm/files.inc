@@ -6,9 +6,8 @@ mkdir -p %{buildroot}/usr/lib %{buildroot}/usr/libexec
 cp -a %{tree}/. %{buildroot}
 cd %{buildroot}
 cp -a lib/. usr/lib/
-rm -r lib DEBIAN
+rm -r lib DEBIAN etc/apt
 [ ! -d usr/lib/pacemaker ] || mv usr/lib/pacemaker usr/libexec/
-[ ! -d usr/share/pacemaker/api ] || mv usr/share/pacemaker/api/api-result.rng usr/share/systole/
 [ ! -f etc/pam.d/systole ] || sed -i 's/^@include common-\(.*\)/\1 include password-auth/' etc/pam.d/systole
 if [ -f usr/lib/systemd/system/pacemaker.service ]; then
     mkdir -p etc/logrotate.d

@@ -1,4 +1,4 @@
-Requires: systole
+Requires: (systole or systole-remote)
 Provides: pcs = 0.11.5
 Conflicts: pcs
 

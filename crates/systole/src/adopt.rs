@@ -118,7 +118,7 @@ fn next(seen: &Seen) -> Next {
         ),
         Manager::Pacemaker => next(3, "Type on each node: systemctl stop pacemaker".to_owned()),
         Manager::Stopped { installed: false } => {
-            next(4, "Type on each node: apt install ./target/dist/systole_*.deb".to_owned())
+            next(4, "Type on each node: apt install ./target/dist/{systole,pacemaker*}_*.deb".to_owned())
         }
         Manager::Stopped { installed: true } => next(
             5,

@@ -13,7 +13,33 @@ prepare() {
     cp /shared/fence_* /usr/sbin/
 }
 
-install_systole() { apt-get -qq install ./target/dist/systole_*.deb ./target/dist/systole-pcs_*.deb "$@"; }
+install_systole() { apt-get -qq install ./target/dist/{systole,systole-pcs,pacemaker*,pcs}_*.deb "$@"; }
+
+# back_to PACKAGE...: replaces Systole with these packages of Debian.
+back_to() { apt-get -qq install --allow-downgrades "${@/%//$(sed -n s/^VERSION_CODENAME=//p /etc/os-release)}"; }
+
+# Installs packages without starting their services, which may need a kernel of their own.
+install_stopped() {
+    printf '#!/bin/sh\nexit 101\n' | install /dev/stdin /usr/sbin/policy-rc.d
+    apt-get -qq --no-remove install "$@"
+    rm /usr/sbin/policy-rc.d
+}
+
+# apt_keeps PACKAGE...: asking apt for them, or for an upgrade, succeeds and changes nothing.
+apt_keeps() {
+    { apt-get -s install "$@"; apt-get -s dist-upgrade; } >/tmp/apt-plan
+    ! grep -E '^(Inst|Remv) ' /tmp/apt-plan
+}
+
+# Fails if one of the built packages has a file that a neighbour has too.
+no_shared_files() {
+    local name deb
+    for name in $(</shared/neighbours); do dpkg-deb -c /var/cache/apt/archives/"$name"_*.deb; done >/tmp/theirs
+    for deb in target/dist/*.deb; do dpkg-deb -c "$deb"; done >/tmp/ours
+    # /lib and /sbin are links into /usr
+    awk '/^d/ { next } { sub(/^\.(\/usr)?/, "", $6) } NR == FNR { theirs[$6]; next } $6 in theirs { print; found = 1 } END { exit found }' \
+        /tmp/theirs /tmp/ours
+}
 
 # Plain files in the place of a watchdog, also after a reboot. The daemon takes only the one outside of /dev.
 fake_watchdog() {

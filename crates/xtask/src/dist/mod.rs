@@ -10,48 +10,59 @@ use std::process::{Command, ExitCode};
 use tree::{Package, Tree};
 
 /// What a package needs and replaces (rules 6.13.2, 6.13.4 and 6.13.5).
-const PACKAGES: [Package; 4] = [
+const PACKAGES: [Package; 7] = [
     Package {
         name: "systole",
-        version: None,
+        stands_in_for: None,
         summary: "high-availability cluster resource manager, in the place of Pacemaker",
         control: "Depends: corosync (>= 3), pacemaker-common (>= 2.1), dbus, bzip2, libc6 (>= @LIBC@)\n\
             Recommends: libgnutls30 | libgnutls30t64, pacemaker-resource-agents, resource-agents, fence-agents\n\
             Provides: pacemaker (= 2.1.5), pacemaker-cli-utils (= 2.1.5)\n\
-            Conflicts: pacemaker (<< 1:0), pacemaker-cli-utils, pacemaker-remote\n\
-            Replaces: pacemaker (<< 1:0), pacemaker-cli-utils\n",
+            Conflicts: pacemaker (<< 1:0), pacemaker-cli-utils (<< 1:0), pacemaker-remote (<< 1:0)\n\
+            Replaces: pacemaker (<< 1:0), pacemaker-cli-utils (<< 1:0)\n",
         scripts: Some("packaging/debian"),
         fill: Tree::systole,
     },
     Package {
         name: "systole-remote",
-        version: None,
+        stands_in_for: None,
         summary: "daemon and tools for remote, guest and bundle nodes of Systole or Pacemaker",
         control: "Depends: pacemaker-common (>= 2.1), libgnutls30 | libgnutls30t64, libc6 (>= @LIBC@)\n\
             Recommends: pacemaker-resource-agents, resource-agents, dbus\n\
             Provides: pacemaker-remote (= 2.1.5), pacemaker-cli-utils (= 2.1.5)\n\
-            Conflicts: systole, pacemaker, pacemaker-cli-utils, pacemaker-remote\n\
-            Replaces: pacemaker-cli-utils, pacemaker-remote\n",
+            Conflicts: systole, pacemaker (<< 1:0), pacemaker-cli-utils (<< 1:0), pacemaker-remote (<< 1:0)\n\
+            Replaces: pacemaker-cli-utils (<< 1:0), pacemaker-remote (<< 1:0)\n",
         scripts: Some("packaging/debian/remote"),
         fill: Tree::remote,
     },
     Package {
         name: "systole-pcs",
-        version: None,
+        stands_in_for: None,
         summary: "the command pcs of Systole, in the place of the package pcs",
-        control: "Depends: systole\nProvides: pcs (= 0.11.5)\nConflicts: pcs\nReplaces: pcs\n",
+        control: "Depends: systole | systole-remote\nProvides: pcs (= 0.11.5)\n\
+            Conflicts: pcs (<< 1:0)\nReplaces: pcs (<< 1:0)\n",
         scripts: None,
         fill: Tree::pcs,
     },
-    Package {
-        name: "pacemaker",
-        version: Some("1:2.1.5+systole"),
-        summary: "empty package for programs that ask for one of this name, such as crmsh 5",
-        control: "Depends: systole\n",
-        scripts: None,
-        fill: Tree::empty,
-    },
+    stand_in("pacemaker", "2.1.5", NEEDS_SYSTOLE),
+    stand_in("pacemaker-cli-utils", "2.1.5", NEEDS_SYSTOLE),
+    stand_in("pacemaker-remote", "2.1.5", NEEDS_SYSTOLE),
+    stand_in("pcs", "0.11.5", "Depends: systole-pcs\n"),
 ];
+
+const NEEDS_SYSTOLE: &str = "Depends: systole | systole-remote\n";
+
+/// An empty package with the name of one of Debian's. apt and Ansible prefer a real package to `Provides`.
+const fn stand_in(name: &'static str, version: &'static str, control: &'static str) -> Package {
+    Package {
+        name,
+        stands_in_for: Some(version),
+        summary: "empty stand-in: Systole does the work of this package",
+        control,
+        scripts: Some("packaging/debian/stand-in"),
+        fill: Tree::empty,
+    }
+}
 
 pub fn run(root: &Path, options: &[&str]) -> ExitCode {
     let folder = match options {
@@ -65,7 +76,14 @@ pub fn run(root: &Path, options: &[&str]) -> ExitCode {
     if !rpm::is_possible() {
         println!("no .rpm: it needs rpmbuild, which Debian's package 'rpm' has");
     }
-    match crate::program::binary(root).and_then(|binary| build(root, &binary, &folder, rpm::is_possible())) {
+    let built = crate::program::binary(root).and_then(|binary| {
+        // the documented file patterns would match the packages of an earlier version too
+        if options.is_empty() && folder.exists() {
+            std::fs::remove_dir_all(&folder).map_err(|error| format!("{}: {error}", folder.display()))?;
+        }
+        build(root, &binary, &folder, rpm::is_possible())
+    });
+    match built {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("xtask dist: {error}");

@@ -9,8 +9,8 @@ use super::{manual, run_program};
 /// A package: what it says of itself, and what is in it.
 pub struct Package {
     pub name: &'static str,
-    /// Where it is not the project's own.
-    pub version: Option<&'static str>,
+    /// For a stand-in, the upstream version of the package that it replaces.
+    pub stands_in_for: Option<&'static str>,
     pub summary: &'static str,
     /// Relations to other packages.
     pub control: &'static str,
@@ -26,9 +26,26 @@ pub struct Tree {
     binary: PathBuf,
 }
 
-/// Names in `/usr/sbin` that clients call by their path are all links of the program (rule 6.15), but for `pcs`, which
-/// belongs to another package.
+/// Clients call the tools by their path in this directory (rule 6.15).
 const SBIN: &str = "usr/sbin";
+
+/// Commands whose files and manual pages belong to other packages (rule 6.13.5).
+const FOREIGN: [&str; 3] = ["pcs", "crm", "dlm_stonith"];
+
+/// Debian's packages that conflict with `systole` and `systole-remote`.
+const PACEMAKER: &str = "pacemaker pacemaker-cli-utils pacemaker-remote";
+
+/// The README and everything that it links to.
+const DOCUMENTS: [&str; 8] = [
+    "README.md",
+    "ARCHITECTURE.md",
+    "BENCHMARKS.md",
+    "CHANGELOG.md",
+    "CONTRIBUTING.md",
+    "LICENSE",
+    "docs",
+    "spec",
+];
 
 const PAM: &str = "etc/pam.d/systole";
 
@@ -65,6 +82,18 @@ impl Tree {
         set_mode(&place, mode)
     }
 
+    /// Copies a file, or a directory with all that is in it.
+    fn copy_all(&self, from: &Path, to: &str) -> Result<(), String> {
+        if !from.is_dir() {
+            return self.copy(from, to, 0o644);
+        }
+        let failed = |error| format!("{}: {error}", from.display());
+        fs::read_dir(from).map_err(failed)?.try_for_each(|entry| {
+            let entry = entry.map_err(failed)?;
+            self.copy_all(&entry.path(), &format!("{to}/{}", entry.file_name().display()))
+        })
+    }
+
     fn link(&self, target: &str, path: &str) -> Result<(), String> {
         let place = self.place(path)?;
         symlink(target, &place).map_err(|error| format!("{}: {error}", place.display()))
@@ -78,7 +107,7 @@ impl Tree {
     pub fn systole(&self) -> Result<(), String> {
         self.copy(&self.binary, "usr/bin/systole", 0o755)?;
         let names = self.names()?;
-        for name in names.iter().filter(|name| !["pcs", "crm"].contains(&name.as_str())) {
+        for name in &names {
             match name.starts_with("pacemaker-") {
                 true => self.link("../../bin/systole", &format!("usr/lib/pacemaker/{name}"))?,
                 false => self.link("../bin/systole", &format!("{SBIN}/{name}"))?,
@@ -87,38 +116,35 @@ impl Tree {
         self.unit()?;
         self.schemas()?;
         self.agents()?;
-        self.documents()?;
+        self.pin("systole", PACEMAKER)?;
+        self.documents("systole")?;
         for name in ["grafana-dashboard.json", "prometheus-alerts.yml"] {
             let source = self.root.join("packaging/monitoring").join(name);
             self.copy(&source, &format!("usr/share/doc/systole/{name}"), 0o644)?;
         }
-        self.write("usr/share/doc/systole/copyright", &self.read("packaging/debian/copyright")?, 0o644)?;
         let described: Vec<String> = ["systole".to_owned()]
             .into_iter()
-            .chain(names.into_iter().filter(|name| !name.starts_with("pacemaker-") && name != "pcs"))
+            .chain(names.into_iter().filter(|name| !name.starts_with("pacemaker-")))
             .collect();
         manual::write(self, &self.binary, &described)
     }
 
-    /// The documents keep the layout of the sources, so that their links work.
-    fn documents(&self) -> Result<(), String> {
-        let pages = ["README.md", "CHANGELOG.md", "BENCHMARKS.md", "ARCHITECTURE.md", "CONTRIBUTING.md"];
-        pages.into_iter().chain(["LICENSE", "docs", "spec"]).try_for_each(|path| self.document(path))
-    }
-
-    /// Installs a file, or a folder with everything in it.
-    fn document(&self, path: &str) -> Result<(), String> {
-        let source = self.root.join(path);
-        if !source.is_dir() {
-            return self.copy(&source, &format!("usr/share/doc/systole/{path}"), 0o644);
+    /// The documents in the layout of the sources, so that their links work.
+    fn documents(&self, package: &str) -> Result<(), String> {
+        let folder = format!("usr/share/doc/{package}");
+        for name in DOCUMENTS {
+            self.copy_all(&self.root.join(name), &format!("{folder}/{name}"))?;
         }
-        let failed = |error| format!("{path}: {error}");
-        fs::read_dir(source).map_err(failed)?.try_for_each(|entry| {
-            self.document(&format!("{path}/{}", entry.map_err(failed)?.file_name().to_string_lossy()))
-        })
+        self.write(&format!("{folder}/copyright"), &self.read("packaging/debian/copyright")?, 0o644)
     }
 
-    /// The names that `systole install-links` makes.
+    /// Keeps apt from choosing Debian's packages of these names. Not a conffile: it must go when the package is removed.
+    fn pin(&self, package: &str, names: &str) -> Result<(), String> {
+        let text = self.read("packaging/debian/preferences")?.replace("@NAMES@", names);
+        self.write(&format!("etc/apt/preferences.d/{package}"), &text, 0o644)
+    }
+
+    /// The names that `systole install-links` makes, except those of other packages.
     fn names(&self) -> Result<Vec<String>, String> {
         let links = tempfile::tempdir().map_err(|error| error.to_string())?;
         let binary = self.binary.to_string_lossy();
@@ -127,7 +153,7 @@ impl Tree {
         let mut names: Vec<String> =
             entries.flatten().filter_map(|entry| entry.file_name().into_string().ok()).collect();
         names.sort();
-        names.retain(|name| name != "systole");
+        names.retain(|name| name != "systole" && !FOREIGN.contains(&name.as_str()));
         Ok(names)
     }
 
@@ -194,8 +220,7 @@ impl Tree {
         for name in SCHEMAS {
             self.copy(&schemas.path().join(name), &format!("usr/share/systole/schemas/{name}"), 0o644)?;
         }
-        let result = "api/api-result.rng";
-        self.copy(&schemas.path().join(result), &format!("usr/share/pacemaker/{result}"), 0o644)
+        self.copy(&schemas.path().join("api/api-result.rng"), "usr/share/systole/api-result.rng", 0o644)
     }
 
     /// The package of remote hosts.
@@ -205,20 +230,13 @@ impl Tree {
         fs::hard_link(self.place("usr/bin/systole")?, self.place("usr/sbin/pacemaker-remoted")?)
             .map_err(|error| format!("pacemaker-remoted: {error}"))?;
         self.link("pacemaker-remoted", "usr/sbin/pacemaker_remoted")?;
-        for name in self
-            .names()?
-            .iter()
-            .filter(|name| !["pcs", "crm"].contains(&name.as_str()) && !name.starts_with("pacemaker-"))
-        {
+        for name in self.names()?.iter().filter(|name| !name.starts_with("pacemaker-")) {
             self.link("../bin/systole", &format!("{SBIN}/{name}"))?;
         }
-        for (from, to) in [
-            ("packaging/systole-remote.service", "lib/systemd/system/pacemaker_remote.service"),
-            ("packaging/debian/copyright", "usr/share/doc/systole-remote/copyright"),
-            ("docs/remote.md", "usr/share/doc/systole-remote/remote.md"),
-        ] {
-            self.write(to, &self.read(from)?, 0o644)?;
-        }
+        let unit = self.read("packaging/systole-remote.service")?;
+        self.write("lib/systemd/system/pacemaker_remote.service", &unit, 0o644)?;
+        self.pin("systole-remote", PACEMAKER)?;
+        self.documents("systole-remote")?;
         for alias in ["systole-remote", "pacemaker-remote"] {
             self.link("pacemaker_remote.service", &format!("lib/systemd/system/{alias}.service"))?;
         }
@@ -229,6 +247,7 @@ impl Tree {
     pub fn pcs(&self) -> Result<(), String> {
         self.link("../bin/systole", &format!("{SBIN}/pcs"))?;
         self.write("lib/systemd/system/pcsd.service", &self.read("packaging/pcsd.service")?, 0o644)?;
+        self.pin("systole-pcs", "pcs")?;
         manual::write(self, &self.binary, &["pcs".to_owned()])
     }
 
@@ -239,7 +258,9 @@ impl Tree {
 
 impl Package {
     pub fn version(&self) -> String {
-        self.version.unwrap_or(env!("CARGO_PKG_VERSION")).to_owned()
+        let own = env!("CARGO_PKG_VERSION");
+        // the epoch puts a stand-in above every version of the distribution
+        self.stands_in_for.map_or_else(|| own.to_owned(), |version| format!("1:{version}+systole{own}"))
     }
 
     /// Packs the tree for Debian.

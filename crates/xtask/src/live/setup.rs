@@ -9,14 +9,14 @@ use std::time::{Duration, Instant};
 
 use super::machines::Machines;
 use super::script::{self, Line, Typed};
-use super::trees::Kind;
+use super::trees::{Kind, NEIGHBOURS};
 use super::{adopt, documents};
 use crate::report::Report;
 
 const FOLDER: &str = "crates/xtask/machines";
 
 /// Names, with the machines that each needs. Only the first is part of every test run.
-pub const ROWS: [(&str, Kind, usize); 13] = [
+pub const ROWS: [(&str, Kind, usize); 14] = [
     ("setup", Kind::Fresh, 3),
     ("documents", Kind::Fresh, 4),
     ("kills", Kind::Fresh, 3),
@@ -28,6 +28,7 @@ pub const ROWS: [(&str, Kind, usize); 13] = [
     ("pcsd", Kind::Pacemaker, 3),
     ("sbd", Kind::Pacemaker, 2),
     ("packages", Kind::Pacemaker, 1),
+    ("apt", Kind::Pacemaker, 3),
     ("debian13", Kind::Debian13, 2),
     ("setup-time", Kind::Pacemaker, 3),
 ];
@@ -98,6 +99,7 @@ impl Session<'_> {
         for file in ["functions.sh", "sbd-shim.c"] {
             std::fs::copy(folder.join(file), self.machines.shared().join(file))?;
         }
+        std::fs::write(self.machines.shared().join("neighbours"), NEIGHBOURS)?;
         self.machines.everywhere(". /shared/functions.sh; prepare")?;
         let text = std::fs::read_to_string(folder.join(format!("{row}.txt")))?;
         for (title, lines) in script::parse(&text)? {

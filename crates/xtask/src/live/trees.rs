@@ -38,7 +38,12 @@ corosync-qdevice corosync-qnetd
 const CLIENTS: &str = "crmsh booth-pacemaker resource-agents-paf prometheus-hacluster-exporter
 firewalld netbase
 fence-agents
+ansible-core python3-apt
 ";
+
+/// Packages that cluster hosts have beside the manager. Scripts find the list in `/shared/neighbours`.
+pub const NEIGHBOURS: &str = "dlm-controld drbd-utils gfs2-utils lvm2-lockd ocfs2-tools sbd booth booth-pacemaker \
+    fence-agents resource-agents cluster-glue crmsh pacemaker-common pacemaker-resource-agents";
 
 /// A machine of somebody who has used Debian's cluster so far.
 const PACEMAKER: &str = r#"set -e
@@ -67,7 +72,7 @@ pub fn tree(kind: Kind) -> io::Result<PathBuf> {
 }
 
 fn stock(kind: Kind, tree: &Path) -> io::Result<()> {
-    let wanted = format!("{STORE}{}", if kind == Kind::Pacemaker { CLIENTS } else { "" });
+    let wanted = format!("{STORE}{NEIGHBOURS}\n{}", if kind == Kind::Pacemaker { CLIENTS } else { "" });
     let list = tree.join("var/cache/apt/store");
     if fs::read_to_string(&list).is_ok_and(|there| there == wanted) {
         return Ok(());

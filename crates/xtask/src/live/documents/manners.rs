@@ -62,7 +62,7 @@ const ONLINE: (&str, &str) = ("node1", "online node1 node2 node3");
 const MANNERS: &[Manner] = &[
     Manner {
         page: PAGE,
-        begins: "apt install ./target/dist/systole_*.deb\nsystole status",
+        begins: "apt install ./target/dist/{systole,systole-pcs,pacemaker*,pcs}_*.deb\nsystole status",
         hosts: ALL,
         before: &[("node1", NEWER)],
         ..PLAIN
@@ -73,17 +73,10 @@ const MANNERS: &[Manner] = &[
         begins: "apt install ./target",
         hosts: ALL,
         at_once: true,
-        after: &[ONLINE],
+        after: &[ONLINE, ("node1", "apt_keeps pacemaker pacemaker-cli-utils pacemaker-remote pcs")],
         ..PLAIN
     },
-    Manner {
-        page: PAGE,
-        begins: "apt install pacemaker",
-        hosts: ALL,
-        at_once: true,
-        after: &[ONLINE],
-        ..PLAIN
-    },
+    Manner { page: PAGE, begins: ". /etc/os-release", hosts: ALL, at_once: true, after: &[ONLINE], ..PLAIN },
     Manner { page: "README.md", begins: "cargo ", hosts: &[HERE], ..PLAIN },
     Manner { page: "README.md", begins: "apt install", hosts: ALL, at_once: true, ..PLAIN },
     Manner { page: "README.md", begins: "systole demo", says: Some("WEB"), ..PLAIN },
