@@ -33,12 +33,15 @@ const TABLE: Table = Table {
 const PROTOCOL: u8 = 76;
 
 /// What asks for more than a bound allows; and nodes that must be fenced and cannot be, for whoever asks about a running
-/// cluster must know.
-fn of_the_state(cib: &cib::Cib) -> Vec<Finding> {
+/// cluster must know. A configuration without a status says nothing about its nodes.
+fn of_the_state(cib: &cib::Cib, has_status: bool) -> Vec<Finding> {
     let model = scheduler::state::build(cib, clock::now().into(), PlanOptions::default());
     let is_any_managed = model.resources.values().any(|resource| resource.managed);
     let lost = model.nodes.iter().filter(|(id, node)| {
-        node.unclean && !node.is_guest() && !(is_any_managed && scheduler::state::can_fence(&model, *id))
+        has_status
+            && node.unclean
+            && !node.is_guest()
+            && !(is_any_managed && scheduler::state::can_fence(&model, *id))
     });
     let lost = lost.map(|(_, node)| (false, format!("Node {} is unclean but cannot be fenced", node.name)));
     let limited = model.notices.iter().filter(|notice| notice.severity == Severity::Limit);
@@ -78,7 +81,8 @@ fn check(given: &Given, out: &mut Output) -> Result<u8, Problem> {
         return Ok(PROTOCOL);
     }
     // clients check configurations that have no status yet (rule 5c.6.1)
-    if document.child(document.root(), "status").is_none() {
+    let has_status = document.child(document.root(), "status").is_some();
+    if !has_status {
         document.append_element(document.root(), "status");
     }
     if let Some(path) = given.value("save-xml") {
@@ -87,7 +91,7 @@ fn check(given: &Given, out: &mut Output) -> Result<u8, Problem> {
     commands::files::tell_if_unchecked(&document);
     let mut found = findings(&document, clock::now());
     let cib = as_planned(&document);
-    found.extend(cib.iter().flat_map(of_the_state));
+    found.extend(cib.iter().flat_map(|cib| of_the_state(cib, has_status)));
     let is_wrong = found.iter().any(|finding| finding.is_error);
     let is_read = commands::hint::is_read();
     if given.has("verbose") || out.is_xml {
@@ -100,7 +104,7 @@ fn check(given: &Given, out: &mut Output) -> Result<u8, Problem> {
             out.error("error: CIB did not pass schema validation");
         }
     }
-    if given.has("verbose") && is_read {
+    if given.has("verbose") && is_read && has_status {
         for text in cib.iter().flat_map(|cib| of_the_plan(cib, &found)) {
             eprintln!("warning: {text}");
         }
