@@ -31,6 +31,27 @@ pub fn parse(text: String) -> Result<Document, Problem> {
     Ok(document)
 }
 
+/// Checks that the CIB of a backup is complete and conforms to the schema that it declares.
+fn check_restorable(cib: &Document) -> Result<(), String> {
+    let findings = cib::schema::validate(cib).into_iter().filter(|it| it.severity == cib::Severity::Error);
+    let mut errors: Vec<String> = findings.map(|it| it.to_string()).collect();
+    if errors.is_empty() && cib.child(cib.root(), "configuration").is_none() {
+        errors.push("it has no configuration element".to_owned());
+    }
+    match errors.is_empty() {
+        true => Ok(()),
+        false => Err(format!("the CIB in the backup is not valid: {}", errors.join("\n  "))),
+    }
+}
+
+/// The CIB of a backup, parsed and checked against its schema.
+pub fn restorable(text: &[u8]) -> Result<Document, String> {
+    let unreadable = |error: &dyn std::fmt::Display| format!("the CIB in the backup cannot be read: {error}");
+    let text = std::str::from_utf8(text).map_err(|error| unreadable(&error))?;
+    let cib = Document::parse(text).map_err(|error| unreadable(&error))?;
+    check_restorable(&cib).map(|()| cib)
+}
+
 /// What the tools that look at the cluster's state say of a CIB that switches its own checks off.
 pub fn unchecked(document: &Document) -> Option<&'static str> {
     let is_unchecked = document.attribute(document.root(), "validate-with") == Some("none");

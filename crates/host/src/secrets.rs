@@ -25,7 +25,7 @@ pub fn read(places: &Places) -> io::Result<Secrets> {
 
 /// Adds or replaces these; others stay.
 pub fn write(places: &Places, secrets: &Secrets) -> io::Result<()> {
-    check(secrets.keys().chain(secrets.values().flat_map(BTreeMap::keys)).map(String::as_str))?;
+    check_names(secrets)?;
     for (resource, parameters) in secrets {
         let folder = places.secrets().join(resource);
         fs::DirBuilder::new().recursive(true).mode(0o700).create(&folder)?;
@@ -39,6 +39,11 @@ pub fn write(places: &Places, secrets: &Secrets) -> io::Result<()> {
 pub fn remove(places: &Places, resource: &str, names: &[String]) -> io::Result<()> {
     check(names.iter().map(String::as_str).chain([resource]))?;
     names.iter().try_for_each(|name| files::remove(&places.secrets().join(resource).join(name)))
+}
+
+/// Refuses names of resources and parameters that cannot be file names.
+pub fn check_names(secrets: &Secrets) -> io::Result<()> {
+    check(secrets.keys().chain(secrets.values().flat_map(BTreeMap::keys)).map(String::as_str))
 }
 
 fn check<'n>(mut names: impl Iterator<Item = &'n str>) -> io::Result<()> {

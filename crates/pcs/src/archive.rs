@@ -77,8 +77,15 @@ pub fn restore(options: &Options, file: Option<&str>) -> Result<ExitCode> {
     if String::from_utf8_lossy(&version).trim() != VERSION {
         return Err("Unsupported version of the tarball, cannot restore the configuration".into());
     }
+    // an incomplete or invalid archive changes nothing
+    let cib = member(CIB).map_err(|error| unreadable(&error))?;
+    commands::files::restorable(&cib)?;
+    if let Ok(conf) = member("corosync.conf") {
+        change::corosync::parse(&String::from_utf8_lossy(&conf))
+            .map_err(|error| format!("corosync.conf in the backup is not valid: {error}"))?;
+    }
     if !options.flag("--local") {
-        let cib = Secret::from(member(CIB).map_err(|error| unreadable(&error))?);
+        let cib = Secret::from(cib);
         let shared =
             SHARED.iter().filter_map(|(kind, name)| Some((*kind, member(name).ok()?.into()))).collect();
         crate::hosts::carry_out(options, |command| command.put_back(&shared, cib))?;
@@ -90,8 +97,6 @@ pub fn restore(options: &Options, file: Option<&str>) -> Result<ExitCode> {
     if host::running() != (false, false) {
         return Err("Cluster is currently running on this node. You need to stop the cluster in order to restore the configuration.".into());
     }
-    // what is no whole archive changes nothing
-    let cib = member(CIB).map_err(|error| unreadable(&error))?;
     let places = Places::system();
     let paths = [places.corosync_conf(), places.corosync_key(), places.pacemaker_key()];
     for ((kind, name), path) in SHARED.into_iter().zip(paths) {

@@ -137,9 +137,20 @@ fn push_difference(session: &mut Session, original: &Document, new: &Document) -
     Ok(true)
 }
 
-/// Takes the configuration of a file instead of the present one.
+/// Takes the configuration of a file instead of the present one, converted if the cluster has a newer schema by now.
 pub fn replace(session: &mut Session, file: &str) -> Result<()> {
-    push_whole(session, file, Some("configuration"), &Configuration::new(read(file, "new")?))
+    let (mut old, present) = (read(file, "new")?, session.cib()?);
+    let schema = cib::upgrade::declared_schema(&present).ok().filter(|it| *it != cib::upgrade::NO_SCHEMA);
+    if let Some(schema) = schema {
+        let upgraded =
+            cib::upgrade::upgrade_to(&mut old, schema).map_err(|error| format!("{file}: {error}"))?;
+        if !upgraded.warnings.is_empty() {
+            return Err(
+                format!("{file} cannot be converted to {schema}: {}", upgraded.warnings.join("; ")).into()
+            );
+        }
+    }
+    push_whole(session, file, Some("configuration"), &Configuration::new(old))
 }
 
 const OLDER: &str = "Unable to push to the CIB because pushed configuration is older than existing one. If you are sure \

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
+use api::{CibChange, CibOperation};
 use change::Configuration;
 use commands::{Problem, Session};
 use host::wire::{File, Shared};
@@ -12,6 +13,9 @@ use serde::{Deserialize, Serialize};
 
 /// Of the file; a later one gets a number of its own.
 const FORMAT: u32 = 1;
+
+/// Older schemas do not allow the attributes that a new cluster has written by the time of the restore.
+const OLDEST_SCHEMA: &str = "pacemaker-1.2";
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -79,6 +83,9 @@ fn write(arguments: &Save) -> Result<(), String> {
     let backup = Backup { format: FORMAT, cluster, corosync_conf, keys: files, cib, secrets };
     host::save_private(&file, &backup).map_err(|error| error.to_string())?;
     println!("{} has the configuration and the keys of {}.", file.display(), backup.cluster);
+    if let Err(error) = checked(&backup) {
+        eprintln!("Warning: 'systole restore' will refuse this file: {error}");
+    }
     Ok(())
 }
 
@@ -93,10 +100,52 @@ fn read(file: &std::path::Path) -> Result<Backup, String> {
     }
 }
 
+/// The configuration of a backup, if a new cluster with this host as its only node accepts it.
+fn checked(backup: &Backup) -> Result<Configuration, String> {
+    host::secrets::check_names(&backup.secrets).map_err(|error| error.to_string())?;
+    let mut document = commands::files::restorable(backup.cib.as_bytes())?;
+    cib::upgrade::upgrade_to(&mut document, OLDEST_SCHEMA).map_err(|error| error.to_string())?;
+    let old = Configuration::new(document);
+    let mut new = Configuration::new(cib::CibDocument::empty(cib::upgrade::NEWEST, "3.0.0").into_document());
+    let nodes = new.section_or_new("nodes");
+    let node = new.document.append_element(nodes, "node");
+    new.document.set_attribute(node, "id", "1");
+    new.document.set_attribute(node, "uname", &host::identity::host_name());
+    let change = replacement(new.clone(), &old);
+    let mut new = cib::CibDocument::from_document(new.document).map_err(|error| error.to_string())?;
+    commands::cib_file::apply(&mut new, &change)
+        .map_err(|problem| format!("the configuration is not valid without its other nodes: {problem}"))?;
+    Ok(old)
+}
+
+/// The request that gives a new cluster the old configuration together with its schema.
+fn replacement(mut new: Configuration, old: &Configuration) -> CibChange {
+    take_over(&mut new, old);
+    let schema = xml::escape_attribute(old.attribute(old.document.root(), "validate-with"));
+    let configuration = new.configuration();
+    let steps = vec![
+        CibChange {
+            xml: Some(format!("<cib validate-with=\"{schema}\"/>")),
+            ..CibChange::new(CibOperation::Modify)
+        },
+        CibChange {
+            section: Some("configuration".to_owned()),
+            xml: Some(new.document.element_to_string(configuration)),
+            ..CibChange::new(CibOperation::Replace)
+        },
+    ];
+    CibChange { steps, client: "systole".to_owned(), ..CibChange::new(CibOperation::Commit) }
+}
+
+fn load(old: &Configuration) -> Result<(), Problem> {
+    let mut session = Session::open(None)?;
+    let new = Configuration::new(session.cib()?);
+    session.change_and_tell(&replacement(new, old))
+}
+
 /// A new cluster with one node, which gets the old configuration when it runs.
 fn bring_back(backup: &Backup, how: &crate::cluster::How) -> Result<(), String> {
-    let document = commands::files::parse(backup.cib.clone()).map_err(|problem| problem.message)?;
-    let mut old = Configuration::new(document);
+    let mut old = checked(backup).map_err(|error| format!("{error}\nNothing was changed."))?;
     // a node without a watchdog leaves a cluster that relies on watchdogs
     for pair in old.section("crm_config").map(|section| old.descendants(section)).unwrap_or_default() {
         if old.attribute(pair, "name").ends_with("-watchdog-timeout") && old.attribute(pair, "value") != "0" {
@@ -113,13 +162,7 @@ fn bring_back(backup: &Backup, how: &crate::cluster::How) -> Result<(), String> 
         return Ok(());
     }
     host::secrets::write(&Places::system(), &backup.secrets).map_err(|error| error.to_string())?;
-    let mut session = Session::open(None).map_err(|problem| problem.message)?;
-    session
-        .edit("systole", |configuration: &mut Configuration| -> Result<(), Problem> {
-            take_over(configuration, &old);
-            Ok(())
-        })
-        .map_err(|problem| problem.message)?;
+    load(&old).map_err(|problem| problem.message)?;
     println!("The cluster {} is back, with one node.", backup.cluster);
     let others: Vec<String> =
         old.node_names().into_iter().filter(|name| *name != host::identity::host_name()).collect();
@@ -151,8 +194,49 @@ fn take_over(configuration: &mut Configuration, old: &Configuration) {
         let name = configuration.document.attribute(node, "uname").map(str::to_owned);
         let same =
             nodes(old).into_iter().find(|other| old.document.attribute(*other, "uname") == name.as_deref());
+        if same.is_some() {
+            configuration.document.clear_children(node);
+        }
         for part in same.map(|same| old.children(same)).unwrap_or_default() {
             configuration.document.import(node, None, &old.document, part);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MASTER: &str = "<master id='m'><primitive id='a' class='lsb' type='a'/></master>";
+
+    fn backup(schema: &str, resources: &str) -> Backup {
+        let cib = format!(
+            "<cib validate-with='{schema}' admin_epoch='0' epoch='9' num_updates='0'><configuration><crm_config/><nodes/>\
+             <resources>{resources}</resources><constraints/></configuration><status/></cib>"
+        );
+        let (cluster, corosync_conf, keys, secrets) = Default::default();
+        Backup { format: FORMAT, cluster, corosync_conf, keys, cib, secrets }
+    }
+
+    #[test]
+    fn a_configuration_is_restored_with_its_schema() {
+        let requires = "<primitive id='a' class='lsb' type='a'><operations>\
+                        <op id='o' name='start' interval='0' requires='nothing'/></operations></primitive>";
+        for (schema, resources) in [("pacemaker-3.9", MASTER), ("pacemaker-1.2", requires)] {
+            let old = checked(&backup(schema, resources)).expect("valid");
+            let mut new = cib::CibDocument::empty(cib::upgrade::NEWEST, "3.20.5");
+            let change = replacement(Configuration::new(new.document().clone()), &old);
+            commands::cib_file::apply(&mut new, &change).expect("accepted");
+            assert_eq!(new.schema(), schema);
+            assert!(Configuration::new(new.into_document()).resource("a").is_some());
+        }
+    }
+
+    #[test]
+    fn an_invalid_backup_is_refused() {
+        for (schema, resources) in [("pacemaker-4.0", MASTER), ("pacemaker-9.9", ""), ("pacemaker-3.9", "<")]
+        {
+            assert!(checked(&backup(schema, resources)).is_err(), "{schema} {resources}");
         }
     }
 }
