@@ -20,7 +20,17 @@ fn command(name: &str, words: &[&str]) -> std::io::Result<Command> {
 
 /// Runs a tool whose answer is the command's answer; its exit code.
 pub fn run(name: &str, words: &[&str]) -> u8 {
-    let status = command(name, words).and_then(|mut command| command.status());
+    run_on(None, name, words)
+}
+
+/// The same on a CIB file, if one is given.
+pub fn run_on(file: Option<&std::path::Path>, name: &str, words: &[&str]) -> u8 {
+    let status = command(name, words).and_then(|mut command| {
+        if let Some(file) = file {
+            command.env("CIB_file", file).env_remove("CIB_shadow");
+        }
+        command.status()
+    });
     trial::take_back();
     status.ok().and_then(|status| status.code()).and_then(|code| u8::try_from(code).ok()).unwrap_or(1)
 }

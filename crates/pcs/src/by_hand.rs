@@ -82,7 +82,7 @@ pub(crate) fn debug(context: &Context<'_>, verb: &str, words: &[&str]) -> Result
     let action = format!("--force-{action}");
     let mut words = vec!["--resource", id, &action, "--force"];
     words.extend(context.options.flag("--full").then_some("-VV"));
-    Ok(ExitCode::from(own::run("crm_resource", &words)))
+    Ok(ExitCode::from(own::run_on(session.file(), "crm_resource", &words)))
 }
 
 fn members_instead(configuration: &Configuration, collective: NodeId) -> String {

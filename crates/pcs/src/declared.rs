@@ -101,8 +101,8 @@ const COMMANDS: &[(&str, &str)] = &[
     ("node utilization", "-f --force --wait --name"),
     ("pcsd", "--request-timeout"),
     ("property", "-f --defaults --all --output-format"),
-    ("property defaults", "--full"),
-    ("property describe", "--full --output-format"),
+    ("property defaults", "-f --full"),
+    ("property describe", "-f --full --output-format"),
     ("property set", "-f --force --wait"),
     ("property unset", "-f --force --wait"),
     ("qdevice", "--full --force --enable --start"),
@@ -127,24 +127,24 @@ const COMMANDS: &[(&str, &str)] = &[
         "-f --force --wait --disabled --no-default-ops --group --before --after --clone --master \
          --agent-validation --future",
     ),
-    ("resource debug-demote", "--force --full"),
-    ("resource debug-monitor", "--force --full"),
-    ("resource debug-promote", "--force --full"),
-    ("resource debug-start", "--force --full"),
-    ("resource debug-stop", "--force --full"),
+    ("resource debug-demote", "-f --force --full"),
+    ("resource debug-monitor", "-f --force --full"),
+    ("resource debug-promote", "-f --force --full"),
+    ("resource debug-start", "-f --force --full"),
+    ("resource debug-stop", "-f --force --full"),
     ("resource defaults", "-f --force --wait --full --all --no-expire-check --output-format"),
     ("resource delete", "-f --force"),
-    ("resource describe", "--full"),
+    ("resource describe", "-f --full"),
     ("resource disable", "-f --force --wait --brief --safe --no-strict --simulate"),
     ("resource enable", "-f --force --wait"),
     ("resource failcount", "-f --full"),
     ("resource group add", "-f --force --wait --before --after"),
     ("resource group delete", "-f --force --wait"),
     ("resource group remove", "-f --force --wait"),
-    ("resource list", "--nodesc"),
+    ("resource list", "-f --nodesc"),
     ("resource manage", "-f --force --wait --monitor"),
     ("resource meta", "-f --force --wait"),
-    ("resource move", "--force --wait --promoted --master --strict --autodelete"),
+    ("resource move", "-f --force --wait --promoted --master --strict --autodelete"),
     ("resource move-with-constraint", "-f --force --wait --promoted --master"),
     ("resource op", "-f --force --wait"),
     ("resource op defaults", "-f --force --wait --full --all --no-expire-check --output-format"),
@@ -173,7 +173,7 @@ const COMMANDS: &[(&str, &str)] = &[
     ),
     ("stonith defaults", "-f --force --wait --full --all --no-expire-check --output-format"),
     ("stonith delete", "-f --force"),
-    ("stonith describe", "--full"),
+    ("stonith describe", "-f --full"),
     ("stonith disable", "-f --force --wait"),
     ("stonith enable", "-f --force --wait"),
     ("stonith failcount", "-f --full"),
@@ -183,7 +183,7 @@ const COMMANDS: &[(&str, &str)] = &[
     ("stonith level clear", "-f --force --wait"),
     ("stonith level delete", "-f --force --wait"),
     ("stonith level remove", "-f --force --wait"),
-    ("stonith list", "--nodesc"),
+    ("stonith list", "-f --nodesc"),
     ("stonith meta", "-f --force --wait"),
     ("stonith op", "-f --force --wait"),
     ("stonith op defaults", "-f --force --wait --full --all --no-expire-check --output-format"),
@@ -215,8 +215,12 @@ pub fn check(options: &Options, words: &[String]) -> Result<()> {
         return Ok(());
     }
     let read = read_by(words, 1).unwrap_or("");
+    // text is what every command prints
+    let is_obeyed = |name: &str| {
+        name == "--debug" || name == "--output-format" && options.output_format.as_deref() == Some("text")
+    };
     let others: Vec<String> = (options.given().into_iter())
-        .filter(|name| name != "--debug" && !read.split(' ').any(|known| known == name))
+        .filter(|name| !is_obeyed(name) && !read.split(' ').any(|known| known == name))
         .map(|name| format!("'{name}'"))
         .collect();
     match others.as_slice() {

@@ -22,11 +22,9 @@ struct Filter {
 
 impl Filter {
     fn read(words: &[&str], allowed: &[&str], options: &Options) -> Result<Filter> {
-        let (resource, rest) = match words {
-            [first, rest @ ..] if !first.contains('=') => (Some((*first).to_owned()), rest),
-            rest => (None, rest),
-        };
-        let mut given: BTreeMap<String, String> = known_pairs(rest, allowed)?.into_iter().collect();
+        let mut rest = words.to_vec();
+        let resource = words.iter().position(|it| !it.contains('=')).map(|at| rest.remove(at).to_owned());
+        let mut given: BTreeMap<String, String> = known_pairs(&rest, allowed)?.into_iter().collect();
         // pcs 0.10 had options for them
         let mut take = |name: &str| given.remove(name).or_else(|| options.value(name).map(str::to_owned));
         let (node, operation, interval) = (take("node"), take("operation"), take("interval"));

@@ -232,6 +232,9 @@ fn wait_and_tell(session: &mut Session, options: &Options, id: &str, subject: &s
 pub(crate) fn move_resource(context: &Context<'_>, words: &[&str]) -> Result<ExitCode> {
     let (id, words) = named(words, "move", 1)?;
     let (session, options) = (&mut context.session_for_change()?, context.options);
+    if !session.is_live() {
+        return move_in_file(session, options, id, words);
+    }
     let configuration = Configuration::new(session.cib()?);
     let promoted = only_promoted(options);
     let subject = told_first(|told| {
@@ -246,9 +249,6 @@ pub(crate) fn move_resource(context: &Context<'_>, words: &[&str]) -> Result<Exi
     }
     let subject = configuration.id(subject).to_owned();
     refuse_move_to_itself(&configuration, &subject, target.node, promoted)?;
-    if !session.is_live() {
-        return Err("a move waits for the cluster; on a file use 'pcs resource move-with-constraint'".into());
-    }
     if Outlook::current(&configuration.document)?.active_on(id).is_empty() {
         return Err(
             format!("It is not possible to move resource '{id}' as it is not running at the moment").into()
@@ -271,6 +271,29 @@ pub(crate) fn move_resource(context: &Context<'_>, words: &[&str]) -> Result<Exi
         true => Ok(ExitCode::SUCCESS),
         false => Err(format!("resource '{id}' did not move as asked; 'systole why {id}' says why").into()),
     }
+}
+
+/// `resource move` on a file: there is no cluster to wait for, so the constraint stays.
+fn move_in_file(session: &mut Session, options: &Options, id: &str, words: &[&str]) -> Result<ExitCode> {
+    if let Some(option) = ["--strict", "--autodelete"].into_iter().find(|it| options.flag(it)) {
+        return Err(format!("Cannot use '-f' together with '{option}'").into());
+    }
+    let (configuration, promoted) = (Configuration::new(session.cib()?), only_promoted(options));
+    told_first(|told| {
+        told.deprecate(
+            "Using 'pcs resource move' on a file is deprecated, and leaves its constraint in place. Please use 'pcs resource move-with-constraint' instead.",
+        );
+        let subject = subject(&configuration, id, promoted, told)?;
+        if configuration.container(subject).is_some() {
+            refuse_clone(&configuration, subject, told)?;
+        }
+        Ok(subject)
+    })?;
+    let target = Target::read(words)?;
+    refuse_move_to_itself(&configuration, id, target.node, promoted)?;
+    write(session, &wish(&configuration, id, &target, Way::Prefer, promoted)?)?;
+    eprintln!("Location constraint to move resource '{id}' has been created");
+    Ok(ExitCode::SUCCESS)
 }
 
 /// Waits for temporary constraints to take effect. They are gone afterwards, whether the DC or this command was first.

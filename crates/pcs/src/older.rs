@@ -10,6 +10,14 @@ pub fn today(words: &[String]) -> Option<Vec<String>> {
         }
         ["resource", "master", rest @ ..] if !rest.is_empty() => (vec!["resource", "promotable"], rest),
         ["resource", "failcount", "reset", rest @ ..] => (vec!["resource", "cleanup"], rest),
+        [group @ ("resource" | "stonith"), "failcount", first, ..]
+            if !["show", "reset", "help"].contains(first) =>
+        {
+            (vec![group, "failcount", "show"], &typed[2..])
+        }
+        ["constraint", "location", "delete" | "remove", _, _, ..] => {
+            (vec!["constraint", "delete"], &typed[3..])
+        }
         ["cluster", "remote-node", "add", rest @ ..] => (vec!["cluster", "node", "add-guest"], rest),
         ["cluster", "remote-node", "remove" | "delete", rest @ ..] => {
             (vec!["cluster", "node", "delete-guest"], rest)

@@ -14,7 +14,7 @@ use super::parameters::check_parameters;
 use crate::wording::{Told, apply, apply_until_refused, first_refusal, tell};
 use crate::words::{Failure, Options, Result, pairs, pairs_as_given, sections};
 
-/// `resource update R n=v… [op …] [meta …]`; of a clone only its meta-attributes.
+/// `resource update R n=v… [op …] [meta …]`; of a clone, group or bundle only its meta-attributes.
 pub fn update(
     configuration: &mut Configuration,
     catalog: &dyn Catalog,
@@ -29,16 +29,21 @@ pub fn update(
         let resource = configuration.resource(id).ok_or_else(missing)?;
         match configuration.name(resource) {
             "primitive" => update_primitive(configuration, catalog, resource, rest, options, family, told),
-            "clone" | "master" if rest.iter().any(|word| word == "op") => {
-                Err("op settings must be changed on base resource, not the clone".into())
+            kind if rest.iter().any(|word| word == "op") => {
+                let kind = if kind == "master" { "clone" } else { kind };
+                Err(format!("op settings must be changed on base resource, not the {kind}").into())
             }
-            "clone" | "master" => {
+            kind => {
+                if matches!(kind, "group" | "bundle") {
+                    told.deprecate(format!(
+                        "Using this command for a {kind} is deprecated. Please use 'pcs resource meta' instead."
+                    ));
+                }
                 modernize(configuration, resource);
                 let words: Vec<String> = rest.iter().filter(|word| *word != "meta").cloned().collect();
                 configuration.put_values(resource, "meta_attributes", Place::Last, &pairs(&words)?);
                 Ok(())
             }
-            _ => Err(missing()),
         }
     })
 }
@@ -118,9 +123,6 @@ pub fn meta(
         family.note_others(configuration, std::slice::from_ref(id), Some("meta"), told);
         let resource = configuration.resource(id);
         resource.map(|resource| refuse_guest(configuration, resource, &values, force, told)).transpose()?;
-        if configuration.resource(id).is_some_and(|found| configuration.name(found) == "bundle") {
-            return Err(missing(id).into());
-        }
         resource.into_iter().for_each(|resource| modernize(configuration, resource));
         let change = Change::SetMeta { resource: id.clone(), values };
         told.add(apply_until_refused(configuration, &change, force, |note| match note {

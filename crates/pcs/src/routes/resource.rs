@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use change::Configuration;
 use change::catalog::{AgentName, Catalog};
 
+use super::constraint::outdated;
 use crate::recreate::Part;
 use crate::resource::{self, Family};
 use crate::wording::Told;
@@ -47,7 +48,7 @@ impl Context<'_> {
             }
             ["bundle", ..] => self.bundle(&words[1..]),
             ["config", ..] => self.show_resources(&words[1..], false),
-            ["show", ..] => Err(replaced("resource", options.flag("--groups"), self.names_any(words))),
+            ["show", ..] => self.show(&words[1..], Family::Resource),
             ["status", _, _, _, ..] => Err(Failure::words()),
             ["status", filter @ ..] if !filter.is_empty() || options.flag("--hide-inactive") => {
                 live::print_some_resources(&mut self.session()?, options, filter, false)
@@ -90,8 +91,24 @@ impl Context<'_> {
         }
     }
 
-    fn names_any(&self, words: &[String]) -> bool {
-        words.len() > 1 || self.options.flag("--full")
+    /// `show` of pcs 0.9 did what three commands do now.
+    pub(super) fn show(&self, ids: &[String], family: Family) -> Result<ExitCode> {
+        let is_stonith = family == Family::Stonith;
+        let group = if is_stonith { "stonith" } else { "resource" };
+        if self.options.flag("--groups") {
+            outdated("resource group list");
+            return print_lines(&resource::group_list(&self.configuration()?));
+        }
+        if !ids.is_empty() || self.options.flag("--full") {
+            outdated(&format!("{group} config"));
+            return self.show_resources(ids, is_stonith);
+        }
+        if self.options.output_format.as_deref().is_some_and(|format| format != "text") {
+            return Err(format!("'--output-format' needs 'pcs {group} config'").into());
+        }
+        outdated(&format!("{group} status"));
+        let status = ["status".to_owned()];
+        if is_stonith { self.stonith(&status) } else { self.resource(&status) }
     }
 
     fn disable(&self, ids: &[String], is_safe: bool) -> Result<ExitCode> {
@@ -108,6 +125,10 @@ impl Context<'_> {
 
     fn group(&self, words: &[String]) -> Result<ExitCode> {
         match strs(words).as_slice() {
+            [] => {
+                outdated("resource group list");
+                self.group(&["list".to_owned()])
+            }
             ["list"] => print_lines(&resource::group_list(&self.configuration()?)),
             ["add", group, _, ..] => self.change_running(&[group], None, |configuration| {
                 resource::group_add(configuration, &words[1..], self.options)
@@ -302,14 +323,4 @@ impl Context<'_> {
             _ => Ok(ExitCode::SUCCESS),
         }
     }
-}
-
-/// `show` of pcs 0.9 did what three commands do now.
-pub(super) fn replaced(group: &str, groups: bool, details: bool) -> Failure {
-    let now = match (groups, details) {
-        (true, _) => "resource group list".to_owned(),
-        (_, true) => format!("{group} config"),
-        _ => format!("{group} status"),
-    };
-    format!("This command has been replaced with 'pcs {now}'. See 'man pcs' -> Changes in pcs-0.11.").into()
 }

@@ -2,7 +2,6 @@
 
 use std::process::ExitCode;
 
-use super::resource::replaced;
 use crate::recreate::Part;
 use crate::resource::{self, Family};
 use crate::words::{Failure, Result};
@@ -35,10 +34,7 @@ impl Context<'_> {
             ["sbd", rest @ ..] => sbd::run(rest, options),
             ["level", ..] => self.levels(&words[1..]),
             ["config", ..] => self.show_resources(&words[1..], true),
-            ["show", ..] => {
-                let details = words.len() > 1 || options.flag("--full");
-                Err(replaced("stonith", options.flag("--groups"), details))
-            }
+            ["show", ..] => self.show(&words[1..], Family::Stonith),
             ["fence", rest @ ..] => {
                 let [node] = rest else {
                     return Err("must specify one (and only one) node to fence".into());
