@@ -186,7 +186,7 @@ impl Configuration {
     /// The first set of this kind below `parent`, made with `id` if there is none. A new set goes before
     /// `operations` in a primitive, as the schema wants it.
     pub fn set_or_new(&mut self, parent: NodeId, tag: &str, id: &str) -> NodeId {
-        if let Some(set) = self.child(parent, tag) {
+        if let Some(set) = self.first_set(parent, tag) {
             return set;
         }
         let id = self.free_id(id);
@@ -224,7 +224,8 @@ impl Configuration {
     /// Sets values in the first set of this kind below `parent`, made with `id` if there is none. No set is made to
     /// hold nothing.
     pub fn set_values(&mut self, parent: NodeId, tag: &str, id: &str, pairs: &[(String, String)]) {
-        if self.child(parent, tag).is_some() || pairs.iter().any(|(_, value)| !value.is_empty()) {
+        self.release(parent, tag, pairs);
+        if self.first_set(parent, tag).is_some() || pairs.iter().any(|(_, value)| !value.is_empty()) {
             let set = self.set_or_new(parent, tag, id);
             self.set_pairs(set, pairs);
         }
@@ -242,7 +243,7 @@ impl Configuration {
         self.set_pairs(set, pairs);
     }
 
-    /// A resource's own meta-attribute.
+    /// A resource's own meta-attribute. Sets that are reserved for maintenance are left out: see [`crate::maintenance::of`].
     pub fn meta(&self, resource: NodeId, name: &str) -> Option<String> {
         self.value(resource, "meta_attributes", name)
     }
@@ -250,7 +251,9 @@ impl Configuration {
     fn value(&self, resource: NodeId, tag: &str, name: &str) -> Option<String> {
         self.children(resource)
             .into_iter()
-            .filter(|set| self.name(*set) == tag)
+            .filter(|set| {
+                self.name(*set) == tag && !cib::maintenance::is_reserved(self.document.element(*set))
+            })
             .flat_map(|set| self.pairs(set))
             .find(|(pair, _)| pair == name)
             .map(|(_, value)| value)

@@ -1,13 +1,12 @@
 //! Leaving a node or a resource alone for a while, with a reason. The end is a rule, so that the cluster itself goes back
 //! to work when it has come.
 
+use cib::iso8601::Clock;
+use cib::maintenance::{NAME, REASON, is_inactive, ordinary_id, release, tag};
 use xml::NodeId;
 
-use crate::Configuration;
 use crate::configuration::check_id;
-
-/// The attribute that says why.
-pub const REASON: &str = "maintenance-reason";
+use crate::{Configuration, Pair};
 
 /// Somebody wants something to be left alone.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -18,16 +17,11 @@ pub struct Rest {
     pub reason: Option<String>,
     /// As it stands in the rule.
     pub until: Option<String>,
-    /// The set of values that says so.
-    pub set: NodeId,
 }
 
-/// The element with its kind of values, and what its sets are called after.
-fn subject(configuration: &Configuration, name: &str) -> Result<(NodeId, &'static str, String), String> {
-    if let Some(node) = configuration.node(name) {
-        return Ok((node, "instance_attributes", format!("nodes-{}", configuration.id(node))));
-    }
-    let found = configuration.resource(name).map(|it| (it, "meta_attributes", name.to_owned()));
+/// The node with this name, or else the resource.
+fn subject(configuration: &Configuration, name: &str) -> Result<NodeId, String> {
+    let found = configuration.node(name).or_else(|| configuration.resource(name));
     found.ok_or_else(|| {
         let resources = configuration.resources();
         let ids = resources.iter().map(|it| configuration.id(*it).to_owned());
@@ -49,12 +43,14 @@ pub fn begin(
     until: Option<&str>,
 ) -> Result<(), String> {
     configuration.node_or_new(name);
-    let (element, tag, prefix) = subject(configuration, name)?;
-    end(configuration, name)?;
+    let element = subject(configuration, name)?;
+    end_of(configuration, element);
+    let owner = configuration.document.element(element);
+    let (tag, usual) = (tag(owner), ordinary_id(owner));
+    let prefix = if owner.name() == "node" { &usual } else { name };
     let id = configuration.free_id(&format!("{prefix}-maintenance"));
     check_id(&id, "id")?;
-    // other commands write into the first set, and must not find one there that ends
-    let usual = if tag == "meta_attributes" { format!("{prefix}-{tag}") } else { prefix };
+    // other programs write into the first set, and must not find one there that ends
     let first = configuration.set_or_new(element, tag, &usual);
     let position = configuration.children(element).iter().position(|it| *it == first).unwrap_or(0);
     let set = configuration.document.insert_element(element, position + 1, tag);
@@ -84,60 +80,57 @@ pub fn begin(
 /// # Errors
 /// There is nothing of this name.
 pub fn end(configuration: &mut Configuration, name: &str) -> Result<bool, String> {
-    let (element, tag, _) = subject(configuration, name)?;
-    let mut was = false;
-    for set in configuration
-        .children(element)
-        .into_iter()
-        .filter(|set| configuration.name(*set) == tag)
-        .collect::<Vec<_>>()
-    {
-        let pairs = configuration.pairs(set);
-        if !pairs.iter().any(|(name, value)| name == "maintenance" && is_true(value)) {
-            continue;
-        }
-        was = true;
-        let is_own =
-            configuration.child(set, "rule").is_some() || pairs.iter().any(|(name, _)| name == REASON);
-        if is_own && pairs.iter().all(|(name, _)| name == "maintenance" || name == REASON) {
+    let element = subject(configuration, name)?;
+    // a remote node has the name of its connection resource
+    Ok(end_of(configuration, element)
+        || configuration.resource(name).is_some_and(|it| end_of(configuration, it)))
+}
+
+/// Ends the maintenance of a node or resource, however it was set; whether it had any.
+pub(crate) fn end_of(configuration: &mut Configuration, owner: NodeId) -> bool {
+    let was = !switched_on(configuration, owner).is_empty();
+    release(&mut configuration.document, owner, NAME);
+    for set in switched_on(configuration, owner) {
+        configuration.set_pairs(set, &[NAME, REASON].map(|name| (name.to_owned(), String::new())));
+        if configuration.child(set, "rule").is_some() && configuration.pairs(set).is_empty() {
             configuration.document.remove(set);
-        } else {
-            configuration
-                .set_pairs(set, &["maintenance", REASON].map(|name| (name.to_owned(), String::new())));
         }
     }
-    Ok(was)
+    was
 }
 
-fn is_true(value: &str) -> bool {
-    cib::value::parse_boolean(value) == Some(true)
+/// The sets of a node or resource that have `maintenance=true`, whatever their rules say.
+fn switched_on(configuration: &Configuration, owner: NodeId) -> Vec<NodeId> {
+    let owner = configuration.document.element(owner);
+    let is_on = |(name, value): &Pair| name == NAME && cib::value::parse_boolean(value) == Some(true);
+    let sets = owner.children_named(tag(owner)).map(|set| set.id());
+    sets.filter(|set| configuration.pairs(*set).iter().any(is_on)).collect()
 }
 
-/// All that is left alone, or was until its end came.
-pub fn all(configuration: &Configuration) -> Vec<Rest> {
+/// All that is in maintenance now.
+pub fn all(configuration: &Configuration, now: Clock) -> Vec<Rest> {
     let nodes =
         configuration.section("nodes").map(|section| configuration.children(section)).unwrap_or_default();
-    let nodes = nodes.into_iter().map(|node| (node, true, configuration.attribute(node, "uname").to_owned()));
-    let resources = configuration.resources().into_iter();
-    let resources = resources.map(|it| (it, false, configuration.id(it).to_owned()));
-    nodes
-        .chain(resources)
-        .filter_map(|(element, is_node, of)| rest(configuration, element, is_node, of))
-        .collect()
+    nodes.into_iter().chain(configuration.resources()).filter_map(|it| of(configuration, it, now)).collect()
 }
 
-fn rest(configuration: &Configuration, element: NodeId, is_node: bool, of: String) -> Option<Rest> {
-    let sets = configuration.children(element).into_iter();
-    let (set, pairs) = sets
-        .filter(|set| ["instance_attributes", "meta_attributes"].contains(&configuration.name(*set)))
-        .map(|set| (set, configuration.pairs(set)))
-        .find(|(_, pairs)| pairs.iter().any(|(name, value)| name == "maintenance" && is_true(value)))?;
-    let reason = pairs.into_iter().find(|(name, _)| name == REASON).map(|(_, value)| value);
-    let inside = configuration.descendants(set).into_iter();
-    let until = inside
-        .filter(|it| configuration.name(*it) == "date_expression")
-        .find_map(|it| configuration.document.attribute(it, "end").map(str::to_owned));
-    Some(Rest { of, is_node, reason, until, set })
+/// The maintenance that is set on this node or resource and applies now.
+pub fn of(configuration: &Configuration, owner: NodeId, now: Clock) -> Option<Rest> {
+    let mut sets = switched_on(configuration, owner).into_iter().map(|it| configuration.document.element(it));
+    let set = sets.find(|set| !is_inactive(*set, now))?;
+    let reason =
+        configuration.pairs(set.id()).into_iter().find(|(name, _)| name == REASON).map(|(_, value)| value);
+    let until = set.descendants().find_map(|it| it.attr("end")).map(str::to_owned);
+    let is_node = configuration.name(owner) == "node";
+    let of = configuration.attribute(owner, if is_node { "uname" } else { "id" }).to_owned();
+    Some(Rest { of, is_node, reason, until })
+}
+
+/// Sets a node attribute or meta attribute outside of any maintenance set; an empty value removes it.
+pub fn set_outside(configuration: &mut Configuration, owner: NodeId, name: &str, value: &str) {
+    let element = configuration.document.element(owner);
+    let (tag, id) = (tag(element), ordinary_id(element));
+    configuration.set_values(owner, tag, &id, &[(name.to_owned(), value.to_owned())]);
 }
 
 #[cfg(test)]
@@ -156,7 +149,8 @@ mod tests {
         let mut configuration = configuration();
         for (name, until) in [("n1", None), ("db", Some("2030-01-01 00:00:00Z"))] {
             begin(&mut configuration, name, "disk", until).expect("it is there");
-            let rest = all(&configuration).pop().expect("it is left alone");
+            let rest =
+                all(&configuration, cib::iso8601::Zone::UTC.at(0).into()).pop().expect("it is left alone");
             assert_eq!(
                 (&*rest.of, rest.reason.as_deref(), rest.until.as_deref()),
                 (name, Some("disk"), until)

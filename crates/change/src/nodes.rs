@@ -59,8 +59,8 @@ pub(crate) fn set_attributes(
 ) -> Result<(), Refusal> {
     let node = node(configuration, name, review)?;
     if values.iter().any(|(name, value)| name == "maintenance" && value.is_empty()) {
-        // also where it was given a reason and an end; the node is there
-        let _ = maintenance::end(configuration, name);
+        // also where it was given a reason and an end
+        maintenance::end_of(configuration, node);
     }
     let id = format!("nodes-{}", configuration.id(node));
     configuration.set_values(node, "instance_attributes", &id, values);

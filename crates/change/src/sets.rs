@@ -1,5 +1,6 @@
 //! Sets of names and values in a resource, and where a new one goes.
 
+use cib::maintenance;
 use xml::NodeId;
 
 use crate::{Configuration, Pair};
@@ -15,12 +16,26 @@ impl Configuration {
     /// Sets values in the owner's first set with this tag. A set that becomes empty stays, so that what refers to it
     /// keeps doing so; none is made to hold nothing.
     pub fn put_values(&mut self, owner: NodeId, tag: &str, place: Place, values: &[Pair]) {
-        let set = match self.child(owner, tag) {
+        self.release(owner, tag, values);
+        let set = match self.first_set(owner, tag) {
             Some(set) => set,
             None if values.iter().all(|(_, value)| value.is_empty()) => return,
             None => self.new_set(owner, tag, place),
         };
         self.set_pairs(set, values);
+    }
+
+    /// The set that commands edit: the first with this tag that is not reserved for maintenance.
+    pub fn first_set(&self, owner: NodeId, tag: &str) -> Option<NodeId> {
+        let mut sets = self.document.element(owner).children_named(tag);
+        sets.find(|set| !maintenance::is_reserved(*set)).map(|set| set.id())
+    }
+
+    /// Keeps a maintenance set from overriding values that are about to be written.
+    pub(crate) fn release(&mut self, owner: NodeId, tag: &str, values: &[Pair]) {
+        if tag == maintenance::tag(self.document.element(owner)) {
+            values.iter().for_each(|(name, _)| maintenance::release(&mut self.document, owner, name));
+        }
     }
 
     fn new_set(&mut self, owner: NodeId, tag: &str, place: Place) -> NodeId {

@@ -14,6 +14,7 @@ mod edit;
 pub mod fit;
 pub mod iso8601;
 pub mod live;
+pub mod maintenance;
 pub mod mask;
 pub mod notice;
 pub mod nvpair;

@@ -489,6 +489,12 @@ impl Replica {
         cib::temporary::removal(self.document.document())
     }
 
+    /// The edit that removes expired maintenance, if there is any; `now` is in epoch seconds.
+    #[must_use]
+    pub fn end_of_maintenance(&self, now: i64) -> Option<Edit> {
+        cib::maintenance::removal(self.document.document(), now)
+    }
+
     /// Whether anything matches.
     #[must_use]
     pub fn has(&self, path: &str) -> bool {

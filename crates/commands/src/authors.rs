@@ -16,7 +16,10 @@ pub fn authors(changes: &[Change]) -> Authors {
         let Some(user) = &change.user else { continue };
         let author = format!("{user}, {}", clock::short(change.at));
         for it in &change.differences {
-            let key = (it.id.clone(), it.setting.clone().unwrap_or_default());
+            let key = (
+                it.id.clone(),
+                cib::maintenance::setting_of(it.setting.as_deref().unwrap_or_default()).to_owned(),
+            );
             authors.insert(key, author.clone());
         }
     }

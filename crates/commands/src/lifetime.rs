@@ -1,4 +1,4 @@
-//! Constraints that end by themselves: when, and whether they have.
+//! Constraints and sets that end by themselves: when, and whether they have.
 
 use cib::iso8601::{DateTime, Duration, Surroundings};
 
@@ -29,4 +29,10 @@ pub fn is_over(constraint: xml::Element<'_>) -> bool {
         .filter(|it| it.name() == "date_expression")
         .filter_map(|it| DateTime::parse(it.attr("end")?, &Surroundings { now }).ok())
         .any(|end| end.compare(&now) != std::cmp::Ordering::Greater)
+}
+
+/// The owner's sets with this tag, without maintenance sets whose rule does not apply now.
+pub fn current_sets<'d>(owner: xml::Element<'d>, tag: &str) -> Vec<xml::Element<'d>> {
+    let now = clock::now().into();
+    owner.children_named(tag).filter(|set| !cib::maintenance::is_inactive(*set, now)).collect()
 }

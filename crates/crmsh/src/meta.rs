@@ -17,6 +17,7 @@ pub fn set(document: &mut Document, shell: &Shell, id: &str, name: &str, value: 
     }
     for owner in owners {
         make_room(document, shell, owner, name);
+        cib::maintenance::release(document, owner, name);
         remove_empty_sets(document, owner);
         write(document, owner, name, value);
     }
@@ -95,6 +96,8 @@ fn make_room(document: &mut Document, shell: &Shell, owner: NodeId, name: &str) 
 fn remove_empty_sets(document: &mut Document, owner: NodeId) {
     let sets = document.element(owner).descendants().filter(|it| it.name().ends_with("_attributes"));
     let empty = sets.filter(|set| set.attr("id-ref").is_none() && set.children().next().is_none());
+    // an empty set in front of a maintenance set keeps other programs from writing into that one
+    let empty = empty.filter(|set| set.parent().is_none_or(|it| cib::maintenance::sessions(it).is_empty()));
     empty.map(|set| set.id()).collect::<Vec<_>>().into_iter().for_each(|set| document.remove(set));
 }
 
@@ -116,12 +119,14 @@ fn pairs(document: &Document, owner: NodeId, name: &str) -> Vec<NodeId> {
 }
 
 fn write(document: &mut Document, owner: NodeId, name: &str, value: &str) {
-    let known = pairs(document, owner, name);
+    let is_ordinary = |set: NodeId| !cib::maintenance::is_reserved(document.element(set));
+    let (mut known, mut sets) = (pairs(document, owner, name), sets(document, owner));
+    known.retain(|pair| document.parent(*pair).is_some_and(is_ordinary));
+    sets.retain(|set| is_ordinary(*set));
     if !known.is_empty() {
         known.into_iter().for_each(|pair| document.set_attribute(pair, "value", value));
         return;
     }
-    let mut sets = sets(document, owner);
     if sets.is_empty() {
         let id = format!("{}-meta_attributes", document.attribute(owner, "id").unwrap_or_default());
         let set = match document.name(owner) {

@@ -418,7 +418,7 @@ pub fn rule_lines(configuration: &Configuration, rule: NodeId, detail: Detail, i
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Properties<'a> {
     Set,
-    One(&'a str),
+    Named(&'a [&'a str]),
     All,
     Defaults,
 }
@@ -448,9 +448,9 @@ pub fn properties(configuration: &Configuration, wanted: Properties<'_>) -> Vec<
         Properties::Set => set,
         Properties::Defaults => defaults().collect(),
         Properties::All => defaults().filter(|pair| !is_set(pair)).chain(set.clone()).collect(),
-        Properties::One(name) => {
-            let own = set.iter().find(|(known, _)| known == name).cloned();
-            own.or_else(|| defaults().find(|(known, _)| known == name)).into_iter().collect()
+        Properties::Named(names) => {
+            let find = |name: &&str| set.iter().cloned().chain(defaults()).find(|(known, _)| known == name);
+            names.iter().filter_map(find).collect()
         }
     };
     pairs.sort();
@@ -561,8 +561,8 @@ fn words(
     only: Option<&str>,
     shown: &dyn Fn(&str) -> String,
 ) -> String {
-    let sets = configuration.children(element).into_iter().filter(|set| configuration.name(*set) == tag);
-    let mut pairs: Vec<(String, String)> = sets.flat_map(|set| configuration.pairs(set)).collect();
+    let sets = commands::lifetime::current_sets(configuration.document.element(element), tag).into_iter();
+    let mut pairs: Vec<(String, String)> = sets.flat_map(|set| configuration.pairs(set.id())).collect();
     pairs.retain(|(name, _)| only.is_none_or(|only| only == name));
     pairs.sort();
     let words: Vec<String> = pairs.iter().map(|(name, value)| format!("{name}={}", shown(value))).collect();

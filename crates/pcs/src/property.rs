@@ -70,8 +70,10 @@ pub fn node_attribute(configuration: &mut Configuration, words: &[String], force
     let [node, rest @ ..] = words else { return Err(Failure::words()) };
     let values = pairs(rest)?;
     let has = |name: &str| {
-        let sets = configuration.node(node).and_then(|node| configuration.child(node, "instance_attributes"));
-        sets.is_some_and(|set| configuration.pairs(set).iter().any(|(known, _)| known == name))
+        let Some(node) = configuration.node(node) else { return false };
+        let set = configuration.first_set(node, "instance_attributes");
+        set.is_some_and(|set| configuration.pairs(set).iter().any(|(known, _)| known == name))
+            || cib::maintenance::holds(configuration.document.element(node), name)
     };
     if let Some((name, _)) = values.iter().find(|(name, value)| value.is_empty() && !has(name) && !force) {
         let text = format!("attribute: '{name}' doesn't exist for node: '{node}'");

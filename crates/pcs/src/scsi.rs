@@ -112,7 +112,7 @@ fn set_disks(configuration: &mut Configuration, id: &str, disks: &str) -> Result
 
 /// The outermost resources that hold no fence device and are not in maintenance already.
 fn services(configuration: &Configuration) -> Vec<String> {
-    let resting = maintenance::all(configuration);
+    let resting = maintenance::all(configuration, commands::clock::now().into());
     let all = configuration.resources().into_iter().filter(|it| configuration.container(*it).is_none());
     all.filter(|it| {
         !configuration.descendants(*it).into_iter().any(|part| configuration.is_fence_device(part))

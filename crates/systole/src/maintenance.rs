@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use change::Configuration;
 use change::maintenance::{self, Rest};
-use commands::{Problem, Session, clock, exit, lifetime};
+use commands::{Problem, Session, clock, exit};
 use view::preview::{self, Trial};
 
 use crate::format::Format;
@@ -27,7 +27,7 @@ pub enum Command {
         #[arg(long)]
         reason: String,
         /// When the cluster takes care again by itself: 90min, 2h, 3d
-        #[arg(long = "for", value_name = "TIME", value_parser = seconds)]
+        #[arg(long = "for", value_name = "TIME", value_parser = duration)]
         time: Option<i64>,
         #[command(flatten)]
         options: trial::Options,
@@ -47,6 +47,17 @@ pub enum Command {
         #[command(flatten)]
         format: Format,
     },
+}
+
+/// The value of `--for`. A number without a unit is seconds, which is seldom what was meant.
+fn duration(text: &str) -> Result<i64, String> {
+    let seconds = seconds(text)?;
+    if text.trim_end().ends_with(|last: char| last.is_ascii_digit()) {
+        eprintln!(
+            "Warning: '--for {text}' has no unit and is taken as seconds; write {text}s, {text}min or {text}h"
+        );
+    }
+    Ok(seconds)
 }
 
 /// Seconds of a time such as `2h` or `3d`.
@@ -90,7 +101,10 @@ fn on(name: &str, reason: &str, time: Option<i64>) -> Result<(), Problem> {
 
 fn off(name: &str) -> Result<(), Problem> {
     let was = Session::open(None)?.edit("systole", |configuration: &mut Configuration| {
-        maintenance::end(configuration, name).map_err(|text| Problem::new(exit::NO_SUCH, text))
+        let was = present(configuration).iter().any(|it| it.of.eq_ignore_ascii_case(name));
+        maintenance::end(configuration, name)
+            .map(|ended| ended && was)
+            .map_err(|text| Problem::new(exit::NO_SUCH, text))
     })?;
     println!(
         "{}",
@@ -105,8 +119,7 @@ fn off(name: &str) -> Result<(), Problem> {
 
 /// What is left alone now.
 fn present(configuration: &Configuration) -> Vec<Rest> {
-    let is_over = |rest: &Rest| lifetime::is_over(configuration.document.element(rest.set));
-    maintenance::all(configuration).into_iter().filter(|rest| !is_over(rest)).collect()
+    maintenance::all(configuration, clock::now().into())
 }
 
 /// Lines for the status; none if nothing is left alone.
@@ -131,10 +144,10 @@ fn list(as_json: bool) -> Result<(), Problem> {
     let mut shown = Vec::new();
     for rest in present(&configuration) {
         let by = changes.iter().rev().find(|change| {
-            change
-                .differences
-                .iter()
-                .any(|it| it.id == rest.of && it.setting.as_deref() == Some("maintenance"))
+            change.differences.iter().any(|it| {
+                it.id == rest.of
+                    && it.setting.as_deref().map(cib::maintenance::setting_of) == Some("maintenance")
+            })
         });
         let at_end = at_end(&configuration, &rest.of)?;
         if as_json {

@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 use api::{AttributeChange, AttributeQuery, CibChange, CibOperation};
+use change::Configuration;
 use cib::options::{self, CLUSTER_OPTIONS, Meant, OptionKind};
 use cib::refusal::RefusalCode;
 use commands::exit::{DENIED, NO_SUCH};
@@ -269,6 +270,40 @@ impl Subject {
             .collect())
     }
 
+    /// The node, if some of these pairs may be in a maintenance set of it. A set or pair that is named is taken as it is.
+    fn node_in_maintenance(&self, pairs: &[Pair]) -> Option<&str> {
+        let is_plain =
+            self.section == Section::Nodes && !self.utilization && self.set.is_none() && self.id.is_none();
+        let is_suspect = |it: &Pair| it.id.contains("maintenance") || it.name.starts_with("maintenance");
+        self.node.as_deref().filter(|_| is_plain && pairs.iter().any(is_suspect))
+    }
+
+    /// Leaves out the pairs of maintenance sets whose rule does not apply now.
+    fn drop_inactive(&self, session: &mut Session, pairs: &mut Vec<Pair>) -> Result<(), Problem> {
+        if self.node_in_maintenance(pairs).is_some() {
+            let (cib, now) = (Configuration::new(session.cib()?), commands::clock::now().into());
+            let set = |pair: &Pair| cib.document.element(cib.by_id(&pair.id)?).parent();
+            pairs.retain(|pair| !set(pair).is_some_and(|set| cib::maintenance::is_inactive(set, now)));
+        }
+        Ok(())
+    }
+
+    /// If a maintenance set holds the attribute, replaces it by an ordinary one (none for an empty value); whether it did.
+    fn write_outside_maintenance(
+        &self,
+        session: &mut Session,
+        pairs: &[Pair],
+        value: &str,
+    ) -> Result<bool, Problem> {
+        let Some((node, name)) = self.node_in_maintenance(pairs).zip(self.name.as_deref()) else {
+            return Ok(false);
+        };
+        session.edit("crm_attribute", |it: &mut Configuration| {
+            let held = it.node(node).filter(|node| cib::maintenance::holds(it.document.element(*node), name));
+            Ok(held.map(|node| change::maintenance::set_outside(it, node, name, value)).is_some())
+        })
+    }
+
     /// What is written for a value of a cluster option: `1d` would count as 0, and 24 hours are meant.
     fn meant(&self, value: &str) -> Result<String, Problem> {
         let name = self.name.as_deref().filter(|_| self.section == Section::Options).unwrap_or_default();
@@ -317,6 +352,7 @@ fn query(
     out: &mut Output,
 ) -> Result<u8, Problem> {
     let mut pairs = subject.found(session)?;
+    subject.drop_inactive(session, &mut pairs)?;
     if subject.section == Section::Status && session.is_live() {
         correct_from_memory(session, subject, &mut pairs)?;
     }
@@ -394,6 +430,9 @@ fn update(
     }
     let name = subject.name.as_deref();
     let pairs = subject.found(session)?;
+    if subject.write_outside_maintenance(session, &pairs, value)? {
+        return Ok(());
+    }
     if pairs.len() > 1 && subject.pattern.is_none() {
         tell_matches(&pairs, subject, out);
         let message = "Please choose from one of the matches below and supply the 'id' with --attr-id";
@@ -524,7 +563,8 @@ fn delete(session: &mut Session, subject: &Subject, out: &mut Output) -> Result<
         return Ok(0);
     }
     let pairs = subject.found(session)?;
-    if pairs.len() > 1 && subject.pattern.is_none() {
+    let is_deleted = subject.write_outside_maintenance(session, &pairs, "")?;
+    if pairs.len() > 1 && subject.pattern.is_none() && !is_deleted {
         tell_matches(&pairs, subject, out);
         return Ok(0);
     }
@@ -532,7 +572,9 @@ fn delete(session: &mut Session, subject: &Subject, out: &mut Output) -> Result<
         let mut change = CibChange::new(CibOperation::Delete);
         change.xpath = Some(format!("{}//nvpair[@id={}]", subject.place(), literal(&pair.id)));
         change.client = "crm_attribute".to_owned();
-        session.change_and_tell(&change)?;
+        if !is_deleted {
+            session.change_and_tell(&change)?;
+        }
         let what = if matches!(subject.section, Section::Options | Section::Tickets) {
             "option"
         } else {

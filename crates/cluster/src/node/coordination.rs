@@ -72,6 +72,8 @@ pub struct Dc {
     compare_at: Option<u64>,
     /// The replica that was last searched for finished moves; a removal that fails is not repeated for it.
     moves_ended: Option<Version>,
+    /// The last removal of expired maintenance was sent for this configuration; if it fails, it is not repeated.
+    maintenance_ended: Option<Version>,
 }
 
 impl Dc {
@@ -207,7 +209,7 @@ impl Node {
         if dc.triggers.is_empty() {
             self.advance(out);
             self.announce_idle(out);
-        } else if self.may_plan() && !self.owes_notifications() {
+        } else if self.may_plan() && !self.owes_notifications() && !self.end_maintenance(out) {
             // check again: the pending notifications may just have proved unnecessary, and then no other event would
             // trigger planning
             self.flush_history();
@@ -441,6 +443,19 @@ impl Node {
         }
         let Some(operation) = self.replica.end_of_moves() else { return false };
         self.send(Body::Change { operation, at: self.now.epoch() }, out);
+        true
+    }
+
+    /// Removes expired maintenance; whether there was any. This comes before planning, which would otherwise miss values
+    /// such as a `target-role` that were written into the expired set. It needs quorum, like [`Self::end_moves`].
+    fn end_maintenance(&mut self, out: &mut Outbox) -> bool {
+        let version = Some(Version { num_updates: 0, ..self.replica.version() });
+        let dc = self.dc.as_mut().filter(|dc| self.view.quorate && dc.maintenance_ended != version);
+        let Some(dc) = dc else { return false };
+        let at = self.now.epoch();
+        let Some(operation) = self.replica.end_of_maintenance(at) else { return false };
+        dc.maintenance_ended = version;
+        self.send(Body::Change { operation, at }, out);
         true
     }
 

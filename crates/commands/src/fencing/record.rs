@@ -100,7 +100,7 @@ pub fn read(configuration: &Configuration, node: &str, name: &str) -> Option<Pro
     let section = configuration.section("nodes")?;
     let is_node = |id: &xml::NodeId| configuration.attribute(*id, "uname").eq_ignore_ascii_case(node);
     let element = configuration.children(section).into_iter().find(is_node)?;
-    let set = configuration.child(element, "instance_attributes")?;
+    let set = configuration.first_set(element, "instance_attributes")?;
     let (_, value) = configuration.pairs(set).into_iter().find(|(known, _)| known == name)?;
     Proof::parse(&value)
 }

@@ -26,7 +26,8 @@ use xml::Element;
 
 /// Names and values of the first set of a kind: the one that forms edit.
 fn pairs(owner: Element<'_>, tag: &str) -> Vec<Pair> {
-    let pairs = owner.child(tag).into_iter().flat_map(|set| set.children_named("nvpair"));
+    let set = owner.children_named(tag).find(|set| !cib::maintenance::is_reserved(*set));
+    let pairs = set.into_iter().flat_map(|set| set.children_named("nvpair"));
     pairs.filter_map(|it| Some((it.attr("name")?.to_owned(), text(it, "value")))).collect()
 }
 

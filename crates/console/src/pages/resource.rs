@@ -137,10 +137,14 @@ fn policy(it: &crate::picture::Policy) -> String {
 
 fn other_sets(resource: Element<'_>) -> Vec<String> {
     let tags = ["instance_attributes", "meta_attributes", "utilization"].into_iter();
-    let sets = tags.flat_map(|tag| resource.children_named(tag).enumerate());
-    let others =
-        sets.filter(|(index, set)| *index > 0 || set.child("rule").is_some() || set.attr("id-ref").is_some());
-    let line = |(_, set): (usize, Element<'_>)| {
+    let is_in_form = |set: &Element<'_>| {
+        let first = resource.children_named(set.name()).find(|it| !cib::maintenance::is_reserved(*it));
+        first.is_some_and(|it| it.id() == set.id())
+            && set.child("rule").is_none()
+            && set.attr("id-ref").is_none()
+    };
+    let others = tags.flat_map(|tag| resource.children_named(tag)).filter(|set| !is_in_form(set));
+    let line = |set: Element<'_>| {
         let values =
             set.children_named("nvpair").map(|it| format!("{}={}", text(it, "name"), text(it, "value")));
         let shared = set.attr("id-ref").map(|id| format!("the values of {id}"));

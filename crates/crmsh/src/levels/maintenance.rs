@@ -51,7 +51,9 @@ fn action(_: &mut Shell, given: &Given<'_>) -> Done {
     let mode = mode.filter(|(name, _)| name == "maintenance-mode").map(|(_, value)| value).next();
     let resource =
         configuration.resource(id).ok_or_else(|| Trouble::new(format!("Resource not found: {id}")))?;
-    if !is_on(mode) && !is_on(configuration.meta(resource, "maintenance")) {
+    if !is_on(mode)
+        && change::maintenance::of(&configuration, resource, commands::clock::now().into()).is_none()
+    {
         let text =
             format!("Need to be in maintenance mode to execute action: 'crm maintenance on {id}' first");
         return Err(Trouble::new(text));

@@ -59,8 +59,8 @@ fn show(_: &mut Shell, given: &Given<'_>) -> Done {
         let others =
             cib.document.attributes(node).filter(|(name, _)| !matches!(*name, "id" | "uname" | "type"));
         others.for_each(|(name, value)| println!("\t{name}: {}", commands::plain(value)));
-        for set in cib.children(node).into_iter().filter(|set| cib.name(*set) == "instance_attributes") {
-            let pairs = cib.pairs(set).into_iter().map(|(name, value)| format!("{name}={value}"));
+        for set in commands::lifetime::current_sets(cib.document.element(node), "instance_attributes") {
+            let pairs = cib.pairs(set.id()).into_iter().map(|(name, value)| format!("{name}={value}"));
             println!("\t{}", commands::plain(&pairs.collect::<Vec<_>>().join(" ")));
         }
     }

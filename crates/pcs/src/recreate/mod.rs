@@ -10,6 +10,7 @@ pub use part::Part;
 pub use whole::{some, whole};
 
 use change::Configuration;
+use cib::maintenance;
 use client::shell_word;
 use xml::NodeId;
 
@@ -121,7 +122,15 @@ impl Writer<'_> {
     fn pairs(&self, element: NodeId, tag: &str) -> Vec<String> {
         let sets = self.configuration.children(element).into_iter();
         let sets = sets.filter(|set| self.configuration.name(*set) == tag);
-        let mut pairs: Vec<(String, String)> = sets.flat_map(|set| self.configuration.pairs(set)).collect();
+        let lasting = |set: NodeId| {
+            let (mut pairs, set) = (self.configuration.pairs(set), self.configuration.document.element(set));
+            // without its rule, a timed maintenance would never end
+            if set.child("rule").is_some() && maintenance::is_reserved(set) {
+                pairs.retain(|(name, _)| ![maintenance::NAME, maintenance::REASON].contains(&name.as_str()));
+            }
+            pairs
+        };
+        let mut pairs: Vec<(String, String)> = sets.flat_map(lasting).collect();
         pairs.sort();
         pairs.iter().map(|(name, value)| shell_word(&format!("{name}={value}"))).collect()
     }

@@ -29,34 +29,31 @@ impl Context<'_> {
                 Some(_) => Err("properties are described as 'text', or all of them as 'json'".into()),
             },
             ["get_cluster_properties_definition"] => machine::properties(),
-            [] | ["config"] => self.list_properties(None),
-            ["config", name] => self.list_properties(Some(name)),
+            names @ [] | ["config", names @ ..] => self.list_properties(names),
             ["show" | "list", names @ ..] => {
                 outdated("property config");
-                match names {
-                    [] | [_] => self.list_properties(names.first().copied()),
-                    _ => Err(Failure::words()),
-                }
+                self.list_properties(names)
             }
             _ => Err(Failure::words()),
         }
     }
 
-    fn list_properties(&self, name: Option<&str>) -> Result<ExitCode> {
+    fn list_properties(&self, names: &[&str]) -> Result<ExitCode> {
         let (all, defaults) = (self.options.flag("--all"), self.options.flag("--defaults"));
         if all && defaults {
             return Err("you cannot specify both --all and --defaults".into());
         }
-        if (all || defaults) && name.is_some() {
+        if (all || defaults) && !names.is_empty() {
             return Err("you cannot specify a property when using --all or --defaults".into());
         }
-        if self.options.output_format.is_some() && (all || defaults || name.is_some()) {
+        if self.options.output_format.is_some() && (all || defaults || !names.is_empty()) {
             return Err("'--output-format' cannot be used with a property, '--all' or '--defaults'".into());
         }
         let wanted = match (all, defaults) {
             (true, _) => listing::Properties::All,
             (_, true) => listing::Properties::Defaults,
-            _ => name.map_or(listing::Properties::Set, listing::Properties::One),
+            _ if names.is_empty() => listing::Properties::Set,
+            _ => listing::Properties::Named(names),
         };
         self.list(Part::Properties, |it| Ok(listing::properties(it, wanted)))
     }

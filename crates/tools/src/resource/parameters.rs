@@ -29,7 +29,7 @@ pub fn values(call: &Call<'_>, id: &str, tag: &str) -> Vec<(String, String)> {
     let template = element.and_then(|element| call.element(element.attr("template")?));
     let mut found: Vec<(String, String)> = Vec::new();
     for element in template.into_iter().chain(element) {
-        for pair in element.children_named(tag).flat_map(|set| set.children().collect::<Vec<_>>()) {
+        for pair in commands::lifetime::current_sets(element, tag).into_iter().flat_map(Element::children) {
             if let (Some(name), Some(value)) = (pair.attr("name"), pair.attr("value")) {
                 found.retain(|(known, _)| known != name);
                 found.push((name.to_owned(), value.to_owned()));
@@ -336,6 +336,10 @@ impl<'r> Request<'r> {
         out: &mut Output,
     ) -> Result<bool, Problem> {
         made.seen.push(target.to_owned());
+        if self.write_outside_maintenance(call, target, value)? {
+            // what follows finds the new pair and reports it
+            call.document = call.session.cib()?;
+        }
         let found = pairs(&call.document, target, Some(self.tag), self.set, self.pair, self.name);
         tell_multiples(&found, self.name, out);
         let kind = call.element(target).map_or("primitive", |it| it.name()).to_owned();
@@ -355,6 +359,21 @@ impl<'r> Request<'r> {
         let instance = call.instance(target);
         made.settings.push(Setting { resource: target.to_owned(), instance, kind, tag: self.tag, set, pair });
         Ok(true)
+    }
+
+    /// If a maintenance set holds the attribute, replaces it by an ordinary one (none for an empty value); whether it did.
+    fn write_outside_maintenance(&self, call: &mut Call<'_>, id: &str, value: &str) -> Result<bool, Problem> {
+        let is_held = self.tag == "meta_attributes"
+            && self.set.or(self.pair).is_none()
+            && call.element(id).is_some_and(|it| cib::maintenance::holds(it, self.name));
+        if is_held {
+            call.session.edit("crm_resource", |it: &mut change::Configuration| -> Result<(), Problem> {
+                let resource = it.resource(id).ok_or_else(|| Problem::new(crate::target::NO_SUCH, ""))?;
+                change::maintenance::set_outside(it, resource, self.name, value);
+                Ok(())
+            })?;
+        }
+        Ok(is_held)
     }
 
     /// The pair, for a new one within its resource and set.
@@ -401,8 +420,10 @@ impl<'r> Request<'r> {
         let mut outcome = 0;
         for target in targets {
             let found = pairs(&call.document, &target, Some(self.tag), self.set, self.pair, self.name);
+            let is_deleted = self.write_outside_maintenance(call, &target, "")?;
             tell_multiples(&found, self.name, out);
             let pair = match &found[..] {
+                [first, ..] if is_deleted => first.id.clone(),
                 [] => {
                     outcome = crate::target::NO_SUCH;
                     continue;
@@ -414,7 +435,9 @@ impl<'r> Request<'r> {
             let root = document.root();
             document.set_attribute(root, "id", &pair);
             document.set_attribute(root, "name", self.name);
-            send(call, CibOperation::Delete, document.to_string())?;
+            if !is_deleted {
+                send(call, CibOperation::Delete, document.to_string())?;
+            }
             let set = self.set.map(|set| format!(" set={set}")).unwrap_or_default();
             out.info(format!("Deleted '{target}' option: id={pair}{set} name={}", self.name));
             outcome = 0;
