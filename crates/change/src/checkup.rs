@@ -1,6 +1,6 @@
 //! What experience says about a configuration that is valid and yet will hurt: each with why, and what mends it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use cib::value::parse_interval;
 use xml::NodeId;
@@ -93,21 +93,41 @@ fn primitives(configuration: &Configuration) -> impl Iterator<Item = NodeId> {
 }
 
 fn fence_race(configuration: &Configuration) -> Option<Advice> {
+    let nodes: [String; 2] = configuration.node_names().try_into().ok()?;
+    if option(configuration, &["priority-fencing-delay"]).and_then(|it| parse_interval(&it)) > Some(0) {
+        return None;
+    }
     let devices: Vec<NodeId> =
         primitives(configuration).filter(|it| configuration.is_fence_device(*it)).collect();
-    let has_delay = |device: &NodeId| {
-        ["pcmk_delay_base", "pcmk_delay_max", "delay"]
-            .iter()
-            .any(|name| configuration.parameter(*device, name).is_some())
-    };
-    let is_settled =
-        option(configuration, &["priority-fencing-delay"]).is_some() || devices.iter().any(has_delay);
-    let first = devices.first().filter(|_| configuration.node_names().len() == 2 && !is_settled)?;
+    let (mut longest, mut of_single_nodes) = (0, BTreeSet::new());
+    for device in &devices {
+        let text = |name| configuration.parameter(*device, name).unwrap_or_default();
+        let time = |name| parse_interval(&text(name)).unwrap_or(0);
+        let hosts = format!("{} {}", text("pcmk_host_list"), text("pcmk_host_map"));
+        let [one, other] = nodes.each_ref().map(|node| base_delay(&text("pcmk_delay_base"), node));
+        if one != other || time("pcmk_delay_max") > one {
+            return None;
+        }
+        longest = longest.max(one);
+        // a device for both nodes delays both alike
+        if !nodes.iter().all(|node| hosts.split([' ', ',', ';', ':', '=']).any(|it| it == node)) {
+            of_single_nodes.insert(one + time("delay"));
+        }
+    }
+    let first = configuration.id(*devices.first().filter(|_| of_single_nodes.len() < 2)?);
     Some(Advice {
         topic: Topic::FenceRace,
-        what: "two nodes can fence each other at the same moment: no device has a delay".to_owned(),
-        command: format!("pcs stonith update {} pcmk_delay_base=5s", configuration.id(*first)),
+        what: "two nodes can fence each other at the same moment: neither is delayed more than the other"
+            .to_owned(),
+        command: format!("pcs stonith update {first} pcmk_delay_max={}s", longest / 1000 + 15),
     })
+}
+
+/// Milliseconds of a `pcmk_delay_base` for a node: one duration, or `NODE:DURATION;…`.
+fn base_delay(text: &str, node: &str) -> u64 {
+    let own =
+        text.split([';', ' ']).filter_map(|it| it.split_once([':', '='])).find(|(name, _)| *name == node);
+    parse_interval(own.map_or(text, |(_, delay)| delay)).unwrap_or(0)
 }
 
 fn split_brain(configuration: &Configuration) -> Option<Advice> {
@@ -135,10 +155,16 @@ fn left_by_moves(configuration: &Configuration, is_over: impl Fn(NodeId) -> bool
     };
     let advice = |it: NodeId| {
         let (id, resource) = (configuration.id(it), configuration.attribute(it, "rsc"));
+        let caution = match configuration.attribute(it, "role") {
+            "Promoted" | "Master" => {
+                "promoting a replica that is behind loses data: check the replication, then: "
+            }
+            _ => "",
+        };
         Advice {
             topic: Topic::LeftByMove,
             what: format!("the constraint {id} is left from a move or ban of {resource}"),
-            command: format!("pcs resource clear {resource}"),
+            command: format!("{caution}pcs resource clear {resource}"),
         }
     };
     constraints(configuration, "rsc_location").into_iter().filter(is_left).map(advice).collect()
@@ -147,6 +173,9 @@ fn left_by_moves(configuration: &Configuration, is_over: impl Fn(NodeId) -> bool
 fn operations(configuration: &Configuration, primitive: NodeId) -> Vec<NodeId> {
     configuration.child(primitive, "operations").map(|it| configuration.children(it)).unwrap_or_default()
 }
+
+/// Agents whose guides say that they must have no recurring monitor.
+const WITHOUT_MONITOR: [&str; 1] = ["SAPStartSrv"];
 
 fn unwatched(configuration: &Configuration) -> Vec<Advice> {
     let watches = |operation: &NodeId| {
@@ -157,6 +186,7 @@ fn unwatched(configuration: &Configuration) -> Vec<Advice> {
         // templates bring operations of their own
         configuration.attribute(*it, "template").is_empty()
             && !configuration.is_fence_device(*it)
+            && !WITHOUT_MONITOR.contains(&configuration.attribute(*it, "type"))
             && !operations(configuration, *it).iter().any(watches)
     };
     let advice = |it: NodeId| {
@@ -330,7 +360,14 @@ mod tests {
             )
         };
         assert_eq!(found(TWO, &device(""), "")[0].0, Topic::FenceRace);
-        assert_eq!(found(TWO, &device("<nvpair id='d' name='pcmk_delay_base' value='5s'/>"), ""), []);
+        let with =
+            |name: &str, value: &str| device(&format!("<nvpair id='d' name='{name}' value='{value}'/>"));
+        let equal = with("pcmk_delay_base", "5s");
+        assert_eq!(found(TWO, &equal, "")[0].1, "pcs stonith update f pcmk_delay_max=20s");
+        assert_eq!(found(TWO, &equal.repeat(2), "").len(), 1);
+        for settled in [with("pcmk_delay_base", "a:5s"), with("pcmk_delay_max", "15s"), equal + &device("")] {
+            assert_eq!(found(TWO, &settled, ""), []);
+        }
     }
 
     #[test]
@@ -356,5 +393,6 @@ mod tests {
     fn unwatched_resources_are_told() {
         let command = "pcs resource op add x monitor interval=30s".to_owned();
         assert_eq!(found(TWO, "<primitive id='x'/>", ""), [(Topic::Unwatched, command)]);
+        assert_eq!(found(TWO, "<primitive id='x' type='SAPStartSrv'/>", ""), []);
     }
 }

@@ -190,7 +190,7 @@ fn trouble(it: why::Finding) -> Finding {
             true => "the cluster has less to fall back on".to_owned(),
             false => "these services do not run as they should".to_owned(),
         },
-        command: it.cause.remedy().command(),
+        command: it.cause.advice(),
     }
 }
 

@@ -148,7 +148,7 @@ fn quorum(live: Option<&api::Status>, glance: &Glance) -> Option<String> {
     let quorum = live?.quorum.as_ref()?;
     let missing = glance.problems.iter().find(|it| matches!(it.cause, Cause::NoQuorum { .. }));
     Some(match missing {
-        Some(it) => format!("{}: {}", it.cause.sentence(), it.cause.remedy().command()),
+        Some(it) => format!("{}: {}", it.cause.sentence(), it.cause.advice()),
         None => quorum.line(),
     })
 }

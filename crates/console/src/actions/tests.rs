@@ -156,3 +156,12 @@ fn what_ran_on_a_lost_node_is_not_shown_as_healthy() {
     let row = json!(rows.iter().find(|row| row.id == "a"));
     assert_eq!([&row["tone"], &row["state"], &row["marks"]["0"]], ["bad", "on a lost node", "failed"]);
 }
+
+#[test]
+fn a_safeguard_gets_an_explanation_and_no_button() {
+    let text = "location net a rule -inf: not_defined pingd";
+    let problems =
+        crate::pages::attention::problems(&after(&running(), json!([{ "do": "write", "text": text }])));
+    let [it] = &problems[..] else { panic!("{problems:?}") };
+    assert!(it.offer.is_none() && it.command.is_none() && it.explanation.is_some(), "{it:?}");
+}

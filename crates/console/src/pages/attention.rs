@@ -18,6 +18,8 @@ pub struct Attention {
     pub offer: Option<Offer>,
     /// What to type, where the console has no button for it.
     pub command: Option<String>,
+    /// Shown instead of a button or command where forcing the obstacle away can lose data.
+    pub explanation: Option<String>,
     /// The fix is to add a fence device.
     pub needs_device: bool,
 }
@@ -37,14 +39,18 @@ impl Attention {
 
     pub fn of(cause: &Cause, scene: &Scene) -> Attention {
         let remedy = cause.remedy();
-        let (offer, needs_device) = (offer(remedy.clone()), matches!(remedy, Remedy::AddFenceDevice { .. }));
+        let explanation = cause.explanation();
+        let offer = offer(remedy.clone()).filter(|_| explanation.is_none());
+        let needs_device = matches!(remedy, Remedy::AddFenceDevice { .. });
+        let is_answered = offer.is_some() || explanation.is_some() || needs_device || remedy == Remedy::Wait;
         Attention {
             nodes: match cause {
                 Cause::Node { node, .. } | Cause::FencingAwaited { node, .. } => vec![node.clone()],
                 _ => Vec::new(),
             },
             author: cause.set_by().and_then(|(id, setting)| author(scene, &id, &setting)),
-            command: (offer.is_none() && !needs_device && remedy != Remedy::Wait).then(|| remedy.command()),
+            command: (!is_answered).then(|| cause.advice()),
+            explanation,
             offer,
             needs_device,
             ..Attention::new(match cause {
@@ -58,7 +64,13 @@ impl Attention {
 }
 
 fn finding(it: &Finding, scene: &Scene) -> Attention {
-    Attention { resources: it.resources.clone(), ..Attention::of(&it.cause, scene) }
+    let resources = match &it.cause {
+        Cause::Unmanaged { on: id, .. } | Cause::Banned { resource: id, .. } if it.resources.is_empty() => {
+            vec![id.clone()]
+        }
+        _ => it.resources.clone(),
+    };
+    Attention { resources, ..Attention::of(&it.cause, scene) }
 }
 
 /// What is wrong now.
@@ -175,8 +187,9 @@ fn advised(advice: &Advice) -> Attention {
 }
 
 fn author(scene: &Scene, id: &str, setting: &str) -> Option<(String, i64)> {
-    let is_it =
-        |it: &api::Difference| it.id == id && it.setting.as_deref().is_none_or(|name| name == setting);
+    let is_it = |it: &api::Difference| {
+        it.id == id && it.setting.as_deref().is_none_or(|name| cib::maintenance::setting_of(name) == setting)
+    };
     let change = scene.changes.iter().rfind(|change| change.differences.iter().any(is_it))?;
     Some((change.user.clone().unwrap_or_else(|| change.program.clone()), change.at))
 }

@@ -152,7 +152,7 @@ fn down(all: &[Shortcoming], lines: &mut Vec<String>) {
     for (cause, names) in causes {
         let verb = if names.len() == 1 { "does not run as it should" } else { "do not run as they should" };
         lines.push(format!("{} {verb} then: {}", list(&names), cause.sentence()));
-        lines.push(format!("  -> {}", cause.remedy().command()));
+        lines.push(format!("  -> {}", cause.advice()));
     }
 }
 

@@ -29,7 +29,7 @@ pub fn json(status: &Status, glance: &Glance) -> Value {
 }
 
 fn finding(it: &Finding) -> Value {
-    json!({ "text": it.cause.short(), "resources": it.resources, "command": it.cause.remedy().command() })
+    json!({ "text": it.cause.short(), "resources": it.resources, "command": it.cause.advice() })
 }
 
 fn node(node: &NodeStatus) -> Value {

@@ -3,6 +3,7 @@
 
 use serde::Serialize;
 
+use super::guard::Guard;
 use super::remedy::Remedy;
 
 /// One thing that has to change before a resource is as wished.
@@ -91,13 +92,20 @@ pub enum Cause {
     /// The node has too little of something.
     Capacity { resource: String, node: String, attribute: String, need: i32, offer: i32 },
     /// A location constraint keeps the resource (`promoted`: its promoted role) off the node.
-    Banned { resource: String, node: String, constraint: String, promoted: bool },
+    Banned {
+        resource: String,
+        node: String,
+        constraint: String,
+        promoted: bool,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        guard: Option<Guard>,
+    },
     /// Nothing allows the resource on the node.
     NotAllowed { resource: String, node: String, exclusive: bool },
     /// The node is not healthy.
     Health { node: String, attributes: Vec<String> },
-    /// It must not be where the other one is.
-    Apart { resource: String, other: String, node: String, constraint: String },
+    /// It (`promoted`: its promoted role) must not be where the other one is.
+    Apart { resource: String, other: String, node: String, constraint: String, promoted: bool },
     /// It has to be where the other one is, which is not on this node.
     Tied { resource: String, other: String, node: String, constraint: String },
     /// The agent has not said how fit the instance is to be promoted, or that it is not.
@@ -162,7 +170,7 @@ impl Cause {
             Cause::Unmanaged { on, setting } => (on.as_str(), setting.as_str()),
             Cause::Node { node, state: NodeTrouble::Standby } => (node.as_str(), "standby"),
             Cause::Node { node, state: NodeTrouble::Maintenance } => (node.as_str(), "maintenance"),
-            Cause::Banned { constraint, .. }
+            Cause::Banned { constraint, guard: None, .. }
             | Cause::Apart { constraint, .. }
             | Cause::Tied { constraint, .. } => (constraint.as_str(), ""),
             _ => return None,
@@ -170,7 +178,7 @@ impl Cause {
         Some((object.to_owned(), setting.to_owned()))
     }
 
-    /// What mends it.
+    /// The change that ends it. Users are shown [`Cause::advice`], because not every such change is safe to make by hand.
     pub fn remedy(&self) -> Remedy {
         match self.clone() {
             Cause::NoFenceDevice { option } => Remedy::AddFenceDevice { option },

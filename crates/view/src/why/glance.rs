@@ -8,7 +8,7 @@ use cib::iso8601::Clock;
 use scheduler::model::{Model, NodeId};
 
 use super::run::Run;
-use super::search::trouble;
+use super::search::{trouble, unmanaged};
 use super::{Cause, Facts, NodeTrouble, Obstacle, Shortcoming};
 use crate::status::Status;
 use crate::status::monitor::FailCount;
@@ -67,6 +67,14 @@ fn look_at(run: &Run<'_>) -> Glance {
     for cause in nodes().filter_map(|node| of_node(&run.model, node).filter(|cause| by_itself(cause, node))) {
         causes.entry(cause).or_default();
     }
+    for cause in super::guard::outdated_copies(&run.model) {
+        causes.entry(cause).or_default();
+    }
+    let unwatched =
+        run.model.resources.iter().filter(|(_, it)| it.is_primitive() && !it.managed && !it.removed);
+    for cause in unwatched.filter_map(|(id, _)| unmanaged(run, id)).filter(is_maintenance) {
+        causes.entry(cause).or_default();
+    }
     // also what runs is neither stopped nor recovered then
     if run.model.options.fencing_enabled && !run.model.have_fencing && !run.model.top.is_empty() {
         causes.entry(Cause::NoFenceDevice { option: run.fencing_option() }).or_default();
@@ -81,6 +89,11 @@ fn look_at(run: &Run<'_>) -> Glance {
 
 fn of_node(model: &Model, node: NodeId) -> Option<Cause> {
     trouble(model, node).map(|state| Cause::Node { node: model.nodes[node].name.to_string(), state })
+}
+
+fn is_maintenance(cause: &Cause) -> bool {
+    matches!(cause, Cause::ClusterMaintenance | Cause::Node { state: NodeTrouble::Maintenance, .. })
+        || matches!(cause, Cause::Unmanaged { setting, .. } if setting == "maintenance")
 }
 
 /// Whether somebody wants it so.
@@ -132,6 +145,9 @@ impl Glance {
             (0, true) => {
                 let but = if self.is_fencing_off { ", but fencing is off" } else { "" };
                 format!("All is well: {} of {} nodes are up{but}", self.nodes.0, self.nodes.1)
+            }
+            (0, false) if self.wished.iter().any(|it| is_maintenance(&it.cause)) => {
+                format!("Maintenance is on: {}", texts(&self.wished).join("; "))
             }
             (0, false) => {
                 format!("All is well but for what was asked for: {}", texts(&self.wished).join("; "))

@@ -59,7 +59,7 @@ pub fn obstacles(obstacles: &[Obstacle]) -> Vec<Value> {
         let mut value = serde_json::to_value(it).unwrap_or_default();
         if let Value::Object(fields) = &mut value {
             fields.insert("text".to_owned(), it.sentence().into());
-            fields.insert("command".to_owned(), it.cause.remedy().command().into());
+            fields.insert("command".to_owned(), it.cause.advice().into());
         }
         value
     };

@@ -5,10 +5,12 @@
 //! a [`Cause`], each with the [`Remedy`] that mends it. Remedies are tried on a copy of the CIB ([`prospect`]), so
 //! that the answer says what comes of them. Texts and JSON are made from the same data.
 
+mod advice;
 mod cause;
 mod change;
 mod explain;
 mod glance;
+mod guard;
 mod json;
 mod prospect;
 mod reasons;
@@ -20,6 +22,7 @@ mod words;
 
 pub use cause::{Cause, Link, Moment, NodeTrouble, Obstacle, Relation, Votes};
 pub use glance::{Finding, Glance, glance, glance_with_status};
+pub use guard::Guard;
 pub use json::{json, obstacles as obstacles_as_json, shortfall as shortfall_word};
 pub use prospect::{Prospect, prospect};
 pub use remedy::Remedy;

@@ -94,7 +94,19 @@ impl Tried {
     pub fn of(&mut self, run: &Run<'_>, part: &ResourceWhy) -> Option<Prospect> {
         part.shortfall?;
         let ids = BTreeSet::from([part.id.clone()]);
-        let try_it = || prospect(run.cib, run.now, &ids, &part.obstacles);
+        let try_it = || {
+            // no outcome is promised for forcing a safeguard away
+            let is_safeguard = |it: &Obstacle| it.cause.explanation().is_some();
+            if part.obstacles.iter().any(is_safeguard) {
+                return None;
+            }
+            let mut found = prospect(run.cib, run.now, &ids, &part.obstacles)?;
+            if let Some(first) = found.more.iter().position(is_safeguard) {
+                found.more.truncate(first + 1);
+                (found.planned_on, found.role) = (None, part.next_role);
+            }
+            Some(found)
+        };
         self.known.entry(part.obstacles.clone()).or_insert_with(try_it).clone()
     }
 }

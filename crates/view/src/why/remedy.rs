@@ -90,18 +90,24 @@ impl Remedy {
     }
 
     /// What to type; what has to be done first, or can be done instead, is said around it.
-    pub fn command(&self) -> String {
+    pub(super) fn command(&self) -> String {
         match self {
             Remedy::Wait => "wait".to_owned(),
             Remedy::AddFenceDevice { option } => {
-                format!("pcs stonith create …; for a trial only: pcs property set {option}=false")
+                format!(
+                    "pcs stonith create …; for a trial without shared data only: pcs property set {option}=false"
+                )
             }
             Remedy::Option { name, value } => format!("pcs property set {name}={value}"),
             Remedy::Quorum { missing, unblock } => quorum(missing, *unblock),
-            Remedy::Ticket { ticket, standby: true } => format!("crm_ticket --ticket {ticket} --activate"),
-            Remedy::Ticket { ticket, standby: false } => {
-                format!("crm_ticket --ticket {ticket} --grant --force, if no other site has it")
-            }
+            Remedy::Ticket { ticket, standby: true } => format!(
+                "running at two sites corrupts data, and a ticket is put in standby to hand it over. Check that no other \
+                 site has {ticket} before you activate it"
+            ),
+            Remedy::Ticket { ticket, standby: false } => format!(
+                "running at two sites corrupts data, and another site may have {ticket} ('booth list' shows which). It \
+                 must be revoked there, and the data here must be current, before it is granted here"
+            ),
             Remedy::Enable { resource, promote: false } => format!("pcs resource enable {resource}"),
             Remedy::Enable { resource, promote: true } => {
                 format!("pcs resource meta {resource} target-role=Promoted")
@@ -109,10 +115,10 @@ impl Remedy {
             Remedy::Manage { resource, setting } if setting == "is-managed" => {
                 format!("pcs resource manage {resource}")
             }
-            Remedy::Manage { resource, setting } => format!("pcs resource meta {resource} {setting}="),
+            Remedy::Manage { resource, .. } => format!("systole maintenance off {resource}"),
             Remedy::Node { node, state } => bring_back(node, *state),
             Remedy::ConfirmFenced { node } => {
-                format!("wait; or make sure that {node} is off, then: pcs stonith confirm {node}")
+                format!("wait; or {}", confirm(node))
             }
             Remedy::Cleanup { resource, .. } => format!("pcs resource cleanup {resource}"),
             Remedy::Capacity { node, attribute, more } => {
@@ -130,15 +136,18 @@ impl Remedy {
             Remedy::Allow { resource, node, exclusive: true } => format!(
                 "pcs constraint location add {resource}-on-{node} {resource} {node} 0 resource-discovery=exclusive"
             ),
-            Remedy::Health { node, attributes } => {
-                let delete = |name: &String| format!("crm_attribute --node {node} --name '{name}' --delete");
-                attributes.iter().map(delete).collect::<Vec<_>>().join("; ")
-            }
-            Remedy::PromotionScore { node, attribute, .. } => format!(
-                "look why its agent does not set it; by hand: crm_attribute --node {node} --name {attribute} \
-                 --lifetime reboot --update 10"
+            Remedy::Health { node, attributes } => format!(
+                "fix the problem on {node} that is reported in {}; resources return when it is green again",
+                super::words::list(attributes)
+            ),
+            Remedy::PromotionScore { resource, .. } => format!(
+                "the cluster cannot know which replica has the newest data, and choosing one by hand can lose data. \
+                 Check the replication of {resource} and the log of its agent, and follow the agent's guide"
             ),
             Remedy::Unlock { resource, node } => format!("start {node}, or: pcs resource refresh {resource}"),
+            Remedy::More { resource, setting, value } if setting == "replicas-per-host" => {
+                format!("pcs resource bundle update {resource} container {setting}={value}")
+            }
             Remedy::More { resource, setting, value } => {
                 format!("pcs resource meta {resource} {setting}={value}")
             }
@@ -152,9 +161,18 @@ fn quorum(missing: &[String], unblock: bool) -> String {
         nodes => format!("start {}", super::words::list(nodes)),
     };
     match unblock {
-        true => format!("{start}, or: pcs quorum unblock"),
+        true => format!(
+            "{start}; or make sure that every missing node is off (data is corrupted if one still runs), then: \
+             pcs quorum unblock"
+        ),
         false => start,
     }
+}
+
+fn confirm(node: &str) -> String {
+    format!(
+        "make sure that {node} is off (data is corrupted if it still runs), then: pcs stonith confirm {node}"
+    )
 }
 
 fn bring_back(node: &str, state: NodeTrouble) -> String {
@@ -165,6 +183,6 @@ fn bring_back(node: &str, state: NodeTrouble) -> String {
         NodeTrouble::Standby => format!("pcs node unstandby {node}"),
         NodeTrouble::StandbyOnFail => format!("pcs resource cleanup node={node}"),
         NodeTrouble::Maintenance => format!("pcs node unmaintenance {node}"),
-        NodeTrouble::Unclean => format!("make sure that {node} is off, then: pcs stonith confirm {node}"),
+        NodeTrouble::Unclean => confirm(node),
     }
 }

@@ -88,7 +88,7 @@ fn elsewhere(part: &ResourceWhy, out: &mut String) {
 
 fn obstacle(it: &Obstacle, before: &str, out: &mut String) {
     out.push_str(&format!("  ! {before}{}\n", it.sentence()));
-    out.push_str(&format!("    -> {}\n", it.cause.remedy().command()));
+    out.push_str(&format!("    -> {}\n", it.cause.advice()));
 }
 
 fn actions(part: &ResourceWhy, out: &mut String) {

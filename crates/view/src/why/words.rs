@@ -1,5 +1,6 @@
 //! Causes in words: a sentence for who asks why, a few words for a line of the status.
 
+use super::Guard;
 use super::cause::{Cause, Link, Moment, NodeTrouble, Obstacle, Relation, Votes};
 
 /// `a, b and c`.
@@ -155,9 +156,16 @@ fn placement(it: &Cause) -> String {
         Cause::Capacity { resource, node, attribute, need, offer } => {
             format!("{resource} needs {attribute} {need}, {node} has {offer} left")
         }
-        Cause::Banned { resource, node, constraint, promoted } => {
+        Cause::Banned { resource, node, constraint, guard: Some(Guard::Drbd { .. }), .. } => format!(
+            "DRBD has marked the copy of {resource} on {node} as out of date, so it cannot take over (constraint {constraint})"
+        ),
+        Cause::Banned { resource, node, constraint, promoted, guard } => {
             let role = if *promoted { "the promoted role of " } else { "" };
-            format!("constraint {constraint} keeps {role}{resource} off {node}")
+            let because = match guard {
+                Some(Guard::Attributes { values }) => format!(", where {}", attribute_values(values)),
+                _ => String::new(),
+            };
+            format!("constraint {constraint} keeps {role}{resource} off {node}{because}")
         }
         Cause::NotAllowed { resource, node, exclusive: false } => {
             format!("nothing allows {resource} on {node} (symmetric-cluster is false)")
@@ -166,16 +174,17 @@ fn placement(it: &Cause) -> String {
             "{resource} may only run where a constraint with resource-discovery=exclusive names it, which none does for {node}"
         ),
         Cause::Health { node, attributes } => format!("{node} is not healthy ({})", attributes.join(", ")),
-        Cause::Apart { resource, other, node, constraint } => {
+        Cause::Apart { resource, other, node, constraint, .. } => {
             format!("{resource} must not be with {other} ({constraint}), which is on {node}")
         }
         Cause::Tied { resource, other, node, constraint } => {
             format!("{resource} must be with {other} ({constraint}), which is not on {node}")
         }
-        Cause::NoPromotionScore { resource, node, attribute, score: None } => format!(
-            "no promotion score: the agent of {resource} has not said how fit it is on {node} ({attribute} is not set)"
+        Cause::NoPromotionScore { resource, attribute, score: None, .. } => format!(
+            "no promotion score: the agent of {resource} has not chosen an instance to promote ({attribute} is not set)"
         ),
         Cause::NoPromotionScore { resource, node, attribute, score: Some(score) } => {
+            let score = cib::Score::new(i64::from(*score));
             format!(
                 "the agent of {resource} says that it must not be promoted on {node} ({attribute}={score})"
             )
@@ -186,6 +195,13 @@ fn placement(it: &Cause) -> String {
         }
         _ => String::new(),
     }
+}
+
+/// `pingd is 0 and site is not set`.
+fn attribute_values(values: &std::collections::BTreeMap<String, Option<String>>) -> String {
+    let each =
+        values.iter().map(|(name, value)| format!("{name} is {}", value.as_deref().unwrap_or("not set")));
+    crate::plain::plain(&list(&each.collect::<Vec<_>>())).into_owned()
 }
 
 /// `YYYY-MM-DD HH:MM:SS`, with the zone that it is written in.
@@ -202,6 +218,7 @@ fn short(it: &Cause) -> String {
         Cause::Ticket { ticket, .. } => format!("ticket {ticket} not granted"),
         Cause::TargetRole { role, .. } if role == "Stopped" => "disabled".to_owned(),
         Cause::TargetRole { role, .. } => format!("target-role {role}"),
+        Cause::Unmanaged { on, setting } if setting == "maintenance" => format!("{on} in maintenance"),
         Cause::Unmanaged { on, .. } => format!("{on} unmanaged"),
         Cause::Node { node, state } => format!("{node} {}", node_word(*state)),
         Cause::FencingAwaited { node, .. } => format!("waits for fencing of {node}"),
@@ -215,10 +232,19 @@ fn short(it: &Cause) -> String {
         Cause::Threshold { node, .. } => format!("failed too often on {node}"),
         Cause::AgentMissing { node, .. } => format!("not installed on {node}"),
         Cause::Capacity { attribute, .. } => format!("no node has enough {attribute}"),
+        Cause::Banned { node, guard: Some(Guard::Drbd { .. }), .. } => {
+            format!("DRBD data out of date on {node}")
+        }
+        Cause::Banned { node, guard: Some(Guard::Attributes { values }), .. } => {
+            format!("not allowed on {node} while {}", attribute_values(values))
+        }
         Cause::Banned { node, .. } | Cause::NotAllowed { node, .. } => format!("not allowed on {node}"),
         Cause::Health { node, .. } => format!("{node} not healthy"),
         Cause::Apart { other, .. } => format!("must not be with {other}"),
         Cause::Tied { other, .. } => format!("must be with {other}"),
+        Cause::NoPromotionScore { node, score: Some(..0), .. } => {
+            format!("agent refuses promotion on {node}")
+        }
         Cause::NoPromotionScore { .. } => "no promotion score".to_owned(),
         Cause::Locked { node, .. } => format!("locked to {node}"),
         Cause::Full { setting, value, .. } => format!("{setting}={value}"),

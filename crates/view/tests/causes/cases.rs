@@ -6,7 +6,7 @@ use crate::cluster::{A, Case, DOWN, LOST, attributes, dummy, history, memory, me
 
 /// Name, the resource that is asked about, and the cluster.
 pub fn all() -> Vec<(&'static str, &'static str, Case)> {
-    [whole_cluster(), settings(), nodes(), failures(), placement(), others(), promotion()]
+    [whole_cluster(), settings(), nodes(), failures(), placement(), others(), safeguards()]
         .into_iter()
         .flatten()
         .collect()
@@ -205,35 +205,50 @@ fn others() -> Cases {
     ]
 }
 
-fn promotion() -> Cases {
-    let database = format!(
-        r#"<clone id="Databases">{}{}</clone>"#,
-        meta("Databases", &[("promotable", "true")]),
-        dummy("DB", "")
-    );
-    let running = |scores: bool| {
-        [1, 2].map(|node| {
-            let score =
-                if scores { transient(&node.to_string(), &[("master-DB", "10")]) } else { String::new() };
-            score + &history(node, "DB", &[("start", 0)])
-        })
+/// A promotable clone that runs on both nodes with this promotion score (empty: none).
+pub fn database(score: &str, constraints: String) -> Case {
+    let promotable = meta("Databases", &[("promotable", "true")]);
+    let resources = format!(r#"<clone id="Databases">{promotable}{}</clone>{A}"#, dummy("DB", ""));
+    let scores = Vec::from_iter((!score.is_empty()).then_some(("master-DB", score)));
+    let states =
+        [1, 2].map(|node| transient(&node.to_string(), &scores) + &history(node, "DB", &[("start", 0)]));
+    Case { resources, constraints, states, ..Case::default() }
+}
+
+/// What DRBD's fence-peer handler writes.
+pub fn drbd_constraint(prefix: &str, current: &str) -> String {
+    format!(
+        r##"<rsc_location id="{prefix}-Databases" rsc="Databases"><rule id="{prefix}-rule-Databases" role="Master" score="-INFINITY"><expression id="e" attribute="#uname" operation="ne" value="{current}"/></rule></rsc_location>"##
+    )
+}
+
+/// Obstacles that protect data, or that follow from what an agent reports.
+pub fn safeguards() -> Cases {
+    let drbd = drbd_constraint("drbd-fence-by-handler-r0", "node9");
+    let with = r#"<rsc_colocation id="with" rsc="A" with-rsc="Databases" with-rsc-role="Promoted" score="INFINITY"/>"#;
+    let by_hand = [1, 2].map(|node| {
+        format!(r#"<rsc_location id="not-{node}" rsc="Databases" role="Promoted" node="node{node}" score="-INFINITY"/>"#)
+    });
+    let rule = |score: &str, expression: &str, attribute| Case {
+        constraints: format!(
+            r#"<rsc_location id="l" rsc="A"><rule id="r" {score}><expression id="e" {expression}/></rule></rsc_location>"#
+        ),
+        states: ["1", "2"].map(|node| transient(node, &[attribute])),
+        ..Case::default()
     };
-    let drbd = r##"<rsc_location id="drbd-fence-by-handler" rsc="Databases"><rule id="r" role="Master" score="-INFINITY"><expression id="e" attribute="#uname" operation="ne" value="node9"/></rule></rsc_location>"##;
+    let ping = rule("score='-INFINITY'", "attribute='pingd' operation='lt' value='1'", ("pingd", "0"));
+    let health = rule(
+        "score-attribute='#health-x'",
+        "attribute='#uname' operation='defined'",
+        ("#health-x", "-1000000"),
+    );
     vec![
-        (
-            "no promotion score",
-            "Databases",
-            Case { resources: database.clone(), states: running(false), ..Case::default() },
-        ),
-        (
-            "a constraint forbids the promoted role",
-            "Databases",
-            Case {
-                resources: database,
-                constraints: drbd.to_owned(),
-                states: running(true),
-                ..Case::default()
-            },
-        ),
+        ("no promotion score", "Databases", database("", String::new())),
+        ("the agent refuses", "Databases", database("-INFINITY", String::new())),
+        ("DRBD forbids the promoted role", "Databases", database("10", drbd.clone())),
+        ("it depends on an outdated copy", "A", database("10", drbd + with)),
+        ("a constraint forbids the promoted role", "Databases", database("10", by_hand.concat())),
+        ("a rule on an attribute", "A", ping),
+        ("a score from an attribute", "A", health),
     ]
 }

@@ -35,10 +35,14 @@ fn answer(name: &str, id: &str, case: &Case) -> String {
     format!("# {name}\n{}\n", advice(&why))
 }
 
-/// Whether doing what the answer says brings about what is wished.
+/// Whether doing what the answer says brings about what is wished, or it explains why nothing may be forced.
 fn is_solved(part: &view::why::ResourceWhy) -> bool {
     let waits = part.obstacles.iter().any(|it| it.cause.remedy() == Remedy::Wait);
-    part.shortfall.is_none() || waits || (!part.obstacles.is_empty() && part.prospect.is_some())
+    let is_explained = part.obstacles.iter().any(|it| it.cause.explanation().is_some());
+    part.shortfall.is_none()
+        || is_explained
+        || waits
+        || (!part.obstacles.is_empty() && part.prospect.is_some())
 }
 
 fn advice(why: &Why) -> String {
@@ -128,4 +132,23 @@ fn of_equal_nodes_one_is_named() {
         why.unwrap().parts[0].outlook,
         "it would move to node2 if that gained more than 0 over node1; without node1 it would go to node2"
     );
+}
+
+#[test]
+fn no_safeguard_is_answered_with_a_command() {
+    for (name, id, case) in cases::safeguards() {
+        let why = case.why(id).unwrap();
+        assert!(why.parts.iter().all(|it| !it.obstacles.is_empty() && it.prospect.is_none()), "{name}");
+        let said = format!("{}{}", view::why::text(&why), view::why::json(&why));
+        assert!(!said.contains("pcs ") && !said.contains("crm_"), "{name}: {said}");
+    }
+}
+
+#[test]
+fn an_outdated_copy_is_a_problem_while_the_primary_runs_and_nobody_is_blamed() {
+    for prefix in ["drbd-fence-by-handler-r0", "own-prefix"] {
+        let mut case = cases::database("10", cases::drbd_constraint(prefix, "node1"));
+        case.facts.authors.insert((format!("{prefix}-Databases"), String::new()), "root".to_owned());
+        assert_eq!(case.glance().verdict(), "1 problem: DRBD data out of date on node2");
+    }
 }

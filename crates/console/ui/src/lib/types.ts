@@ -46,6 +46,7 @@ export interface Attention {
   author: [user: string, seconds: number] | null;
   offer: (Proposal & { label: string }) | null;
   command: string | null;
+  explanation: string | null;
   needs_device: boolean;
 }
 

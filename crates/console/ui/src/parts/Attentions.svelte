@@ -22,6 +22,7 @@
           {#if it.nodes.length && it.resources.length}<small>affects</small>{/if}
           <Names names={it.resources} />
           {#if it.author}<small>by {it.author[0]}, {ago(it.author[1] * 1000, shared.now)}</small>{/if}
+          {#if it.explanation}<small class="block sentence">{it.explanation}.</small>{/if}
           {#if it.command}<small class="block">To fix it: <code>{it.command}</code></small>{/if}
         </div>
         {#if it.offer && !past}<Act {...it.offer} />{/if}

@@ -11,6 +11,7 @@ mod start;
 
 pub use place::trouble;
 pub use promotion::{promotable_around, promoted_locations, promotion_score};
+pub(super) use settings::unmanaged;
 
 use cib::value::Role;
 use scheduler::model::{Model, NodeId, ResourceId, Task};
@@ -147,7 +148,7 @@ impl<'r, 'c> Search<'r, 'c> {
             found.push(Cause::StopAll);
         }
         if !it.managed {
-            found.extend(settings::unmanaged(model, leaf));
+            found.extend(settings::unmanaged(self.run, leaf));
             if model.options.fencing_enabled && !model.have_fencing {
                 found.push(Cause::NoFenceDevice { option: self.run.fencing_option() });
             }

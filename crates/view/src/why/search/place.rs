@@ -6,8 +6,8 @@ use scheduler::placement::utilization;
 use scheduler::state::{Place, nodes_of};
 
 use super::{Search, belongs, here, settings, without_echoes};
-use crate::why::Elsewhere;
 use crate::why::cause::{Cause, NodeTrouble, Obstacle, Relation};
+use crate::why::{Elsewhere, guard};
 
 impl Search<'_, '_> {
     /// The obstacles on the node that has the least of them.
@@ -201,28 +201,17 @@ impl Search<'_, '_> {
     }
 
     fn location(&self, node: NodeId, id: scheduler::model::LocationId) -> Cause {
-        let location = &self.model.locations[id];
-        let name = self.node_name(node);
-        match location.source.and_then(|index| self.constraint(index)) {
-            Some(constraint) => Cause::Banned {
-                resource: self.model.resources[location.resource].configured_id.to_string(),
-                node: name,
-                constraint,
-                promoted: location.role == Role::Promoted,
-            },
-            None => {
-                let attributes = self.model.nodes[node].attributes.keys();
-                let attributes =
-                    attributes.filter(|name| name.starts_with("#health")).map(|it| it.to_string());
-                Cause::Health { node: name, attributes: attributes.collect() }
-            }
-        }
+        guard::ban(self.model, &self.model.locations[id], node).unwrap_or_else(|| {
+            let attributes = self.model.nodes[node].attributes.keys();
+            let attributes = attributes.filter(|name| name.starts_with("#health")).map(|it| it.to_string());
+            Cause::Health { node: self.node_name(node), attributes: attributes.collect() }
+        })
     }
 
     /// Who asked for the role Stopped: `target-role`, or what a failure leads to.
     fn asked_to_stop(&self, resource: ResourceId) -> Option<Cause> {
         if scheduler::state::target_role(self.model, resource) == Some(Role::Stopped) {
-            let on = settings::holder(self.model, resource, "target-role");
+            let on = settings::holder(self.run, resource, "target-role");
             return Some(Cause::TargetRole { on, role: "Stopped".to_owned() });
         }
         let remote = self.model.resources[resource].remote_node;
@@ -284,6 +273,7 @@ impl Search<'_, '_> {
                 other: self.name(other),
                 node: self.node_name(node),
                 constraint,
+                promoted: false,
             })]
         })
     }

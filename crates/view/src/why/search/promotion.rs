@@ -8,6 +8,7 @@ use scheduler::state::{self, Place, nodes_of};
 use super::place::effort;
 use super::{Search, here, settings};
 use crate::why::cause::{Cause, Obstacle, Relation};
+use crate::why::guard;
 
 /// Whether the instance will be unpromoted while its clone has fewer promoted ones than wished, and its node could
 /// do with one more.
@@ -55,7 +56,7 @@ impl Search<'_, '_> {
             return self.promote(leaf);
         }
         if let Some(Role::Unpromoted) = state::target_role(self.model, leaf) {
-            let on = settings::holder(self.model, leaf, "target-role");
+            let on = settings::holder(self.run, leaf, "target-role");
             return vec![here(Cause::TargetRole { on, role: "Unpromoted".to_owned() })];
         }
         if !self.model.quorate && self.model.no_quorum_policy != NoQuorumPolicy::Ignore {
@@ -140,16 +141,10 @@ impl Search<'_, '_> {
     fn promoted_elsewhere(&self, leaf: ResourceId, clone: ResourceId, node: NodeId) -> Vec<Obstacle> {
         let against =
             promoted_locations(self.model, leaf, clone, node).filter(|(_, score)| *score < Score::ZERO);
-        let banned = against.filter_map(|(id, _)| {
-            let source = self.model.locations[id].source?;
-            Some(here(Cause::Banned {
-                resource: self.model.resources[clone].configured_id.to_string(),
-                node: self.node_name(node),
-                constraint: self.constraint(source)?,
-                promoted: true,
-            }))
-        });
-        banned.collect()
+        against
+            .filter_map(|(id, _)| guard::ban(self.model, &self.model.locations[id], node))
+            .map(here)
+            .collect()
     }
 
     /// The promoted role has to be where something is that is not on this node.
@@ -181,6 +176,7 @@ impl Search<'_, '_> {
                     other: self.name(it.primary),
                     node: self.node_name(node),
                     constraint,
+                    promoted: true,
                 }));
             }
         }

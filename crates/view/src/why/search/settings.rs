@@ -2,12 +2,14 @@
 
 use cib::base_name;
 use cib::config::{Resource, ResourceKind};
-use scheduler::model::{Model, ResourceId};
+use scheduler::model::ResourceId;
 
 use crate::why::cause::{Cause, NodeTrouble};
+use crate::why::run::Run;
 
 /// Why the cluster leaves the resource alone, apart from fencing and failures.
-pub(super) fn unmanaged(model: &Model, leaf: ResourceId) -> Option<Cause> {
+pub(in crate::why) fn unmanaged(run: &Run<'_>, leaf: ResourceId) -> Option<Cause> {
+    let model = &run.model;
     if model.options.maintenance_mode {
         return Some(Cause::ClusterMaintenance);
     }
@@ -18,7 +20,7 @@ pub(super) fn unmanaged(model: &Model, leaf: ResourceId) -> Option<Cause> {
     };
     for (setting, word) in [("maintenance", true), ("is-managed", false)] {
         if says(setting, word) {
-            return Some(Cause::Unmanaged { on: holder(model, leaf, setting), setting: setting.to_owned() });
+            return Some(Cause::Unmanaged { on: holder(run, leaf, setting), setting: setting.to_owned() });
         }
     }
     let node = it.active_on.iter().find(|node| model.nodes[**node].maintenance)?;
@@ -27,13 +29,17 @@ pub(super) fn unmanaged(model: &Model, leaf: ResourceId) -> Option<Cause> {
 
 /// The id of the element that holds a meta-attribute: the resource, or what is around it; the resource if it comes
 /// from a template or the defaults, since it can be overruled there.
-pub(super) fn holder(model: &Model, leaf: ResourceId, name: &str) -> String {
+pub(super) fn holder(run: &Run<'_>, leaf: ResourceId, name: &str) -> String {
+    let model = &run.model;
     let configured = &model.cib.configuration.resources;
     let around = std::iter::successors(Some(leaf), |id| model.resources[*id].parent);
     let elements = around.filter_map(|id| find(configured, base_name(&model.resources[id].configured_id)));
     let elements: Vec<&Resource> = elements.collect();
-    let holds =
-        |it: &&&Resource| it.meta.iter().any(|block| block.pairs.iter().any(|pair| *pair.name == *name));
+    let holds = |it: &&&Resource| {
+        let mut values = cib::nvpair::Values::new();
+        cib::nvpair::unpack(&it.meta, &cib::rule::RuleInput::at(run.now), None, &mut values);
+        values.contains(name)
+    };
     let found = elements.iter().find(holds).or(elements.first());
     found.map_or_else(|| model.resources[leaf].configured_id.to_string(), |it| it.id.to_string())
 }

@@ -1,0 +1,99 @@
+//! Location constraints that protect data or react to what agents report. Deleting one is never the fix.
+
+use std::collections::BTreeMap;
+
+use cib::config::{Constraint, LocationConstraint};
+use cib::rule::{AttributeCondition, Comparison, Condition, Rule};
+use cib::value::{Role, Score};
+use scheduler::model::{Location, Model, NodeId};
+use serde::Serialize;
+
+use super::Cause;
+
+/// What makes a location constraint apply.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum Guard {
+    /// DRBD's fence-peer handler wrote it: only the nodes or sites in `current` have up-to-date data.
+    Drbd { current: Vec<String> },
+    /// Its rule reads these node attributes.
+    Attributes { values: BTreeMap<String, Option<String>> },
+}
+
+/// Attributes that say which node it is, not what state it is in.
+const IDENTITY: [&str; 5] = ["#uname", "#id", "#kind", "#cluster-name", "#site-name"];
+
+/// The cause for a location that keeps its resource off the node; `None` if no constraint made it.
+pub(super) fn ban(model: &Model, location: &Location, node: NodeId) -> Option<Cause> {
+    let constraint = source(model, location)?;
+    let guard = match constraint {
+        Constraint::Location(it) => drbd(it).or_else(|| attributes(model, it, node)),
+        _ => None,
+    };
+    Some(Cause::Banned {
+        resource: model.resources[location.resource].configured_id.to_string(),
+        node: model.nodes[node].name.to_string(),
+        constraint: constraint.id().to_string(),
+        promoted: location.role == Role::Promoted,
+        guard,
+    })
+}
+
+/// The copies that DRBD has marked as out of date. They cannot take over, even if no service is down yet.
+pub(super) fn outdated_copies(model: &Model) -> Vec<Cause> {
+    let is_drbd =
+        |it: &Location| matches!(source(model, it), Some(Constraint::Location(it)) if drbd(it).is_some());
+    let bans = |it: &Location, node| it.nodes.iter().any(|(at, score)| *at == node && *score < Score::ZERO);
+    let mut found = Vec::new();
+    for location in model.locations.values().filter(|it| is_drbd(it)) {
+        let resource = &model.resources[location.resource];
+        let has_copy = |node: NodeId| {
+            let mut others = resource.locations.iter().map(|id| &model.locations[*id]);
+            let excludes =
+                |it: &Location| it.nodes.iter().any(|(at, score)| *at == node && score.is_minus_infinite());
+            resource.allowed.contains(node)
+                && !others.any(|it| it.role != Role::Promoted && !is_drbd(it) && excludes(it))
+        };
+        let nodes = model.node_order.iter().filter(|node| bans(location, **node) && has_copy(**node));
+        found.extend(nodes.filter_map(|node| ban(model, location, *node)));
+    }
+    found
+}
+
+fn source<'c>(model: &Model<'c>, location: &Location) -> Option<&'c Constraint> {
+    model.cib.configuration.constraints.get(location.source? as usize)
+}
+
+/// The handler names its constraint `PREFIX-RESOURCE` and the rule `PREFIX-rule-RESOURCE`; the prefix is an option.
+fn drbd(it: &LocationConstraint) -> Option<Guard> {
+    let (rule, resource) = (it.rule.as_deref()?, it.rsc.as_deref()?);
+    let has_its_ids = || {
+        let rule_id = it.id.strip_suffix(resource).map(|prefix| format!("{prefix}rule-{resource}"));
+        rule_id.is_some() && rule_id.as_deref() == rule.id.as_deref() && rule.role.is_some()
+    };
+    let spared = expressions(rule).into_iter().filter(|it| it.comparison == Comparison::NotEqual);
+    let current: Vec<String> = spared.filter_map(|it| Some(it.value.as_deref()?.to_owned())).collect();
+    (!current.is_empty() && (it.id.starts_with("drbd-fence-") || has_its_ids()))
+        .then_some(Guard::Drbd { current })
+}
+
+fn attributes(model: &Model, it: &LocationConstraint, node: NodeId) -> Option<Guard> {
+    let rule = it.rule.as_deref()?;
+    let names = expressions(rule).into_iter().map(|it| &*it.attribute).chain(rule.score_attribute.as_deref());
+    let value = |name: &str| {
+        let text = model.nodes[node].attributes.get(name)?;
+        Some(if cib::mask::Mask::default().is_secret(name) { cib::mask::MASKED } else { text }.to_owned())
+    };
+    let values: BTreeMap<_, _> =
+        names.filter(|name| !IDENTITY.contains(name)).map(|name| (name.to_owned(), value(name))).collect();
+    (!values.is_empty()).then_some(Guard::Attributes { values })
+}
+
+fn expressions(rule: &Rule) -> Vec<&AttributeCondition> {
+    let nested = rule.conditions.iter().map(|condition| match condition {
+        Condition::Rule(inner) => expressions(inner),
+        Condition::Attribute(it) => vec![it],
+        _ => Vec::new(),
+    });
+    nested.flatten().collect()
+}
