@@ -600,6 +600,10 @@ impl Node {
         ];
         // the DC's moment for all, in the zone that all nodes of a cluster share
         let now = DateTime::from_timestamp(dc.now, self.now.offset);
+        // an upgraded node that starts alone must not make its configuration the newest
+        if self.level() >= 2 && !dc.quorate && self.replica.property("dc-version", now).is_some() {
+            properties.retain(|(name, _)| *name != "dc-version");
+        }
         if let (Some(name), None) = (&dc.cluster_name, self.replica.property("cluster-name", now)) {
             properties.push(("cluster-name", name.clone()));
         }

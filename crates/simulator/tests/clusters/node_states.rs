@@ -70,3 +70,14 @@ fn replicas_keep_the_form_of_level_1_until_its_last_member_leaves() {
     shows(&mut world, "far", &[r#"in_ccm="true""#]);
     replicas_agree(&world).expect("equal replicas");
 }
+
+#[test]
+fn an_upgraded_node_without_quorum_does_not_raise_the_epoch() {
+    let mut world = cluster(true);
+    let epoch = |world: &World| world.node("node1").cib_version().0.epoch;
+    let before = epoch(&world);
+    world.agents.durations.insert("fence:reboot".to_owned(), 20_000);
+    world.split(&[&["node1"], &["node2", "node3"]]);
+    world.run(5000);
+    assert_eq!((world.node("node1").level(), epoch(&world)), (2, before));
+}
