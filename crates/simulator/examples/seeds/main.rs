@@ -37,17 +37,17 @@ static MEMORY: mimalloc::MiMalloc = mimalloc::MiMalloc;
 const PAUSE: Duration = Duration::from_secs(5);
 
 fn main() -> ExitCode {
-    if !cfg!(debug_assertions) {
-        eprintln!("seeds: this build has no assertions: build it with --profile tested");
-        return ExitCode::from(2);
-    }
     let words: Vec<String> = std::env::args().skip(1).collect();
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     let numbers: Vec<u64> = words.iter().filter_map(|word| word.parse().ok()).collect();
     match (&words[..], &numbers[..]) {
+        (["speed"], _) => measure(),
+        _ if !cfg!(debug_assertions) => {
+            eprintln!("seeds: this build has no assertions: build it with --profile tested");
+            ExitCode::from(2)
+        }
         (["planted", names @ ..], _) => play_planted(names),
         (["mended"], _) => play_mended(),
-        (["speed"], _) => measure(),
         (["scan", ..], [first, count]) => scan(*first, *count, 1),
         (["scan", ..], [first, count, step]) => scan(*first, *count, *step),
         (["show", _], [seed]) => show(*seed),

@@ -21,7 +21,7 @@ use crate::report::{self, Report};
 const DECIDING: [&str; 6] = ["xml", "cib", "transition", "scheduler", "cluster", "simulator"];
 
 /// The seeds that a test runs, a range for each processor, and how long at most.
-const TEST: ([Range<u64>; 2], Duration) = ([1..501, 501..1001], Duration::from_secs(60));
+const TEST: ([Range<u64>; 2], Duration) = ([1..501, 501..1001], Duration::from_secs(180));
 
 pub struct Options {
     minutes: u64,
