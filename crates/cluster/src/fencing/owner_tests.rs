@@ -234,11 +234,15 @@ fn a_target_that_does_not_answer_is_not_waited_for() {
 }
 
 #[test]
-fn rule_4_51_6_the_target_acts_on_itself_only_if_nobody_else_can_and_never_to_switch_on() {
+fn rule_4_51_6_the_target_acts_on_itself_only_if_nobody_else_can_and_never_to_finish_its_reboot() {
     let scenario = Scenario::new("", "reboot", &[(3, "a!")]);
     assert_eq!(scenario.walk().0, ["a reboot node3 +5"]);
     let scenario = Scenario::new("", "on", &[(3, "a!")]);
-    assert_eq!(scenario.walk().0, Vec::<String>::new());
+    assert_eq!(scenario.walk().0, ["a on node3 +5"]);
+    let scenario = Scenario::new("", "on", &[(3, "a!"), (2, "a")]);
+    assert_eq!(scenario.walk().0, ["a on node2 +5"]);
+    let scenario = Scenario::new(&levels(&[(1, "a,b")]), "reboot", &[(1, "a"), (3, "b")]);
+    assert_eq!(scenario.walk().0, ["a off node1 +5", "b off node3 +0", "a on node1 +0"]);
 }
 
 #[test]
