@@ -45,10 +45,6 @@ impl Options {
 pub fn run(options: &Options) -> ExitCode {
     let root = &workspace_root();
     program::build_for_tests();
-    if options.ci {
-        // unit tests start a private bus, and fail if this did
-        let _ = crate::live::install_only(&["dbus-daemon"]);
-    }
     let report = match &options.only {
         Some(step) => steps(root, &[step]),
         None => everything(root),
@@ -60,6 +56,8 @@ pub fn run(options: &Options) -> ExitCode {
 /// tests wait. What fails there is told by the step that needs it.
 fn everything(root: &Path) -> Report {
     let mut report = steps(root, &["tidy", "fmt"]);
+    // before the other packages, whose installation holds apt's lock
+    let _ = provide_dbus_daemon();
     std::thread::scope(|scope| {
         let packages = scope.spawn(|| crate::live::ready(&["chromium"]).is_ok());
         let lints = scope.spawn(|| {
@@ -87,7 +85,7 @@ fn steps(root: &Path, steps: &[&str]) -> Report {
                 cargo(root, &["fmt", "--all", "--check"]),
             ),
             "clippy" => command_step(&mut report, "clippy", clippy(root)),
-            "unit" => cargo_tests(root, &[], &mut report),
+            "unit" => unit_tests(root, &mut report),
             "state" => saved_states(root, &mut report),
             "seeds" => crate::soak::test(root, &mut report),
             "demo" => demo(root, &mut report),
@@ -125,6 +123,25 @@ fn command_step(report: &mut Report, name: &str, mut command: Command) {
         Ok(status) if status.success() => report.pass(1),
         Ok(status) => report.fail(format!("{name}: {status}"), 1),
         Err(error) => report.fail(format!("{name}: {error}"), 1),
+    }
+}
+
+/// Some unit tests start a private bus. Root gets the program installed.
+fn provide_dbus_daemon() -> Result<(), String> {
+    match Command::new("dbus-daemon").arg("--version").output() {
+        Ok(_) => Ok(()),
+        Err(_) if crate::live::is_root() => crate::live::install_only(&["dbus-daemon"]),
+        Err(_) => Err("dbus-daemon is not installed".to_owned()),
+    }
+}
+
+fn unit_tests(root: &Path, report: &mut Report) {
+    match provide_dbus_daemon() {
+        Ok(()) => cargo_tests(root, &[], report),
+        Err(why) => {
+            report.skip("senders of D-Bus signals", why);
+            cargo_tests(root, &["--", "--skip", "systemd::sender_tests::"], report);
+        }
     }
 }
 
