@@ -8,7 +8,7 @@ use cib::Edit;
 use cib::acl::User;
 use cib::document::{CibDocument, Origin, Query};
 use cib::refusal::Refusal;
-use daemon::users::Users;
+use platform::users::Users;
 
 use crate::files::read_cib_file;
 use crate::{Problem, clock};

@@ -2,7 +2,7 @@
 //! plan that is carried out look at the same hours and days.
 
 use cib::iso8601::{DateTime, Zone};
-use daemon::zone;
+use platform::zone;
 
 /// This host's zone (or that of the environment variable `TZ`).
 pub const LOCAL: Zone = Zone { offset: zone::offset_at };

@@ -9,7 +9,7 @@ use crate::exit;
 /// a classic tool, whose command line the subcommand would then be taken for. One that runs for days, as a shell may,
 /// finds itself also after an upgrade.
 pub fn command() -> io::Result<Command> {
-    daemon::program_again()
+    platform::program::again()
 }
 
 /// Runs a tool again with what `prepare` gives it; ends as it ends.

@@ -27,7 +27,7 @@ impl Default for LocalAgents {
     fn default() -> LocalAgents {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().ok();
         let mut environment = BTreeMap::new();
-        if let Ok(binary) = daemon::program() {
+        if let Ok(binary) = platform::program::path() {
             environment.insert("SYSTOLE_BINARY".to_owned(), binary.to_string_lossy().into_owned());
         }
         let installed = Agents { search: SearchPath::installed(), environment, systemd: Systemd::default() };

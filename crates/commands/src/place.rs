@@ -17,7 +17,7 @@ pub const NODES: [&str; 3] = ["node1", "node2", "node3"];
 const ASKED: &str = "node3";
 
 /// How long processes may take to end after SIGKILL.
-const END_LIMIT: Duration = Duration::from_secs(10);
+pub const END_LIMIT: Duration = Duration::from_secs(10);
 
 /// A demonstration's directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -91,7 +91,7 @@ impl Place {
     }
 
     /// Makes a fresh directory; refuses while another demonstration runs there.
-    pub fn make_fresh(&self, commands: &[&str]) -> Result<(), Problem> {
+    pub fn make_fresh(&self) -> Result<(), Problem> {
         if NODES.iter().any(|node| self.is_running(node)) {
             return Err(Problem::new(
                 1,
@@ -118,14 +118,12 @@ impl Place {
             fs::create_dir_all(self.node(node))
                 .map_err(|error| failed("cannot make the demonstration's directory", error))?;
         }
-        messaging::embedded::create(&self.bus(), "demo", &NODES)
-            .map_err(|error| Problem::new(1, error.to_string()))?;
-        self.write_hints(commands)
+        Ok(())
     }
 
     /// The program's path for the fence agent's power-on; for other terminals its links under all the names
     /// of commands, and shell settings.
-    fn write_hints(&self, commands: &[&str]) -> Result<(), Problem> {
+    pub fn write_hints(&self, commands: &[&str]) -> Result<(), Problem> {
         let binary = own_binary()?;
         let cannot = |error| failed("cannot write", error);
         fs::write(self.directory.join("binary"), binary.to_string_lossy().as_bytes()).map_err(cannot)?;
@@ -200,7 +198,8 @@ impl Place {
         fs::write(self.pid_file(name), child.id().to_string()).map_err(|error| failed("cannot write", error))
     }
 
-    fn number(&self, name: &str) -> Result<usize, Problem> {
+    /// The number of a node, from 1; an error for an unknown name.
+    pub fn number(&self, name: &str) -> Result<usize, Problem> {
         NODES.iter().position(|node| *node == name).map(|index| index + 1).ok_or_else(|| {
             Problem::new(64, format!("no node {name:?} in the demonstration; there are {}", NODES.join(", ")))
         })
@@ -222,28 +221,6 @@ impl Place {
 
     pub fn is_running(&self, name: &str) -> bool {
         self.daemon_pid(name).is_some()
-    }
-
-    /// Ends a daemon as a crash would: SIGKILL, nothing else. Its services keep running until the node is fenced.
-    pub fn kill(&self, name: &str) -> Result<(), Problem> {
-        self.number(name)?;
-        let pid = self.daemon_pid(name).ok_or_else(|| Problem::new(1, format!("{name} is not running")))?;
-        end_process(pid)?;
-        // the signal is only sent: until the process has ended and let go of the bus, the node cannot be started
-        let is_on_bus =
-            || matches!(messaging::embedded::process_of(&self.bus(), name), Ok(Some(it)) if it == pid);
-        let begun = Instant::now();
-        while self.daemon_pid(name) == Some(pid) || is_on_bus() {
-            if begun.elapsed() > END_LIMIT {
-                let seconds = END_LIMIT.as_secs();
-                return Err(Problem::new(
-                    1,
-                    format!("{name}: process {pid} is still there {seconds} s after SIGKILL"),
-                ));
-            }
-            std::thread::sleep(Duration::from_millis(2));
-        }
-        Ok(())
     }
 
     /// Every process of a node: daemon, agents, services.
@@ -283,17 +260,6 @@ impl Place {
         }
     }
 
-    /// Cuts a node off from the others, or ends that.
-    pub fn set_cut(&self, name: &str, cut: bool) -> Result<(), Problem> {
-        self.number(name)?;
-        let outcome = if cut {
-            messaging::embedded::cut(&self.bus(), name)
-        } else {
-            messaging::embedded::heal(&self.bus(), name)
-        };
-        outcome.map_err(|error| Problem::new(1, format!("{name}: {error}")))
-    }
-
     /// A client of a node.
     pub fn client(&self, name: &str) -> Result<Client, Problem> {
         Ok(Client::connect(self.socket(name))?)
@@ -318,10 +284,10 @@ impl Place {
 }
 
 /// The files of the daemon that this process talks to.
-pub fn node_paths() -> daemon::Paths {
+pub fn node_paths() -> platform::Paths {
     let socket = Client::default_socket();
     let below = socket.parent().filter(|parent| parent.join("daemon.pid").exists());
-    below.map_or_else(daemon::Paths::system, daemon::Paths::below)
+    below.map_or_else(platform::Paths::system, platform::Paths::below)
 }
 
 /// SIGKILL to one process.
@@ -345,5 +311,5 @@ fn belongs_to_a_server(name: &std::ffi::OsStr) -> bool {
 }
 
 fn own_binary() -> Result<PathBuf, Problem> {
-    daemon::program().map_err(|error| failed("cannot find the own program", error))
+    platform::program::path().map_err(|error| failed("cannot find the own program", error))
 }

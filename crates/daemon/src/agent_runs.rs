@@ -12,10 +12,10 @@ use cluster::{
     AgentMetadata, AgentName, AgentRun, ExecutionStatus, FenceRun, Input, Leftover, OperationId,
     OperationResult,
 };
+use platform::FileMark;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::alerts::Admitted;
-use crate::mark::FileMark;
 use crate::records::{Record, Records};
 use crate::remote::Links;
 

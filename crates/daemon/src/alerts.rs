@@ -7,9 +7,8 @@ use std::time::Duration;
 
 use agents::{Agents, Status};
 use cluster::AlertRun;
+use platform::users::{CLUSTER_USER, Users};
 use tokio::sync::watch;
-
-use crate::users::{CLUSTER_USER, Users};
 
 /// Most agents at once; what comes beyond that is dropped and said.
 const MOST: usize = 256;
@@ -97,7 +96,7 @@ impl Admitted {
 /// A moment in the form of `strftime`, in this host's time zone, with `%xN` for `x` digits of the fraction of a
 /// second, cut off (rule 4.11.1). Nothing if that gives nothing.
 fn timestamp(format: &str, at_ms: i64) -> Option<String> {
-    let moment = jiff::Timestamp::from_millisecond(at_ms).ok()?.to_zoned(crate::zone::local());
+    let moment = jiff::Timestamp::from_millisecond(at_ms).ok()?.to_zoned(platform::zone::local());
     let format = with_fraction(format, u32::try_from(at_ms.rem_euclid(1000)).unwrap_or(0) * 1000);
     jiff::fmt::strtime::format(&format, &moment).ok().filter(|text| !text.is_empty())
 }

@@ -12,13 +12,13 @@ use cluster::{
     RequestId,
 };
 use messaging::{Engine, Event};
+use platform::watchdog::Watchdog;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::agent_runs::{Job, Task};
 use crate::alerts::Alerts;
 use crate::journal::Journal;
 use crate::recording::Recorder;
-use crate::watchdog::Watchdog;
 
 /// Most inputs of one step.
 const MOST_AT_ONCE: usize = 64;
@@ -353,6 +353,6 @@ pub(crate) fn now_since(start: Instant) -> Now {
     Now {
         monotonic: u64::try_from(start.elapsed().as_millis()).unwrap_or(u64::MAX),
         epoch_ms: i64::try_from(epoch.as_millis()).unwrap_or(i64::MAX),
-        offset: crate::zone::offset_at(i64::try_from(epoch.as_secs()).unwrap_or(i64::MAX)),
+        offset: platform::zone::offset_at(i64::try_from(epoch.as_secs()).unwrap_or(i64::MAX)),
     }
 }

@@ -35,7 +35,7 @@ fn reset_host() {
     if sync {
         rustix::fs::sync();
     }
-    crate::watchdog::sbd::processes().into_iter().for_each(|pid| agents::process::kill(pid, false));
+    platform::watchdog::sbd::processes().into_iter().for_each(|pid| agents::process::kill(pid, false));
     for (file, word) in [("/proc/sys/kernel/sysrq", "1"), ("/proc/sysrq-trigger", key)] {
         if let Err(error) = fs::write(file, word) {
             tracing::error!(file, %error, "no emergency reset");

@@ -20,12 +20,9 @@ mod end;
 mod event_log;
 mod journal;
 mod load;
-mod mark;
 mod memory;
 pub mod pacemaker;
-mod paths;
 mod planner;
-mod program;
 mod pulse;
 pub mod recording;
 mod records;
@@ -37,10 +34,7 @@ mod shutdown;
 mod silences;
 pub mod storage;
 mod supervisor;
-pub mod users;
-mod watchdog;
 mod wire;
-pub mod zone;
 
 use std::io::ErrorKind;
 use std::path::PathBuf;
@@ -50,12 +44,10 @@ pub use cluster::StartState;
 pub use end::{cut_power, processes};
 pub use journal::describe;
 pub use messaging::Choice;
-pub use paths::Paths;
-pub use program::{again as program_again, program};
+pub use platform::Paths;
 pub use remoted::{RemoteConfig, run_remote};
 pub use setup::run;
 pub use supervisor::{Supervision, watch_supervisor};
-pub use watchdog::{OWN_DEVICE, assignments, sbd, starve as starve_watchdog};
 
 /// How a daemon is to be run.
 #[derive(Debug, Clone, PartialEq, Eq)]

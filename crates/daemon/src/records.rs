@@ -10,9 +10,8 @@ use std::sync::{Mutex, MutexGuard};
 use std::time::SystemTime;
 
 use cluster::{AgentRun, Leftover, OperationId};
+use platform::process::stat_fields;
 use serde::{Deserialize, Serialize};
-
-use crate::pulse::stat_fields;
 
 /// Bytes of a slot of the file.
 const SLOT: u64 = 1024;

@@ -13,6 +13,7 @@ use ::api::Severity;
 use agents::{Agents, SearchPath, Systemd};
 use cluster::{Config, Node, Restored};
 use messaging::Engine;
+use platform::{program, watchdog};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{mpsc, oneshot};
 use tracing::Level;
@@ -26,9 +27,7 @@ use crate::driver::{Command, Driver, Ending, Sources};
 use crate::journal::Journal;
 use crate::records::Records;
 use crate::storage::Storage;
-use crate::{
-    DaemonConfig, DaemonError, Log, Paths, api, end, load, program, pulse, shutdown, supervisor, watchdog,
-};
+use crate::{DaemonConfig, DaemonError, Log, Paths, api, end, load, pulse, shutdown, supervisor};
 
 /// Marks everything that belongs to a node in its environment.
 pub(crate) const STATE_VARIABLE: &str = "SYSTOLE_STATE_DIR";
@@ -133,7 +132,7 @@ fn make_directory(directory: &Path, mode: u32) -> io::Result<()> {
 }
 
 fn link_tools(directory: &Path) -> io::Result<()> {
-    let binary = crate::program()?;
+    let binary = platform::program::path()?;
     for name in TOOLS {
         let link = directory.join(name);
         if fs::read_link(&link).is_ok_and(|target| target == binary) {
@@ -430,7 +429,7 @@ pub(crate) fn surroundings(paths: &Paths, log: &Log) -> Agents {
         .chain(logging(log, crate::host_setting))
         .map(|(name, value)| (name.to_owned(), value)),
     );
-    if let Ok(binary) = crate::program() {
+    if let Ok(binary) = platform::program::path() {
         environment.insert("SYSTOLE_BINARY".into(), binary.display().to_string());
     }
     let tools = paths.tools.display();

@@ -21,11 +21,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use platform::program;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::process::{Pid, PidfdFlags, Signal, kill_process, pidfd_open};
 
 use crate::pulse::{self, Pulse};
-use crate::{DaemonError, PanicAction, end, program};
+use crate::{DaemonError, PanicAction, end};
 
 /// A daemon that lived shorter than this is started again with a pause that grows to the longest.
 const LIVED: Duration = Duration::from_secs(10);
@@ -62,7 +63,7 @@ impl Supervision {
     pub fn run(&self) -> Result<i32, DaemonError> {
         program::take_name();
         // before an upgrade takes it away
-        program::program().map_err(self.fail("program"))?;
+        program::path().map_err(self.fail("program"))?;
         fs::create_dir_all(&self.state).map_err(self.fail(""))?;
         let _lock = self.lock()?;
         let signals = Signals::block().map_err(self.fail("signals"))?;

@@ -30,7 +30,7 @@ pub struct Arguments {
 
 /// Runs until the node ends; by default under a supervisor that starts it again.
 pub fn run(arguments: Arguments) -> ExitCode {
-    let paths = arguments.state_dir.as_deref().map_or_else(daemon::Paths::system, daemon::Paths::below);
+    let paths = arguments.state_dir.as_deref().map_or_else(platform::Paths::system, platform::Paths::below);
     let given =
         std::env::args().skip(1).filter(|word| !word.starts_with("--supervisor=") && word != "daemon");
     // called as `pacemakerd` there is no such word, and the daemon proper is started as `systole`

@@ -25,7 +25,7 @@ pub struct Arguments {
 
 pub fn run(arguments: Arguments) -> ExitCode {
     let config = daemon::RemoteConfig {
-        paths: arguments.state_dir.as_deref().map_or_else(daemon::Paths::system, daemon::Paths::below),
+        paths: arguments.state_dir.as_deref().map_or_else(platform::Paths::system, platform::Paths::below),
         log: arguments.log_file.map_or(daemon::Log::Stderr, daemon::Log::File),
         port: arguments.port,
     };

@@ -110,9 +110,9 @@ fn files(arguments: &Arguments) -> Result<Vec<PathBuf>, Problem> {
 
 /// Of the node that commands talk to.
 fn own_directory() -> PathBuf {
-    let (socket, system) = (client::Client::default_socket(), daemon::Paths::system());
+    let (socket, system) = (client::Client::default_socket(), platform::Paths::system());
     let elsewhere = socket.parent().filter(|_| socket != system.socket);
-    elsewhere.map_or(system, daemon::Paths::below).recordings()
+    elsewhere.map_or(system, platform::Paths::below).recordings()
 }
 
 /// When a recording begins, in epoch milliseconds.

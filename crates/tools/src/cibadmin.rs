@@ -365,7 +365,7 @@ fn show_access(session: &mut Session, given: &Given, out: &mut Output) -> Result
     };
     // everything is looked at, so it is read without the user
     let document = session.whole_cib()?;
-    let user = User { groups: daemon::users::Users::now().groups_of(&name), name };
+    let user = User { groups: platform::users::Users::now().groups_of(&name), name };
     show(&cib::acl::show(&document, &user, style), out);
     Ok(())
 }

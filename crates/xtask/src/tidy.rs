@@ -1,5 +1,6 @@
 //! Checks of the architecture's invariants that the compiler does not make.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use crate::circles;
@@ -38,6 +39,10 @@ const APART: [(&str, &[&str]); 5] = [
     ("client", &["view", "cib", "cluster", "scheduler"]),
 ];
 
+/// Clients of the daemon's API. They build without the crates of [`SERVER`], even indirectly.
+const CLIENTS: [&str; 7] = ["client", "commands", "console", "crmsh", "host", "pcs", "tools"];
+const SERVER: [&str; 2] = ["daemon", "messaging"];
+
 /// Crates whose topmost modules must not use each other in a circle.
 const LAYERED: [&str; 6] = ["api", "change", "commands", "pcs", "systole", "tools"];
 
@@ -53,6 +58,11 @@ pub fn check(root: &Path, report: &mut Report) {
     for (name, others) in APART {
         settle(report, &format!("{name} stands apart"), dependencies_without(root, name, others));
     }
+    settle(
+        report,
+        "clients build without the daemon",
+        server_in_clients(root).unwrap_or_else(|error| vec![error]),
+    );
     for name in LAYERED {
         settle(report, &format!("no circle of modules in {name}"), circles::find(&sources(root, name)));
     }
@@ -92,6 +102,31 @@ fn unexpected_dependencies(root: &Path, name: &str, is_fine: impl Fn(&str) -> bo
         .filter(|dependency| !is_fine(dependency))
         .map(|dependency| format!("{dependency} must not be among its dependencies"))
         .collect()
+}
+
+/// The lines of `cargo tree`, one package each.
+fn cargo_tree(root: &Path, arguments: &[&str]) -> Result<BTreeSet<String>, String> {
+    let output = crate::program::cargo(root, &["tree", "--locked", "--prefix=none", "--color=never"])
+        .args(arguments)
+        .output();
+    let output = output.map_err(|error| format!("cargo tree: {error}"))?;
+    if !output.status.success() {
+        return Err(format!("cargo tree: {}", String::from_utf8_lossy(&output.stderr)));
+    }
+    let text = String::from_utf8_lossy(&output.stdout);
+    Ok(text.lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect())
+}
+
+fn server_in_clients(root: &Path) -> Result<Vec<String>, String> {
+    let clients = CLIENTS.into_iter().flat_map(|name| ["--package", name]);
+    let packages = cargo_tree(root, &clients.chain(["--edges=no-dev"]).collect::<Vec<_>>())?;
+    let names = packages.iter().filter_map(|line| line.split(' ').next());
+    Ok(names
+        .filter(|name| SERVER.contains(name))
+        .map(|name| {
+            format!("a client depends on {name} ('cargo tree -i {name}'): move shared code to platform")
+        })
+        .collect())
 }
 
 /// A pure crate has the lints that forbid effects (`clippy-pure.toml`), and the one against the order of hash maps.

@@ -58,7 +58,7 @@ pub(crate) struct Context {
     pub commands: mpsc::Sender<Command>,
     pub journal: Arc<Journal>,
     pub agents: Arc<agents::Agents>,
-    pub paths: Arc<crate::paths::Paths>,
+    pub paths: Arc<platform::Paths>,
     pub start: Instant,
     pub problems: Vec<String>,
     pub evicted: crate::pacemaker::Evicted,

@@ -4,10 +4,10 @@ use std::sync::OnceLock;
 
 use agents::process::further_groups;
 use api::Problem;
+use platform::users::{CLUSTER_USER, Users};
 use tokio::net::UnixStream;
 
 use crate::directory;
-use crate::users::{CLUSTER_USER, Users};
 
 /// Members may use the cluster's tools.
 const GROUP: &str = "haclient";

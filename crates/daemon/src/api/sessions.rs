@@ -201,7 +201,7 @@ async fn look(asked: &SignIn) -> Result<Vec<String>, String> {
     if asked.user == "root" {
         return Err("root does not sign in from afar".to_owned());
     }
-    let program = crate::program::again().map_err(|error| error.to_string())?.get_program().into();
+    let program = platform::program::again().map_err(|error| error.to_string())?.get_program().into();
     let spec = Spec {
         program,
         arguments: ["internal", "check-password"].map(OsString::from).to_vec(),

@@ -21,9 +21,10 @@ pub(super) fn is_wanted() -> bool {
 pub(super) async fn run() -> io::Result<i32> {
     let mut children = signal(SignalKind::child())?;
     let (mut terminate, mut interrupt) = (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
-    let settings = crate::assignments(&std::fs::read_to_string(ENVIRONMENT).unwrap_or_default());
+    let settings =
+        change::environment::assignments(&std::fs::read_to_string(ENVIRONMENT).unwrap_or_default());
     let mut words = std::env::args_os();
-    let child = Command::new(crate::program()?)
+    let child = Command::new(platform::program::path()?)
         .arg0(words.next().unwrap_or_default())
         .args(words)
         .envs(settings.into_iter().filter(|(name, _)| std::env::var_os(name).is_none()))

@@ -76,7 +76,7 @@ fn detect_dead_peer(socket: &TcpStream) -> io::Result<()> {
     sockopt::set_tcp_keepidle(socket, KEEPALIVE)?;
     // rule 4.91.8
     if let Ok(text) = std::env::var("SBD_WATCHDOG_TIMEOUT") {
-        let timeout = crate::sbd::watchdog_timeout(Some(&text)).map_err(io::Error::other)?;
+        let timeout = platform::watchdog::sbd::watchdog_timeout(Some(&text)).map_err(io::Error::other)?;
         sockopt::set_tcp_user_timeout(socket, u32::try_from(timeout / 2).unwrap_or(u32::MAX))?;
     }
     Ok(())

@@ -13,6 +13,7 @@ use ::api::Severity;
 use cluster::Input;
 use cluster::remote::LinkId;
 use cluster::remote::server::{Effect, Server};
+use platform::watchdog::sbd;
 use tokio::sync::mpsc;
 
 use crate::agent_runs::{AgentRuns, Job, Task};
@@ -20,7 +21,6 @@ use crate::driver::{Command, now_since};
 use crate::journal::Journal;
 use crate::records::Records;
 use crate::remote::{Credentials, Links, Side, Stream};
-use crate::watchdog::sbd;
 use crate::{DaemonError, Log, Paths, api, host_setting, setup};
 use sessions::{Cluster, Order, Sessions};
 

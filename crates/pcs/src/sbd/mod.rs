@@ -16,7 +16,7 @@ use std::process::{Command, ExitCode};
 
 use ::host::wire::THIS_HOST;
 use commands::replace_file;
-use daemon::OWN_DEVICE;
+use platform::watchdog::OWN_DEVICE;
 
 use crate::words::{Options, Result};
 use disks::Setup;
@@ -149,7 +149,8 @@ fn turn_off() -> Result<()> {
 fn status(full: bool) -> Result<()> {
     let yes = |yes: bool| if yes { "YES" } else { " NO" };
     let enabled = Command::new("systemctl").args(["is-enabled", "--quiet", "sbd.service"]).status();
-    let (installed, running) = (Path::new(PROGRAM).exists(), !daemon::sbd::processes().is_empty());
+    let (installed, running) =
+        (Path::new(PROGRAM).exists(), !platform::watchdog::sbd::processes().is_empty());
     println!("SBD STATUS\n<node name>: <installed> | <enabled> | <running>");
     let enabled = enabled.is_ok_and(|status| status.success());
     println!("{}: {} | {} | {}", host(), yes(installed), yes(enabled), yes(running));
@@ -176,7 +177,7 @@ fn status(full: bool) -> Result<()> {
 /// The settings as the reference's pcs shows them.
 fn shown(text: &str, host: &str) -> String {
     let mut out = String::new();
-    for (name, value) in daemon::assignments(text) {
+    for (name, value) in change::environment::assignments(text) {
         if !CLOSED.contains(&name.as_str()) {
             out.push_str(&format!("{name}={value}\n"));
         }

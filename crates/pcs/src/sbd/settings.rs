@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use daemon::sbd::SETTINGS;
+use platform::watchdog::sbd::SETTINGS;
 
 use crate::words::Result;
 
@@ -19,7 +19,7 @@ pub fn read() -> Result<(&'static Path, String)> {
 
 /// What a text sets a name to, unless that is nothing.
 pub fn value_of(text: &str, wanted: &str) -> Option<String> {
-    let found = daemon::assignments(text).into_iter().rfind(|(name, _)| name == wanted);
+    let found = change::environment::assignments(text).into_iter().rfind(|(name, _)| name == wanted);
     found.map(|(_, value)| value).filter(|value| !value.is_empty())
 }
 

@@ -24,7 +24,8 @@ pub fn check_property(session: &mut Session, words: &[&str], force: bool) -> Res
         let text = "stonith-watchdog-timeout can only be unset or set to 0 while SBD is disabled";
         return if is_fed { Ok(()) } else { Err(Told::default().refuse(text)) };
     }
-    let has_disks = value_of(&read()?.1, "SBD_DEVICE").is_some() && !daemon::sbd::processes().is_empty();
+    let has_disks =
+        value_of(&read()?.1, "SBD_DEVICE").is_some() && !platform::watchdog::sbd::processes().is_empty();
     let reason = match (is_fed, has_disks) {
         (true, false) => return Ok(()),
         (false, _) => {

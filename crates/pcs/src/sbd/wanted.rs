@@ -1,7 +1,7 @@
 //! What `pcs stonith sbd enable` writes.
 
-use daemon::OWN_DEVICE;
 use host::self_fencing::OPTIONS as OPEN;
+use platform::watchdog::OWN_DEVICE;
 
 use super::{CLOSED, MOST_DEVICES, WATCHDOG};
 use crate::words::Result;

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use daemon::sbd::watchdog_timeout;
+use platform::watchdog::sbd::watchdog_timeout;
 
 use super::WATCHDOG;
 use super::settings::{read, value_of};
@@ -42,7 +42,7 @@ pub fn test_watchdog(path: &str, options: &Options) -> Result<()> {
         "This operation is expected to force-reboot this system without following any shutdown procedures",
     )?;
     let bound = watchdog_timeout(value_of(&read()?.1, "SBD_WATCHDOG_TIMEOUT").as_deref())?;
-    daemon::starve_watchdog(Path::new(path), bound / 1000, &mut |left| {
+    platform::watchdog::starve(Path::new(path), bound / 1000, &mut |left| {
         eprintln!("{path} is not fed any more: this host should be reset within {left} s");
     })
     .map_err(|error| format!("watchdog {path}: {error}").into())

@@ -3,6 +3,7 @@
 //! The nodes are ordinary daemons on the embedded bus; the resources are ordinary OCF agents. Nothing
 //! here is known to the core.
 
+mod faults;
 mod screen;
 mod script;
 mod signals;
@@ -60,13 +61,14 @@ pub fn run(arguments: Arguments) -> ExitCode {
             Err(Problem::new(1, "no demonstration is running: 'systole demo' starts one"))
         }
         Some(Command::Kill { node }) => {
-            place.kill(&node).map(|()| said(&format!("{node}: its daemon is killed")))
+            faults::kill(&place, &node).map(|()| said(&format!("{node}: its daemon is killed")))
         }
         Some(Command::Start { node }) => place.start(&node).map(|()| said(&format!("{node}: started"))),
-        Some(Command::Cut { node }) => place.set_cut(&node, true).map(|()| said(&format!("{node}: cut off"))),
-        Some(Command::Heal { node }) => {
-            place.set_cut(&node, false).map(|()| said(&format!("{node}: {}", connected(&place, &node))))
+        Some(Command::Cut { node }) => {
+            faults::set_cut(&place, &node, true).map(|()| said(&format!("{node}: cut off")))
         }
+        Some(Command::Heal { node }) => faults::set_cut(&place, &node, false)
+            .map(|()| said(&format!("{node}: {}", connected(&place, &node)))),
         Some(Command::Stop) => {
             place.mark_stopped();
             place.stop_all();
@@ -122,7 +124,10 @@ const START_LIMIT: Duration = Duration::from_secs(60);
 impl Demo {
     /// Starts three nodes, waits until they are one cluster, and loads the configuration.
     fn start(place: &Place, mut progress: impl FnMut(&str)) -> Result<Demo, Problem> {
-        place.make_fresh(&crate::linked_names())?;
+        place.make_fresh()?;
+        messaging::embedded::create(&place.bus(), "demo", &NODES)
+            .map_err(|error| Problem::new(1, error.to_string()))?;
+        place.write_hints(&crate::linked_names())?;
         let demo = Demo { place: place.clone(), website: free_address()? };
         for node in NODES {
             demo.place.start(node)?;

@@ -7,7 +7,7 @@ use commands::Problem;
 use commands::place::{NODES, Place};
 
 use super::website::Visitor;
-use super::{Demo, wait};
+use super::{Demo, faults, wait};
 
 /// The longest that anything may take; no step is judged by its speed.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -125,7 +125,7 @@ impl Script {
 
     fn kill_serving_node(&self) -> Outcome {
         let node = self.served_by_any()?;
-        self.demo.place.kill(&node)?;
+        faults::kill(&self.demo.place, &node)?;
         self.served_by(|server| server != node, "the website to answer from another node")?;
         self.others_online(&node)
     }
@@ -139,7 +139,7 @@ impl Script {
     fn bring_back(&self) -> Outcome {
         let serving = self.served_by_any()?;
         for node in NODES {
-            self.demo.place.set_cut(node, false)?;
+            faults::set_cut(&self.demo.place, node, false)?;
             if !self.demo.place.is_running(node) {
                 self.demo.place.start(node)?;
             }
@@ -174,7 +174,7 @@ impl Script {
 
     fn cut_off(&self) -> Outcome {
         let node = self.served_by_any()?;
-        self.demo.place.set_cut(&node, true)?;
+        faults::set_cut(&self.demo.place, &node, true)?;
         self.served_by(|server| server != node, "the website to answer from another node")?;
         wait(PATIENCE, &format!("{node} to be fenced"), || !self.demo.place.is_running(&node))?;
         self.others_online(&node)
@@ -182,7 +182,7 @@ impl Script {
 
     fn kill_dc(&self) -> Outcome {
         let dc = self.demo.dc().ok_or_else(|| Problem::new(1, "there is no DC"))?;
-        self.demo.place.kill(&dc)?;
+        faults::kill(&self.demo.place, &dc)?;
         self.others_online(&dc)?;
         self.served_by_any()?;
         self.settle()?;

@@ -145,7 +145,9 @@ fn self_fencing(method: &str, parameters: &[&str], restart: bool) -> Result<(), 
     }
     const TIMEOUT: &str = "SBD_WATCHDOG_TIMEOUT=";
     let given = parameters.iter().find_map(|word| word.strip_prefix(TIMEOUT));
-    let seconds = daemon::sbd::watchdog_timeout(given).map_err(|why| Problem::new(exit::USAGE, why))? / 1000;
+    let seconds = platform::watchdog::sbd::watchdog_timeout(given)
+        .map_err(|why| Problem::new(exit::USAGE, why))?
+        / 1000;
     own(&format!("pcs stonith sbd enable {TIMEOUT}{seconds}"), parameters)?;
     own("pcs cluster stop --all", &[])?;
     own("pcs cluster start --all --wait=120", &[])?;

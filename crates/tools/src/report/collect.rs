@@ -127,7 +127,7 @@ impl Collector<'_> {
     fn on_disk(&self) -> Option<xml::Document> {
         let socket = Client::default_socket();
         let below = socket.parent().filter(|parent| parent.join("cib").is_dir());
-        let paths = below.map_or_else(daemon::Paths::system, daemon::Paths::below);
+        let paths = below.map_or_else(platform::Paths::system, platform::Paths::below);
         xml::Document::parse(&fs::read_to_string(paths.cib.join("cib.xml")).ok()?).ok()
     }
 

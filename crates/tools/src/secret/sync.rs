@@ -80,7 +80,7 @@ pub fn all(store: &Store, out: &mut Output) -> Result<(), Problem> {
 /// The nodes of a demonstration are directories of this host.
 fn mirror(store: &Store, demo: &Place, out: &mut Output) {
     for peer in NODES.iter().filter(|node| demo.local_node().as_deref() != Some(node)) {
-        let theirs = daemon::Paths::below(&demo.node(peer)).secrets;
+        let theirs = platform::Paths::below(&demo.node(peer)).secrets;
         // it is not there before the first secret
         let _ = std::fs::remove_dir_all(&theirs);
         let copied = Command::new("cp").arg("-a").arg(&store.directory).arg(&theirs).status();

@@ -75,7 +75,7 @@ impl Paths {
     }
 
     /// Directories that must exist, and whether others may look into them.
-    pub(crate) fn directories(&self) -> Vec<(&Path, bool)> {
+    pub fn directories(&self) -> Vec<(&Path, bool)> {
         let mut list = vec![
             (self.state.as_path(), true),
             (&self.cib, false),

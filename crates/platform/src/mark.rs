@@ -6,7 +6,7 @@ use std::path::Path;
 
 /// Changes with every change and every replacement of a file, also by one of the same age and length.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct FileMark {
+pub struct FileMark {
     device: u64,
     inode: u64,
     changed: (i64, i64),
@@ -15,7 +15,7 @@ pub(crate) struct FileMark {
 
 impl FileMark {
     /// Of the file that is there now, links followed; none if there is none.
-    pub(crate) fn of(path: &Path) -> Option<FileMark> {
+    pub fn of(path: &Path) -> Option<FileMark> {
         let data = fs::metadata(path).ok()?;
         let changed = (data.ctime(), data.ctime_nsec());
         Some(FileMark { device: data.dev(), inode: data.ino(), changed, length: data.len() })

@@ -122,7 +122,7 @@ pub(super) fn living(name: &str) -> Vec<u32> {
     };
     let lives = |pid: &u32| {
         let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-        let state = crate::pulse::stat_fields(&stat).and_then(|(_, fields)| fields.first().copied());
+        let state = crate::process::stat_fields(&stat).and_then(|(_, fields)| fields.first().copied());
         state.is_some_and(|state| !matches!(state, "Z" | "X"))
     };
     let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
@@ -138,7 +138,7 @@ pub(super) fn living(name: &str) -> Vec<u32> {
 ///
 /// # Errors
 /// It has not come.
-pub(crate) fn await_start() -> Result<(), String> {
+pub fn await_start() -> Result<(), String> {
     let disks = disks(setting("SBD_DEVICE")?.as_deref());
     if super::own_device().is_some()
         || disks.is_empty()

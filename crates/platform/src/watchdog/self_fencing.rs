@@ -10,7 +10,7 @@ const ONLY_MESSAGES: &str = "sbd with disks resets it for a message on them, but
 
 /// What this host has. It is believed for what it does, not for what runs.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum SelfFencing {
+pub enum SelfFencing {
     /// A watchdog for the daemon to feed, and the milliseconds within which an unhealthy host is to be dead.
     Own { device: PathBuf, bound: u64 },
     /// sbd with disks, and its time in milliseconds.
@@ -20,7 +20,7 @@ pub(crate) enum SelfFencing {
 }
 
 /// What the node is told of it, and the watchdog that this daemon feeds.
-pub(crate) struct Protection {
+pub struct Protection {
     pub watchdog: Option<Watchdog>,
     /// Something takes this host down: by itself, or when the node wants it.
     pub is_there: bool,
@@ -32,14 +32,14 @@ pub(crate) struct Protection {
 
 impl SelfFencing {
     /// Looks at the environment, at sbd's settings and at its processes.
-    pub(crate) fn of_host() -> SelfFencing {
+    pub fn of_host() -> SelfFencing {
         SelfFencing::read(super::own_device(), sbd::setting, !sbd::processes().is_empty())
             .unwrap_or_else(SelfFencing::Nothing)
     }
 
     /// Arms the daemon's own watchdog, if that is what this host has. One that cannot be used keeps the node out only
     /// where others would rely on it.
-    pub(crate) fn begin(self) -> Protection {
+    pub fn begin(self) -> Protection {
         let nothing =
             |bound, problem| Protection { watchdog: None, is_there: false, bound, problem: Some(problem) };
         match self {

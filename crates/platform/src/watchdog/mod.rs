@@ -26,9 +26,8 @@ use std::time::{Duration, Instant};
 use cluster::WatchdogTiming;
 
 use arming::Armed;
-pub use change::environment::assignments;
 use device::{Device, Port};
-pub(crate) use self_fencing::{Protection, SelfFencing};
+pub use self_fencing::{Protection, SelfFencing};
 
 /// Names the device that the daemon itself feeds.
 pub const OWN_DEVICE: &str = "SYSTOLE_WATCHDOG_DEVICE";
@@ -41,7 +40,7 @@ fn own_device() -> Option<PathBuf> {
 }
 
 /// The node's word that all is well, and the thread that feeds on it.
-pub(crate) struct Watchdog {
+pub struct Watchdog {
     pub timing: WatchdogTiming,
     /// A daemon that ended without disarming it has left it to this one, with all that runs on this host.
     taken_over: bool,
@@ -61,7 +60,7 @@ impl Watchdog {
     ///
     /// # Errors
     /// Why it cannot be relied on, and what to do. It is disarmed then.
-    pub(crate) fn arm(path: &Path, bound: u64) -> Result<Watchdog, String> {
+    pub fn arm(path: &Path, bound: u64) -> Result<Watchdog, String> {
         let watchdog = Watchdog::keeping(|| arming::arm(&*port(path), bound));
         watchdog.map_err(|reason| format!("watchdog {}: {reason}", path.display()))
     }
@@ -89,12 +88,12 @@ impl Watchdog {
     }
 
     /// All is well now.
-    pub(crate) fn well(&self) {
+    pub fn well(&self) {
         self.shared.well.store(self.shared.elapsed(), Ordering::Relaxed);
     }
 
     /// This host may go on without being watched: the node has left in order.
-    pub(crate) fn disarm(self) {
+    pub fn disarm(self) {
         self.shared.disarm.store(true, Ordering::Relaxed);
         self.thread.thread().unpark();
         // a thread that panicked has not disarmed, and the device fires: nothing to do about it here
@@ -103,7 +102,7 @@ impl Watchdog {
 
     /// The node has ended before it did anything on this host. The device fires only if an earlier daemon left it armed:
     /// else a host whose node is refused would be reset at each boot.
-    pub(crate) fn disarm_unless_taken_over(self) {
+    pub fn disarm_unless_taken_over(self) {
         if !self.taken_over {
             self.disarm();
         }

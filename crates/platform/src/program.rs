@@ -16,7 +16,7 @@ const OWN_NAME: &str = "systole";
 const REPLACED: &str = " (deleted)";
 
 /// Path of this program, as it was when it was first asked for: after an upgrade the new program is there.
-pub fn program() -> io::Result<PathBuf> {
+pub fn path() -> io::Result<PathBuf> {
     static PATH: OnceLock<PathBuf> = OnceLock::new();
     if PATH.get().is_none() {
         // of two that ask at once both find the same
@@ -38,7 +38,7 @@ const RUNNING: &str = "/proc/self/exe";
 /// one may not get on with managers of other hosts that are still to be upgraded, and comes with the next start of the
 /// service.
 pub fn again() -> io::Result<Command> {
-    let path = program()?;
+    let path = path()?;
     let is_in_place = FileMark::of(&path) == FileMark::of(Path::new(RUNNING));
     let mut command = Command::new(if is_in_place { &path } else { Path::new(RUNNING) });
     command.arg0(OWN_NAME);
@@ -47,7 +47,7 @@ pub fn again() -> io::Result<Command> {
 
 /// Has this process called by the program's name in lists of processes. The kernel calls it by the file that it was
 /// started from, and [`RUNNING`] says nothing.
-pub(crate) fn take_name() {
+pub fn take_name() {
     const COMM: &str = "/proc/self/comm";
     if std::fs::read_to_string(COMM).is_ok_and(|name| name.trim_end() == "exe") {
         // a name is all that would be missing

@@ -1,0 +1,12 @@
+//! The local machine, as both the daemon and its clients see it: paths, users, time zone, this program, the watchdog.
+
+mod mark;
+mod paths;
+pub mod process;
+pub mod program;
+pub mod users;
+pub mod watchdog;
+pub mod zone;
+
+pub use mark::FileMark;
+pub use paths::Paths;
