@@ -128,10 +128,8 @@ fn rule_4_2_1_every_agent_starts_in_the_same_surroundings() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn rule_4_2_1_a_daemon_that_was_made_nice_runs_ordinary_agents() {
-    if !rustix::process::geteuid().is_root() {
-        return;
-    }
     let host = Host::new();
     host.script("ocf/x/it", "sleep 0.2; nice");
     let priority = |level| rustix::process::setpriority_process(None, level).unwrap();

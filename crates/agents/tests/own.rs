@@ -8,28 +8,31 @@ use std::path::Path;
 use std::time::Duration;
 
 use agents::{Agent, Agents, Control, FenceRun, Outcome, Run, SearchPath, Status};
+use test_support::harness::{self, Trial};
 
-fn main() {
+fn main() -> std::process::ExitCode {
     let words: Vec<String> = std::env::args().skip(1).collect();
     if words.first().is_some_and(|word| word == "internal") {
         std::process::exit(agents::webserver::internal(&words[1..]).into());
     }
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    let tests: [(&str, &dyn Fn(&Host)); 9] = [
-        ("dummy", &|host| runtime.block_on(dummy(host))),
-        ("stateful", &|host| runtime.block_on(stateful(host))),
-        ("web", &|host| runtime.block_on(web(host))),
-        ("address", &|host| runtime.block_on(address(host))),
-        ("fencing", &|host| runtime.block_on(fencing(host))),
-        ("metadata", &|host| runtime.block_on(metadata(host))),
-        ("missing", &|host| runtime.block_on(missing(host))),
-        ("nagios", &|host| runtime.block_on(nagios(host))),
-        ("lsb", &|host| runtime.block_on(lsb(host))),
-    ];
-    for (name, test) in tests {
-        test(&Host::new());
-        println!("test {name} ... ok");
-    }
+    harness::run_in_order(vec![
+        test("dummy", dummy),
+        test("stateful", stateful),
+        test("web", web),
+        test("address", address),
+        test("fencing", fencing),
+        test("metadata", metadata),
+        test("missing", missing),
+        test("nagios", nagios),
+        test("lsb", lsb),
+    ])
+}
+
+fn test(name: &str, body: impl AsyncFnOnce(&Host) + Send + 'static) -> Trial {
+    harness::test(name, || {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+        runtime.block_on(body(&Host::new()));
+    })
 }
 
 struct Host {

@@ -7,7 +7,7 @@
 
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command};
+use std::process::{Child, Command, ExitCode};
 use std::time::{Duration, Instant};
 
 use api::{
@@ -15,10 +15,7 @@ use api::{
 };
 use client::{Client, Error};
 use daemon::{Choice, DaemonConfig, Log, PanicAction, Paths, StartState};
-
-#[path = "../../xtask/src/live/guard.rs"]
-#[allow(dead_code)] // others use more of it
-mod guard;
+use test_support::{guard, harness};
 
 // files beside this one would be test programs of their own
 #[path = "nodes/alerts.rs"]
@@ -36,7 +33,7 @@ mod users;
 
 const PATIENT: Duration = Duration::from_secs(60);
 
-fn main() {
+fn main() -> ExitCode {
     let words: Vec<String> = std::env::args().collect();
     if words.get(1).is_some_and(|word| word == "dies") {
         // a daemon, as its supervisor calls it
@@ -50,18 +47,19 @@ fn main() {
     }
     if words.get(1).is_some_and(|word| word == "end") {
         words[2..].iter().for_each(|state| drop(daemon::cut_power(Path::new(state))));
-        return;
+        return ExitCode::SUCCESS;
     }
     if !words[0].contains("nodes") {
         // called by an agent under a tool's name
-        return;
+        return ExitCode::SUCCESS;
     }
     match words.get(1).map(String::as_str) {
         Some("internal") if words[2] == "check-password" => users::check_password(),
         Some("internal") => std::process::exit(agents::webserver::internal(&words[2..]).into()),
         Some("supervisor") => supervise(&words[2], &words[3..]),
-        filter => scenarios(filter.filter(|word| !word.starts_with('-'))),
+        _ => return scenarios(),
     }
+    ExitCode::SUCCESS
 }
 
 fn run_daemon(state: &Path, bus: &Path, node: &str) -> ! {
@@ -217,18 +215,11 @@ fn a_daemon_that_hangs_is_killed_and_started_again() {
     assert!(text.contains("the daemon ends with exit code 0"), "{text}");
 }
 
-fn scenarios(filter: Option<&str>) {
+fn scenarios() -> ExitCode {
     let all: &[(&str, fn())] = &[
         ("rubbish_on_the_api_harms_nobody", rubbish::rubbish_on_the_api_harms_nobody),
         ("rubbish_on_the_bus_harms_nobody", rubbish::rubbish_on_the_bus_harms_nobody),
-        ("strangers_keep_nobody_out", users::strangers_keep_nobody_out),
         ("who_signs_in_is_that_user", users::who_signs_in_is_that_user),
-        (
-            "a_user_with_many_connections_keeps_nobody_out",
-            users::a_user_with_many_connections_keeps_nobody_out,
-        ),
-        ("users_may_do_what_their_roles_say", users::users_may_do_what_their_roles_say),
-        ("the_journal_hides_what_the_cib_hides", users::the_journal_hides_what_the_cib_hides),
         (
             "agents_that_misbehave_are_handled_and_shown",
             odd_agents::agents_that_misbehave_are_handled_and_shown,
@@ -265,13 +256,19 @@ fn scenarios(filter: Option<&str>) {
             fencing::a_node_that_may_not_take_part_disarms_its_watchdog,
         ),
     ];
-    for (name, scenario) in all {
-        if filter.is_none_or(|part| name.contains(part)) {
-            let began = Instant::now();
-            scenario();
-            println!("test {name} ... ok ({:.1} s)", began.elapsed().as_secs_f64());
-        }
-    }
+    let as_others: [(&str, fn(String)); 4] = [
+        ("strangers_keep_nobody_out", users::strangers_keep_nobody_out),
+        (
+            "a_user_with_many_connections_keeps_nobody_out",
+            users::a_user_with_many_connections_keeps_nobody_out,
+        ),
+        ("users_may_do_what_their_roles_say", users::users_may_do_what_their_roles_say),
+        ("the_journal_hides_what_the_cib_hides", users::the_journal_hides_what_the_cib_hides),
+    ];
+    let as_others = as_others.map(|(name, scenario)| harness::test_if(name, users::members, scenario));
+    harness::run_in_order(
+        all.iter().map(|&(name, scenario)| harness::test(name, scenario)).chain(as_others).collect(),
+    )
 }
 
 /// Ends all that belongs to these nodes when it is dropped or this program ends, also by a signal.

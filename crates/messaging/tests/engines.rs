@@ -1,31 +1,25 @@
 //! One suite for every engine, with real processes: total order, views, virtual synchrony, messages of any
 //! size, death of any process, partitions and merges. The Corosync part boots hosts made of namespaces and
-//! therefore needs root and Corosync; it runs where `SYSTOLE_LIVE` is set (`cargo xtask test` does so).
+//! therefore needs root and Corosync; it is ignored without `SYSTOLE_LIVE=1`, which `cargo xtask test` sets.
 
 #![allow(clippy::unwrap_used)] // a test may
 
-#[path = "../../xtask/src/live/corosync.rs"]
-mod corosync;
-#[path = "../../xtask/src/live/hosts.rs"]
-#[allow(dead_code)] // the lab uses more of it
-mod hosts;
-
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Write};
-use std::process::{Child, ChildStdin, Command, Stdio};
+use std::process::{Child, ChildStdin, Command, ExitCode, Stdio};
 use std::sync::Mutex;
 use std::sync::mpsc::{Receiver, channel};
 use std::time::{Duration, Instant};
 
 use messaging::embedded;
 use messaging::{Choice, Event};
+use test_support::harness::{self, Trial};
+use test_support::{corosync, hosts};
 
 const PATIENT: Duration = Duration::from_secs(60);
 
 /// A member in a process of its own: prints its events, sends each line of its input.
-#[test]
-fn member_process() {
-    let Ok(node) = std::env::var("ENGINE_TEST_NODE") else { return };
+fn member_process(node: String) {
     let choice = match std::env::var_os("ENGINE_TEST_BUS") {
         Some(bus) => Choice::Embedded { bus: bus.into(), node },
         None => Choice::Corosync,
@@ -118,7 +112,6 @@ struct Member {
 impl Member {
     fn start(mut command: Command, node: &str) -> Member {
         let mut child = command
-            .args(["member_process", "--exact", "--nocapture", "--test-threads=1"])
             .env("ENGINE_TEST_NODE", node)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -128,9 +121,7 @@ impl Member {
         let (lines_in, lines) = channel();
         std::thread::spawn(move || {
             for line in BufReader::new(stdout).lines().map_while(Result::ok) {
-                // the test harness writes its own words before the first of ours, on the same line
-                let Some(start) = line.find('@') else { continue };
-                if lines_in.send(line[start..].to_owned()).is_err() {
+                if lines_in.send(line).is_err() {
                     return;
                 }
             }
@@ -325,37 +316,60 @@ fn check_virtual_synchrony(seen: &[&Seen]) {
     }
 }
 
-/// The scenarios that hold for every engine.
-macro_rules! every_engine {
-    ($($name:ident),*) => {
-        mod on_the_embedded_bus {
-            $(#[test] fn $name() { super::$name(&super::World::embedded()); })*
-        }
-        mod on_corosync {
-            $(#[test] fn $name() {
-                super::live(|| super::$name(&super::World::corosync(&[], 3)));
-            })*
-        }
-    };
+macro_rules! named {
+    ($($name:ident),*) => { &[$((stringify!($name), $name)),*] };
 }
 
-/// Runs where hosts may be made, one at a time: they all have the same addresses.
-fn live(scenario: impl FnOnce()) {
-    static ONE: Mutex<()> = Mutex::new(());
-    let _one = ONE.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
-    if std::env::var_os("SYSTOLE_LIVE").is_some() {
-        scenario();
-    }
-}
-
-every_engine!(
+const ON_EVERY_ENGINE: &[(&str, fn(&World))] = named![
     all_members_see_one_order,
     death_of_any_process_stops_nobody_else,
     a_border_divides_and_heals,
     a_process_that_is_stopped_and_goes_on_keeps_the_order,
     large_messages_arrive_whole_and_in_order,
     a_change_of_members_does_not_tear_a_large_message
-);
+];
+const ON_THE_EMBEDDED_BUS: &[(&str, fn())] = named![
+    a_switch_that_is_stopped_is_deposed_and_comes_back,
+    a_border_is_at_once_and_outlives_the_switch,
+    rubbish_on_the_socket_harms_nobody,
+    one_daemon_a_node
+];
+const ON_COROSYNC: &[(&str, fn())] = named![
+    an_orderly_leave_of_corosync_keeps_the_last_words,
+    a_frozen_corosync_is_lost_and_a_killed_one_too,
+    a_host_without_a_member_is_a_host,
+    a_node_list_that_is_loaded_anew_is_told,
+    one_of_two_keeps_quorum_with_two_node
+];
+
+fn main() -> ExitCode {
+    if let Ok(node) = std::env::var("ENGINE_TEST_NODE") {
+        member_process(node);
+        return ExitCode::SUCCESS;
+    }
+    let mut tests = Vec::new();
+    for &(name, scenario) in ON_EVERY_ENGINE {
+        tests.push(on_bus(name, move || scenario(&World::embedded())));
+        tests.push(live(name, move || scenario(&World::corosync(&[], 3))));
+    }
+    tests.extend(ON_THE_EMBEDDED_BUS.iter().map(|&(name, scenario)| on_bus(name, scenario)));
+    tests.extend(ON_COROSYNC.iter().map(|&(name, scenario)| live(name, scenario)));
+    harness::run(tests)
+}
+
+fn on_bus(name: &str, scenario: impl FnOnce() + Send + 'static) -> Trial {
+    harness::test(&format!("on_the_embedded_bus::{name}"), scenario)
+}
+
+/// Runs where hosts may be made, one at a time: they all have the same addresses.
+fn live(name: &str, scenario: impl FnOnce() + Send + 'static) -> Trial {
+    static ONE: Mutex<()> = Mutex::new(());
+    let turn = || {
+        let turn = ONE.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+        harness::live().map(|()| turn)
+    };
+    harness::test_if(&format!("on_corosync::{name}"), turn, |_turn| scenario())
+}
 
 fn all_members_see_one_order(world: &World) {
     let mut members = world.three();
@@ -495,22 +509,18 @@ fn a_change_of_members_does_not_tear_a_large_message(world: &World) {
     check_virtual_synchrony(&members[..2].iter().map(|member| &member.seen).collect::<Vec<_>>());
 }
 
-#[test]
 fn an_orderly_leave_of_corosync_keeps_the_last_words() {
-    live(|| {
-        let world = World::corosync(&[], 3);
-        let mut members = world.three();
-        members[2].send("burst 50");
-        members[2].send("leave");
-        for member in &mut members[..2] {
-            member.until_view("1,2");
-            let before = &member.seen.views[member.seen.views.len() - 2];
-            assert!(before.messages.last().is_some_and(|text| text.ends_with("node3 49")), "the last words");
-        }
-    });
+    let world = World::corosync(&[], 3);
+    let mut members = world.three();
+    members[2].send("burst 50");
+    members[2].send("leave");
+    for member in &mut members[..2] {
+        member.until_view("1,2");
+        let before = &member.seen.views[member.seen.views.len() - 2];
+        assert!(before.messages.last().is_some_and(|text| text.ends_with("node3 49")), "the last words");
+    }
 }
 
-#[test]
 fn a_switch_that_is_stopped_is_deposed_and_comes_back() {
     let world = World::embedded();
     let mut members = world.three();
@@ -527,7 +537,6 @@ fn a_switch_that_is_stopped_is_deposed_and_comes_back() {
     check_virtual_synchrony(&members.iter().map(|member| &member.seen).collect::<Vec<_>>());
 }
 
-#[test]
 fn a_border_is_at_once_and_outlives_the_switch() {
     let world = World::embedded();
     let mut members = world.three();
@@ -544,83 +553,70 @@ fn a_border_is_at_once_and_outlives_the_switch() {
     members.iter_mut().for_each(|member| member.until_view("1,2,3"));
 }
 
-#[test]
 fn a_frozen_corosync_is_lost_and_a_killed_one_too() {
-    live(|| {
-        let mut world = World::corosync(&[], 3);
-        for signal in ["-STOP", "-KILL"] {
-            let mut members = world.three();
-            let World::Corosync(hosts) = &mut world else { return };
-            assert_eq!(hosts.signal("node1", "corosync", signal).unwrap(), 1);
-            members[1].until_view("2,3");
-            members[2].until_view("2,3");
-            members[1].until_quorum(true);
-            members[0].until_lost();
-            members[2].send("without the first");
-            members[1].until_message("without the first");
-            // Corosync back: a new run of the member joins again
-            members[0].kill();
-            if signal == "-STOP" {
-                hosts.signal("node1", "corosync", "-CONT").unwrap();
-            } else {
-                corosync::start(hosts, "node1").unwrap();
-            }
-            members[0] = world.member("node1");
-            members.iter_mut().for_each(|member| member.until_view("1,2,3"));
-        }
-    });
-}
-
-#[test]
-fn a_host_without_a_member_is_a_host() {
-    live(|| {
-        let world = World::corosync(&[], 3);
+    let mut world = World::corosync(&[], 3);
+    for signal in ["-STOP", "-KILL"] {
         let mut members = world.three();
-        members[2].kill();
-        members[0].until_view("1,2");
-        members[0].until("three hosts", |seen| seen.views.last().is_some_and(|view| view.hosts == "1,2,3"));
-        world.cut("node3");
-        members[0].until("two hosts", |seen| seen.views.last().is_some_and(|view| view.hosts == "1,2"));
-        assert_eq!(members[0].seen.views.last().unwrap().members, "1,2");
-    });
-}
-
-#[test]
-fn a_node_list_that_is_loaded_anew_is_told() {
-    live(|| {
-        let world = World::corosync(&[], 3);
-        let mut members = world.three();
-        let World::Corosync(hosts) = &world else { return };
-        let before = corosync::take_out(hosts, "node3").unwrap();
-        for member in &mut members[..2] {
-            member.until("two nodes", |seen| seen.peers == "node1,node2");
-        }
-        corosync::reload(hosts, &before).unwrap();
-        for member in &mut members[..2] {
-            member.until("three nodes", |seen| seen.peers == "node1,node2,node3");
-        }
-    });
-}
-
-#[test]
-fn one_of_two_keeps_quorum_with_two_node() {
-    live(|| {
-        let world = World::corosync(&["two_node: 1"], 2);
-        let mut members = [world.member("node1"), world.member("node2")];
-        members.iter_mut().for_each(|member| member.until_view("1,2"));
-        members[0].until_quorum(true);
-        world.cut("node2");
-        members[0].until_view("1");
-        members[1].until_view("2");
-        members[0].until_quorum(true);
+        let World::Corosync(hosts) = &mut world else { unreachable!() };
+        assert_eq!(hosts.signal("node1", "corosync", signal).unwrap(), 1);
+        members[1].until_view("2,3");
+        members[2].until_view("2,3");
         members[1].until_quorum(true);
-    });
+        members[0].until_lost();
+        members[2].send("without the first");
+        members[1].until_message("without the first");
+        // Corosync back: a new run of the member joins again
+        members[0].kill();
+        if signal == "-STOP" {
+            hosts.signal("node1", "corosync", "-CONT").unwrap();
+        } else {
+            corosync::start(hosts, "node1").unwrap();
+        }
+        members[0] = world.member("node1");
+        members.iter_mut().for_each(|member| member.until_view("1,2,3"));
+    }
 }
 
-#[test]
+fn a_host_without_a_member_is_a_host() {
+    let world = World::corosync(&[], 3);
+    let mut members = world.three();
+    members[2].kill();
+    members[0].until_view("1,2");
+    members[0].until("three hosts", |seen| seen.views.last().is_some_and(|view| view.hosts == "1,2,3"));
+    world.cut("node3");
+    members[0].until("two hosts", |seen| seen.views.last().is_some_and(|view| view.hosts == "1,2"));
+    assert_eq!(members[0].seen.views.last().unwrap().members, "1,2");
+}
+
+fn a_node_list_that_is_loaded_anew_is_told() {
+    let world = World::corosync(&[], 3);
+    let mut members = world.three();
+    let World::Corosync(hosts) = &world else { unreachable!() };
+    let before = corosync::take_out(hosts, "node3").unwrap();
+    for member in &mut members[..2] {
+        member.until("two nodes", |seen| seen.peers == "node1,node2");
+    }
+    corosync::reload(hosts, &before).unwrap();
+    for member in &mut members[..2] {
+        member.until("three nodes", |seen| seen.peers == "node1,node2,node3");
+    }
+}
+
+fn one_of_two_keeps_quorum_with_two_node() {
+    let world = World::corosync(&["two_node: 1"], 2);
+    let mut members = [world.member("node1"), world.member("node2")];
+    members.iter_mut().for_each(|member| member.until_view("1,2"));
+    members[0].until_quorum(true);
+    world.cut("node2");
+    members[0].until_view("1");
+    members[1].until_view("2");
+    members[0].until_quorum(true);
+    members[1].until_quorum(true);
+}
+
 fn rubbish_on_the_socket_harms_nobody() {
     let world = World::embedded();
-    let World::Embedded(bus) = &world else { return };
+    let World::Embedded(bus) = &world else { unreachable!() };
     let mut members = world.three();
     for rubbish in
         [&b"\xff\xff\xff\xffxxxx"[..], b"\x01\0\0\0\x63", b"\x03\0\0\0\x01{}", b"GET / HTTP/1.1\r\n\r\n", b""]
@@ -633,10 +629,9 @@ fn rubbish_on_the_socket_harms_nobody() {
     assert!(members.iter().all(|member| member.seen.views.last().unwrap().members == "1,2,3"));
 }
 
-#[test]
 fn one_daemon_a_node() {
     let world = World::embedded();
-    let World::Embedded(bus) = &world else { return };
+    let World::Embedded(bus) = &world else { unreachable!() };
     let mut first = world.member("node1");
     first.until_view("1");
     let choice = Choice::Embedded { bus: bus.path().into(), node: "node1".into() };

@@ -3,8 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use crate::live;
-use crate::report::Report;
+use test_support::packages;
+use test_support::program::succeed;
+use test_support::report::Report;
 
 /// Where the pages' sources are.
 const SOURCES: &str = "crates/console/ui";
@@ -25,13 +26,18 @@ pub fn build(root: &Path) -> Result<(), String> {
     npm(root, &["run", "build"])
 }
 
+/// Installs the browser. The error says why the console cannot be tested here.
+pub fn ready() -> Result<(), String> {
+    if !is_there("npm") {
+        return Err("npm is not installed: it comes with Node.js 20 or newer".to_owned());
+    }
+    install_browser()
+}
+
 /// Checks the pages; as root what is missing is installed.
 pub fn test(root: &Path, report: &mut Report) {
     const WHAT: &str = "web console in a browser";
-    if !is_there("npm") {
-        return report.skip(WHAT, "npm is not installed: it comes with Node.js 20 or newer");
-    }
-    if let Err(why) = install_browser() {
+    if let Err(why) = ready() {
         return report.skip(WHAT, why);
     }
     let before = assets(root);
@@ -93,7 +99,8 @@ pub fn raw_markup(root: &Path) -> Vec<String> {
 
 /// A script that drives the browser, with the program as users get it.
 fn in_sandbox(root: &Path, script: &str) -> Result<Command, String> {
-    let program = std::path::absolute(crate::program::binary(root)?).map_err(|error| error.to_string())?;
+    let program =
+        std::path::absolute(test_support::program::binary(root)?).map_err(|error| error.to_string())?;
     let mut command = Command::new(root.join(SOURCES).join("tests/sandbox.sh"));
     command
         .args(["node", "--test-reporter=spec", script])
@@ -106,7 +113,8 @@ fn install_browser() -> Result<(), String> {
     if is_there("chromium") && ["/bin/ip", "/sbin/ip"].iter().any(|path| Path::new(path).exists()) {
         return Ok(());
     }
-    live::install(&["chromium", "iproute2"]).map_err(|why| format!("chromium or iproute2 is missing: {why}"))
+    packages::install(&["chromium", "iproute2"])
+        .map_err(|why| format!("chromium or iproute2 is missing: {why}"))
 }
 
 fn install_packages(root: &Path) -> Result<(), String> {
@@ -119,15 +127,6 @@ fn assets(root: &Path) -> Vec<Option<Vec<u8>>> {
 
 fn npm(root: &Path, words: &[&str]) -> Result<(), String> {
     succeed(Command::new("npm").args(words).current_dir(root.join(SOURCES)))
-}
-
-fn succeed(command: &mut Command) -> Result<(), String> {
-    let name = format!("{command:?}");
-    match command.stdin(Stdio::null()).status() {
-        Ok(status) if status.success() => Ok(()),
-        Ok(status) => Err(format!("{name}: {status}")),
-        Err(error) => Err(format!("{name}: {error}")),
-    }
 }
 
 fn is_there(program: &str) -> bool {

@@ -1,29 +1,32 @@
-//! The project's own tool: tests, benches, labs. Run as `cargo xtask COMMAND`.
+//! Runs the project's tests, tools and packaging in the right order. Run as `cargo xtask COMMAND`.
 
-mod bench;
 mod circles;
 mod compare;
 mod console;
 mod dist;
-mod figures;
-mod lab;
-mod live;
-mod program;
-mod report;
+mod full;
+mod libtest;
 mod rules;
 mod soak;
+mod system;
 mod test;
 mod tidy;
+mod unit;
 
+use std::os::unix::process::CommandExt;
 use std::path::Path;
-use std::process::ExitCode;
-use std::time::Duration;
+use std::process::{Command, ExitCode};
+
+use test_support::{program, report, workspace_root};
 
 const HELP: &str = "\
 cargo xtask COMMAND
 
+  check                       the quick check: tidy, format, lint, and all tests that start no daemon
   test [--ci] [--only STEP]   run everything that must pass; --ci: a skip is a failure
                               steps: tidy, fmt, clippy, unit, state, seeds, demo, console, live
+  test --full [--ci]          also what is too slow for CI: release build, packages, all system tests and
+                              console journeys, more seeds; resumes while the sources are unchanged
   bench scheduler [--runs N] [--only TEXT] [--limit SECONDS]
                               one scheduler run of generated clusters, side by side with the reference
   bench cases DIR [--runs N] [--step N]
@@ -40,7 +43,7 @@ cargo xtask COMMAND
   soak [--minutes N] [--seeds N] [--first SEED]
                               random runs of simulated clusters, going on where the last ones stopped; a seed
                               that breaks something is told with its timeline
-  soak NAME...                long live tests (root), but for those that this build has passed; 'live' is all
+  soak NAME...                these system tests of 'test --full' (root); 'live' is all but the lab's
   lab [--short] [--reference] [--only SCENARIO] [--runs N]
                               clusters on hosts made on this machine that really fail (root);
                               --reference: alternate with the reference stack, and print both;
@@ -55,6 +58,7 @@ cargo xtask COMMAND
   golden [--reference]        the recorded cases of the tools; --reference: record them anew from the
                               reference's tools on this machine, and this program's where they differ
   dist [--out DIR]            packages of this build (target/dist): .deb, and .rpm where rpmbuild is
+  pack PROGRAM DIR [--rpm]    packages of a program that is already built
   assets                      build the web console's pages into the program (needs npm)
   console [PATTERN]           all journeys through the web console in a browser, or those that match
   bench console               the web console on a live cluster; NODES and RESOURCES set its size
@@ -62,6 +66,7 @@ cargo xtask COMMAND
   help                        this text
 
 Examples:
+  cargo xtask check           before every commit
   cargo xtask test            before every push
   cargo xtask test --only tidy
   cargo xtask compare --seed 1 --count 500 --minimise
@@ -69,122 +74,59 @@ Examples:
 
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
-    let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
-    match words.split_first() {
-        Some((&"lab", [.., "--help" | "-h"])) => {
-            print!("{}", lab::help());
-            ExitCode::SUCCESS
+    run(&arguments.iter().map(String::as_str).collect::<Vec<_>>()).unwrap_or_else(|message| {
+        eprintln!("xtask: {message}\n\n{HELP}");
+        ExitCode::from(2)
+    })
+}
+
+/// The error is a mistake in the command line.
+fn run(words: &[&str]) -> Result<ExitCode, String> {
+    let root = &workspace_root();
+    let done = |outcome: Result<(), String>| report::exit(outcome.map(|()| true));
+    Ok(match words {
+        // these two have their own help
+        ["fuzz", options @ ..] => {
+            replace_with(program::cargo(root, &["run", "--release", "-p", "fuzz", "--"]).args(options))
         }
-        // its own options are explained by the program that it starts
-        Some((command, ["--help" | "-h"])) if *command != "fuzz" => {
+        ["lab", ..] => tool(root, "benchmarks", words),
+        [] | ["help" | "--help" | "-h", ..] | [_, "--help" | "-h"] => {
             print!("{HELP}");
             ExitCode::SUCCESS
         }
-        Some((&"test", options)) => match test::Options::parse(options) {
-            Ok(options) => test::run(&options),
-            Err(message) => usage(&message),
-        },
-        Some((&"bench", ["scheduler", options @ ..])) => match bench::Options::parse(options) {
-            Ok(options) => bench::scheduler(&test::workspace_root(), &options),
-            Err(message) => usage(&message),
-        },
-        Some((&"fuzz", options)) => test::fuzz(options),
-        Some((&"assets", [])) => report::exit(console::build(&test::workspace_root()).map(|()| true)),
-        Some((&"console", pattern @ ([] | [_]))) => report::exit(
-            console::journeys(&test::workspace_root(), pattern.first().unwrap_or(&".")).map(|()| true),
-        ),
-        Some((&"bench", ["console"])) => report::exit(console::bench(&test::workspace_root()).map(|()| true)),
-        Some((&"dist", options)) => dist::run(&test::workspace_root(), options),
-        Some((&"soak", names @ [first, ..])) if !first.starts_with('-') => {
-            report::exit(soak::rows::run(&test::workspace_root(), names))
+        ["check"] => test::check(root),
+        ["test", options @ ..] => test::run(root, &test::Options::parse(options)?),
+        ["tidy"] => test::run(root, &test::Options::parse(&["--only", "tidy"])?),
+        ["golden"] => replace_with(&mut golden(root)),
+        ["golden", "--reference"] => replace_with(golden(root).env("REFERENCE", "1").env("UPDATE", "1")),
+        ["soak", first, ..] if !first.starts_with('-') => {
+            report::exit(full::named(root, &words[1..]).map(|report| report.close(true)))
         }
-        Some((&"soak", options)) => match soak::Options::parse(options) {
-            Ok(options) => soak::run(&test::workspace_root(), &options),
-            Err(message) => usage(&message),
-        },
-        Some((&"lab", ["series", options @ ..])) => {
-            match lab::Series::parse(&test::workspace_root(), options) {
-                Ok(series) => report::exit(series.run(&test::workspace_root())),
-                Err(message) => usage(&message),
-            }
+        ["soak", options @ ..] => soak::run(root, &soak::Options::parse(options)?),
+        ["assets"] => done(console::build(root)),
+        ["console"] => done(console::journeys(root, ".")),
+        ["console", pattern] => done(console::journeys(root, pattern)),
+        ["bench", "console"] => done(console::bench(root)),
+        ["bench", _, ..] => tool(root, "benchmarks", words),
+        ["compare", options @ ..] => compare::run(root, &compare::Options::parse(options)?),
+        ["dist", options @ ..] => dist::run(root, options),
+        ["pack", binary, folder, rpm @ ..] if matches!(rpm, [] | ["--rpm"]) => {
+            done(dist::build(root, Path::new(binary), Path::new(folder), !rpm.is_empty()))
         }
-        Some((&"lab", options)) => match lab::Options::parse(options) {
-            Ok(options) => lab::run(&test::workspace_root(), &options),
-            Err(message) => usage(&message),
-        },
-        Some((&"bench", ["dialects", this @ ..])) if matches!(this, [] | ["--this", _]) => {
-            report::exit(lab::dialects::run(&test::workspace_root(), this.last().copied()))
-        }
-        Some((&"bench", ["cases", options @ ..])) => match bench::cases::Options::parse(options) {
-            Ok(options) => bench::cases::run(&test::workspace_root(), &options),
-            Err(message) => usage(&message),
-        },
-        Some((&"bench", ["live", options @ ..])) => match bench::live::Options::parse(options) {
-            Ok(options) => bench::live::run(&test::workspace_root(), &options),
-            Err(message) => usage(&message),
-        },
-        Some((&"bench", ["tools", options @ ..])) => match bench::tools::runs(options) {
-            Ok(runs) => bench::tools::run(&test::workspace_root(), runs),
-            Err(message) => usage(&message),
-        },
-        Some((&"bench", ["builds", other])) => {
-            report::exit(bench::builds::run(&test::workspace_root(), other))
-        }
-        Some((&"golden", [])) => golden(false),
-        Some((&"golden", ["--reference"])) => golden(true),
-        // clients of the live tests and the lab, bad cables, in a namespace of their own
-        Some((&"poll", [address, path])) => client(live::client::poll, address, path),
-        Some((&"write", [address, path])) => client(lab::writer::write, address, path),
-        Some((&"relay", words)) => match live::hosts::relay::run(words) {
-            Ok(()) => ExitCode::SUCCESS,
-            Err(message) => usage(&message),
-        },
-        Some((&"compare", options)) => match compare::Options::parse(options) {
-            Ok(options) => compare::run(&test::workspace_root(), &options),
-            Err(message) => usage(&message),
-        },
-        Some((&"tidy", [])) => test::run(&test::Options::only("tidy")),
-        Some((&("help" | "--help" | "-h"), _)) | None => {
-            print!("{HELP}");
-            ExitCode::SUCCESS
-        }
-        Some((other, _)) => usage(&format!("no command {other:?}")),
-    }
+        _ => return Err(format!("no command {:?}", words.join(" "))),
+    })
 }
 
-/// Runs the recorded cases of the tools, or records them anew.
-fn golden(reference: bool) -> ExitCode {
-    let mut command = std::process::Command::new("cargo");
-    command
-        .args(["test", "--quiet", "-p", "systole", "--test", "golden"])
-        .current_dir(test::workspace_root());
-    if reference {
-        command.env("REFERENCE", "1").env("UPDATE", "1");
-    }
-    match command.status() {
-        Ok(status) if status.success() => ExitCode::SUCCESS,
-        Ok(_) => ExitCode::FAILURE,
-        Err(error) => {
-            eprintln!("xtask: cargo: {error}");
-            ExitCode::FAILURE
-        }
-    }
+fn golden(root: &Path) -> Command {
+    program::cargo(root, &["test", "--workspace", "--test", "golden"])
 }
 
-type Client = fn(std::net::SocketAddr, &Path, Duration) -> std::io::Result<()>;
-
-fn client(play: Client, address: &str, path: &str) -> ExitCode {
-    let Ok(address) = address.parse() else { return usage(&format!("{address:?} is no address with port")) };
-    match play(address, Path::new(path), Duration::from_secs(30 * 60)) {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            eprintln!("xtask: {path}: {error}");
-            ExitCode::FAILURE
-        }
-    }
+/// Runs a tool crate in the current folder, where the paths in its arguments start.
+fn tool(root: &Path, package: &str, arguments: &[&str]) -> ExitCode {
+    replace_with(program::cargo(root, &["run", "-p", package, "--"]).args(arguments).current_dir("."))
 }
 
-fn usage(message: &str) -> ExitCode {
-    eprintln!("xtask: {message}\n\n{HELP}");
-    ExitCode::from(2)
+/// Returns only if cargo cannot be started.
+fn replace_with(cargo: &mut Command) -> ExitCode {
+    report::exit(Err(format!("cargo: {}", cargo.exec())))
 }

@@ -37,16 +37,16 @@ fn as_user(user: &str, group: &str, program: &str, arguments: &[&str]) -> Comman
     command
 }
 
-/// The number of the group whose members may use the cluster; nothing, and a word about it, where this cannot be tested.
-fn members() -> Option<String> {
+/// The number of the group whose members may use the cluster, or why tests cannot act as other users here.
+pub fn members() -> Result<String, String> {
     let perl = Command::new("perl").args(["-MIO::Socket::UNIX", "-e", "1"]).stderr(Stdio::null()).status();
     let groups = std::fs::read_to_string("/etc/group").unwrap_or_default();
     let group = groups.lines().find_map(|line| line.strip_prefix("haclient:")?.split(':').nth(1));
     let can = rustix::process::getuid().is_root() && perl.is_ok_and(|status| status.success());
-    if !can || group.is_none() {
-        println!("  not root, no perl or no group haclient: nobody else to be");
-    }
-    group.filter(|_| can).map(str::to_owned)
+    group
+        .filter(|_| can)
+        .map(str::to_owned)
+        .ok_or_else(|| "needs root, perl and the group haclient".to_owned())
 }
 
 /// A node whose socket all users can reach.
@@ -121,10 +121,7 @@ pub fn who_signs_in_is_that_user() {
 }
 
 /// Users who may not use the cluster may knock, and knock, and keep nobody out who may.
-pub fn strangers_keep_nobody_out() {
-    if members().is_none() {
-        return;
-    }
+pub fn strangers_keep_nobody_out(_group: String) {
     let (cluster, socket) = open_node();
     let _crowd = Crowd::of(as_user(NOBODY, NOBODY, CROWD, &[&socket, "/v1/status", "again"]));
     for _ in 0..20 {
@@ -133,8 +130,7 @@ pub fn strangers_keep_nobody_out() {
 }
 
 /// One who may use it takes what is his, whether he follows the journal, asks all the time or says nothing.
-pub fn a_user_with_many_connections_keeps_nobody_out() {
-    let Some(group) = members() else { return };
+pub fn a_user_with_many_connections_keeps_nobody_out(group: String) {
     let (cluster, socket) = open_node();
     for (path, again) in [("/v1/events?after=0", ""), ("/v1/status", "again"), ("", "")] {
         let _crowd = Crowd::of(as_user(NOBODY, &group, CROWD, &[&socket, path, again]));
@@ -204,8 +200,7 @@ const CHANGING: [(&str, &str, &str); 20] = [
 ];
 
 /// What each request takes is tested in the simulator; here, that the kernel's word for who asks gets there.
-pub fn users_may_do_what_their_roles_say() {
-    let Some(group) = members() else { return };
+pub fn users_may_do_what_their_roles_say(group: String) {
     let (cluster, socket) = open_node();
     control(&mut cluster.client(1), "/cib");
     let before = cluster.client(1).cib(&CibQuery::default()).unwrap();
@@ -227,8 +222,7 @@ pub fn users_may_do_what_their_roles_say() {
 }
 
 /// Names, values and reasons are not told by way of the journal to who may not read them.
-pub fn the_journal_hides_what_the_cib_hides() {
-    let Some(group) = members() else { return };
+pub fn the_journal_hides_what_the_cib_hides(group: String) {
     let (cluster, socket) = open_node();
     let mut client = cluster.client(1);
     let set = |client: &mut Client, name: &str, value: &str| {

@@ -193,10 +193,11 @@ fn rule_4_13_2_the_shell_library_takes_this_for_a_cluster() {
     let words: Vec<&str> = version.lines().next().unwrap_or_default().split_whitespace().collect();
     let number: Vec<u32> = words[1].split('.').map(|part| part.parse().unwrap()).collect();
     assert!(words[0] == "Pacemaker" && number > vec![1, 1, 8], "{version}");
-    // so it asks the cluster for the name of the node, and not the host
-    let library = std::path::Path::new("/usr/lib/ocf/lib/heartbeat/ocf-shellfuncs");
-    if library.exists() {
-        let line = "HA_SBIN_DIR=$TOOLS OCF_ROOT=/usr/lib/ocf; . /usr/lib/ocf/lib/heartbeat/ocf-shellfuncs; ocf_local_nodename";
-        assert_eq!(agent(&host, line).out, "node1\n");
-    }
+}
+
+#[test]
+#[ignore = "needs root, to install resource-agents"]
+fn rule_4_13_2_the_shell_library_asks_the_cluster_for_the_name_of_the_node() {
+    let line = "HA_SBIN_DIR=$TOOLS OCF_ROOT=/usr/lib/ocf; . /usr/lib/ocf/lib/heartbeat/ocf-shellfuncs; ocf_local_nodename";
+    assert_eq!(agent(&Host::start(CONFIGURATION), line).out, "node1\n");
 }

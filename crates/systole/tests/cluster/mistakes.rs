@@ -179,11 +179,8 @@ fn every_tool_says_that_the_cluster_does_not_run_and_how_to_start_it() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn every_tool_says_who_may_use_the_cluster() {
-    if !rustix::process::getuid().is_root() {
-        println!("not root: nobody else to be");
-        return;
-    }
     let host = prepared();
     // as for an installed node: anybody may knock
     for folder in ["", "node", "links"] {

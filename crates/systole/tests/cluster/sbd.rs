@@ -12,7 +12,7 @@ const SBD: &str = "/usr/sbin/sbd";
 const PACKAGED: &str = "SBD_PACEMAKER=yes\nSBD_STARTMODE=always\nSBD_DELAY_START=no\nSBD_WATCHDOG_DEV=/dev/watchdog\n\
                         SBD_WATCHDOG_TIMEOUT=5\nSBD_SYNC_RESOURCE_STARTUP=yes\nSBD_OPTS=\n";
 
-const SHIM: &str = include_str!("../../../xtask/machines/sbd-shim.c");
+const SHIM: &str = include_str!("../../../system-tests/machines/sbd-shim.c");
 
 /// Everything ends with the first process of the namespace, sbd included.
 const NAMESPACES: &str =

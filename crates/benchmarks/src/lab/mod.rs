@@ -1,0 +1,251 @@
+//! `cargo xtask lab`: clusters on hosts made on this machine, that really fail.
+
+pub mod dialects;
+mod series;
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::time::Instant;
+
+use system_tests::figures::{median, stolen};
+use system_tests::lab::cluster::{Cluster, Programs, Stack};
+use system_tests::lab::play_one;
+use system_tests::lab::scenarios::{self, Scenario};
+use test_support::hosts::HIDDEN;
+use test_support::packages;
+use test_support::report::Report;
+
+pub use series::Series;
+
+/// What is to be played.
+#[derive(Debug, Clone, Default)]
+pub struct Options {
+    reference: bool,
+    short: bool,
+    only: Vec<String>,
+    runs: usize,
+    /// The number of the first run, from which scenarios draw.
+    first: usize,
+    /// What hosts run instead of this checkout's release build.
+    program: Option<PathBuf>,
+    /// Another release's program, which every second host runs.
+    other: Option<PathBuf>,
+}
+
+impl Options {
+    pub fn parse(words: &[&str]) -> Result<Options, String> {
+        let mut options = Options { runs: 1, ..Options::default() };
+        let mut words = words.iter();
+        while let Some(word) = words.next() {
+            match *word {
+                "--reference" => options.reference = true,
+                "--short" => options.short = true,
+                "--only" => options.only.push(known(words.next().ok_or("--only needs a scenario")?)?),
+                "--this" => options.program = Some(program(words.next())?),
+                "--other" => options.other = Some(program(words.next())?),
+                "--runs" => {
+                    let count = words.next().and_then(|count| count.parse().ok());
+                    options.runs = count.filter(|count| *count > 0).ok_or("--runs needs a number")?;
+                }
+                "--first" => {
+                    let number = words.next().and_then(|number| number.parse().ok());
+                    options.first = number.ok_or("--first needs a number")?;
+                }
+                other => return Err(format!("unknown option {other:?} of lab")),
+            }
+        }
+        Ok(options)
+    }
+
+    fn wants(&self, scenario: &Scenario) -> bool {
+        let named = self.only.is_empty() || self.only.iter().any(|name| name == scenario.name);
+        named && (scenario.short || !self.short)
+    }
+
+    fn stacks(&self) -> &'static [Stack] {
+        if self.reference { &[Stack::Systole, Stack::Reference] } else { &[Stack::Systole] }
+    }
+}
+
+/// What `lab --help` prints.
+pub fn help() -> String {
+    let scenario = |one: &Scenario| {
+        let short = if one.short { ", part of --short" } else { "" };
+        format!("  {:<22}{} hosts{short}\n", one.name, one.hosts)
+    };
+    let scenarios: String = scenarios::ALL.iter().map(scenario).collect();
+    format!(
+        "cargo xtask lab [--short] [--reference] [--this PROGRAM] [--other PROGRAM] [--only SCENARIO]... [--runs N] [--first N]     (as root)
+
+Makes hosts on this machine, boots Corosync and the manager on them, and has them fail. A watcher outside the cluster
+checks that nothing exclusive is active on two hosts at once. Without --only every scenario is played.
+
+  --short          what CI plays, a few minutes
+  --reference      play each also on the reference stack, in turn, and print both with their ratios
+  --this PROGRAM   hosts run this one instead of this checkout's release build
+  --other PROGRAM  every second host runs this one: the systole of the release before
+  --only SCENARIO  this one; may be given several times
+  --runs N         play each so often, and print medians
+  --first N        number the runs from N, not 0: survive draws its cluster from that number
+
+Scenarios:
+{scenarios}
+Examples:
+  cargo xtask lab --short
+  cargo xtask lab --reference --runs 5 --only node-loss --only dc-loss
+  cargo xtask lab --short --other ../release-before/target/release/systole
+{}", series::HELP
+    )
+}
+
+/// The program that an option names.
+fn program(path: Option<&&str>) -> Result<PathBuf, String> {
+    let path = Path::new(path.ok_or("--this and --other need a program")?);
+    let found = path.canonicalize().map_err(|error| format!("{}: {error}", path.display()))?;
+    match HIDDEN.iter().find(|folder| found.starts_with(folder)) {
+        Some(folder) => {
+            Err(format!("the hosts have a {folder} of their own: put {} elsewhere", found.display()))
+        }
+        None => Ok(found),
+    }
+}
+
+fn known(name: &str) -> Result<String, String> {
+    if scenarios::ALL.iter().any(|scenario| scenario.name == name) {
+        return Ok(name.to_owned());
+    }
+    let all: Vec<&str> = scenarios::ALL.iter().map(|scenario| scenario.name).collect();
+    Err(format!("no scenario {name:?}; there are: {}", all.join(", ")))
+}
+
+/// Installs what is needed; gives the program that hosts run.
+fn ready(root: &Path, program: Option<&Path>, reference: bool) -> Result<PathBuf, String> {
+    packages::ready(if reference { &packages::REFERENCE } else { &[] })?;
+    program.map_or_else(|| test_support::program::binary(root), |program| Ok(program.to_path_buf()))
+}
+
+/// `cargo xtask lab`.
+pub fn run(root: &Path, options: &Options) -> ExitCode {
+    let mut report = Report::default();
+    match ready(root, options.program.as_deref(), options.reference) {
+        Ok(binary) => play(&binary, options, &mut report),
+        Err(why) if !test_support::is_root() => report.skip("lab", why),
+        Err(why) => report.fail(format!("lab: {why}"), 1),
+    }
+    if report.close(false) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+}
+
+/// Seconds that a shell's loop takes on a host of the reference, on three hosts with that many Dummies.
+pub fn reference_loop(binary: &Path, resources: usize, line: &str) -> io::Result<f64> {
+    let programs = Programs { own: binary, other: None };
+    let cluster = Cluster::start(Stack::Reference, programs, 3, &[])?;
+    cluster.replace("resources", &scenarios::dummies(&scenarios::names(resources)))?;
+    cluster.settle()?;
+    let begun = Instant::now();
+    let output = cluster.tool("node1", &["sh", "-c", line])?;
+    let seconds = begun.elapsed().as_secs_f64();
+    match output.status.success() {
+        true => Ok(seconds),
+        false => Err(io::Error::other(String::from_utf8_lossy(&output.stderr).trim().to_owned())),
+    }
+}
+
+/// All figures: what was measured, by scenario's words and stack.
+type Figures = BTreeMap<(&'static str, Stack), Vec<f64>>;
+
+/// Plays what is wanted: each scenario on each stack in turn, as often as asked.
+pub fn play(binary: &Path, options: &Options, report: &mut Report) {
+    let programs = Programs { own: binary, other: options.other.as_deref() };
+    let mut figures = Figures::new();
+    let mut order: Vec<&'static str> = Vec::new();
+    // one cluster for all scenarios of a size; the stacks alternate from run to run
+    let mut sizes: Vec<_> = scenarios::ALL.iter().map(Scenario::setup).collect();
+    sizes.dedup();
+    for size in sizes {
+        let wanted: Vec<&Scenario> =
+            (scenarios::ALL.iter()).filter(|one| one.setup() == size && options.wants(one)).collect();
+        if wanted.is_empty() {
+            continue;
+        }
+        for run in (options.first..).take(options.runs) {
+            for stack in options.stacks() {
+                on_one_cluster(*stack, run, programs, &wanted, &mut figures, &mut order, report);
+            }
+        }
+    }
+    print(&figures, &order, options);
+}
+
+fn on_one_cluster(
+    stack: Stack,
+    run: usize,
+    programs: Programs<'_>,
+    wanted: &[&Scenario],
+    figures: &mut Figures,
+    order: &mut Vec<&'static str>,
+    report: &mut Report,
+) {
+    let mut cluster: Option<Cluster> = None;
+    for scenario in wanted {
+        let (begun, before) = (Instant::now(), stolen());
+        let outcome = play_one(&mut cluster, stack, run, programs, scenario);
+        let seconds = begun.elapsed().as_secs_f64();
+        let after = stolen();
+        let away = 100.0 * (after.0 - before.0) / (after.1 - before.1).max(0.01);
+        match outcome {
+            Ok(list) => {
+                let text: Vec<String> =
+                    list.iter().map(|(what, value)| format!("{what}: {value:.2}{}", unit(what))).collect();
+                let (name, text) = (scenario.name, text.join("; "));
+                println!(
+                    "  ok: {}: {name} ({seconds:.0} s, processors taken away {away:.1} %) {text}",
+                    stack.name()
+                );
+                report.pass(1);
+                for (what, value) in list {
+                    figures.entry((what, stack)).or_default().push(value);
+                    if !order.contains(&what) {
+                        order.push(what);
+                    }
+                }
+            }
+            Err(error) if error.kind() == io::ErrorKind::Unsupported => {
+                println!("  skipped: {}: {error}", scenario.name);
+                report.skip(format!("lab: {}", scenario.name), error.to_string());
+            }
+            Err(error) if stack == Stack::Reference => {
+                println!("  reference: {}: {error}", scenario.name);
+            }
+            Err(error) => {
+                println!("  FAILED: {}: {error}", scenario.name);
+                report.fail(format!("lab: {}: {error}", scenario.name), 1);
+            }
+        }
+    }
+}
+
+fn print(figures: &Figures, order: &[&'static str], options: &Options) {
+    if order.is_empty() {
+        return;
+    }
+    println!("\nmedians of {} run(s), in seconds unless said", options.runs);
+    for what in order {
+        let median = |stack| figures.get(&(*what, stack)).map(|values| median(values));
+        let own = median(Stack::Systole);
+        let text = |value: Option<f64>| value.map_or("-".to_owned(), |value| format!("{value:.2}"));
+        match (own, median(Stack::Reference)) {
+            (Some(own), Some(other)) if own > 0.0 => {
+                println!("  {what}: {own:.2}; reference {other:.2} ({:.1} times)", other / own);
+            }
+            (own, None) if !options.reference => println!("  {what}: {}", text(own)),
+            (own, other) => println!("  {what}: {}; reference {}", text(own), text(other)),
+        }
+    }
+}
+
+/// Seconds, unless the words end with another unit in brackets.
+fn unit(what: &str) -> &'static str {
+    if what.ends_with(')') { "" } else { " s" }
+}

@@ -1,0 +1,179 @@
+//! `cargo xtask lab series`: hundreds of power losses or pauses with early fencing. Each is a line in a file, so a series
+//! can be interrupted and resumed, and several processes can share it.
+
+use std::fs;
+use std::hash::{BuildHasher, RandomState};
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+use std::thread::sleep;
+use std::time::Duration;
+
+use serde_json::{Value, json};
+use system_tests::figures::median;
+use system_tests::lab::cluster::{Cluster, Programs, Stack};
+use system_tests::lab::early::{self, Outcome};
+use test_support::corosync::Settings;
+
+pub const HELP: &str = "
+cargo xtask lab series losses|pauses [--count N] [--token MS] [--hosts N] [--links N] [--ping MS] [--reference]
+    [--this PROGRAM] [--into FOLDER]
+
+With early fencing and a power switch that takes 0.3 s, a random host loses power, or stands still for 0.1 to 3 s, until the
+series has N results (100). No other host may be lost, nor quorum, and no paused host fenced early. Results are kept in
+FOLDER (target/lab-series): the same command goes on from there, also several times side by side.
+
+  cargo xtask lab series losses --count 1000 --token 1000
+";
+
+/// A cluster is replaced after so many results, so that its fencing history and logs stay small.
+const PER_CLUSTER: usize = 50;
+
+pub struct Series {
+    kind: String,
+    count: u32,
+    token: u32,
+    hosts: u32,
+    links: u32,
+    ping: u32,
+    stack: Stack,
+    program: Option<PathBuf>,
+    folder: PathBuf,
+}
+
+impl Series {
+    pub fn parse(root: &Path, words: &[&str]) -> Result<Series, String> {
+        let [kind @ ("losses" | "pauses"), words @ ..] = words else {
+            return Err("lab series needs 'losses' or 'pauses'".to_owned());
+        };
+        let (kind, folder) = ((*kind).to_owned(), root.join("target/lab-series"));
+        let mut series = Series {
+            kind,
+            count: 100,
+            token: 1000,
+            hosts: 3,
+            links: 1,
+            ping: 200,
+            stack: Stack::Systole,
+            program: None,
+            folder,
+        };
+        let mut words = words.iter();
+        while let Some(word) = words.next() {
+            let mut number = |least: u32, most: u32| {
+                let number = words.next().and_then(|text| text.parse().ok());
+                number
+                    .filter(|it| (least..=most).contains(it))
+                    .ok_or(format!("{word} needs a number from {least} to {most}"))
+            };
+            match *word {
+                "--count" => series.count = number(1, 1_000_000)?,
+                "--token" => series.token = number(1000, 30_000)?,
+                "--hosts" => series.hosts = number(2, 9)?,
+                "--links" => series.links = number(1, 8)?,
+                "--ping" => series.ping = number(200, 1000)?,
+                "--reference" if series.kind == "losses" => series.stack = Stack::Reference,
+                "--this" => series.program = Some(super::program(words.next())?),
+                "--into" => series.folder = words.next().ok_or("--into needs a folder")?.into(),
+                other => return Err(format!("unknown option {other:?} of lab series {}", series.kind)),
+            }
+        }
+        Ok(series)
+    }
+
+    /// True if nothing went wrong in the whole series.
+    pub fn run(&self, root: &Path) -> Result<bool, String> {
+        let binary = super::ready(root, self.program.as_deref(), self.stack == Stack::Reference)?;
+        while !self.is_complete() {
+            self.on_one_cluster(&binary).map_err(|error| error.to_string())?;
+        }
+        Ok(self.sum_up())
+    }
+
+    fn file(&self) -> PathBuf {
+        let Series { kind, token, hosts, links, ping, .. } = self;
+        self.folder.join(format!(
+            "{}-{kind}-token{token}-hosts{hosts}-links{links}-ping{ping}.jsonl",
+            self.stack.name()
+        ))
+    }
+
+    fn text(&self) -> String {
+        fs::read_to_string(self.file()).unwrap_or_default()
+    }
+
+    fn is_complete(&self) -> bool {
+        self.text().lines().count() >= self.count as usize
+    }
+
+    fn on_one_cluster(&self, binary: &Path) -> io::Result<()> {
+        let quorum = if self.hosts == 2 { vec!["two_node: 1".to_owned()] } else { Vec::new() };
+        let settings =
+            Settings { token: Some(self.token), quorum, quick_links: self.links, ping: Some(self.ping) };
+        let programs = Programs { own: binary, other: None };
+        let mut cluster = Cluster::start_with(self.stack, programs, self.hosts as usize, settings)?;
+        cluster.watch_every(Duration::from_millis(100));
+        early::prepare(&cluster).inspect_err(|_| cluster.show_state())?;
+        fs::create_dir_all(&self.folder)?;
+        let mut file = fs::OpenOptions::new().create(true).append(true).open(self.file())?;
+        for _ in (0..PER_CLUSTER).take_while(|_| !self.is_complete()) {
+            let victim = format!("node{}", 1 + random(self.hosts.into()));
+            let failed = |error: io::Error| Outcome { wrong: vec![error.to_string()], ..Outcome::default() };
+            let Outcome { outage, was_switched, wrong } =
+                self.once(&mut cluster, &victim).unwrap_or_else(failed);
+            let line = json!({ "host": victim, "outage": outage, "switched": was_switched, "wrong": wrong });
+            file.write_all(format!("{line}\n").as_bytes())?;
+            println!("{line}");
+            if !wrong.is_empty() {
+                cluster.show_state();
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    fn once(&self, cluster: &mut Cluster, victim: &str) -> io::Result<Outcome> {
+        // at any moment between two pings
+        sleep(Duration::from_millis(random(300)));
+        let mut outcome = if self.kind == "losses" {
+            early::lose(cluster, victim, |_| Ok(()))?
+        } else {
+            // token and consensus, less the rest of an idle token
+            let earliest = f64::from(self.token + 650 * (self.hosts - 2)) * 2.0 / 1000.0;
+            early::pause(cluster, victim, Duration::from_millis(100 + random(2901)), earliest)?
+        };
+        if outcome.wrong.is_empty() {
+            if outcome.outage.is_some() || outcome.was_switched {
+                cluster.restart(victim)?;
+            }
+            early::await_ready(cluster)?;
+            outcome.wrong = cluster.violations();
+        }
+        Ok(outcome)
+    }
+
+    fn sum_up(&self) -> bool {
+        let all: Vec<Value> =
+            self.text().lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
+        let wrong = all.iter().filter(|one| one["wrong"] != json!([])).count();
+        let switched = all.iter().filter(|one| one["switched"] == true).count();
+        println!(
+            "{}: {} {}, {wrong} wrong, {switched} fenced in the ordinary way",
+            self.file().display(),
+            all.len(),
+            self.kind
+        );
+        let outages: Vec<f64> = all.iter().filter_map(|one| one["outage"].as_f64()).collect();
+        if let Some(worst) = outages.iter().copied().max_by(f64::total_cmp) {
+            let slow = outages.iter().filter(|seconds| **seconds >= 2.0).count();
+            println!(
+                "until the start begins: median {:.2} s, worst {worst:.2} s; {slow} of 2 s or more",
+                median(&outages)
+            );
+        }
+        wrong == 0
+    }
+}
+
+fn random(below: u64) -> u64 {
+    RandomState::new().hash_one(()) % below
+}

@@ -1,0 +1,34 @@
+//! Tests of the whole program on real hosts. `tests/system.rs` lists them; the crate `benchmarks` measures with the same code.
+
+pub mod api;
+pub mod figures;
+pub mod lab;
+pub mod live;
+
+use std::io;
+use std::net::SocketAddr;
+use std::path::Path;
+use std::process::ExitCode;
+use std::time::Duration;
+
+/// Tests start their own program again in other namespaces, as a client or a bad cable. A `main` calls this first, and
+/// exits if it returns a code.
+pub fn run_as_helper() -> Option<ExitCode> {
+    let arguments: Vec<String> = std::env::args().skip(1).collect();
+    let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
+    let outcome = match &words[..] {
+        ["poll", address, path] => client(live::client::poll, address.parse().ok()?, path),
+        ["write", address, path] => client(lab::writer::write, address.parse().ok()?, path),
+        ["relay", words @ ..] if !words.first()?.starts_with('-') => test_support::hosts::relay::run(words),
+        _ => return None,
+    };
+    Some(test_support::report::exit(outcome.map(|()| true)))
+}
+
+fn client(
+    play: fn(SocketAddr, &Path, Duration) -> io::Result<()>,
+    address: SocketAddr,
+    path: &str,
+) -> Result<(), String> {
+    play(address, Path::new(path), Duration::from_secs(30 * 60)).map_err(|error| format!("{path}: {error}"))
+}

@@ -1,0 +1,192 @@
+//! Clusters of machines that start from the built packages. Each row is a script in `crates/system-tests/machines`; its hosts
+//! may also be `all`, or `here` for this machine.
+
+use std::io;
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use test_support::machines::Machines;
+use test_support::program;
+use test_support::report::Report;
+use test_support::trees::{Kind, NEIGHBOURS};
+
+use super::script::{self, Line, Typed};
+use super::{adopt, documents};
+
+const FOLDER: &str = "crates/system-tests/machines";
+
+/// Names, with the machines that each needs. Only the first is part of every test run.
+pub const ROWS: [(&str, Kind, usize); 14] = [
+    ("setup", Kind::Fresh, 3),
+    ("documents", Kind::Fresh, 4),
+    ("kills", Kind::Fresh, 3),
+    ("hosts", Kind::Fresh, 4),
+    ("crm-cluster", Kind::Fresh, 3),
+    ("remote-package", Kind::Fresh, 4),
+    ("adopt", Kind::Pacemaker, 3),
+    ("mixed", Kind::Pacemaker, 3),
+    ("pcsd", Kind::Pacemaker, 3),
+    ("sbd", Kind::Pacemaker, 2),
+    ("packages", Kind::Pacemaker, 1),
+    ("apt", Kind::Pacemaker, 3),
+    ("debian13", Kind::Debian13, 2),
+    ("setup-time", Kind::Pacemaker, 3),
+];
+
+pub fn run(row: &str, root: &Path, binary: &Path, report: &mut Report) {
+    let Some((_, kind, count)) = ROWS.into_iter().find(|(name, ..)| *name == row) else { return };
+    let packages = match build(root, binary, row == "packages") {
+        Ok(packages) => packages,
+        Err(error) => return report.fail(format!("live {row}: the packages cannot be built: {error}"), 1),
+    };
+    let machines = match Machines::boot(kind, count, packages.path()) {
+        Ok(machines) => machines,
+        Err(error) => return report.skip(format!("live {row}"), format!("no machines boot here: {error}")),
+    };
+    let session = Session { root, machines: &machines };
+    with_switch(&machines, || {
+        if let Err(error) = session.play(row, report) {
+            session.show_state();
+            report.fail(format!("live {row}: {error}"), 1);
+        }
+    });
+}
+
+/// A folder with the packages of this program.
+pub fn build(root: &Path, binary: &Path, with_rpm: bool) -> Result<tempfile::TempDir, String> {
+    if with_rpm {
+        test_support::packages::install(&["rpm"])?;
+    }
+    let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
+    let mut pack = program::cargo(root, &["xtask", "pack"]);
+    program::succeed(pack.arg(binary).arg(folder.path()).args(with_rpm.then_some("--rpm")))?;
+    Ok(folder)
+}
+
+/// Fence agents work meanwhile.
+fn with_switch(machines: &Machines, work: impl FnOnce()) {
+    let done = AtomicBool::new(false);
+    thread::scope(|scope| {
+        scope.spawn(|| {
+            if let Err(error) = machines.serve_switch(&done) {
+                println!("the machines' power switch is broken: {error}");
+            }
+        });
+        let _end = End(&done);
+        work();
+    });
+}
+
+/// Says that the work has ended, also if by a panic.
+struct End<'a>(&'a AtomicBool);
+
+impl Drop for End<'_> {
+    fn drop(&mut self) {
+        self.0.store(true, Ordering::Relaxed);
+    }
+}
+
+struct Session<'a> {
+    root: &'a Path,
+    machines: &'a Machines,
+}
+
+impl Session<'_> {
+    fn play(&self, row: &str, report: &mut Report) -> io::Result<()> {
+        let folder = self.root.join(FOLDER);
+        for file in ["functions.sh", "sbd-shim.c"] {
+            std::fs::copy(folder.join(file), self.machines.shared().join(file))?;
+        }
+        std::fs::write(self.machines.shared().join("neighbours"), NEIGHBOURS)?;
+        self.machines.everywhere(". /shared/functions.sh; prepare")?;
+        let text = std::fs::read_to_string(folder.join(format!("{row}.txt")))?;
+        for (title, lines) in script::parse(&text)? {
+            let begun = Instant::now();
+            for line in &lines {
+                if let Err(error) = self.obey(line) {
+                    println!("  FAILED: {title}: {error}");
+                    if !self.hold()? {
+                        return Err(io::Error::other(format!("{title}: {error}")));
+                    }
+                    report.fail(format!("live {row}: {title}"), 1);
+                }
+            }
+            println!("  ok: {title} ({:.1} s)", begun.elapsed().as_secs_f64());
+            report.pass(1);
+        }
+        Ok(())
+    }
+
+    fn obey(&self, line: &Line) -> io::Result<()> {
+        match line {
+            Line::Directive(words) => match words[..] {
+                ["page", adopt::PAGE] => adopt::change_over(self.root, self.machines),
+                ["page", page] => documents::read(self.root, self.machines, page),
+                ["other", "pages"] => self.other_pages(),
+                ["start", "pacemaker"] => adopt::start(self.machines),
+                _ => Err(script::unknown(words)),
+            },
+            Line::Typed(typed) => thread::scope(|scope| {
+                let hosts = if typed.hosts == ["all"] {
+                    self.machines.names()
+                } else {
+                    typed.hosts.iter().map(ToString::to_string).collect()
+                };
+                let typing: Vec<_> =
+                    hosts.into_iter().map(|host| scope.spawn(move || self.type_on(&host, typed))).collect();
+                typing
+                    .into_iter()
+                    .try_for_each(|one| one.join().unwrap_or_else(|_| Err(io::Error::other("broke off"))))
+            }),
+        }
+    }
+
+    /// Pages that no script names, so that a new one is typed without further ado.
+    fn other_pages(&self) -> io::Result<()> {
+        let scripts = ROWS
+            .iter()
+            .map(|(row, ..)| std::fs::read_to_string(self.root.join(format!("{FOLDER}/{row}.txt"))));
+        let scripts = scripts.collect::<io::Result<String>>()?;
+        let mut others = documents::names(self.root)?
+            .into_iter()
+            .filter(|page| !scripts.contains(&format!("page {page}\n")));
+        others.try_for_each(|page| documents::read(self.root, self.machines, &page))
+    }
+
+    fn type_on(&self, host: &str, typed: &Typed) -> io::Result<()> {
+        typed.check(host, || match host {
+            "here" => std::process::Command::new("bash")
+                .args(["-ec", &typed.command])
+                .current_dir(self.machines.shared())
+                .output(),
+            _ => self.machines.line(host, &format!(". /shared/functions.sh; {}", typed.command)),
+        })
+    }
+
+    /// With `LIVE_HOLD` set, keeps the machines up after a failure; gives whether to go on.
+    fn hold(&self) -> io::Result<bool> {
+        if std::env::var_os("LIVE_HOLD").is_none() {
+            return Ok(false);
+        }
+        let file = self.machines.shared().join("hold");
+        let shell = |host: &String| Ok(format!("{:?}\n", self.machines.machine(host)?.command(&["bash"])));
+        std::fs::write(&file, self.machines.names().iter().map(shell).collect::<io::Result<String>>()?)?;
+        println!("  {} has a shell for each machine; remove it to go on", file.display());
+        while file.exists() {
+            thread::sleep(Duration::from_millis(200));
+        }
+        Ok(true)
+    }
+
+    /// What helps to understand a failure.
+    fn show_state(&self) {
+        for host in self.machines.names() {
+            let line = "journalctl -b -o cat --no-pager -n 40 -u systole-host -u corosync -u pacemaker; systole host";
+            if let Ok(output) = self.machines.line(&host, line) {
+                println!("--- {host}\n{}", String::from_utf8_lossy(&output.stdout));
+            }
+        }
+    }
+}

@@ -1,0 +1,99 @@
+//! All system tests. Those marked `[ci]` are part of `cargo xtask test`; `--full` adds those marked `[full]`.
+//!
+//! ```text
+//! cargo test --workspace --test system -- --list
+//! SYSTOLE_LIVE=1 cargo test --workspace --test system -- lab::fence
+//! ```
+
+use std::cell::RefCell;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::sync::LazyLock;
+
+use system_tests::lab::cluster::{Cluster, Programs, Stack};
+use system_tests::lab::scenarios::{self, Scenario};
+use system_tests::live::{agents, clients, remote, setup, systemd, tools, tutorial};
+use test_support::harness::{self, Completion, Trial};
+use test_support::report::Report;
+use test_support::{program, workspace_root};
+
+static READY: LazyLock<Result<(), String>> = LazyLock::new(harness::live);
+static BINARY: LazyLock<Result<PathBuf, String>> = LazyLock::new(|| program::binary(&workspace_root()));
+
+thread_local! {
+    /// The last lab scenario and its cluster, which the next one reuses if it has the same setup.
+    static LAB: RefCell<Option<(Scenario, Cluster)>> = const { RefCell::new(None) };
+}
+
+fn main() -> ExitCode {
+    system_tests::run_as_helper().unwrap_or_else(|| {
+        program::build_for_tests();
+        // folders and networks are named after the process, so two tests at once need two processes
+        let code = harness::run_in_order(tests());
+        drop(LAB.take());
+        code
+    })
+}
+
+fn tests() -> Vec<Trial> {
+    let mut tests = vec![
+        test("live::tutorial", true, tutorial::run),
+        test("live::agents", true, agents::run),
+        test("live::portblock", false, agents::run_portblock),
+        test("live::tools", true, tools::run),
+        test("live::crmsh", true, clients::crmsh),
+        test("live::pcs", true, clients::pcs),
+        test("machines::systemd", true, |binary, report| systemd::run(&workspace_root(), binary, report)),
+    ];
+    tests.extend(setup::ROWS.map(|(row, ..)| {
+        test(&format!("machines::{row}"), row == "setup", move |binary, report| {
+            setup::run(row, &workspace_root(), binary, report)
+        })
+    }));
+    tests.extend(remote::ROWS.map(|(row, ..)| {
+        test(&format!("remote::{row}"), row == "remote", move |binary, report| {
+            remote::run(row, binary, report)
+        })
+    }));
+    tests.extend(scenarios::ALL.map(|scenario| {
+        test(&format!("lab::{}", scenario.name), scenario.short, move |binary, report| {
+            lab(scenario, binary, report)
+        })
+    }));
+    tests
+}
+
+/// A test passes if it has run at least one step, and no step has failed or was skipped.
+fn test(name: &str, is_in_ci: bool, steps: impl FnOnce(&Path, &mut Report) + Send + 'static) -> Trial {
+    let run = move || {
+        if let Err(why) = &*READY {
+            return Ok(Completion::ignored_with(why));
+        }
+        println!();
+        let mut report = Report::default();
+        steps(BINARY.as_ref()?, &mut report);
+        match report.skipped.first() {
+            _ if report.has_failed() => Err(report.failures.join("\n").into()),
+            Some((_, why)) => Ok(Completion::ignored_with(why.replace('\n', " "))),
+            None if report.passed == 0 => Err("it has no steps".into()),
+            None => Ok(Completion::Completed),
+        }
+    };
+    Trial::ignorable_test(name, run).with_kind(if is_in_ci { "ci" } else { "full" })
+}
+
+fn lab(scenario: Scenario, binary: &Path, report: &mut Report) {
+    let mut cluster =
+        LAB.take().filter(|(last, _)| last.setup() == scenario.setup()).map(|(_, cluster)| cluster);
+    let programs = Programs { own: binary, other: None };
+    match system_tests::lab::play_one(&mut cluster, Stack::Systole, 0, programs, &scenario) {
+        Ok(figures) => {
+            figures.iter().for_each(|(what, value)| println!("  {what}: {value:.2}"));
+            report.pass(1);
+        }
+        Err(error) if error.kind() == ErrorKind::Unsupported => report.skip(scenario.name, error.to_string()),
+        Err(error) => report.fail(error.to_string(), 1),
+    }
+    LAB.set(cluster.map(|cluster| (scenario, cluster)));
+}

@@ -1,0 +1,40 @@
+//! For test programs with their own `main`. Unlike `#[test]`, these tests can decide at run time that they are ignored.
+
+use std::process::ExitCode;
+
+use libtest_mimic::Arguments;
+pub use libtest_mimic::{Completion, Failed, Trial};
+
+/// Lists or runs the tests that the command line selects.
+pub fn run(tests: Vec<Trial>) -> ExitCode {
+    libtest_mimic::run(&Arguments::from_args(), tests).exit_code()
+}
+
+/// Like [`run`], but in order and on the calling thread.
+pub fn run_in_order(tests: Vec<Trial>) -> ExitCode {
+    libtest_mimic::run(&Arguments { test_threads: Some(1), ..Arguments::from_args() }, tests).exit_code()
+}
+
+/// A test that fails by panicking.
+pub fn test(name: &str, body: impl FnOnce() + Send + 'static) -> Trial {
+    test_if(name, || Ok(()), |()| body())
+}
+
+/// A test that gets the value of `requirement`, or is ignored with its error as the reason.
+pub fn test_if<T: 'static>(
+    name: &str,
+    requirement: fn() -> Result<T, String>,
+    body: impl FnOnce(T) + Send + 'static,
+) -> Trial {
+    Trial::ignorable_test(name, move || {
+        Ok(requirement().map(body).map_or_else(Completion::ignored_with, |()| Completion::Completed))
+    })
+}
+
+/// The requirement of tests that start hosts. Installs the packages that hosts need.
+pub fn live() -> Result<(), String> {
+    match std::env::var(crate::LIVE).as_deref() {
+        Ok("1") => crate::packages::ready(&[]),
+        _ => Err(crate::NOT_LIVE.to_owned()),
+    }
+}

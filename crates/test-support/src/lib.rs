@@ -1,0 +1,39 @@
+//! Shared code for tests and tools: test hosts, builds of the program, and the report of a run.
+//!
+//! | module | a host is | use it for |
+//! | --- | --- | --- |
+//! | [`hosts`] | namespaces around this machine's programs | Corosync, agents, network faults |
+//! | [`machines`] | a Debian [`container`] with systemd | packages and services |
+//!
+//! All need root. Their networks have no uplink, and they are removed however the test ends.
+
+pub mod container;
+pub mod corosync;
+pub mod fence_agent;
+pub mod guard;
+#[cfg(feature = "harness")]
+pub mod harness;
+pub mod hosts;
+pub mod machines;
+pub mod packages;
+pub mod program;
+pub mod report;
+pub mod trees;
+
+use std::path::{Path, PathBuf};
+
+/// Tests may start hosts and install packages only if this environment variable is `1`.
+pub const LIVE: &str = "SYSTOLE_LIVE";
+
+/// The reason with which they are ignored otherwise.
+pub const NOT_LIVE: &str = "needs SYSTOLE_LIVE=1 and root: it starts hosts and installs packages";
+
+pub fn is_root() -> bool {
+    rustix::process::geteuid().is_root()
+}
+
+/// The folder of the workspace's Cargo.toml.
+pub fn workspace_root() -> PathBuf {
+    let manifest = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
+    manifest.ancestors().nth(2).map(Path::to_path_buf).unwrap_or(manifest)
+}

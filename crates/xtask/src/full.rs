@@ -1,0 +1,199 @@
+//! `cargo xtask test --full`: all steps, and what is too slow for CI. It takes hours, so it runs in parts, and remembers
+//! those that have passed on exactly these sources.
+
+use std::fs;
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::os::unix::fs::MetadataExt;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use test_support::program::{self, cargo, succeed};
+use test_support::report::Report;
+
+use crate::{console, soak, system, test};
+
+/// Environment variables that change what a test checks.
+const SELECTORS: [&str; 9] = [
+    "LIVE_ONLY",
+    "ONLY",
+    "SEED",
+    "CHANGES",
+    "JOURNEYS",
+    "UPDATE",
+    "REFERENCE",
+    "SYSTOLE_RERECORD",
+    "RUSTFLAGS",
+];
+
+/// The first seed of the simulator's long runs.
+const LONG_SEEDS: u64 = 1_000_000_000;
+
+struct Part<'a> {
+    name: String,
+    run: Box<dyn FnOnce(&mut Report) + 'a>,
+}
+
+fn part<'a>(name: impl Into<String>, run: impl FnOnce(&mut Report) + 'a) -> Part<'a> {
+    Part { name: name.into(), run: Box::new(run) }
+}
+
+pub fn run(root: &Path) -> Result<Report, String> {
+    let mut parts =
+        Vec::from(test::STEPS.map(|step| part(step, move |report| report.add(test::steps(root, &[step])))));
+    parts.push(part("packages", |report| {
+        match program::in_workspace(root, "dpkg-deb").arg("--version").output() {
+            Ok(_) => report.record("packages", succeed(&mut cargo(root, &["xtask", "dist"]))),
+            Err(_) => report.skip("packages", "needs dpkg-deb"),
+        }
+    }));
+    parts.push(part("console journeys", |report| match console::ready() {
+        Ok(()) => report.record("console journeys", succeed(&mut cargo(root, &["xtask", "console"]))),
+        Err(why) => report.skip("console journeys", why),
+    }));
+    for (first, count) in (1..10).map(|batch| (batch * 1000 + 1, 1000)).chain([(LONG_SEEDS, 200)]) {
+        let run = move |report: &mut Report| {
+            soak::test_seeds(root, first..first + count, Duration::from_secs(3600), report)
+        };
+        parts.push(part(format!("{count} seeds from {first}"), run));
+    }
+    with_system_tests(root, parts, system::list(root, "")?)
+}
+
+/// `cargo xtask soak NAME...`: only these system tests. `live` stands for all but the lab's.
+pub fn named(root: &Path, names: &[&str]) -> Result<Report, String> {
+    let all = system::list(root, "")?;
+    let tests = match names {
+        ["live"] => all.into_iter().filter(|test| !test.starts_with("lab::")).collect(),
+        _ => names.iter().map(|name| system::find(&all, name)).collect::<Result<_, _>>()?,
+    };
+    with_system_tests(root, Vec::new(), tests)
+}
+
+fn with_system_tests<'a>(
+    root: &'a Path,
+    mut parts: Vec<Part<'a>>,
+    tests: Vec<String>,
+) -> Result<Report, String> {
+    for name in tests {
+        parts.push(part(name.clone(), move |report| report.add(system::one(root, &name, "release"))));
+    }
+    resume(&program::target(root).join("full-tests.txt"), || fingerprint(root), parts)
+}
+
+/// Runs the parts that `file` does not list under this fingerprint, and adds those that pass without a skip.
+fn resume(
+    file: &Path,
+    fingerprint: impl Fn() -> Result<u64, String>,
+    parts: Vec<Part>,
+) -> Result<Report, String> {
+    let sources = fingerprint()?;
+    let header = format!("sources {sources:016x}\n");
+    let mut state = fs::read_to_string(file).ok().filter(|text| text.starts_with(&header)).unwrap_or(header);
+    let (mut total, mut earlier, count, begun) = (Report::default(), 0, parts.len(), Instant::now());
+    for (number, Part { name, run }) in (1..).zip(parts) {
+        let passed =
+            |line: &str| line.strip_prefix(&name)?.strip_prefix(": ")?.strip_suffix(" passed")?.parse().ok();
+        if let Some(passed) = state.lines().find_map(passed) {
+            println!("==== [{number}/{count}] {name}: passed earlier");
+            total.pass(passed);
+            earlier += passed;
+            continue;
+        }
+        println!(
+            "==== [{number}/{count}] {name} (so far {} min, {} failed)",
+            begun.elapsed().as_secs() / 60,
+            total.failed
+        );
+        let mut report = Report::default();
+        run(&mut report);
+        let (is_done, passed) = (!report.has_failed() && report.skipped.is_empty(), report.passed);
+        total.add(report);
+        if fingerprint()? != sources {
+            total.fail(format!("the sources changed during {name}; start the run again"), 1);
+            break;
+        }
+        if is_done {
+            state += &format!("{name}: {passed} passed\n");
+            fs::write(file, &state).map_err(|error| format!("{}: {error}", file.display()))?;
+        }
+    }
+    if earlier > 0 {
+        total
+            .notes
+            .push(format!("{earlier} passed in an earlier run; delete {} to repeat them", file.display()));
+    }
+    Ok(total)
+}
+
+/// A hash of all files that git does not ignore, the compiler, a given program and the [`SELECTORS`].
+fn fingerprint(root: &Path) -> Result<u64, String> {
+    let output = |name: &str, arguments: &[&str]| {
+        let output = program::in_workspace(root, name).args(arguments).output().ok()?;
+        output.status.success().then(|| String::from_utf8_lossy(&output.stdout).into_owned())
+    };
+    let listed = output("git", &["ls-files", "-z", "--cached", "--others", "--exclude-standard"])
+        .filter(|list| !list.is_empty());
+    let listed = listed.ok_or("'git ls-files' lists no sources: this run needs a git checkout")?;
+    let mut files: Vec<_> =
+        listed.split_terminator('\0').map(|name| root.join(name)).chain(program::given()).collect();
+    files.sort();
+    let mut hasher = DefaultHasher::new();
+    for file in files {
+        if let (Ok(content), Ok(metadata)) = (fs::read(&file), file.metadata()) {
+            (file, content, metadata.mode()).hash(&mut hasher);
+        }
+    }
+    (output("rustc", &["--version"]), SELECTORS.map(std::env::var_os)).hash(&mut hasher);
+    Ok(hasher.finish())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::{Cell, RefCell};
+
+    use super::*;
+
+    #[test]
+    fn only_a_complete_pass_on_the_same_sources_is_kept() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let sources = &Cell::new(1);
+        let run = |names: &[&'static str]| {
+            let ran = &RefCell::new(Vec::new());
+            let parts = names.iter().map(|&name| {
+                part(name, move |report| {
+                    ran.borrow_mut().push(name);
+                    report.pass(2);
+                    match name {
+                        "fails" => report.fail(name, 1),
+                        "skips" => report.skip(name, "needs root"),
+                        "edits" => sources.set(sources.get() + 1),
+                        _ => {}
+                    }
+                })
+            });
+            let report = resume(file.path(), || Ok(sources.get()), parts.collect()).unwrap();
+            (ran.take(), report.passed, report.failed)
+        };
+        let three = ["passes", "fails", "skips"];
+        assert_eq!(run(&three), (three.to_vec(), 6, 1));
+        assert_eq!(run(&three), (vec!["fails", "skips"], 6, 1));
+        for _ in 0..2 {
+            sources.set(1);
+            assert_eq!(run(&["edits", "later"]), (vec!["edits"], 2, 1));
+        }
+        assert_eq!(run(&["passes"]), (vec!["passes"], 2, 0));
+    }
+
+    #[test]
+    fn the_fingerprint_follows_uncommitted_files_but_not_ignored_ones() {
+        let folder = tempfile::tempdir().unwrap();
+        let after = |script| {
+            succeed(program::in_workspace(folder.path(), "sh").args(["-ec", script])).unwrap();
+            fingerprint(folder.path()).unwrap()
+        };
+        let first = after("git init -q; echo built >.gitignore; echo 1 >source");
+        assert_eq!(after("touch built; git add source"), first);
+        assert_ne!(after("echo 2 >source"), first);
+        assert_ne!(after("echo 1 >source; touch new"), first);
+    }
+}

@@ -1,0 +1,150 @@
+//! Turns the output of `cargo test` into a report. It reads both libtest and libtest-mimic.
+
+use std::io::{self, BufRead, BufReader};
+use std::process::{Command, ExitStatus};
+
+use test_support::report::Report;
+
+/// Runs a `cargo test` and shows its output. It is a failure if it selects no test.
+pub fn run(command: Command) -> Report {
+    let mut reader = Reader::default();
+    let status = reader.follow(command);
+    let mut report = reader.report;
+    match status {
+        Err(error) => report.fail(format!("cargo test: {error}"), 1),
+        // a program that crashes prints no counts
+        Ok(status) if !status.success() => {
+            report.fail(format!("cargo test: {status}"), u64::from(report.failed == 0))
+        }
+        Ok(_) if report.passed == 0 && report.skipped.is_empty() => report.fail("cargo test ran no test", 1),
+        Ok(_) => {}
+    }
+    report
+}
+
+/// The test program and the test, from a name in the report.
+pub fn split(name: &str) -> (&str, &str) {
+    name.split_once('/').unwrap_or(("", name))
+}
+
+#[derive(Default)]
+struct Reader {
+    report: Report,
+    program: String,
+    /// The test whose outcome is still to come, after its own output.
+    pending: Option<String>,
+    /// The skips of this program so far.
+    ignored: u64,
+}
+
+impl Reader {
+    fn follow(&mut self, mut command: Command) -> io::Result<ExitStatus> {
+        // cargo names the test programs on stderr
+        let (output, input) = io::pipe()?;
+        let mut child = command.stdout(input.try_clone()?).stderr(input).spawn()?;
+        // it holds the pipe open
+        drop(command);
+        for line in BufReader::new(output).split(b'\n').map_while(Result::ok) {
+            let line = String::from_utf8_lossy(&line);
+            println!("{line}");
+            self.read(&line);
+        }
+        child.wait()
+    }
+
+    fn read(&mut self, line: &str) {
+        if let Some(counts) = line.strip_prefix("test result: ") {
+            self.add_counts(counts);
+        } else if let Some((name, outcome)) =
+            line.strip_prefix("test ").and_then(|rest| rest.split_once(" ... "))
+        {
+            let name = name.rsplit("] ").next().unwrap_or(name).trim();
+            self.pending = Some(format!("{}/{name}", self.program));
+            self.add_outcome(outcome);
+        } else if let Some(program) = program(line) {
+            program.clone_into(&mut self.program);
+        } else {
+            self.add_outcome(line);
+        }
+    }
+
+    fn add_outcome(&mut self, text: &str) {
+        let reason = (text.strip_prefix("ignored, "))
+            .or_else(|| text.strip_prefix("ignored (")?.strip_suffix(')'))
+            .or((text == "ignored").then_some("no reason given"));
+        let Some(name) = self.pending.take_if(|_| reason.is_some() || ["ok", "FAILED"].contains(&text))
+        else {
+            return;
+        };
+        if let Some(reason) = reason {
+            self.ignored += 1;
+            self.report.skip(name, reason);
+        } else if text == "FAILED" {
+            self.report.fail(name, 0);
+        }
+    }
+
+    fn add_counts(&mut self, counts: &str) {
+        let count = |word: &str| -> u64 {
+            counts
+                .split([';', '.'])
+                .find_map(|part| part.trim().strip_suffix(word)?.parse().ok())
+                .unwrap_or(0)
+        };
+        self.report.passed += count(" passed");
+        self.report.failed += count(" failed");
+        for _ in std::mem::take(&mut self.ignored)..count(" ignored") {
+            self.report.skip(format!("a test of {}", self.program), "see its output above");
+        }
+    }
+}
+
+/// The name in `Running tests/NAME.rs (target/debug/deps/NAME-HASH)` or `Doc-tests NAME`.
+fn program(line: &str) -> Option<&str> {
+    let built = || Some(line.split_once("Running")?.1.rsplit_once("/deps/")?.1.rsplit_once('-')?.0);
+    line.trim().strip_prefix("Doc-tests ").or_else(built)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn report(output: &str, code: u8) -> Report {
+        let mut command = Command::new("sh");
+        command.args(["-c", "echo \"$0\"; exit $1", output, &code.to_string()]);
+        run(command)
+    }
+
+    #[test]
+    fn every_skip_is_listed_with_its_reason() {
+        let lines = [
+            "     Running tests/cases.rs (target/debug/deps/cases-12ab)",
+            "test one ... ignored, needs ../shared: cases",
+            "test two ... ok",
+            "test result: ok. 1 passed; 0 failed; 2 ignored; 0 measured",
+            "     Running tests/system.rs (target/debug/deps/system-12ab)",
+            "test [ci]   lab::a   ... ",
+            "  ok: a step",
+            "ignored (needs redis (7))",
+            "test [full] lab::bcd ... FAILED",
+            "test result: FAILED. 0 passed; 1 failed; 1 ignored; 0 measured",
+        ];
+        let report = report(&lines.join("\n"), 101);
+        let skipped: Vec<_> = report.skipped.iter().map(|(test, why)| format!("{test}: {why}")).collect();
+        assert_eq!(
+            skipped,
+            [
+                "cases/one: needs ../shared: cases",
+                "a test of cases: see its output above",
+                "system/lab::a: needs redis (7)"
+            ]
+        );
+        assert_eq!((report.passed, report.failed, &*report.failures[0]), (1, 1, "system/lab::bcd"));
+    }
+
+    #[test]
+    fn a_crash_and_an_empty_selection_fail() {
+        assert_eq!(report("test result: ok. 3 passed; 0 failed", 101).failed, 1);
+        assert_eq!(report("test result: ok. 0 passed; 0 failed", 0).failed, 1);
+    }
+}
