@@ -2,7 +2,7 @@
 
 use cib::Cib;
 use cib::iso8601::Zone;
-use view::why::{Facts, Glance, Why, glance, why_live};
+use view::why::{Facts, Glance, ResourceWhy, Why, glance, prospect, why_live};
 
 pub const A: &str = r#"<primitive id="A" class="ocf" provider="pacemaker" type="Dummy"/>"#;
 const UP: &str = r#"in_ccm="true" crmd="online" join="member" expected="member""#;
@@ -51,6 +51,10 @@ impl Case {
 
     pub fn glance(&self) -> Glance {
         glance(&self.cib(), Zone::UTC.at(NOW).into(), &self.facts)
+    }
+
+    pub fn is_solved_without_obstacles(&self, part: &ResourceWhy) -> bool {
+        prospect(&self.cib(), Zone::UTC.at(NOW).into(), &[part.id.clone()].into(), &part.obstacles).is_some()
     }
 
     fn cib(&self) -> Cib {

@@ -14,6 +14,21 @@ use view::why::{Facts, Remedy, Shortfall, Why};
 
 use cluster::Case;
 
+/// The only cases that get an explanation in place of a command, because their cause protects data. Even for them, removing the
+/// cause must help: otherwise it is not the cause.
+const WITHOUT_COMMAND: [&str; 10] = [
+    "a ticket that is not granted",
+    "a ticket that rests",
+    "health",
+    "no promotion score",
+    "the agent refuses",
+    "DRBD forbids the promoted role",
+    "it depends on an outdated copy",
+    "a constraint forbids the promoted role",
+    "a rule on an attribute",
+    "a score from an attribute",
+];
+
 #[test]
 fn each_cause_ends_in_something_to_do() {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/causes/answers.txt");
@@ -31,18 +46,18 @@ fn each_cause_ends_in_something_to_do() {
 /// What somebody reads who asks about `id`, without scores and actions.
 fn answer(name: &str, id: &str, case: &Case) -> String {
     let why = case.why(id).unwrap();
-    assert!(why.parts.iter().all(is_solved), "{name}: what it says does not help: {why:#?}");
+    for part in why.parts.iter().filter(|part| part.shortfall.is_some()) {
+        let is_explained = part.obstacles.iter().any(|it| it.cause.explanation().is_some());
+        assert_eq!(is_explained, WITHOUT_COMMAND.contains(&name), "{name}: see WITHOUT_COMMAND");
+        let waits = part.obstacles.iter().any(|it| it.cause.remedy() == Remedy::Wait);
+        let helps =
+            if is_explained { case.is_solved_without_obstacles(part) } else { part.prospect.is_some() };
+        assert!(
+            !part.obstacles.is_empty() && (waits || helps),
+            "{name}: what it says does not help: {why:#?}"
+        );
+    }
     format!("# {name}\n{}\n", advice(&why))
-}
-
-/// Whether doing what the answer says brings about what is wished, or it explains why nothing may be forced.
-fn is_solved(part: &view::why::ResourceWhy) -> bool {
-    let waits = part.obstacles.iter().any(|it| it.cause.remedy() == Remedy::Wait);
-    let is_explained = part.obstacles.iter().any(|it| it.cause.explanation().is_some());
-    part.shortfall.is_none()
-        || is_explained
-        || waits
-        || (!part.obstacles.is_empty() && part.prospect.is_some())
 }
 
 fn advice(why: &Why) -> String {
