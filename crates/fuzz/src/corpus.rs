@@ -3,6 +3,8 @@
 
 use std::path::{Path, PathBuf};
 
+use test_data::scheduler::Input;
+
 /// Larger inputs are left out: many small ones find more.
 const MOST_BYTES: usize = 60_000;
 
@@ -16,12 +18,18 @@ pub fn kept() -> Vec<(PathBuf, Vec<u8>)> {
     read(&folder())
 }
 
-/// All inputs to begin with.
+/// All inputs that a long run can begin with here.
 pub fn parents() -> Vec<Vec<u8>> {
-    let beside = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/conformance/scheduler");
-    let place = std::env::var_os("SYSTOLE_CONFORMANCE").map_or(beside, PathBuf::from);
-    let recorded = read(&place.join("xml"));
-    kept().into_iter().chain(recorded).map(|(_, input)| input).collect()
+    kept_and(&if test_data::HAS_SHARED { test_data::scheduler::upstream() } else { Vec::new() })
+}
+
+/// The kept inputs, and the small ones among these.
+pub fn kept_and(inputs: &[Input]) -> Vec<Vec<u8>> {
+    let small = inputs
+        .iter()
+        .filter(|input| input.text.len() < MOST_BYTES)
+        .map(|input| input.text.clone().into_bytes());
+    kept().into_iter().map(|(_, input)| input).chain(small).collect()
 }
 
 fn read(folder: &Path) -> Vec<(PathBuf, Vec<u8>)> {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use fuzz::target::Features;
 use fuzz::{corpus, crm};
+use test_data::scheduler::Input;
 use view::simulation::{Keep, Options, simulate};
 use xml::Document;
 
@@ -30,11 +31,12 @@ fn again(document: &Document) -> Document {
     new
 }
 
-#[test]
-fn recorded_configurations_keep_their_plans() {
+test_data::test_scheduler_inputs!(recorded_configurations_keep_their_plans);
+
+fn recorded_configurations_keep_their_plans(inputs: &[Input]) {
     let mut other = Vec::new();
     let mut count = 0;
-    for (number, input) in corpus::parents().iter().enumerate() {
+    for (number, input) in corpus::kept_and(inputs).iter().enumerate() {
         let Ok(mut document) = Document::parse_bytes(input) else { continue };
         if cib::upgrade::upgrade(&mut document).is_err() {
             continue;
@@ -46,5 +48,6 @@ fn recorded_configurations_keep_their_plans() {
             other.push(format!("{number}: {differs:?}"));
         }
     }
+    assert!(count > inputs.len() / 2, "only {count} inputs could be read");
     assert!(other.is_empty(), "{} of {count} have another plan:\n{}", other.len(), other.join("\n"));
 }

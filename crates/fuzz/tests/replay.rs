@@ -2,6 +2,7 @@
 
 use fuzz::run::{Bounds, Length, feed_once, run, run_nets, save};
 use fuzz::{Target, corpus, large};
+use test_data::scheduler::Input;
 
 /// Mutated inputs for each target and each of two seeds.
 const INPUTS: usize = 125;
@@ -19,13 +20,14 @@ fn kept_inputs_are_survived() {
     }
 }
 
-#[test]
-fn mutated_inputs_are_survived() {
+test_data::test_scheduler_inputs!(mutated_inputs_are_survived);
+
+fn mutated_inputs_are_survived(inputs: &[Input]) {
     let feed = |seed: u64| {
         for target in Target::ALL {
             let mut found = Vec::new();
             let mut note = |input: &[u8]| found.push(save(target, input, "panic"));
-            run(target, corpus::parents(), seed, Length::Inputs(INPUTS), Bounds::default(), &mut note);
+            run(target, corpus::kept_and(inputs), seed, Length::Inputs(INPUTS), Bounds::default(), &mut note);
             assert!(found.is_empty(), "{} panics: {found:?}", target.name());
         }
     };

@@ -1,10 +1,7 @@
 //! What is shown makes the same configuration when it is read again.
 
-#![allow(clippy::disallowed_methods, reason = "it reads recorded files")]
-
-use std::path::Path;
-
 use language::{Agents, Existing, object, objects, put, show, statements};
+use test_data::scheduler::Input;
 use xml::Document;
 
 struct Nobody;
@@ -31,23 +28,21 @@ fn loaded(text: &str) -> Result<Document, String> {
     Ok(cib)
 }
 
-/// The recorded configurations, where they are beside the checkout. That they have the same plans is a test of `fuzz`.
-#[test]
-fn recorded_configurations_come_back() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/conformance/scheduler/xml");
-    let Ok(entries) = std::fs::read_dir(folder) else { return };
+test_data::test_scheduler_inputs!(recorded_configurations_come_back);
+
+/// That they have the same plans is a test of `fuzz`.
+fn recorded_configurations_come_back(inputs: &[Input]) {
     let mut problems = Vec::new();
-    for path in entries.flatten().map(|entry| entry.path()) {
-        let text = std::fs::read_to_string(&path).unwrap_or_default();
-        let Ok(cib) = Document::parse(&text) else { continue };
+    for Input { name, text } in inputs {
+        let cib = Document::parse(text).expect("input is XML");
         let before = shown(&cib);
         match loaded(&before).map(|cib| shown(&cib)) {
             Ok(after) if after == before => {}
             Ok(after) => {
                 let differs = before.lines().zip(after.lines()).find(|(one, other)| one != other);
-                problems.push(format!("{}: {differs:?}", path.display()));
+                problems.push(format!("{name}: {differs:?}"));
             }
-            Err(error) => problems.push(format!("{}: {error}", path.display())),
+            Err(error) => problems.push(format!("{name}: {error}")),
         }
     }
     assert!(problems.is_empty(), "{}:\n{}", problems.len(), problems.join("\n"));

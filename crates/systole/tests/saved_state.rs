@@ -1,5 +1,4 @@
-//! What earlier releases left on disk opens, whole. The samples are in `../shared/state`, beside the checkout; the step `state` of
-//! `cargo xtask test` runs these tests, or reports them as skipped.
+//! What earlier releases left on disk opens, whole. The samples are in `../shared/state`, beside the checkout.
 
 #![allow(clippy::unwrap_used)]
 
@@ -17,9 +16,9 @@ use three_nodes::Cluster;
 /// Starts a cluster from a sample, once after a clean stop and once after a crash. `check` also gets the folder with what the
 /// old release showed.
 fn with_sample(name: &str, check: impl Fn(&Cluster, &Path)) {
-    let archive = format!("{}/../../../shared/state/{name}/state-{name}.tar.gz", env!("CARGO_MANIFEST_DIR"));
+    let archive = test_data::shared(&format!("state/{name}/state-{name}.tar.gz"));
     let directory = tempfile::tempdir().unwrap();
-    let arguments = ["--no-same-owner", "--strip-components=1", "-xzf", &archive];
+    let arguments = ["--no-same-owner", "--strip-components=1", "-xzf", archive.to_str().unwrap()];
     assert!(Command::new("tar").args(arguments).current_dir(&directory).status().unwrap().success());
     let expected = directory.path().join("expected");
     for state in [directory.path().to_owned(), directory.path().join("crashed")] {
@@ -53,40 +52,46 @@ fn json(text: &str) -> Vec<Value> {
     serde_json::from_str(text).unwrap()
 }
 
-#[test]
-fn format_1_opens() {
-    with_sample("2026-12", |cluster, _| {
-        cluster.run("crm_attribute --name my-property --update changed");
-        assert_eq!(cluster.run("crm_attribute --name my-property --query --quiet"), "changed\n");
-    });
-}
+test_data::needs_shared!(
+    "needs ../shared: saved state of format 1",
+    #[test]
+    fn format_1_opens() {
+        with_sample("2026-12", |cluster, _| {
+            cluster.run("crm_attribute --name my-property --update changed");
+            assert_eq!(cluster.run("crm_attribute --name my-property --query --quiet"), "changed\n");
+        });
+    }
+);
 
-#[test]
-fn format_2_opens_with_history_events_maintenance_and_recordings() {
-    with_sample("b948fccf", |cluster, expected| {
-        let saved = |name: &str| json(&fs::read_to_string(expected.join(name)).unwrap());
-        assert_eq!(json(&cluster.run("history --json -n 500")), saved("history.json"));
+test_data::needs_shared!(
+    "needs ../shared: saved state of format 2",
+    #[test]
+    fn format_2_opens_with_history_events_maintenance_and_recordings() {
+        with_sample("b948fccf", |cluster, expected| {
+            let saved = |name: &str| json(&fs::read_to_string(expected.join(name)).unwrap());
+            assert_eq!(json(&cluster.run("history --json -n 500")), saved("history.json"));
 
-        let events =
-            json(&Client::connect(cluster.socket(1)).unwrap().get_text("/events/stored", &[]).unwrap());
-        for event in saved("api-events-stored.json") {
-            assert!(events.contains(&event), "{event}");
-        }
+            let events =
+                json(&Client::connect(cluster.socket(1)).unwrap().get_text("/events/stored", &[]).unwrap());
+            for event in saved("api-events-stored.json") {
+                assert!(events.contains(&event), "{event}");
+            }
 
-        let sessions = |all: Vec<Value>| -> BTreeSet<_> {
-            all.iter()
-                .map(|one| ["name", "reason", "until", "user", "change"].map(|key| one[key].to_string()))
-                .collect()
-        };
-        assert_eq!(
-            sessions(json(&cluster.run("maintenance list --json"))),
-            sessions(saved("maintenance.json"))
-        );
+            let sessions = |all: Vec<Value>| -> BTreeSet<_> {
+                all.iter()
+                    .map(|one| ["name", "reason", "until", "user", "change"].map(|key| one[key].to_string()))
+                    .collect()
+            };
+            assert_eq!(
+                sessions(json(&cluster.run("maintenance list --json"))),
+                sessions(saved("maintenance.json"))
+            );
 
-        assert!(cluster.run("replay node1/recordings/000001.jsonl.gz --inputs").contains("east-ticket"));
+            assert!(cluster.run("replay node1/recordings/000001.jsonl.gz --inputs").contains("east-ticket"));
 
-        assert!(cluster.run("pcs node attribute node2").contains("rack"));
-        cluster.run("undo -y 2");
-        assert!(!cluster.run("pcs node attribute node2").contains("rack"));
-    });
-}
+            assert!(cluster.run("pcs node attribute node2").contains("rack"));
+            cluster.run("undo -y 2");
+            assert!(!cluster.run("pcs node attribute node2").contains("rack"));
+        });
+    }
+);

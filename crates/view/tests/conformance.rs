@@ -1,8 +1,7 @@
 //! Runs the scheduler over a folder of recorded cases and compares summary, scores, drawing and graph with
 //! what the reference made of them, white space apart.
 //!
-//! The cases are looked for in `../shared/conformance/scheduler` beside the workspace (or where
-//! `SYSTOLE_CONFORMANCE` says); without them the test has nothing to do. `conformance-ratchet.txt` lists
+//! The cases are those of `test_data::scheduler::upstream`. `conformance-ratchet.txt` lists
 //! the cases that do not agree yet, with the reason found; it only shrinks: a case that agrees must leave it,
 //! and no other may stop agreeing. `SYSTOLE_RERECORD=1` writes the names anew.
 
@@ -11,26 +10,30 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use test_data::scheduler::Input;
 use view::simulation::{Keep, Options, simulate};
 use xml::Document;
 
 mod reasons;
 
-#[test]
-fn recorded_cases_agree_but_for_the_listed_ones() {
-    let Some(corpus) = corpus() else {
-        println!("no recorded cases beside the workspace: nothing compared");
-        return;
-    };
+test_data::needs_shared!(
+    "needs ../shared: Pacemaker's scheduler cases",
+    #[test]
+    fn recorded_cases_agree_but_for_the_listed_ones() {
+        compare_all(&test_data::scheduler::upstream_folder(), &test_data::scheduler::upstream());
+    }
+);
+
+fn compare_all(corpus: &Path, inputs: &[Input]) {
     let ratchet_file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/conformance-ratchet.txt");
-    let listed = listed(&fs::read_to_string(&ratchet_file).unwrap_or_default());
-    let names = names(&corpus);
-    let differ: Vec<(String, Vec<&str>)> = names
+    let listed = listed(&test_data::read(&ratchet_file));
+    let names: BTreeSet<String> = inputs.iter().map(|input| input.name.clone()).collect();
+    let differ: Vec<(String, Vec<&str>)> = inputs
         .iter()
-        .map(|name| (name.clone(), differences(&corpus, name)))
+        .map(|input| (input.name.clone(), differences(corpus, input)))
         .filter(|(_, differences)| !differences.is_empty())
         .collect();
     println!("{} of {} cases agree in full", names.len() - differ.len(), names.len());
@@ -57,22 +60,9 @@ fn listed(text: &str) -> BTreeSet<String> {
     names.filter(|name| !name.is_empty()).map(str::to_owned).collect()
 }
 
-fn corpus() -> Option<PathBuf> {
-    let beside = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/conformance/scheduler");
-    let place = std::env::var_os("SYSTOLE_CONFORMANCE").map_or(beside, PathBuf::from);
-    place.join("xml").is_dir().then_some(place)
-}
-
-fn names(corpus: &Path) -> BTreeSet<String> {
-    let files = fs::read_dir(corpus.join("xml")).unwrap().map(|entry| entry.unwrap().path());
-    let inputs = files.filter(|path| path.extension().is_some_and(|extension| extension == "xml"));
-    inputs.map(|path| path.file_stem().unwrap().to_string_lossy().into_owned()).collect()
-}
-
 /// The outputs that differ from what was recorded.
-fn differences(corpus: &Path, name: &str) -> Vec<&'static str> {
-    let text = fs::read_to_string(corpus.join("xml").join(format!("{name}.xml"))).unwrap();
-    let document = Document::parse(&text).unwrap();
+fn differences(corpus: &Path, Input { name, text }: &Input) -> Vec<&'static str> {
+    let document = Document::parse(text).unwrap();
     let clock = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs() as i64;
     let date = date_argument(corpus, name);
     if !is_sound(&document, clock) {
@@ -116,21 +106,20 @@ fn moment(document: &Document, clock: i64) -> i64 {
 }
 
 /// A case's input in the newest schema, and its time.
-fn input(corpus: &Path, name: &str) -> (Document, i64) {
-    let text = fs::read_to_string(corpus.join("xml").join(format!("{name}.xml"))).unwrap();
-    let mut document = Document::parse(&text).unwrap();
+fn input(text: &str) -> (Document, i64) {
+    let mut document = Document::parse(text).unwrap();
     cib::upgrade::upgrade(&mut document).unwrap();
     let now = moment(&document, 1_700_000_000);
     (document, now)
 }
 
 fn recorded(corpus: &Path, kind: &str, name: &str) -> String {
-    fs::read_to_string(corpus.join(kind).join(format!("{name}.{kind}"))).unwrap_or_default()
+    test_data::read(&corpus.join(kind).join(format!("{name}.{kind}")))
 }
 
 /// The value of `-t` in the case's extra arguments.
 fn date_argument(corpus: &Path, name: &str) -> Option<String> {
-    let arguments = fs::read_to_string(corpus.join("args.tsv")).unwrap_or_default();
+    let arguments = test_data::read(&corpus.join("args.tsv"));
     let line =
         arguments.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix('\t').map(str::to_owned))?;
     Some(line.strip_prefix("-t ")?.trim_matches('"').to_owned())

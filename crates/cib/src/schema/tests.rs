@@ -1,6 +1,3 @@
-#![allow(clippy::disallowed_methods, reason = "it reads recorded files")]
-use std::path::PathBuf;
-
 use super::*;
 
 fn document(schema: &str, crm_config: &str, resources: &str, rest: &str) -> Document {
@@ -187,34 +184,6 @@ fn missing_sections_and_endless_errors() {
     assert!(found.iter().any(|finding| finding.message == "cib needs an attribute 'epoch'"));
     let many = "<x/>".repeat(10_000);
     assert_eq!(validate(&document("pacemaker-4.0", "", &many, "<constraints/>")).len(), MAX_FINDINGS);
-}
-
-fn conformance_inputs() -> Vec<PathBuf> {
-    for up in ["../../..", "../../../.."] {
-        let folder =
-            PathBuf::from(env!("CARGO_MANIFEST_DIR")).join(up).join("shared/conformance/scheduler/xml");
-        if let Ok(files) = std::fs::read_dir(folder) {
-            return files.filter_map(|file| Some(file.ok()?.path())).collect();
-        }
-    }
-    Vec::new()
-}
-
-#[test]
-fn conformance_inputs_are_valid() {
-    let mut invalid = Vec::new();
-    for file in conformance_inputs() {
-        let text = std::fs::read_to_string(&file).expect("readable");
-        let document = Document::parse(&text).expect("well-formed");
-        let name = file.file_stem().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
-        for finding in validate(&document) {
-            if finding.severity == Severity::Error {
-                invalid.push(format!("{name}: {finding}"));
-            }
-        }
-    }
-    invalid.sort();
-    assert_eq!(invalid, [""; 0], "{}", invalid.join("\n"));
 }
 
 /// Old schemas are as strict as the new ones: what they do not know is refused.

@@ -9,18 +9,16 @@ use std::collections::BTreeMap;
 use cib::value::Score;
 use scheduler::Plan;
 use scheduler::model::{ActionId, Change, Id, Model, Origin, PlanOptions, ResourceId};
+use test_data::scheduler::Input;
 
-use super::{corpus, input, names};
+use super::input;
 
-#[test]
-fn every_decision_has_a_reason() {
-    let Some(corpus) = corpus() else {
-        println!("no recorded cases beside the workspace: nothing explained");
-        return;
-    };
+test_data::test_scheduler_inputs!(every_decision_has_a_reason);
+
+fn every_decision_has_a_reason(inputs: &[Input]) {
     let mut missing = Vec::new();
-    for name in names(&corpus) {
-        let (document, now) = input(&corpus, &name);
+    for Input { name, text } in inputs {
+        let (document, now) = input(text);
         let (cib, _) = cib::Cib::from_document(&document);
         let plan = scheduler::plan(
             &cib,

@@ -5,19 +5,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Cib;
 use cib::iso8601::{Clock, Zone};
+use test_data::scheduler::Input;
 use view::why::{Facts, Obstacle, Remedy, Shortcoming, prospect, shortcomings};
 
-use super::super::{corpus, input, names};
+use super::super::input;
 
-#[test]
-fn what_a_cause_says_helps() {
-    let Some(corpus) = corpus() else {
-        println!("no recorded cases beside the workspace: nothing mended");
-        return;
-    };
-    let cases: Vec<String> = names(&corpus).into_iter().collect();
-    let wrong = |names: &[String]| names.iter().flat_map(|name| unsolved(&corpus, name)).collect::<Vec<_>>();
-    let halves = cases.split_at(cases.len() / 2);
+test_data::test_scheduler_inputs!(what_a_cause_says_helps);
+
+fn what_a_cause_says_helps(inputs: &[Input]) {
+    let wrong = |inputs: &[Input]| inputs.iter().flat_map(unsolved).collect::<Vec<_>>();
+    let halves = inputs.split_at(inputs.len() / 2);
     let wrong = std::thread::scope(|scope| {
         let other = scope.spawn(|| wrong(halves.1));
         [wrong(halves.0), other.join().unwrap()].concat()
@@ -26,8 +23,8 @@ fn what_a_cause_says_helps() {
 }
 
 /// Resources without a cause, or with one that does not help.
-fn unsolved(corpus: &std::path::Path, name: &str) -> Vec<String> {
-    let (document, now) = input(corpus, name);
+fn unsolved(Input { name, text }: &Input) -> Vec<String> {
+    let (document, now) = input(text);
     let (cib, _) = Cib::from_document(&document);
     let now: Clock = Zone::UTC.at(now).into();
     let groups = by_cause(shortcomings(&cib, now, &Facts::default()));
