@@ -68,14 +68,14 @@ pub(crate) fn check(document: &xml::Document) -> Result<(), Problem> {
 /// Files beside the copies are left alone.
 ///
 /// # Errors
-/// The command is only tried, and this is no copy.
+/// The command is only tried, and this is not a copy; or [`host::guard`] protects the file.
 pub fn refuse_to_write(path: &Path) -> Result<(), Problem> {
     match directory() {
         Some(directory) if !path.starts_with(directory) => Err(Problem::new(
             exit::ERROR,
             format!("{} is not written by a command that is only tried (--dry-run)", path.display()),
         )),
-        _ => Ok(()),
+        _ => host::guard::check_path(path).map_err(|error| Problem::new(exit::ERROR, error.to_string())),
     }
 }
 

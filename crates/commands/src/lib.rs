@@ -2,12 +2,12 @@
 //! this host. Nothing here has words of its own for users but where a file or the cluster cannot be reached.
 
 pub mod authors;
-pub mod beside_demo;
 pub mod cib_file;
 pub mod clock;
 pub mod codes;
 pub mod colour;
 pub mod copies;
+pub mod effect;
 pub mod exit;
 pub mod fencing;
 pub mod files;
@@ -32,6 +32,7 @@ pub mod text_file;
 pub mod trial;
 pub mod version;
 
+pub use effect::Effect;
 pub use frame::{tool, usage};
 pub use problem::Problem;
 pub use replace::{replace_file, replace_private_file};

@@ -56,6 +56,7 @@ pub const fn old_value(short: char, long: &'static str, means: &'static str) -> 
 #[derive(Debug, Clone, Copy)]
 pub struct Table {
     pub tool: &'static str,
+    pub effect: crate::Effect,
     pub about: &'static str,
     pub options: &'static [Opt],
     pub examples: &'static [&'static str],
@@ -237,7 +238,7 @@ fn help(table: &Table) -> String {
         }
         text.push_str(&format!("{names:<32} {}\n", option.help));
     }
-    if crate::trial::refusal(table.tool, &[]).is_none() {
+    if table.effect.has_preview() {
         text.push_str(&format!(
             "{:<32} Show what would happen, and do nothing\n",
             "      --dry-run[=text|json]"
@@ -258,6 +259,7 @@ mod tests {
 
     const TABLE: Table = Table {
         tool: "t",
+        effect: crate::Effect::Reads,
         about: "test",
         options: &[
             flag('a', "all", "all"),

@@ -164,20 +164,6 @@ impl Session {
         Err(last.unwrap_or_else(|| Problem::new(1, "the configuration keeps changing; try again")).into())
     }
 
-    /// Writes `edited` in the place of `known`, which was read before, without reading again. False if that cannot be done:
-    /// the configuration has changed since, or it is a file's. Then nothing is written, and [`Session::edit`] finds out more.
-    pub fn replace_known(mut self, known: &Document, mut edited: Configuration, client_name: &str) -> bool {
-        self.is_strict = true;
-        let fitted = cib::fit::fit(known, &mut edited.document);
-        let is_written = self.is_live()
-            && !copies::are_used()
-            && crate::cib_file::unmask(known, &mut edited.document).is_ok()
-            && !known.same(known.root(), &edited.document, edited.document.root())
-            && self.write(known, &edited, client_name).is_ok();
-        fitted.iter().filter(|_| is_written).for_each(|text| eprintln!("Warning: {text}"));
-        is_written
-    }
-
     /// Whether the configuration is not what it was any more.
     fn is_other_than(&mut self, before: &Document) -> Result<bool, Problem> {
         let now = self.cib()?;

@@ -28,6 +28,8 @@ use std::process::ExitCode;
 use commands::own;
 use xml::Document;
 
+pub use levels::{Command, Level, ROOT, described};
+
 /// The configuration that a text in the configure language describes, or the same as YAML, in a CIB that has nothing else
 /// but the nodes of `cluster`. `is_part`: the text may name members that only `cluster` has.
 ///
@@ -51,6 +53,14 @@ pub fn candidates(line: &str) -> Vec<String> {
     complete::candidates(&complete::Place { path: Vec::new(), edited: None, agents: &agents }, line)
 }
 
+/// The declaration of a command line; `None` if it only leads to help or a syntax error.
+pub fn declared(arguments: &[String]) -> Option<commands::effect::Declared> {
+    let (_, words) = options::read(arguments).ok()?;
+    // several words may come as one argument
+    let words: Vec<String> = words.iter().flat_map(|it| it.split_whitespace()).map(str::to_owned).collect();
+    Some(ROOT.declared(&words))
+}
+
 /// Runs one `crm` command line (without the word `crm`).
 pub fn run(arguments: &[String]) -> ExitCode {
     if let Some(("--compgen", rest)) = arguments.split_first().map(|(first, rest)| (first.as_str(), rest)) {
@@ -61,6 +71,6 @@ pub fn run(arguments: &[String]) -> ExitCode {
     }
     match options::read(arguments) {
         Ok((options, words)) => shell::run(options, words),
-        Err(code) => code,
+        Err(stop) => stop.print(),
     }
 }

@@ -63,7 +63,7 @@ Examples:
 ";
 
 /// Takes the options from the front of a command line; help and version end the program.
-pub fn read(arguments: &[String]) -> Result<(Options, &[String]), ExitCode> {
+pub fn read(arguments: &[String]) -> Result<(Options, &[String]), Stop> {
     let mut options = Options { settings: Settings::load(), ..Options::default() };
     let mut rest = arguments;
     while let Some((first, after)) =
@@ -94,14 +94,8 @@ pub fn read(arguments: &[String]) -> Result<(Options, &[String]), ExitCode> {
             // taken, since scripts give them
             "-X" | "--scriptdir" => drop(value()?),
             "-d" | "--debug" => {}
-            "-h" | "--help" => {
-                print!("{HELP}");
-                return Err(ExitCode::SUCCESS);
-            }
-            "--version" => {
-                println!("crm 4.4.0");
-                return Err(ExitCode::SUCCESS);
-            }
+            "-h" | "--help" => return Err(Stop::Answer(HELP)),
+            "--version" => return Err(Stop::Answer("crm 4.4.0\n")),
             other => return Err(usage(&format!("unknown option {other}; 'crm --help' lists them"))),
         }
     }
@@ -109,14 +103,34 @@ pub fn read(arguments: &[String]) -> Result<(Options, &[String]), ExitCode> {
 }
 
 /// `NAME=VALUE`.
-fn set(options: &mut Options, assignment: &str) -> Result<(), ExitCode> {
+fn set(options: &mut Options, assignment: &str) -> Result<(), Stop> {
     let (name, value) = assignment
         .split_once('=')
         .ok_or_else(|| usage("-o takes SECTION.NAME=VALUE, such as core.wait=yes"))?;
     options.settings.set(name, value).map_err(|message| usage(&message))
 }
 
-fn usage(message: &str) -> ExitCode {
-    eprintln!("ERROR: {message}");
-    ExitCode::from(exit::ERROR)
+fn usage(message: &str) -> Stop {
+    Stop::Usage(message.to_owned())
+}
+
+/// Why no command runs.
+pub enum Stop {
+    Answer(&'static str),
+    Usage(String),
+}
+
+impl Stop {
+    pub fn print(self) -> ExitCode {
+        match self {
+            Stop::Answer(text) => {
+                print!("{text}");
+                ExitCode::SUCCESS
+            }
+            Stop::Usage(message) => {
+                eprintln!("ERROR: {message}");
+                ExitCode::from(exit::ERROR)
+            }
+        }
+    }
 }

@@ -361,12 +361,9 @@ impl Shell {
             return Ok(());
         }
         let path = format!("{}{}", level.prefix(), command.name);
-        // by its full name: it may have been typed in part, or have come from a script
-        let names = [level.name, command.name].map(str::to_owned);
-        let untried = commands::copies::are_used().then(|| commands::trial::refusal("crm", &names)).flatten();
-        if let Some(refusal) = untried.or_else(|| commands::beside_demo::refusal("crm", &names)) {
-            return Err(Trouble::general(refusal));
-        }
+        let has_dry_run = given.words.iter().any(|word| word.text == "--dry-run");
+        let declared = level.declaration(command.name, command.effect);
+        let _guard = declared.admit(has_dry_run, false).map_err(Trouble::general)?;
         if given.words.len() < command.least || given.words.len() > command.most() {
             return Err(Trouble::new(format!("{path}: usage: {}", levels::usage(level, command))));
         }

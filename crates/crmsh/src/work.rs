@@ -118,11 +118,7 @@ impl Work {
             replace_configuration(&mut configuration.document, &self.edited);
             Ok(())
         };
-        let mut wanted = Configuration::new(self.original.clone());
-        replace_configuration(&mut wanted.document, &self.edited);
-        if !Session::open(None)?.replace_known(&self.original, wanted, "crm_shell") {
-            Session::open(None)?.edit("crm_shell", edit)?;
-        }
+        Session::open(None)?.strict().edit("crm_shell", edit)?;
         self.write_schema()?;
         shell.after_change();
         Ok(())

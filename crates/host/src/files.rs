@@ -13,6 +13,7 @@ pub const PRIVATE: u32 = 0o600;
 
 /// Replaces a file in one step, and has it on the disk when this returns.
 pub fn replace(path: &Path, content: &[u8], mode: u32, group: Option<u32>) -> io::Result<()> {
+    crate::guard::check_path(path)?;
     let folder = folder(path);
     fs::create_dir_all(folder)?;
     let mut file =
@@ -50,6 +51,7 @@ pub fn load<T: DeserializeOwned>(path: &Path) -> io::Result<Option<T>> {
 
 /// Makes a folder that only the owner can enter. What it is in stays open: agents of any user have theirs there.
 fn make_private(folder: &Path) -> io::Result<()> {
+    crate::guard::check_path(folder)?;
     if let Some(above) = folder.parent() {
         fs::DirBuilder::new().recursive(true).mode(0o755).create(above)?;
     }
@@ -76,6 +78,7 @@ pub fn lock(folder: &Path) -> io::Result<File> {
 }
 
 pub fn remove(path: &Path) -> io::Result<()> {
+    crate::guard::check_path(path)?;
     match fs::remove_file(path) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(named(path)(error)),
         _ => Ok(()),

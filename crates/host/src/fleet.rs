@@ -217,6 +217,7 @@ async fn converse(
     authority: Arc<Authority>,
     request: &Request,
 ) -> Result<Answer, Trouble> {
+    request.check_guard().map_err(Trouble::Refused)?;
     let mut stream = connect(host, identity, authority).await?;
     let broken = |error: io::Error| match error.kind() {
         io::ErrorKind::UnexpectedEof => Trouble::Broken("the host ended it without an answer".to_owned()),

@@ -47,14 +47,16 @@ impl Identity {
         places: &Places,
         edit: impl FnOnce(&mut Identity) -> io::Result<()>,
     ) -> io::Result<Identity> {
-        let _lock = files::lock(&places.state())?;
+        let is_guarded = crate::guard::is_active();
+        let _lock = (!is_guarded).then(|| files::lock(&places.state())).transpose()?;
         let before: Option<Identity> = files::load(&places.identity())?;
         if let Some(format) = before.as_ref().map(|known| known.format).filter(|format| *format > FORMAT) {
             let path = places.identity();
             let text = format!("{}: format {format} is of a later release of Systole", path.display());
             return Err(io::Error::other(text));
         }
-        let is_new = before.is_none();
+        // under a guard a new identity is not stored
+        let is_new = before.is_none() && !is_guarded;
         let mut identity = match before {
             Some(identity) => identity,
             None => Identity::new(&host_name())?,

@@ -16,6 +16,7 @@ pub mod enrol;
 pub mod facts;
 mod files;
 pub mod fleet;
+pub mod guard;
 pub mod hosts;
 pub mod identity;
 pub mod invitation;

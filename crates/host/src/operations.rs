@@ -19,6 +19,7 @@ use crate::{Places, Secret, facts, files, online, secrets, units};
 
 /// Does it. Whoever may ask for it was decided before.
 pub fn perform(places: &Places, request: Request) -> Reply {
+    request.check_guard()?;
     match request {
         Request::Enter { secret, name, host } => trust::enter(places, &secret, &name, host),
         Request::Adopt { user, password, meeting } => {

@@ -23,6 +23,13 @@ impl Places {
         self.root.join(path)
     }
 
+    /// The cluster's configuration and keys, apart from the CIB.
+    pub(crate) fn guarded(&self) -> Vec<PathBuf> {
+        let folders =
+            [self.at("etc/corosync"), self.at("etc/pacemaker"), self.booth(), self.secrets(), self.state()];
+        folders.into_iter().chain(self.sbd_settings()).collect()
+    }
+
     /// Of root alone.
     pub fn state(&self) -> PathBuf {
         self.at("var/lib/systole/host")

@@ -130,6 +130,7 @@ pub fn ensure_served() -> std::result::Result<(), String> {
     if is_served() {
         return Ok(());
     }
+    crate::guard::check("start systole-host.service").map_err(|error| error.to_string())?;
     let started =
         crate::program::output(&["systemctl", "enable", "--quiet", "--now", "systole-host.service"]);
     started

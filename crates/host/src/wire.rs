@@ -252,6 +252,27 @@ impl From<io::Error> for Refusal {
 }
 
 impl Request {
+    /// Refuses a request that changes a host while the [guard](crate::guard) is active. New kinds count as changes.
+    pub(crate) fn check_guard(&self) -> Result<(), Refusal> {
+        let only_reads = match self {
+            Request::Check { .. }
+            | Request::Fetch
+            | Request::CheckLoaded
+            | Request::FetchBooth { .. }
+            | Request::FetchSecrets
+            | Request::Status { .. }
+            | Request::Report { .. }
+            | Request::AwaitOnline { .. }
+            | Request::Certificate(CertificateJob::ServerAuthority | CertificateJob::ExportAuthority) => true,
+            Request::SelfFencing { words } => {
+                matches!(words.first().map(String::as_str), None | Some("config" | "status"))
+                    || words.iter().any(|word| word == "--dry-run")
+            }
+            _ => false,
+        };
+        if only_reads { Ok(()) } else { Ok(crate::guard::check(self)?) }
+    }
+
     /// How long the answer may take. Stopping the manager waits for its resources.
     pub(crate) fn patience(&self) -> Duration {
         Duration::from_secs(match self {

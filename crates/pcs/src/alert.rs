@@ -193,7 +193,7 @@ mod tests {
                 "   Recipient: alert-recipient (value=me)",
             ]
         );
-        let again = recipient_add(&mut cib, &words("alert value=me"), false).unwrap_err().text(&[]);
+        let again = recipient_add(&mut cib, &words("alert value=me"), false).unwrap_err().text("");
         assert!(again.contains("Recipient 'me' in alert 'alert' already exists, use --force to override"));
         recipient_delete(&mut cib, &words("alert-recipient")).unwrap();
         delete(&mut cib, &words("alert")).unwrap();

@@ -98,6 +98,7 @@ pub fn restore(options: &Options, file: Option<&str>) -> Result<ExitCode> {
         return Err("Cluster is currently running on this node. You need to stop the cluster in order to restore the configuration.".into());
     }
     let places = Places::system();
+    host::guard::check("restore the cluster's files")?;
     let paths = [places.corosync_conf(), places.corosync_key(), places.pacemaker_key()];
     for ((kind, name), path) in SHARED.into_iter().zip(paths) {
         if let Ok(content) = member(name) {

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 use change::Configuration;
 use commands::place::node_paths;
 
-use super::words::{Failure, Result};
+use super::words::Result;
 use super::{Context, cib_file, print_lines, show};
 
 /// The copies that the daemon keeps of each configuration: their numbers, sorted.
@@ -31,26 +31,18 @@ fn read(number: &str) -> Option<Configuration> {
     Some(Configuration::new(commands::files::parse(text).ok()?))
 }
 
+pub(crate) fn view(number: &str) -> Result<ExitCode> {
+    print_lines(&show::parts(&read(number).ok_or("unable to read the checkpoint")?))
+}
+
 impl Context<'_> {
-    pub(crate) fn checkpoint(&self, words: &[&str]) -> Result<ExitCode> {
-        match words {
-            [] => list(),
-            ["view", number] => {
-                let found = read(number).ok_or("unable to read the checkpoint")?;
-                print_lines(&show::parts(&found))
-            }
-            ["diff", one, other] => self.differences(one, other),
-            ["restore", number] => {
-                read(number)
-                    .ok_or_else(|| format!("unable to read the checkpoint: {}", file(number).display()))?;
-                cib_file::replace(&mut self.session()?, &file(number).to_string_lossy())?;
-                Ok(ExitCode::SUCCESS)
-            }
-            _ => Err(Failure::words()),
-        }
+    pub(crate) fn restore_checkpoint(&self, number: &str) -> Result<ExitCode> {
+        read(number).ok_or_else(|| format!("unable to read the checkpoint: {}", file(number).display()))?;
+        cib_file::replace(&mut self.session()?, &file(number).to_string_lossy())?;
+        Ok(ExitCode::SUCCESS)
     }
 
-    fn differences(&self, one: &str, other: &str) -> Result<ExitCode> {
+    pub(crate) fn differences(&self, one: &str, other: &str) -> Result<ExitCode> {
         if one == other {
             return Err("cannot diff a checkpoint against itself".into());
         }
@@ -76,7 +68,7 @@ impl Context<'_> {
     }
 }
 
-fn list() -> Result<ExitCode> {
+pub(crate) fn list() -> Result<ExitCode> {
     let numbers = numbers()?;
     if numbers.is_empty() {
         println!("No checkpoints available");

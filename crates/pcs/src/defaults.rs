@@ -11,26 +11,16 @@ use super::rule::{self, Keyword};
 use super::wording::Told;
 use super::words::{Failure, Options, Result, keyword_groups, pairs_as_given, quoted};
 
-/// `set create …`, `set delete|remove ID…`, `set update ID meta n=v…`.
-pub fn change_sets(
+fn tell_of_overriding(told: &mut Told) {
+    told.warn("Defaults do not apply to resources which override them with their own defined values");
+}
+
+pub fn create(
     configuration: &mut Configuration,
     section: &str,
     words: &[String],
     force: bool,
 ) -> Result<Told> {
-    match words.split_first().map(|(verb, rest)| (verb.as_str(), rest)) {
-        Some(("create", rest)) => create(configuration, section, rest, force),
-        Some(("delete" | "remove", ids)) => delete(configuration, section, ids),
-        Some(("update", [id, rest @ ..])) => update(configuration, section, id, rest),
-        _ => Err(Failure::words()),
-    }
-}
-
-fn tell_of_overriding(told: &mut Told) {
-    told.warn("Defaults do not apply to resources which override them with their own defined values");
-}
-
-fn create(configuration: &mut Configuration, section: &str, words: &[String], force: bool) -> Result<Told> {
     let (head, groups) = keyword_groups(words, &["meta", "rule"])?;
     let values = pairs_as_given(groups.get("meta").copied().unwrap_or_default())?;
     let options = pairs_as_given(head)?;
@@ -119,7 +109,7 @@ fn find(configuration: &Configuration, section: &str, id: &str, told: &mut Told)
     found
 }
 
-fn delete(configuration: &mut Configuration, section: &str, ids: &[String]) -> Result<Told> {
+pub fn delete(configuration: &mut Configuration, section: &str, ids: &[String]) -> Result<Told> {
     Told::of(|told| {
         let sets: Vec<NodeId> = ids.iter().filter_map(|id| find(configuration, section, id, told)).collect();
         told.passed()?;
@@ -128,7 +118,7 @@ fn delete(configuration: &mut Configuration, section: &str, ids: &[String]) -> R
     })
 }
 
-fn update(configuration: &mut Configuration, section: &str, id: &str, words: &[String]) -> Result<Told> {
+pub fn update(configuration: &mut Configuration, section: &str, id: &str, words: &[String]) -> Result<Told> {
     let (head, groups) = keyword_groups(words, &["meta"])?;
     if !head.is_empty() {
         return Err(Failure::words());

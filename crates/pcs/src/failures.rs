@@ -9,7 +9,7 @@ use commands::Problem;
 
 use super::Context;
 use super::live::known_pairs;
-use super::words::{Failure, Options, Result};
+use super::words::{Options, Result};
 
 /// `[R] [node=N] [operation=O [interval=I]]`.
 struct Filter {
@@ -129,10 +129,7 @@ fn sum(counts: &[Count<'_>]) -> String {
 
 /// `failcount [show …]`; `--full` lists them by operation.
 pub(crate) fn show(context: &Context<'_>, words: &[&str]) -> Result<ExitCode> {
-    let filter = match words {
-        ["show", words @ ..] | words @ [] => Filter::read(words, &ALL, context.options)?,
-        _ => return Err(Failure::words()),
-    };
+    let filter = Filter::read(words, &ALL, context.options)?;
     let cib = context.session()?.cib()?;
     let mut counts: Vec<Count<'_>> = counts(&cib).filter(|count| filter.takes(count)).collect();
     counts.sort();

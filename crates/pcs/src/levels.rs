@@ -375,7 +375,7 @@ mod tests {
         let good = "<fencing-level id='l' target='n1' index='1' devices='a'/>";
         assert!(verify(&configuration(&["a"], good)).is_ok());
         let bad = "<fencing-level id='l' target='n9' index='1' devices='a,zz'/>";
-        let text = verify(&configuration(&["a"], bad)).unwrap_err().text(&[]);
+        let text = verify(&configuration(&["a"], bad)).unwrap_err().text("");
         assert!(text.contains("'zz'") && text.contains("'n9'"), "{text}");
     }
 }

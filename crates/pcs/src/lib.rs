@@ -11,12 +11,12 @@ mod cib_file;
 mod cluster;
 mod complete;
 mod constraint;
-mod declared;
 mod defaults;
 mod describe;
 mod disable;
 mod failures;
 mod given;
+mod handlers;
 mod hosts;
 mod levels;
 mod listing;
@@ -34,7 +34,6 @@ mod relocate;
 mod remote_hosts;
 mod remote_nodes;
 mod resource;
-mod routes;
 mod rule;
 mod rule_text;
 mod sbd;
@@ -42,6 +41,7 @@ mod scsi;
 mod show;
 mod stonith;
 pub mod syntax;
+mod table;
 mod tag;
 mod told;
 mod usage;
@@ -55,6 +55,7 @@ use commands::local_agents::LocalAgents;
 use commands::{Problem, Session};
 
 pub use complete::candidates;
+pub use table::{Command, GROUPS, Group, Help};
 use wording::Told;
 use words::{Failure, Options, Result};
 
@@ -83,8 +84,15 @@ pub fn run(arguments: &[String]) -> ExitCode {
     dispatch(&options, &words).unwrap_or_else(|failure| told_of(&failure, &words))
 }
 
+/// The declaration of a command line; `None` if it only leads to help or a syntax error.
+pub fn declared(arguments: &[String]) -> Option<commands::effect::Declared> {
+    let (options, words) = words::split(arguments).ok()?;
+    let words = older::today(&words).unwrap_or(words);
+    table::find(&words).filter(|_| asked_for(&options, &words).is_none()).map(|call| call.declared())
+}
+
 fn told_of(failure: &Failure, words: &[String]) -> ExitCode {
-    eprintln!("{}", failure.text(words));
+    eprintln!("{}", failure.text(&usage::of_command(words)));
     ExitCode::from(failure.code)
 }
 
@@ -93,7 +101,7 @@ fn dispatch(options: &Options, words: &[String]) -> Result<ExitCode> {
         println!("{text}");
         return Ok(ExitCode::SUCCESS);
     }
-    let Some((group, rest)) = words.split_first() else { return Err(Failure::words()) };
+    let call = table::find(words).ok_or_else(Failure::words)?;
     let is_older = matches!(
         strs(words).as_slice(),
         ["resource" | "stonith", "update", ..]
@@ -106,48 +114,18 @@ fn dispatch(options: &Options, words: &[String]) -> Result<ExitCode> {
         false => "CIB has been upgraded to the latest schema version.",
     };
     let context = Context { options, upgraded };
-    declared::check(options, words)?;
-    // again, now that the values of options cannot pass for words
-    if commands::copies::are_used()
-        && let Some(refusal) = commands::trial::refusal("pcs", words)
-    {
-        return Err(refusal.into());
-    }
-    let is_on_paper =
-        options.corosync_conf.is_some() || options.value("booth-conf").is_some() || options.flag("--dry-run");
-    if !is_on_paper && let Some(refusal) = commands::beside_demo::refusal("pcs", words) {
-        return Err(refusal.into());
-    }
+    call.check_options(options)?;
     if options.flag("--debug") {
         client::trace();
     }
     check_format(options)?;
     hosts::set_request_timeout(options)?;
-    if options.flag("--master") && rest.first().is_some_and(|verb| verb != "create") {
+    if options.flag("--master") && words.get(1).is_some_and(|verb| verb != "create") {
         eprintln!(
             "Deprecation Warning: Option '--master' is deprecated and has been replaced by option '--promoted' "
         );
     }
-    match group.as_str() {
-        "resource" => context.resource(rest),
-        "stonith" => context.stonith(rest),
-        "constraint" => context.constraint(rest),
-        "property" => context.property(rest),
-        "node" => context.node(rest),
-        "tag" => context.tag(rest),
-        "cluster" => context.cluster(rest),
-        "status" => context.status(rest),
-        "config" => context.config(rest),
-        "acl" => context.acl(rest),
-        "alert" => context.alert(rest),
-        "quorum" => quorum::run(&strs(rest), options),
-        "host" | "pcsd" => hosts::host(options, group, rest),
-        "booth" => context.booth(rest),
-        "qdevice" => qdevice::run(options, &strs(rest)),
-        "client" => hosts::client(options, &strs(rest)),
-        "dr" => hosts::recovery::run(options, &strs(rest)),
-        _ => Err(Failure::words()),
-    }
+    call.run(&context)
 }
 
 /// The version, or how commands are written.
@@ -284,129 +262,5 @@ impl Context<'_> {
 
     fn catalog(&self) -> LocalAgents {
         LocalAgents::default()
-    }
-
-    fn cluster(&self, words: &[String]) -> Result<ExitCode> {
-        let is_in_the_cib = matches!(
-            strs(words).as_slice(),
-            ["node", verb, ..] if verb.ends_with("-guest") || verb.ends_with("-remote")
-        );
-        if !is_in_the_cib && let Some(done) = hosts::cluster(self.options, words) {
-            return done;
-        }
-        match strs(words).as_slice() {
-            [verb @ ("standby" | "unstandby"), nodes @ ..] => {
-                eprintln!("Deprecation Warning: 'pcs cluster {verb}' is now 'pcs node {verb}'");
-                self.node_mode(verb, nodes)
-            }
-            ["status"] => live::print_cluster_status(&mut self.session()?),
-            ["cib", rest @ ..] => cib_file::cib(&mut self.session()?, rest, self.options),
-            ["cib-push", _, ..] => cib_file::push(&mut self.session()?, &strs(&words[1..]), self.options),
-            ["cib-upgrade"] => cib_file::upgrade(&mut self.session()?),
-            ["edit", rest @ ..] => cib_file::edit(&mut self.session()?, rest, self.options),
-            ["node", verb, ..] if verb.ends_with("-guest") || verb.ends_with("-remote") => {
-                self.remote_node(verb, &words[2..])
-            }
-            ["verify"] => cluster::verify(&mut self.session()?, self.options.flag("--full")),
-            ["verify" | "cib-push" | "cib-upgrade", ..] => Err(Failure::words()),
-            _ => Err(Failure::words()),
-        }
-    }
-
-    fn status(&self, words: &[String]) -> Result<ExitCode> {
-        if let ["query", "resource", rest @ ..] = strs(words).as_slice() {
-            return query::resource(&self.configuration()?, self.options.flag("--quiet"), rest);
-        }
-        match strs(words).as_slice() {
-            ["corosync"] => return quorum::members(),
-            ["quorum"] => return quorum::run(&["status"], self.options),
-            ["qdevice", rest @ ..] => {
-                return qdevice::run(self.options, &[&["status"], rest].concat());
-            }
-            ["booth"] => return self.booth(&["status".to_owned()]),
-            ["pcsd", names @ ..] => {
-                return hosts::host(
-                    self.options,
-                    "pcsd",
-                    &[&["status"], names].concat().into_iter().map(str::to_owned).collect::<Vec<_>>(),
-                );
-            }
-            [] | ["status" | "cluster" | "groups" | "xml"] | ["resources" | "nodes" | "wait", ..] => {}
-            _ => return Err(Failure::words()),
-        }
-        let mut session = self.session()?;
-        match strs(words).as_slice() {
-            [] | ["status"] => live::print_status(&mut session, self.options),
-            ["resources"] if !self.options.flag("--hide-inactive") => {
-                live::print_resource_status(&mut session, false)
-            }
-            ["resources", filter @ ..] => {
-                live::print_some_resources(&mut session, self.options, filter, false)
-            }
-            ["cluster"] => live::print_cluster_status(&mut session),
-            ["nodes", what @ ..] if what.len() < 2 => {
-                live::print_nodes(&mut session, self.options, what.first().copied())
-            }
-            ["groups"] => print_lines(&resource::group_list(&Configuration::new(session.cib()?))),
-            ["xml"] => live::print_status_xml(&mut session),
-            ["wait", limit @ ..] if limit.len() < 2 => {
-                let limit = limit.first().map(|text| words::seconds(text)).transpose()?.filter(|it| *it > 0);
-                session.client()?;
-                live::wait_until_settled(&mut session, limit)?;
-                Ok(ExitCode::SUCCESS)
-            }
-            _ => Err(Failure::words()),
-        }
-    }
-
-    fn config(&self, words: &[String]) -> Result<ExitCode> {
-        if self.options.output_format.as_deref() == Some("cmd") && matches!(strs(words)[..], [] | ["show"]) {
-            return print_verbatim(&recreate::whole(&self.configuration()?));
-        }
-        if self.options.output_format.as_deref() == Some("json") {
-            return Err(
-                "JSON is there for each part, as in 'pcs resource config --output-format=json'".into()
-            );
-        }
-        match strs(words).as_slice() {
-            [] | ["show"] => {}
-            ["checkpoint", rest @ ..] => return self.checkpoint(rest),
-            ["backup", file @ ..] if file.len() < 2 => {
-                return archive::backup(self.options, file.first().copied());
-            }
-            ["restore", file @ ..] if file.len() < 2 => {
-                return archive::restore(self.options, file.first().copied());
-            }
-            _ => return Err(Failure::words()),
-        }
-        let mut session = self.session()?;
-        let configuration = Configuration::new(session.cib()?);
-        let corosync = self.options.corosync_conf.is_some().then(|| hosts::configuration(self.options));
-        let corosync = corosync.transpose()?;
-        let (name, members) = match session.client() {
-            _ if corosync.is_some() => {
-                let whole = corosync.clone().unwrap_or_default();
-                let members = whole.members().into_iter().map(|member| member.name).collect();
-                (whole.cluster_name().unwrap_or_default().to_owned(), members)
-            }
-            Ok(client) => {
-                let status = client.status().map_err(Problem::from)?;
-                (
-                    status.cluster.unwrap_or_default(),
-                    status.members.into_iter().map(|member| member.name).collect(),
-                )
-            }
-            Err(_) => {
-                let set = change::properties::configured(&configuration);
-                let name = set.into_iter().find(|(name, _)| name == "cluster-name").map(|(_, value)| value);
-                (name.unwrap_or_default(), Vec::new())
-            }
-        };
-        print_lines(&show::config(&configuration, &name, &members))?;
-        if let Some(whole) = corosync {
-            println!("\nQuorum:");
-            quorum::shown(&whole).lines().for_each(|line| println!("  {line}"));
-        }
-        Ok(ExitCode::SUCCESS)
     }
 }

@@ -2,38 +2,32 @@
 
 use std::process::{Command, ExitCode, Output};
 
-use super::words::{Failure, Options, Result};
+use super::words::{Options, Result};
 
 const UNIT: &str = "corosync-qnetd";
 const CERTIFICATES: &str = "/etc/corosync/qnetd/nssdb";
 
-pub fn run(options: &Options, words: &[&str]) -> Result<ExitCode> {
-    let (verb, model, rest) = match words {
-        ["setup", "model", model] => ("setup", model, None),
-        ["status", model] => ("status", model, None),
-        ["status", model, cluster] => ("status", model, Some(*cluster)),
-        [verb @ ("destroy" | "start" | "stop" | "kill" | "enable" | "disable"), model] => {
-            (*verb, model, None)
-        }
-        _ => return Err(Failure::words()),
-    };
-    if *model != "net" {
+/// Runs a command if its device model is supported.
+pub fn with_model(model: &str, run: impl FnOnce() -> Result<()>) -> Result<ExitCode> {
+    if model != "net" {
         return Err(format!("'{model}' is not a valid model value, use 'net'").into());
     }
-    match verb {
-        "setup" => setup(options)?,
-        "status" => print!("{}", status(options.flag("--full"), rest)?),
-        "destroy" => destroy(options)?,
-        "kill" => {
-            done("kill", &["systemctl", "kill", "--signal=KILL", UNIT])?;
-            eprintln!("quorum device killed");
-        }
-        verb => control(verb)?,
-    }
-    Ok(ExitCode::SUCCESS)
+    run().map(|()| ExitCode::SUCCESS)
 }
 
-fn setup(options: &Options) -> Result<()> {
+/// `MODEL [CLUSTER]`.
+pub fn show_status(options: &Options, words: &[String]) -> Result<ExitCode> {
+    let cluster = words.get(1).map(String::as_str);
+    with_model(&words[0], || status(options.flag("--full"), cluster).map(|text| print!("{text}")))
+}
+
+pub fn kill() -> Result<()> {
+    done("kill", &["systemctl", "kill", "--signal=KILL", UNIT])?;
+    eprintln!("quorum device killed");
+    Ok(())
+}
+
+pub fn setup(options: &Options) -> Result<()> {
     // Debian's package has made them already
     if !std::path::Path::new(CERTIFICATES).join("cert9.db").exists() {
         done("initialize", &["corosync-qnetd-certutil", "-i"])?;
@@ -50,7 +44,7 @@ fn setup(options: &Options) -> Result<()> {
 }
 
 /// Its certificates go with it: clusters that use it need new ones afterwards.
-fn destroy(options: &Options) -> Result<()> {
+pub fn destroy(options: &Options) -> Result<()> {
     if is_running() {
         let clusters = tool(&["-l"])?;
         let used: Vec<&str> = clusters.lines().filter_map(|line| line.strip_prefix("Cluster ")).collect();
@@ -76,7 +70,7 @@ fn destroy(options: &Options) -> Result<()> {
     Ok(())
 }
 
-fn control(verb: &str) -> Result<()> {
+pub fn control(verb: &str) -> Result<()> {
     let (doing, past) = match verb {
         "enable" => ("Enabling", "enabled"),
         "disable" => ("Disabling", "disabled"),
@@ -94,7 +88,7 @@ fn is_running() -> bool {
 }
 
 /// `pcs qdevice status` and `pcs status qdevice`.
-pub fn status(full: bool, cluster: Option<&str>) -> Result<String> {
+fn status(full: bool, cluster: Option<&str>) -> Result<String> {
     if !is_running() {
         return Err("Quorum device 'net' is not running".into());
     }
@@ -126,6 +120,7 @@ fn command(words: &[&str]) -> Result<Output> {
 }
 
 fn done(what: &str, words: &[&str]) -> Result<()> {
+    host::guard::check(format_args!("{what} the quorum device"))?;
     let output = command(words)?;
     match output.status.success() {
         true => Ok(()),

@@ -6,31 +6,15 @@ use std::process::{Command, ExitCode, Output};
 use change::corosync::Section;
 
 use super::hosts::corosync_conf as corosync;
-use super::words::{Failure, Options, Result};
+use super::words::{Options, Result};
 
-pub fn run(words: &[&str], options: &Options) -> Result<ExitCode> {
-    match words {
-        [] | ["config"] => print!("{}", shown(&read(options)?)),
-        ["status"] => print!("{}", asked("quorum status", &["corosync-quorumtool", "-p"])?),
-        ["device", "status"] => {
-            let full = options.flag("--full").then_some("-v");
-            let words: Vec<&str> = ["corosync-qdevice-tool", "-s"].into_iter().chain(full).collect();
-            print!("{}", asked("quorum status", &words)?);
-        }
-        ["expected-votes", votes] => expect(votes)?,
-        ["unblock"] => unblock(options)?,
-        ["update", _, ..] => return corosync::update_quorum(options, &owned(&words[1..])),
-        ["device", "add", ..] => return corosync::device::add(options, &owned(&words[2..])),
-        ["device", "update", ..] => return corosync::device::update(options, &owned(&words[2..])),
-        ["device", "remove" | "delete"] => return corosync::device::remove(options),
-        ["device", "heuristics", "remove" | "delete"] => return corosync::device::remove_heuristics(options),
-        _ => return Err(Failure::words()),
-    }
-    Ok(ExitCode::SUCCESS)
+pub fn status() -> Result<String> {
+    asked("get quorum status", &["corosync-quorumtool", "-p"])
 }
 
-fn owned(words: &[&str]) -> Vec<String> {
-    words.iter().map(|word| (*word).to_owned()).collect()
+pub fn device_status(options: &Options) -> Result<String> {
+    let full = options.flag("--full").then_some("-v");
+    asked("get quorum status", &[&["corosync-qdevice-tool", "-s"], full.as_slice()].concat())
 }
 
 /// `pcs status corosync`: who is in the membership.
@@ -41,10 +25,6 @@ pub fn members() -> Result<ExitCode> {
     }
     print!("{}", String::from_utf8_lossy(&output.stdout));
     Ok(ExitCode::SUCCESS)
-}
-
-fn read(options: &Options) -> Result<Section> {
-    super::hosts::configuration(options)
 }
 
 /// Options and device, as `quorum config` shows them.
@@ -81,7 +61,7 @@ fn asked(what: &str, words: &[&str]) -> Result<String> {
     if output.status.success() || (words[0] == "corosync-quorumtool" && output.status.code() == Some(2)) {
         return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
     }
-    Err(format!("Unable to get {what}: {}", String::from_utf8_lossy(&output.stderr).trim()).into())
+    Err(format!("Unable to {what}: {}", String::from_utf8_lossy(&output.stderr).trim()).into())
 }
 
 fn corosync(words: &[&str]) -> Result<Output> {
@@ -91,18 +71,17 @@ fn corosync(words: &[&str]) -> Result<Output> {
     })
 }
 
-fn expect(votes: &str) -> Result<()> {
+pub fn expect(votes: &str) -> Result<()> {
     if votes.parse::<u32>().is_ok_and(|votes| votes > 0) {
-        asked("expected votes", &["corosync-quorumtool", "-e", votes]).map(drop).map_err(|failure| {
-            failure.message.replace("Unable to get expected votes", "Unable to set expected votes").into()
-        })
+        host::guard::check("set expected votes")?;
+        asked("set expected votes", &["corosync-quorumtool", "-e", votes]).map(drop)
     } else {
         Err(format!("'{votes}' is not a valid expected votes value, use positive integer").into())
     }
 }
 
 /// Ends the waiting for all nodes.
-fn unblock(options: &Options) -> Result<()> {
+pub fn unblock(options: &Options) -> Result<()> {
     let waits = corosync(&["corosync-cmapctl", "-g", "runtime.votequorum.wait_for_all_status"])?;
     if !waits.status.success() {
         return Err("unable to check quorum status".into());
@@ -113,6 +92,7 @@ fn unblock(options: &Options) -> Result<()> {
     options.confirm(
         "If nodes that are not there are not powered off or they do have access to shared resources, data corruption and/or cluster failure may occur",
     )?;
+    host::guard::check("unblock quorum")?;
     let set = corosync(&["corosync-cmapctl", "-s", "quorum.cancel_wait_for_all", "u8", "1"])?;
     if !set.status.success() {
         return Err("unable to cancel waiting for nodes".into());

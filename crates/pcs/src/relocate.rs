@@ -1,7 +1,5 @@
 //! `resource relocate`: moves resources that only their stickiness keeps from the nodes they prefer (rule 5d.3).
 
-use std::process::ExitCode;
-
 use change::Configuration;
 use change::moves::{Way, Wish, remove};
 use change::sets::Place;
@@ -10,28 +8,20 @@ use view::preview::{self, Preview, Trial};
 
 use super::disable::inside;
 use super::wording::Told;
-use super::words::{Failure, Result};
-use super::{Context, moves, strs};
+use super::words::Result;
+use super::{Context, moves};
 
-/// `relocate show|dry-run|run|clear`.
-pub(crate) fn run(context: &Context<'_>, words: &[String]) -> Result<ExitCode> {
-    match strs(words).as_slice() {
-        ["show"] => {
-            let preview = without_stickiness(&context.configuration()?, &[])?;
-            print!(
-                "{}",
-                preview::text(&Preview { differences: Vec::new(), configuration: false, ..preview })
-            );
-        }
-        ["dry-run", ..] => announce(&wishes(&context.configuration()?, &words[1..])?),
-        ["run", ..] => relocate(context, &words[1..])?,
-        ["clear"] => return context.change(clear),
-        _ => return Err(Failure::words()),
-    }
-    Ok(ExitCode::SUCCESS)
+pub(crate) fn show(context: &Context<'_>) -> Result<()> {
+    let preview = without_stickiness(&context.configuration()?, &[])?;
+    print!("{}", preview::text(&Preview { differences: Vec::new(), configuration: false, ..preview }));
+    Ok(())
 }
 
-fn relocate(context: &Context<'_>, ids: &[String]) -> Result<()> {
+pub(crate) fn dry_run(context: &Context<'_>, ids: &[String]) -> Result<()> {
+    wishes(&context.configuration()?, ids).map(|wishes| announce(&wishes))
+}
+
+pub(crate) fn relocate(context: &Context<'_>, ids: &[String]) -> Result<()> {
     let mut session = context.session()?;
     session.client()?;
     let wishes = wishes(&Configuration::new(session.cib()?), ids)?;
@@ -50,7 +40,7 @@ fn announce(wishes: &[Wish]) {
 }
 
 /// Takes out what an interrupted relocation by the original pcs has left.
-fn clear(configuration: &mut Configuration) -> Result<Told> {
+pub(crate) fn clear(configuration: &mut Configuration) -> Result<Told> {
     let section = configuration.section("constraints");
     let all = section.map(|section| configuration.children(section)).unwrap_or_default();
     let ids: Vec<String> = all.into_iter().map(|it| configuration.id(it).to_owned()).collect();

@@ -8,29 +8,20 @@ use host::fleet::Fleet;
 
 use super::hosts::with_command;
 use super::wording::Told;
-use super::words::{Failure, Result};
+use super::words::Result;
 use super::{Context, live, remote_nodes};
 
 impl Context<'_> {
-    pub(crate) fn remote_node(&self, verb: &str, words: &[String]) -> Result<ExitCode> {
-        let (catalog, options) = (self.catalog(), self.options);
-        let address = words.first().and_then(|name| self.known_address(name));
-        let address = address.as_deref();
-        match (verb, words) {
-            ("add-remote", [name, ..]) => self.add_host(name, |configuration| {
-                remote_nodes::add_remote(configuration, &catalog, words, address, options)
-            }),
-            ("add-guest", [name, _, ..]) => self.add_host(name, |configuration| {
-                remote_nodes::add_guest(configuration, words, address, options)
-            }),
-            ("remove-remote" | "delete-remote", [node]) => {
-                self.remove_hosts(|configuration| remote_nodes::remove_remote(configuration, node, options))
-            }
-            ("remove-guest" | "delete-guest", [node]) => {
-                self.remove_hosts(|configuration| remote_nodes::remove_guest(configuration, node, options))
-            }
-            _ => Err(Failure::words()),
-        }
+    pub(crate) fn add_remote(&self, words: &[String]) -> Result<ExitCode> {
+        let (catalog, address) = (self.catalog(), self.known_address(&words[0]));
+        self.add_host(&words[0], |cib| {
+            remote_nodes::add_remote(cib, &catalog, words, address.as_deref(), self.options)
+        })
+    }
+
+    pub(crate) fn add_guest(&self, words: &[String]) -> Result<ExitCode> {
+        let address = self.known_address(&words[0]);
+        self.add_host(&words[0], |cib| remote_nodes::add_guest(cib, words, address.as_deref(), self.options))
     }
 
     /// The address of a host that this command can prepare: one from `pcs host auth`, in a live cluster.
@@ -52,7 +43,7 @@ impl Context<'_> {
     }
 
     /// The daemon there ends only after the cluster has stopped the host's resources.
-    fn remove_hosts(&self, edit: impl Fn(&mut Configuration) -> Result<Told>) -> Result<ExitCode> {
+    pub(crate) fn remove_hosts(&self, edit: impl Fn(&mut Configuration) -> Result<Told>) -> Result<ExitCode> {
         let mut session = self.session()?;
         if !session.is_live() {
             return self.change(edit);

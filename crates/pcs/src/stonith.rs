@@ -35,29 +35,30 @@ pub fn leaves_means(configuration: &Configuration, going: &[String], force: bool
     Ok(())
 }
 
-/// `stonith history [show [N]]`, `cleanup [N]`, `update`.
-pub fn history(session: &mut Session, words: &[&str]) -> Result<ExitCode> {
+pub fn history(session: &mut Session, node: Option<&str>) -> Result<ExitCode> {
     use commands::fencing::history::{line, selected};
-    match words {
-        [] | ["show"] | ["show", _] => {
-            let target = words.get(1).copied();
-            let all = session.client()?.status().map_err(Problem::from)?.fencing;
-            let shown = selected(&all, target, true);
-            for one in &shown {
-                println!("{}", line(one, true));
-            }
-            println!("{} event{} found", shown.len(), if shown.len() == 1 { "" } else { "s" });
-        }
-        ["cleanup"] | ["cleanup", _] => {
-            let node = words.get(1).map(|node| (*node).to_owned());
-            let of = node.as_ref().map(|node| format!(" for node {node}")).unwrap_or_default();
-            session.client()?.operate(&api::Operation::ForgetFencing { node }).map_err(Problem::from)?;
-            println!("cleaning up fencing-history{of}");
-        }
-        // every node has the whole history already
-        ["update"] => println!("gather fencing-history from all nodes"),
-        _ => return Err(crate::words::Failure::words()),
+    let all = session.client()?.status().map_err(Problem::from)?.fencing;
+    let shown = selected(&all, node, true);
+    for one in &shown {
+        println!("{}", line(one, true));
     }
+    println!("{} event{} found", shown.len(), if shown.len() == 1 { "" } else { "s" });
+    Ok(ExitCode::SUCCESS)
+}
+
+pub fn clear_history(session: &mut Session, node: Option<&str>) -> Result<ExitCode> {
+    let forget = api::Operation::ForgetFencing { node: node.map(str::to_owned) };
+    session.client()?.operate(&forget).map_err(Problem::from)?;
+    println!(
+        "cleaning up fencing-history{}",
+        node.map(|node| format!(" for node {node}")).unwrap_or_default()
+    );
+    Ok(ExitCode::SUCCESS)
+}
+
+/// Every node has the whole history already, so reaching the cluster is enough.
+pub fn update_history(_: &mut Session) -> Result<ExitCode> {
+    println!("gather fencing-history from all nodes");
     Ok(ExitCode::SUCCESS)
 }
 

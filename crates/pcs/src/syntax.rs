@@ -1,7 +1,7 @@
 //! Reading a command line without carrying it out, for fuzzing. Nothing here prints, or touches a file or a cluster.
 
 use super::resource::{Family, Typed};
-use super::{bundle, declared, older, rule, strs, usage, words};
+use super::{bundle, older, rule, strs, table, usage, words};
 
 /// Whether the grammars of pcs accept these words: options, `name=value`, resources with their operations, bundles,
 /// and both kinds of rules.
@@ -24,36 +24,15 @@ pub fn is_read(arguments: &[String]) -> bool {
 
 /// What pcs would say about the options of this command, else its usage.
 pub fn advice(arguments: &[String]) -> String {
-    let checked = words::split(arguments)
-        .and_then(|(options, words)| declared::check(&options, &words).map(|()| words));
-    checked.map_or_else(|failure| failure.text(arguments), |words| usage::of_command(&words))
+    let checked = words::split(arguments).and_then(|(options, words)| {
+        table::find(&words).map_or(Ok(()), |call| call.check_options(&options)).map(|()| words)
+    });
+    checked
+        .map_or_else(|failure| failure.text(&usage::of_command(arguments)), |words| usage::of_command(&words))
 }
 
 /// The examples of the help, without the word `pcs`.
 pub fn examples() -> Vec<String> {
-    let help = usage::complete();
-    help.lines().filter_map(|line| line.trim().strip_prefix("Example: pcs ")).map(str::to_owned).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn every_command_has_an_example() {
-        let help = usage::complete();
-        let described = help.split("\n\n").filter(|entry| entry.contains("\n        "));
-        let without: Vec<&str> = described.filter(|entry| !entry.contains("Example: ")).collect();
-        assert_eq!(without, [""; 0]);
-    }
-
-    #[test]
-    fn examples_are_commands_with_options_that_they_read() {
-        for example in examples() {
-            let typed: Vec<String> = example.split(' ').map(str::to_owned).collect();
-            let (options, words) = words::split(&typed).expect(&example);
-            assert!(usage::is_complete(&words), "{example}");
-            assert_eq!(declared::check(&options, &words), Ok(()), "{example}");
-        }
-    }
+    let entries = table::GROUPS.iter().flat_map(table::Group::entries);
+    entries.filter_map(|entry| entry.example.strip_prefix("pcs ")).map(str::to_owned).collect()
 }

@@ -1,7 +1,5 @@
 //! What a command says: lines on both outputs, objections, and how it ends if it fails (rule 5d.1.2).
 
-use super::usage;
-
 /// What a command tells beside its effect.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Told {
@@ -142,8 +140,8 @@ impl Failure {
         Failure { told: [told.stderr, self.told].concat(), ..self }
     }
 
-    /// All of it, as it goes to standard error; `words` are those of the command.
-    pub fn text(&self, words: &[String]) -> String {
+    /// All of it, as it goes to standard error; `usage` is that of the command.
+    pub fn text(&self, usage: &str) -> String {
         let mut lines = self.told.clone();
         if !self.message.is_empty() {
             lines.push(format!("Error: {}", self.message));
@@ -156,7 +154,7 @@ impl Failure {
             Ending::Objections => {
                 lines.push("Error: Errors have occurred, therefore pcs is unable to continue".to_owned());
             }
-            Ending::Usage => lines.push(usage::of_command(words)),
+            Ending::Usage => lines.push(usage.to_owned()),
         }
         lines.join("\n")
     }
@@ -188,7 +186,7 @@ mod tests {
             told.object("d");
             told.passed()
         });
-        let text = refused.map_err(|failure| failure.text(&[])).unwrap_err();
+        let text = refused.map_err(|failure| failure.text("")).unwrap_err();
         assert_eq!(
             text,
             "Warning: a\nWarning: b\nError: c, use --force to override\nError: d\n\
@@ -202,7 +200,7 @@ mod tests {
             told.deprecate("a");
             Err("b".into())
         });
-        let text = failed.map_err(|failure| failure.text(&[])).unwrap_err();
+        let text = failed.map_err(|failure| failure.text("")).unwrap_err();
         assert_eq!(text, "Deprecation Warning: a\nError: b");
     }
 }

@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Subcommand;
+use commands::Effect;
 use host::cluster;
 use host::facts::Facts;
 use host::fleet::Fleet;
@@ -55,6 +56,18 @@ enum Command {
     /// No longer trust a host
     #[command(after_help = "Example:\n  systole host forget node3")]
     Forget { host: String },
+}
+
+impl Arguments {
+    pub fn effect(&self) -> Effect {
+        match self.command {
+            None | Some(Command::Status) => Effect::ReadsHost,
+            Some(Command::Sync { .. }) => Effect::ChangesHostByPlan,
+            Some(Command::Serve { .. } | Command::Invite { .. } | Command::Forget { .. }) => {
+                Effect::ChangesHost
+            }
+        }
+    }
 }
 
 /// Milliseconds of a time such as `10m`; a week at most.

@@ -38,6 +38,8 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{CommandFactory, Parser, Subcommand};
+use commands::Effect;
+use commands::effect::Declared;
 
 #[derive(Debug, Parser)]
 #[command(
@@ -129,6 +131,42 @@ enum Command {
     Classic(Vec<String>),
 }
 
+impl Command {
+    fn effect(&self) -> Effect {
+        match self {
+            Command::Adopt(_)
+            | Command::Status(_)
+            | Command::Watch
+            | Command::Why(_)
+            | Command::Events(_)
+            | Command::Doctor(_)
+            | Command::Metrics(_)
+            | Command::History(_)
+            | Command::Diff(_)
+            | Command::Replay(_)
+            | Command::Survive(_)
+            | Command::Completion(_)
+            | Command::Fence(fencing::Command::Status(_)) => Effect::Reads,
+            Command::Maintenance(_) | Command::Apply(_) | Command::Undo(_) => Effect::ChangesCib,
+            Command::Fence(fencing::Command::Test(_)) => Effect::ActsOnCluster,
+            Command::Daemon(_)
+            | Command::Remote(_)
+            | Command::Bus(_)
+            | Command::Backup(_)
+            | Command::Demo(_)
+            | Command::Console(_)
+            | Command::Simulate(_)
+            | Command::InstallSchemas(_)
+            | Command::InstallLinks(_)
+            | Command::Internal(_)
+            | Command::Classic(_) => Effect::Local,
+            Command::Fence(fencing::Command::Setup(_)) => Effect::ChangesHost,
+            Command::Cluster(_) | Command::Restore(_) => Effect::ChangesHostByPlan,
+            Command::Host(arguments) => arguments.effect(),
+        }
+    }
+}
+
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
 enum BusCommand {
@@ -184,21 +222,29 @@ fn main() -> ExitCode {
     if is_classic(name) {
         client::called(name);
     }
+    let _guard = commands::place::Place::shown().map(|_| host::guard::Guard::new(host::guard::Reason::Demo));
     trial::guard(name, rest, |rest| classic(name, rest).unwrap_or_else(|| own(name, rest)))
+}
+
+fn parse(name: &str, rest: &[String]) -> Result<Arguments, clap::Error> {
+    let words = ["systole", name].into_iter().filter(|word| !word.is_empty());
+    Arguments::try_parse_from(words.chain(rest.iter().map(String::as_str)))
 }
 
 /// A command that is Systole's own.
 fn own(name: &str, rest: &[String]) -> ExitCode {
-    let words = ["systole", name].into_iter().filter(|word| !word.is_empty()).map(str::to_owned);
-    let words: Vec<String> = words.chain(rest.iter().cloned()).collect();
-    let arguments = match Arguments::try_parse_from(&words) {
+    let arguments = match parse(name, rest) {
         Ok(arguments) => arguments,
         Err(error) => return usage(&error),
     };
-    if let Some(refusal) = commands::beside_demo::refusal("systole", &words[1..]) {
-        eprintln!("{refusal}");
-        return ExitCode::from(commands::exit::ERROR);
-    }
+    let declared = Declared { name: format!("systole {name}"), effect: arguments.command.effect() };
+    let _guard = match declared.admit(rest.iter().any(|word| word == "--dry-run"), false) {
+        Ok(guard) => guard,
+        Err(refusal) => {
+            eprintln!("{refusal}");
+            return ExitCode::from(commands::exit::ERROR);
+        }
+    };
     match arguments.command {
         Command::Daemon(arguments) => node::run(arguments),
         Command::Remote(arguments) => remote::run(arguments),
@@ -268,24 +314,43 @@ fn end_with_the_output() {
     }));
 }
 
-/// Dialects by their names, beside the low-level tools.
-const CLASSIC: &[(&str, tools::Run)] = &[("pcs", pcs::run), ("crm", crmsh::run)];
+/// The dialects and the low-level tools, by their names.
+fn classic_programs() -> impl Iterator<Item = (&'static str, tools::Run)> {
+    let dialects: [(_, tools::Run); 2] = [("pcs", pcs::run), ("crm", crmsh::run)];
+    dialects.into_iter().chain(tools::TOOLS.iter().map(|tool| (tool.name, tool.run)))
+}
+
+/// The declaration of a command line; `None` if it only leads to help or a syntax error.
+fn declared(name: &str, words: &[String]) -> Option<Declared> {
+    let effect = match name {
+        "pcs" => return pcs::declared(words),
+        "crm" => return crmsh::declared(words),
+        _ if daemons::is_one(name) => Effect::Local,
+        _ => match tools::TOOLS.iter().find(|tool| tool.name == name) {
+            Some(tool) => tool.effect_of(words),
+            None => parse(name, words).ok()?.command.effect(),
+        },
+    };
+    // a program that only reads has no such option as `--dry-run`, and may never end
+    let effect = if effect == Effect::Reads { Effect::Local } else { effect };
+    Some(Declared { name: name.to_owned(), effect })
+}
 
 /// Names under which the program is to be found. Whoever has the crm shell installed goes on with it: 'systole crm' is
 /// ours.
 fn linked_names() -> Vec<&'static str> {
-    let classic = CLASSIC.iter().chain(tools::TOOLS).map(|(name, _)| *name);
+    let classic = classic_programs().map(|(name, _)| name);
     let names = classic.chain(["pacemakerd"]).chain(daemons::METADATA);
     names.filter(|name| *name != "crm").collect()
 }
 
 fn is_classic(name: &str) -> bool {
-    CLASSIC.iter().chain(tools::TOOLS).any(|(known, _)| *known == name) || daemons::is_one(name)
+    classic_programs().any(|(known, _)| known == name) || daemons::is_one(name)
 }
 
 /// Runs a classic command if `name` is one.
 fn classic(name: &str, arguments: &[String]) -> Option<ExitCode> {
-    match CLASSIC.iter().chain(tools::TOOLS).find(|(known, _)| *known == name) {
+    match classic_programs().find(|(known, _)| *known == name) {
         Some((_, run)) => Some(run(arguments)),
         None => daemons::run(name, arguments),
     }

@@ -4,15 +4,14 @@ use std::io::{IsTerminal, Write};
 use std::path::Path;
 use std::process::{ExitCode, Stdio};
 
+use commands::effect::{Declared, DryRun};
 use commands::trial::{self, Tried};
-use commands::{copies, exit, itself};
+use commands::{Effect, copies, exit, itself};
+use host::guard::{Guard, Reason};
 use view::preview;
 
 /// Says that classic commands ask as well before they interrupt a service.
 const ASK_VARIABLE: &str = "SYSTOLE_CONFIRM";
-
-/// Commands of our own that can interrupt services.
-const OWN: [&str; 3] = ["undo", "apply", "maintenance"];
 
 // for the help of our own commands; `guard` takes `--dry-run` before they see it.
 #[derive(Debug, clap::Args)]
@@ -34,6 +33,7 @@ enum Format {
 /// Runs a command, or only tries it if its words say so.
 pub fn guard(name: &str, words: &[String], run: impl FnOnce(&[String]) -> ExitCode) -> ExitCode {
     if let Some(directory) = std::env::var_os(copies::VARIABLE) {
+        let _guard = Guard::new(Reason::DryRun);
         return trial::join(Path::new(&directory), || run(words));
     }
     let (left, format) = match split(words) {
@@ -46,15 +46,20 @@ pub fn guard(name: &str, words: &[String], run: impl FnOnce(&[String]) -> ExitCo
     if format.is_none() && !asks(name, words) {
         return run(words);
     }
-    let refusal = trial::refusal(name, &left);
-    match (format, refusal) {
-        (Some(format), None) => try_it(name, format, || run(&left)),
-        // one of our own that cannot be tried says so itself, or has a dry run of its own
-        (Some(_), Some(refusal)) if super::is_classic(name) && !trial::shows_plan(name, &left) => {
-            eprintln!("{refusal}");
+    let _guard = format.map(|_| Guard::new(Reason::DryRun));
+    let help = || Declared { name: name.to_owned(), effect: Effect::Reads };
+    let declared = super::declared(name, &left).unwrap_or_else(help);
+    // `systole fence test` asks its own question
+    let can_ask =
+        declared.effect == Effect::ChangesCib || (declared.effect.has_preview() && super::is_classic(name));
+    match (format, declared.effect.dry_run()) {
+        (Some(format), DryRun::OnCopy) => try_it(name, format, || run(&left)),
+        // our own commands reject the option themselves
+        (Some(_), DryRun::Unsupported) if super::is_classic(name) => {
+            eprintln!("{}", declared.no_dry_run());
             ExitCode::from(exit::USAGE)
         }
-        (None, None) if !is_wanted(name, words) => {
+        (None, _) if can_ask && !is_wanted(name, words) => {
             eprintln!("Nothing was done.");
             ExitCode::from(exit::ERROR)
         }
@@ -105,7 +110,7 @@ fn try_it(name: &str, format: Format, run: impl FnOnce() -> ExitCode) -> ExitCod
 /// Whether somebody is there to be asked, and wants to be.
 fn asks(name: &str, words: &[String]) -> bool {
     let is_there = || std::io::stdin().is_terminal() && std::io::stderr().is_terminal();
-    let wants = if OWN.contains(&name) {
+    let wants = if !super::is_classic(name) {
         !words.iter().any(|word| word == "-y" || word == "--yes")
     } else {
         let setting = std::env::var(ASK_VARIABLE).ok();

@@ -9,8 +9,9 @@ use commands::options::{Given, Table, flag, maybe, old_value, value};
 use commands::output::Output;
 use commands::{Problem, Session, tool, usage};
 
-const TABLE: Table = Table {
+pub const TABLE: Table = Table {
     tool: "crmadmin",
+    effect: commands::Effect::Reads,
     about: "ask the controller for its state, the DC and the nodes",
     options: &[
         value('S', "status", "NODE", "Show the state of a node's controller"),

@@ -11,8 +11,9 @@ use view::plain::plain;
 
 use super::target;
 
-const TABLE: Table = Table {
+pub const TABLE: Table = Table {
     tool: "attrd_updater",
+    effect: commands::Effect::ActsOnCluster,
     about: "query and change transient node attributes",
     options: &[
         value('n', "name", "NAME", "Name of the attribute"),

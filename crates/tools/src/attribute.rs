@@ -16,8 +16,9 @@ use xml::xpath::literal;
 
 use super::target::{self, clean_id, elements};
 
-const TABLE: Table = Table {
+pub const TABLE: Table = Table {
     tool: "crm_attribute",
+    effect: commands::Effect::ActsOnCluster,
     about: "query and change cluster options and node attributes",
     options: &[
         value('n', "name", "NAME", "Name of the attribute"),

@@ -8,8 +8,9 @@ use commands::options::{Given, NO_SHORT, Table, flag, maybe, old_flag, old_value
 use commands::output::Output;
 use commands::{Problem, Session, exit, usage};
 
-const TABLE: Table = Table {
+pub const TABLE: Table = Table {
     tool: "cibadmin",
+    effect: commands::Effect::ChangesCib,
     about: "query and change the cluster configuration",
     options: &[
         flag('Q', "query", "Show the CIB or a part of it (the default)"),

@@ -9,8 +9,9 @@ use commands::output::Output;
 use commands::{Problem, exit, tool, usage};
 use xml::Document;
 
-const TABLE: Table = Table {
+pub const TABLE: Table = Table {
     tool: "crm_diff",
+    effect: commands::Effect::Reads,
     about: "compare two configurations, or apply what a comparison gave",
     options: &[
         value('o', "original", "FILE", "The first configuration; '-' is standard input"),

@@ -7,8 +7,9 @@ use commands::options::{Given, Table, flag, read};
 use commands::output::Output;
 use commands::{Problem, exit};
 
-const TABLE: Table = Table {
+pub const TABLE: Table = Table {
     tool: "crm_error",
+    effect: commands::Effect::Reads,
     about: "say what a result or exit code means",
     options: &[
         flag('l', "list", "List all codes"),

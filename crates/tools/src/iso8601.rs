@@ -7,8 +7,9 @@ use commands::options::{Given, Table, flag, value};
 use commands::output::Output;
 use commands::{Problem, clock, tool, usage};
 
-const TABLE: Table = Table {
+pub const TABLE: Table = Table {
     tool: "iso8601",
+    effect: commands::Effect::Reads,
     about: "show and check ISO 8601 dates, periods and durations",
     options: &[
         flag('n', "now", "Show the present moment"),

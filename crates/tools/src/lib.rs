@@ -27,32 +27,60 @@ mod wrappers;
 
 use std::process::ExitCode;
 
+use commands::Effect;
+use commands::options::Table;
+
 /// A tool: takes the words after its name.
 pub type Run = fn(&[String]) -> ExitCode;
 
+pub struct Tool {
+    pub name: &'static str,
+    pub effect: Effect,
+    /// Options and help, unless the tool reads its command line in another way.
+    pub table: Option<&'static Table>,
+    pub run: Run,
+    /// Options with which it has another effect.
+    modes: &'static [(&'static str, Effect)],
+}
+
+impl Tool {
+    pub fn effect_of(&self, arguments: &[String]) -> Effect {
+        let mode = self.modes.iter().find(|(option, _)| arguments.iter().any(|it| it == option));
+        mode.map_or(self.effect, |(_, effect)| *effect)
+    }
+}
+
+const fn tool(table: &'static Table, run: Run) -> Tool {
+    Tool { table: Some(table), ..without_table(table.tool, table.effect, run) }
+}
+
+const fn without_table(name: &'static str, effect: Effect, run: Run) -> Tool {
+    Tool { name, effect, table: None, run, modes: &[] }
+}
+
 /// The tools by their names.
-pub const TOOLS: &[(&str, Run)] = &[
-    ("attrd_updater", attrd_updater::run),
-    ("cibadmin", cibadmin::run),
-    ("cibsecret", secret::run),
-    ("crm_attribute", attribute::run),
-    ("crm_diff", diff::run),
-    ("crm_error", error::run),
-    ("crm_failcount", wrappers::failcount),
-    ("crm_master", wrappers::master),
-    ("crm_mon", mon::run),
-    ("crm_mon.cgi", mon::run_cgi),
-    ("crm_node", node::run),
-    ("crm_report", report::run),
-    ("crm_resource", resource::run),
-    ("crm_rule", rule::run),
-    ("crm_shadow", shadow::run),
-    ("crm_simulate", simulate::run),
-    ("crm_standby", wrappers::standby),
-    ("crm_ticket", ticket::run),
-    ("crm_verify", verify::run),
-    ("crmadmin", admin::run),
-    ("dlm_stonith", dlm_stonith::run),
-    ("iso8601", iso8601::run),
-    ("stonith_admin", stonith_admin::run),
+pub const TOOLS: &[Tool] = &[
+    tool(&attrd_updater::TABLE, attrd_updater::run),
+    tool(&cibadmin::TABLE, cibadmin::run),
+    tool(&secret::TABLE, secret::run),
+    tool(&attribute::TABLE, attribute::run),
+    tool(&diff::TABLE, diff::run),
+    tool(&error::TABLE, error::run),
+    tool(&wrappers::FAILCOUNT, wrappers::failcount),
+    tool(&wrappers::MASTER, wrappers::master),
+    tool(&mon::TABLE, mon::run),
+    without_table("crm_mon.cgi", Effect::Reads, mon::run_cgi),
+    tool(&node::TABLE, node::run),
+    tool(&report::TABLE, report::run),
+    tool(&resource::TABLE, resource::run),
+    tool(&rule::TABLE, rule::run),
+    Tool { modes: shadow::MODES, ..tool(&shadow::TABLE, shadow::run) },
+    without_table("crm_simulate", Effect::Local, simulate::run),
+    tool(&wrappers::STANDBY, wrappers::standby),
+    tool(&ticket::TABLE, ticket::run),
+    tool(&verify::TABLE, verify::run),
+    tool(&admin::TABLE, admin::run),
+    without_table("dlm_stonith", Effect::Local, dlm_stonith::run),
+    tool(&iso8601::TABLE, iso8601::run),
+    tool(&stonith_admin::TABLE, stonith_admin::run),
 ];

@@ -11,8 +11,9 @@ use view::markup::boolean;
 
 use super::target;
 
-const TABLE: Table = Table {
+pub const TABLE: Table = Table {
     tool: "crm_node",
+    effect: commands::Effect::ActsOnCluster,
     about: "show the nodes of the cluster, or forget one",
     options: &[
         flag('n', "name", "Show this node's name"),

@@ -9,8 +9,9 @@ use commands::output::Output;
 use commands::{Problem, Session, clock, exit, tool, usage};
 use xml::Document;
 
-const TABLE: Table = Table {
+pub const TABLE: Table = Table {
     tool: "crm_rule",
+    effect: commands::Effect::Reads,
     about: "say whether rules of the configuration are in effect",
     options: &[
         flag('c', "check", "Check the rules given with --rule"),

@@ -13,8 +13,9 @@ use commands::{Problem, Session, tool, usage};
 use super::target;
 pub use store::Store;
 
-const TABLE: Table = Table {
+pub const TABLE: Table = Table {
     tool: "cibsecret",
+    effect: commands::Effect::Local,
     about: "keep sensitive parameters of resources out of the configuration",
     options: &[flag('C', "no-cib", "Do not look at the configuration: only at the files")],
     examples: &[

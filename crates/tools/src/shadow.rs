@@ -8,6 +8,7 @@ use std::process::{Command, ExitCode};
 use api::{CibChange, CibOperation};
 use cib::document::CibDocument;
 use cib::patchset::{Options, Patchset};
+use commands::Effect;
 use commands::exit::NO_SUCH;
 use commands::files::parse;
 use commands::options::{Given, Table, flag, value};
@@ -15,8 +16,11 @@ use commands::output::Output;
 use commands::session::shadow_file;
 use commands::{Problem, Session, replace_file, tool, usage};
 
-const TABLE: Table = Table {
+pub const MODES: &[(&str, Effect)] = &[("--commit", Effect::ChangesCib), ("-C", Effect::ChangesCib)];
+
+pub const TABLE: Table = Table {
     tool: "crm_shadow",
+    effect: Effect::Local,
     about: "try changes on a copy of the configuration",
     options: &[
         flag('w', "which", "Show the name of the active shadow copy"),
@@ -289,6 +293,7 @@ fn delete(given: &Given, out: &mut Output) -> Result<u8, Problem> {
     let name = given.value("delete").unwrap_or_default();
     forced(name, "The delete command removes the specified shadow file", "shadow file", given)?;
     let path = checked_file(name)?;
+    commands::copies::refuse_to_write(&path)?;
     match std::fs::remove_file(&path) {
         Ok(()) => {}
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}

@@ -14,8 +14,9 @@ use commands::{Problem, Session, tool, usage};
 
 use super::dlm_stonith;
 
-const TABLE: Table = Table {
+pub const TABLE: Table = Table {
     tool: "stonith_admin",
+    effect: commands::Effect::ActsOnCluster,
     about: "fence nodes, and ask about fence devices and fencing operations",
     options: &[
         flag('I', "list-installed", "List the fence agents of this host"),

@@ -15,8 +15,9 @@ use xml::{Document, Element};
 
 use super::target;
 
-const TABLE: Table = Table {
+pub const TABLE: Table = Table {
     tool: "crm_ticket",
+    effect: commands::Effect::ActsOnCluster,
     about: "show, grant and revoke tickets of a geo cluster",
     options: &[
         flag('l', "info", "Show tickets and their state"),

@@ -9,8 +9,9 @@ use commands::output::Output;
 use commands::{Problem, Session, clock, exit, replace_file};
 use scheduler::model::{PlanOptions, Severity};
 
-const TABLE: Table = Table {
+pub const TABLE: Table = Table {
     tool: "crm_verify",
+    effect: commands::Effect::Reads,
     about: "check a configuration for errors",
     options: &[
         flag('L', "live-check", "Check the running cluster's configuration"),

@@ -8,8 +8,9 @@ use commands::{Problem, Session, exit, tool, usage};
 
 use super::{attribute, target};
 
-const MASTER: Table = Table {
+pub const MASTER: Table = Table {
     tool: "crm_master",
+    effect: commands::Effect::ActsOnCluster,
     about: "query and change a resource's promotion score (deprecated: crm_attribute --promotion)",
     options: &[
         value('r', "resource", "RSC", "Resource (in an agent: its own)"),
@@ -29,8 +30,9 @@ const MASTER: Table = Table {
     examples: &["crm_master -l reboot -v 10      (in a resource agent)"],
 };
 
-const STANDBY: Table = Table {
+pub const STANDBY: Table = Table {
     tool: "crm_standby",
+    effect: commands::Effect::ActsOnCluster,
     about: "query and change whether a node may run resources",
     options: &[
         flag('G', "query", "Show the value"),
@@ -49,8 +51,9 @@ const STANDBY: Table = Table {
     examples: &["crm_standby -N node1 -v on", "crm_standby -N node1 -D"],
 };
 
-const FAILCOUNT: Table = Table {
+pub const FAILCOUNT: Table = Table {
     tool: "crm_failcount",
+    effect: commands::Effect::ActsOnCluster,
     about: "query and forget a resource's failures",
     options: &[
         value('r', "resource", "RSC", "The resource"),

@@ -2,7 +2,6 @@
 //! cluster would do about it is told at the end. Nothing here knows any command.
 
 mod capture;
-mod covered;
 mod stand_in;
 
 use std::path::{Path, PathBuf};
@@ -13,8 +12,6 @@ use client::Client;
 use view::preview::{Preview, Trial};
 
 use crate::{Problem, clock, copies, exit, files};
-
-pub use covered::{refusal, shows_plan};
 
 pub use stand_in::Copy;
 

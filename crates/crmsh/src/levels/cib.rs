@@ -1,5 +1,7 @@
 //! Shadow copies of the configuration (rule 5e.9).
 
+use commands::Effect::{Local, Reads};
+
 use super::{Command, command};
 use crate::own;
 use crate::shell::{Done, Given, Shell, Trouble};
@@ -7,14 +9,22 @@ use crate::store::plain_name;
 use crate::work::Work;
 
 pub const COMMANDS: &[Command] = &[
-    command("new", &[], "NAME [withstatus] [force] [empty]", 1, "make a copy and work on it", new),
-    command("use", &[], "[NAME] [withstatus]", 0, "work on a copy, or on the cluster again", select),
-    command("commit", &[], "[NAME]", 0, "give a copy to the cluster", commit),
-    command("reset", &[], "NAME", 1, "take the cluster's configuration again", reset),
-    command("delete", &[], "NAME", 1, "remove a copy", delete),
-    command("import", &[], "FILE|INPUT [NAME]", 1, "a copy from a file, or from the input of a plan", import),
-    command("diff", &[], "", 0, "what differs from the cluster", diff),
-    command("list", &[], "", 0, "the copies", list),
+    command("new", Local, &[], "NAME [withstatus] [force] [empty]", 1, "make a copy and work on it", new),
+    command("use", Local, &[], "[NAME] [withstatus]", 0, "work on a copy, or on the cluster again", select),
+    command("commit", Local, &[], "[NAME]", 0, "give a copy to the cluster", commit),
+    command("reset", Local, &[], "NAME", 1, "take the cluster's configuration again", reset),
+    command("delete", Local, &[], "NAME", 1, "remove a copy", delete),
+    command(
+        "import",
+        Local,
+        &[],
+        "FILE|INPUT [NAME]",
+        1,
+        "a copy from a file, or from the input of a plan",
+        import,
+    ),
+    command("diff", Reads, &[], "", 0, "what differs from the cluster", diff),
+    command("list", Reads, &[], "", 0, "the copies", list),
 ];
 
 fn current() -> Option<String> {

@@ -2,6 +2,7 @@
 //! (rule 5e.9).
 
 use cib::value::parse_boolean;
+use commands::Effect::{Local, Reads};
 use commands::Session;
 use xml::Document;
 
@@ -13,16 +14,32 @@ use crate::shell::{Done, Given, Shell, Trouble};
 const SHOWN: &str = "[nograph|scores|utilization|v]…";
 
 pub const COMMANDS: &[Command] = &[
-    command("show", &[], "[changed]", 0, "the status, or what is changed in it", show),
-    command("origin", &[], "", 0, "where it is from", origin),
-    command("node", &[], "NODE online|offline|unclean", 2, "a node in another state", node),
-    command("op", &[], "OPERATION RSC CODE [STATUS] [NODE]", 3, "an operation with another end", operation),
-    command("quorum", &[], "true|false", 1, "with or without quorum", quorum),
-    command("ticket", &[], "TICKET grant|revoke|standby|activate", 2, "a ticket in another state", ticket),
-    command("run", &[], SHOWN, 0, "what the cluster would do then", run),
-    command("simulate", &[], SHOWN, 0, "the same, with the state after it", run),
-    command("load", &[], "live|FILE|shadow:NAME", 1, "take a status, and forget the changes", load),
-    command("save", &[], "[FILE|shadow:NAME]", 0, "write the changed status", save),
+    command("show", Reads, &[], "[changed]", 0, "the status, or what is changed in it", show),
+    command("origin", Reads, &[], "", 0, "where it is from", origin),
+    command("node", Reads, &[], "NODE online|offline|unclean", 2, "a node in another state", node),
+    command(
+        "op",
+        Reads,
+        &[],
+        "OPERATION RSC CODE [STATUS] [NODE]",
+        3,
+        "an operation with another end",
+        operation,
+    ),
+    command("quorum", Reads, &[], "true|false", 1, "with or without quorum", quorum),
+    command(
+        "ticket",
+        Reads,
+        &[],
+        "TICKET grant|revoke|standby|activate",
+        2,
+        "a ticket in another state",
+        ticket,
+    ),
+    command("run", Reads, &[], SHOWN, 0, "what the cluster would do then", run),
+    command("simulate", Reads, &[], SHOWN, 0, "the same, with the state after it", run),
+    command("load", Reads, &[], "live|FILE|shadow:NAME", 1, "take a status, and forget the changes", load),
+    command("save", Local, &[], "[FILE|shadow:NAME]", 0, "write the changed status", save),
 ];
 
 /// Exit codes of agents by the names that people type.

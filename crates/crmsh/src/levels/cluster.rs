@@ -6,6 +6,7 @@ mod ssh;
 
 use std::process::Command as Process;
 
+use commands::Effect::{ChangesHost, ChangesHostByPlan, Reads, ReadsHost};
 use commands::options::{NO_SHORT, Table, flag};
 use host::plan::{Action, Plan};
 use host::wire::{Job, Request};
@@ -17,16 +18,26 @@ use crate::shell::{Done, Given, Shell, Trouble};
 pub const COMMANDS: &[Command] = &[
     command(
         "init",
+        ChangesHostByPlan,
         &[],
         "[OPTIONS…] [STAGE]",
         0,
         "make a new cluster, with this host as its first node",
         bootstrap::init,
     ),
-    command("join", &[], "[OPTIONS…]", 0, "add this host to a cluster", bootstrap::join),
-    command("remove", &[], "[OPTIONS…] [NODE]", 0, "take a node or the quorum device out", bootstrap::remove),
+    command("join", ChangesHostByPlan, &[], "[OPTIONS…]", 0, "add this host to a cluster", bootstrap::join),
+    command(
+        "remove",
+        ChangesHostByPlan,
+        &[],
+        "[OPTIONS…] [NODE]",
+        0,
+        "take a node or the quorum device out",
+        bootstrap::remove,
+    ),
     command(
         "rename",
+        ChangesHostByPlan,
         &[],
         "NAME [--dry-run]",
         1,
@@ -35,6 +46,7 @@ pub const COMMANDS: &[Command] = &[
     ),
     command(
         "remote",
+        ChangesHost,
         &[],
         "add|remove NODE [ADDRESS] [OPTIONS…]",
         2,
@@ -43,29 +55,47 @@ pub const COMMANDS: &[Command] = &[
     ),
     command(
         "guest",
+        ChangesHost,
         &[],
         "add|remove NODE [RESOURCE] [OPTIONS…]",
         2,
         "a virtual machine or container as a node",
         remote::guest,
     ),
-    command("status", &[], "[NODE…]", 0, "services and links of this host", status),
-    command("start", &[], "[--all] [NODE…]", 0, "start the cluster's services", services),
-    command("stop", &[], "[--all] [NODE…]", 0, "stop the cluster's services", services),
-    command("restart", &[], "[--all] [NODE…]", 0, "stop and start them", services),
-    command("enable", &[], "[--all] [NODE…]", 0, "start them at boot", services),
-    command("disable", &[], "[--all] [NODE…]", 0, "do not start them at boot", services),
-    command("health", &[], "", 0, "check the hosts and the cluster", health),
+    command("status", ReadsHost, &[], "[NODE…]", 0, "services and links of this host", status),
+    command("start", ChangesHostByPlan, &[], "[--all] [NODE…]", 0, "start the cluster's services", services),
+    command("stop", ChangesHostByPlan, &[], "[--all] [NODE…]", 0, "stop the cluster's services", services),
+    command("restart", ChangesHostByPlan, &[], "[--all] [NODE…]", 0, "stop and start them", services),
+    command("enable", ChangesHostByPlan, &[], "[--all] [NODE…]", 0, "start them at boot", services),
+    command("disable", ChangesHostByPlan, &[], "[--all] [NODE…]", 0, "do not start them at boot", services),
+    command("health", Reads, &[], "", 0, "check the hosts and the cluster", health),
     command(
         "run",
+        ChangesHost,
         &[],
         "COMMAND [NODE…]",
         1,
         "run a shell command on these nodes, or on all, by ssh",
         ssh::run,
     ),
-    command("copy", &[], "FILE [NODE…]", 1, "copy a file to these nodes, or to all, by ssh", ssh::copy),
-    command("diff", &[], "[--checksum] FILE [NODE…]", 1, "compare a file of the nodes, by ssh", ssh::diff),
+    command(
+        "copy",
+        ChangesHost,
+        &[],
+        "FILE [NODE…]",
+        1,
+        "copy a file to these nodes, or to all, by ssh",
+        ssh::copy,
+    ),
+    command(
+        "diff",
+        ReadsHost,
+        &[],
+        "[--checksum] FILE [NODE…]",
+        1,
+        "compare a file of the nodes, by ssh",
+        ssh::diff,
+    ),
     refused(
         "crash_test",
         "not there: 'systole survive' simulates each failure, 'systole fence test NODE' resets a node",
@@ -73,7 +103,7 @@ pub const COMMANDS: &[Command] = &[
     refused("geo_init", BY_PCS),
     refused("geo_join", BY_PCS),
     refused("geo_init_arbitrator", BY_PCS),
-    command("wait_for_startup", &[], "[NODE…]", 0, "until this node is online", wait),
+    command("wait_for_startup", Reads, &[], "[NODE…]", 0, "until this node is online", wait),
 ];
 
 const BY_PCS: &str = "not there: sites are set up with 'pcs booth setup', 'sync' and 'pull'";
@@ -82,6 +112,7 @@ const SERVICES: [&str; 2] = ["corosync.service", "pacemaker.service"];
 
 const ON_NODES: Table = Table {
     tool: "crm cluster",
+    effect: ChangesHostByPlan,
     about: "the services of this host, or of the named nodes",
     options: &[flag(NO_SHORT, "all", "On all nodes"), DRY_RUN],
     examples: &["crm cluster start --all"],

@@ -6,6 +6,8 @@ mod nodes;
 use std::path::PathBuf;
 use std::process::Command as Process;
 
+use commands::Effect::{ChangesHost, ChangesHostByPlan, ReadsHost};
+
 use super::{Command, command, refused};
 pub(super) use nodes::compare;
 
@@ -13,16 +15,32 @@ use crate::corosync_conf::{get, set as changed};
 use crate::shell::{Done, Given, Shell, Trouble};
 
 pub const COMMANDS: &[Command] = &[
-    command("status", &[], "[ring|quorum|qdevice|qnetd|cpg]", 0, "its links, or its quorum", status),
-    command("show", &[], "", 0, "the configuration file", show),
-    command("get", &[], "SECTION.NAME", 1, "one value, such as totem.cluster_name", read),
-    command("set", &[], "SECTION.NAME VALUE [INDEX]", 2, "change one value in the file", set),
-    command("edit", &[], "", 0, "change the file in an editor", edit),
-    command("push", &[], "[NODE…]", 0, "copy the file to these nodes, or to all", nodes::push),
-    command("pull", &[], "NODE [--dry-run]", 1, "take the file of that node", nodes::pull),
-    command("diff", &[], "[--checksum] [NODE…]", 0, "compare the files of the nodes", nodes::diff),
-    command("reload", &[], "", 0, "take the file into use on all hosts", reload),
-    command("log", &[], "", 0, "its log file", log),
+    command(
+        "status",
+        ReadsHost,
+        &[],
+        "[ring|quorum|qdevice|qnetd|cpg]",
+        0,
+        "its links, or its quorum",
+        status,
+    ),
+    command("show", ReadsHost, &[], "", 0, "the configuration file", show),
+    command("get", ReadsHost, &[], "SECTION.NAME", 1, "one value, such as totem.cluster_name", read),
+    command("set", ChangesHost, &[], "SECTION.NAME VALUE [INDEX]", 2, "change one value in the file", set),
+    command("edit", ChangesHost, &[], "", 0, "change the file in an editor", edit),
+    command(
+        "push",
+        ChangesHostByPlan,
+        &[],
+        "[NODE…]",
+        0,
+        "copy the file to these nodes, or to all",
+        nodes::push,
+    ),
+    command("pull", ChangesHostByPlan, &[], "NODE [--dry-run]", 1, "take the file of that node", nodes::pull),
+    command("diff", ReadsHost, &[], "[--checksum] [NODE…]", 0, "compare the files of the nodes", nodes::diff),
+    command("reload", ChangesHost, &[], "", 0, "take the file into use on all hosts", reload),
+    command("log", ReadsHost, &[], "", 0, "its log file", log),
     refused("add-node", "not there: run 'crm cluster join' on the new host"),
     refused("del-node", "not there: use 'crm cluster remove NODE'"),
 ];
@@ -114,6 +132,7 @@ fn replace(new: &str) -> Done {
 }
 
 fn reload(_: &mut Shell, _: &Given<'_>) -> Done {
+    host::guard::check("reload Corosync")?;
     run("corosync-cfgtool", &["-R"])
 }
 

@@ -2,6 +2,7 @@
 
 mod scope;
 
+use commands::Effect::{Local, Reads};
 use commands::{Session, clock};
 use xml::Document;
 
@@ -13,47 +14,74 @@ use crate::shell::{Done, Given, Shell, Trouble};
 use language::{objects, show as statements};
 
 pub const COMMANDS: &[Command] = &[
-    command("info", &[], "", 0, "what there is to look at", info),
-    command("events", &[], "", 0, "operations that ended, in their order", events),
-    command("resource", &[], "RSC…", 1, "the same of some resources", resource),
-    command("node", &[], "NODE…", 1, "the same of some nodes", node),
-    command("log", &[], "[TEXT…]", 0, "lines of the logs, all or with one of these texts", log),
-    command("latest", &[], "", 0, "the latest plan", latest),
-    command("transitions", &[], "", 0, "all plans, with their times", transitions),
-    command("peinputs", &[], "[NUMBER|FIRST:LAST]… [v]", 0, "files with what went into them", peinputs),
+    command("info", Reads, &[], "", 0, "what there is to look at", info),
+    command("events", Reads, &[], "", 0, "operations that ended, in their order", events),
+    command("resource", Reads, &[], "RSC…", 1, "the same of some resources", resource),
+    command("node", Reads, &[], "NODE…", 1, "the same of some nodes", node),
+    command("log", Reads, &[], "[TEXT…]", 0, "lines of the logs, all or with one of these texts", log),
+    command("latest", Reads, &[], "", 0, "the latest plan", latest),
+    command("transitions", Reads, &[], "", 0, "all plans, with their times", transitions),
+    command(
+        "peinputs",
+        Reads,
+        &[],
+        "[NUMBER|FIRST:LAST]… [v]",
+        0,
+        "files with what went into them",
+        peinputs,
+    ),
     command(
         "transition",
+        Local,
         &[],
         "[showdot|log|tags|save] [INPUT] [SHADOW|scores|utilization]…",
         0,
         "what a plan did, by its input",
         transition,
     ),
-    command("show", &[], "INPUT [status]", 1, "the configuration of an input, or its status", show),
-    command("diff", &[], "INPUT INPUT [status]", 2, "what changed between two inputs ('live': now)", diff),
-    command("source", &[], "[live|FOLDER|ARCHIVE]", 0, "where to look: this host or a report", scope::source),
+    command("show", Reads, &[], "INPUT [status]", 1, "the configuration of an input, or its status", show),
+    command(
+        "diff",
+        Reads,
+        &[],
+        "INPUT INPUT [status]",
+        2,
+        "what changed between two inputs ('live': now)",
+        diff,
+    ),
+    command(
+        "source",
+        Reads,
+        &[],
+        "[live|FOLDER|ARCHIVE]",
+        0,
+        "where to look: this host or a report",
+        scope::source,
+    ),
     command(
         "limit",
+        Reads,
         &["timeframe"],
         "[FROM] [TO]",
         0,
         "when to look, such as -2H or 2026-12-24T10:00",
         scope::limit,
     ),
-    command("setnodes", &[], "[NODE…]", 0, "look at these nodes only", scope::nodes),
-    command("exclude", &[], "[PATTERN|clear]", 0, "leave out lines that match", scope::exclude),
-    command("detail", &[], "0|1", 1, "1: also probes that found nothing", scope::detail),
+    command("setnodes", Reads, &[], "[NODE…]", 0, "look at these nodes only", scope::nodes),
+    command("exclude", Reads, &[], "[PATTERN|clear]", 0, "leave out lines that match", scope::exclude),
+    command("detail", Reads, &[], "0|1", 1, "1: also probes that found nothing", scope::detail),
     command(
         "session",
+        Local,
         &[],
         "[save|load|delete|update|list] [NAME]",
         0,
         "keep source, limits and filters",
         scope::session,
     ),
-    command("wdiff", &[], "INPUT INPUT [status]", 2, "as 'diff', word by word; needs wdiff", diff),
-    command("graph", &[], "INPUT [dot [FILE [FORMAT]]]", 1, "a drawing of its configuration", graph),
-    command("refresh", &[], "[force]", 0, "nothing to do: each command looks anew", |_, _| Ok(())),
+    command("wdiff", Local, &[], "INPUT INPUT [status]", 2, "as 'diff', word by word; needs wdiff", diff),
+    command("graph", Local, &[], "INPUT [dot [FILE [FORMAT]]]", 1, "a drawing of its configuration", graph),
+    command("refresh", Reads, &[], "[force]", 0, "nothing to do: each command looks anew", |_, _| Ok(())),
 ];
 
 fn time(seconds: i64) -> String {

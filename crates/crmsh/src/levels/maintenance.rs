@@ -1,14 +1,17 @@
 //! Leaving everything, or one resource, alone (rule 5e.9).
 
+use commands::Effect::{ActsOnCluster, ChangesCib};
+
 use super::{Command, command, ended};
 use crate::own;
 use crate::shell::{Done, Given, Shell, Trouble};
 
 pub const COMMANDS: &[Command] = &[
-    command("on", &[], "[RSC]", 0, "leave it alone", on),
-    command("off", &[], "[RSC]", 0, "the cluster acts again", off),
+    command("on", ChangesCib, &[], "[RSC]", 0, "leave it alone", on),
+    command("off", ChangesCib, &[], "[RSC]", 0, "the cluster acts again", off),
     command(
         "action",
+        ActsOnCluster,
         &[],
         "RSC ACTION",
         2,

@@ -16,11 +16,15 @@ mod script;
 mod site;
 mod template;
 
+use commands::Effect;
+use commands::effect::Declared;
+
 use crate::shell::{Done, Given, Shell, Trouble};
 
 /// One command of a level.
 pub struct Command {
     pub name: &'static str,
+    pub effect: Effect,
     /// Older or shorter names.
     pub other: &'static [&'static str],
     /// What may follow, as the help shows it; completion reads it as well.
@@ -28,7 +32,7 @@ pub struct Command {
     /// How many words must follow.
     pub least: usize,
     pub about: &'static str,
-    pub run: fn(&mut Shell, &Given<'_>) -> Done,
+    pub(crate) run: fn(&mut Shell, &Given<'_>) -> Done,
     /// A statement of the configure language.
     pub is_object: bool,
     /// A command of crmsh that this shell does not carry out.
@@ -37,13 +41,14 @@ pub struct Command {
 
 const fn command(
     name: &'static str,
+    effect: Effect,
     other: &'static [&'static str],
     words: &'static str,
     least: usize,
     about: &'static str,
     run: fn(&mut Shell, &Given<'_>) -> Done,
 ) -> Command {
-    Command { name, other, words, least, about, run, is_object: false, is_refused: false }
+    Command { name, effect, other, words, least, about, run, is_object: false, is_refused: false }
 }
 
 impl Command {
@@ -160,6 +165,24 @@ impl Level {
         }
     }
 
+    /// The declaration that these words lead to. A level without a command reads a script, of which each line is checked
+    /// when it runs.
+    pub fn declared(&self, words: &[String]) -> Declared {
+        match words.split_first().map(|(word, rest)| (self.step(word), rest)) {
+            Some((Step::Below(level), rest)) => level.declared(rest),
+            Some((Step::Command(command), _)) => self.declaration(command.name, command.effect),
+            _ if self.commands.iter().any(|it| it.effect.has_preview()) => {
+                self.declaration("", Effect::ActsOnCluster)
+            }
+            _ => self.declaration("", Effect::Local),
+        }
+    }
+
+    pub(crate) fn declaration(&self, command: &str, effect: Effect) -> Declared {
+        let words: Vec<&str> = ["crm", self.name, command].into_iter().filter(|it| !it.is_empty()).collect();
+        Declared { name: words.join(" "), effect }
+    }
+
     /// All that can be typed here, with where it leads.
     fn names(&self) -> Vec<(&'static str, Step)> {
         let mut names: Vec<(&'static str, Step)> =
@@ -225,7 +248,8 @@ pub fn usage(level: Level, command: &Command) -> String {
 
 /// `instead` says why, and what to use.
 const fn refused(name: &'static str, instead: &'static str) -> Command {
-    let refusal = command(name, &[], "…", 0, instead, |_, given| Err(Trouble::new(given.about())));
+    let refusal =
+        command(name, Effect::Reads, &[], "…", 0, instead, |_, given| Err(Trouble::new(given.about())));
     Command { is_refused: true, ..refusal }
 }
 
@@ -301,6 +325,20 @@ mod tests {
             own.chain(level.below.iter().copied().flat_map(without)).collect()
         }
         assert_eq!(without(ROOT), [""; 0]);
+    }
+
+    #[test]
+    fn every_name_of_every_command_leads_to_its_effect() {
+        let mut open = vec![(Vec::new(), ROOT)];
+        while let Some((path, level)) = open.pop() {
+            let with = |word: &str| [&path[..], &[word.to_owned()]].concat();
+            for command in level.commands {
+                for name in command.other.iter().chain([&command.name]) {
+                    assert_eq!(ROOT.declared(&with(name)).effect, command.effect, "{path:?} {name}");
+                }
+            }
+            open.extend(level.below.iter().map(|below| (with(below.name), *below)));
+        }
     }
 
     #[test]

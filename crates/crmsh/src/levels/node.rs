@@ -1,6 +1,7 @@
 //! Nodes (rule 5e.8).
 
 use change::Configuration;
+use commands::Effect::{ActsOnCluster, ChangesCib, Reads};
 use commands::Session;
 
 use super::{Command, command, ended};
@@ -10,18 +11,34 @@ use crate::shell::{Done, Given, Shell, Trouble};
 const SETTING: &str = "NODE set|delete|show NAME [VALUE]";
 
 pub const COMMANDS: &[Command] = &[
-    command("show", &["list"], "[NODE]", 0, "nodes and their attributes", show),
-    command("standby", &[], "[NODE…] [--all] [reboot|forever]", 0, "run no resources there", standby),
-    command("online", &[], "[NODE…] [--all]", 0, "end standby", online),
-    command("maintenance", &[], "[NODE]", 0, "leave what runs there alone", maintenance),
-    command("ready", &[], "[NODE]", 0, "end maintenance", ready),
-    command("attribute", &[], SETTING, 3, "attributes that last", attribute),
-    command("status-attr", &[], SETTING, 3, "attributes until the node restarts", status_attribute),
-    command("utilization", &[], SETTING, 3, "what it offers", utilization),
-    command("fence", &[], "NODE", 1, "power it off and on", fence),
-    command("clearstate", &[], "[NODE]", 0, "say that it is down, for sure", clear_state),
-    command("delete", &[], "NODE", 1, "forget a node that is gone", delete),
-    command("server", &[], "[NODE…]", 0, "names of hosts", server),
+    command("show", Reads, &["list"], "[NODE]", 0, "nodes and their attributes", show),
+    command(
+        "standby",
+        ActsOnCluster,
+        &[],
+        "[NODE…] [--all] [reboot|forever]",
+        0,
+        "run no resources there",
+        standby,
+    ),
+    command("online", ActsOnCluster, &[], "[NODE…] [--all]", 0, "end standby", online),
+    command("maintenance", ChangesCib, &[], "[NODE]", 0, "leave what runs there alone", maintenance),
+    command("ready", ChangesCib, &[], "[NODE]", 0, "end maintenance", ready),
+    command("attribute", ChangesCib, &[], SETTING, 3, "attributes that last", attribute),
+    command(
+        "status-attr",
+        ActsOnCluster,
+        &[],
+        SETTING,
+        3,
+        "attributes until the node restarts",
+        status_attribute,
+    ),
+    command("utilization", ChangesCib, &[], SETTING, 3, "what it offers", utilization),
+    command("fence", ActsOnCluster, &[], "NODE", 1, "power it off and on", fence),
+    command("clearstate", ActsOnCluster, &[], "[NODE]", 0, "say that it is down, for sure", clear_state),
+    command("delete", ActsOnCluster, &[], "NODE", 1, "forget a node that is gone", delete),
+    command("server", Reads, &[], "[NODE…]", 0, "names of hosts", server),
 ];
 
 /// This host's name, where no node is given.

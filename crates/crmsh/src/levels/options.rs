@@ -1,18 +1,20 @@
 //! Settings of this shell (rule 5e.9). `options NAME VALUE` and `options set SECTION.NAME VALUE` say the same.
 
+use commands::Effect::{Local, Reads};
+
 use super::{Command, command};
 use crate::settings::{self, KNOWN, Known};
 use crate::shell::{Done, Given, Shell, Trouble};
 
 const fn setting(name: &'static str, other: &'static [&'static str], about: &'static str) -> Command {
-    command(name, other, "VALUE", 1, about, set_by_name)
+    command(name, Local, other, "VALUE", 1, about, set_by_name)
 }
 
 pub const COMMANDS: &[Command] = &[
-    command("show", &["list"], "[all|OPTION]", 0, "what is set, or all that can be", show),
-    command("set", &[], "OPTION VALUE", 2, "set an option", set),
-    command("save", &[], "", 0, "keep it for the next time", save),
-    command("reset", &[], "", 0, "back to the defaults", reset),
+    command("show", Reads, &["list"], "[all|OPTION]", 0, "what is set, or all that can be", show),
+    command("set", Local, &[], "OPTION VALUE", 2, "set an option", set),
+    command("save", Local, &[], "", 0, "keep it for the next time", save),
+    command("reset", Local, &[], "", 0, "back to the defaults", reset),
     setting("add-quotes", &["add_quotes"], "kept for scripts"),
     setting("check-frequency", &["check_frequency"], "when agents are asked"),
     setting("check-mode", &["check_mode"], "strict or relaxed"),

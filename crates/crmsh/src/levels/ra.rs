@@ -1,17 +1,27 @@
 //! Agents of this host (rule 5e.9).
 
 use change::catalog::{AgentMetadata, AgentName, Catalog, Parameter};
+use commands::Effect::{Local, Reads};
 
 use super::{Command, command};
 use crate::shell::{Done, Given, Shell, Trouble};
 
 pub const COMMANDS: &[Command] = &[
-    command("classes", &[], "", 0, "classes and providers", classes),
-    command("list", &[], "CLASS [PROVIDER]", 1, "agents of a class", list),
-    command("providers", &[], "TYPE", 1, "who provides an agent", providers),
-    command("info", &["meta"], "[CLASS:[PROVIDER:]]TYPE", 1, "what an agent does, and its parameters", info),
+    command("classes", Reads, &[], "", 0, "classes and providers", classes),
+    command("list", Reads, &[], "CLASS [PROVIDER]", 1, "agents of a class", list),
+    command("providers", Reads, &[], "TYPE", 1, "who provides an agent", providers),
+    command(
+        "info",
+        Reads,
+        &["meta"],
+        "[CLASS:[PROVIDER:]]TYPE",
+        1,
+        "what an agent does, and its parameters",
+        info,
+    ),
     command(
         "validate",
+        Local,
         &[],
         "[CLASS:[PROVIDER:]]TYPE NAME=VALUE…",
         1,

@@ -1,5 +1,6 @@
 //! Running resources (rule 5e.7).
 
+use commands::Effect::{ActsOnCluster, ChangesCib, Local, Reads};
 use commands::Session;
 
 use super::{Command, command, ended};
@@ -13,25 +14,42 @@ mod trace;
 const SETTING: &str = "RSC set|delete|show NAME [VALUE]";
 
 pub const COMMANDS: &[Command] = &[
-    command("status", &["show", "list"], "[RSC…]", 0, "what runs, and where", status),
-    command("start", &[], "RSC…", 0, "start resources", start),
-    command("stop", &[], "RSC…", 0, "stop resources", stop),
-    command("restart", &[], "RSC…", 0, "stop, wait, start", restart),
-    command("promote", &[], "RSC", 1, "promote an instance", promote),
-    command("demote", &[], "RSC", 1, "demote all instances", demote),
-    command("manage", &[], "RSC", 1, "let the cluster start and stop it", manage),
-    command("unmanage", &[], "RSC", 1, "do not let the cluster touch it", unmanage),
-    command("maintenance", &[], "RSC [on|off|true|false]", 1, "leave it alone, unwatched", maintenance),
-    command("move", &["migrate"], "RSC [NODE] [LIFETIME] [force]", 1, "to another node", go),
-    command("ban", &[], "RSC [NODE] [LIFETIME] [force]", 1, "away from a node", ban),
-    command("clear", &["unmove", "unmigrate", "unban"], "RSC", 1, "forget moves and bans", clear),
-    command("cleanup", &[], "[RSC] [NODE] [force]", 0, "forget failures", cleanup),
-    command("refresh", &["reprobe"], "[RSC] [NODE] [force]", 0, "forget the history and look again", refresh),
-    command("param", &[], SETTING, 3, "parameters", parameter),
-    command("meta", &[], SETTING, 3, "meta attributes", meta),
-    command("utilization", &[], SETTING, 3, "what it needs", utilization),
+    command("status", Reads, &["show", "list"], "[RSC…]", 0, "what runs, and where", status),
+    command("start", ChangesCib, &[], "RSC…", 0, "start resources", start),
+    command("stop", ChangesCib, &[], "RSC…", 0, "stop resources", stop),
+    command("restart", ActsOnCluster, &[], "RSC…", 0, "stop, wait, start", restart),
+    command("promote", ChangesCib, &[], "RSC", 1, "promote an instance", promote),
+    command("demote", ChangesCib, &[], "RSC", 1, "demote all instances", demote),
+    command("manage", ChangesCib, &[], "RSC", 1, "let the cluster start and stop it", manage),
+    command("unmanage", ChangesCib, &[], "RSC", 1, "do not let the cluster touch it", unmanage),
+    command(
+        "maintenance",
+        ChangesCib,
+        &[],
+        "RSC [on|off|true|false]",
+        1,
+        "leave it alone, unwatched",
+        maintenance,
+    ),
+    command("move", ChangesCib, &["migrate"], "RSC [NODE] [LIFETIME] [force]", 1, "to another node", go),
+    command("ban", ChangesCib, &[], "RSC [NODE] [LIFETIME] [force]", 1, "away from a node", ban),
+    command("clear", ChangesCib, &["unmove", "unmigrate", "unban"], "RSC", 1, "forget moves and bans", clear),
+    command("cleanup", ActsOnCluster, &[], "[RSC] [NODE] [force]", 0, "forget failures", cleanup),
+    command(
+        "refresh",
+        ActsOnCluster,
+        &["reprobe"],
+        "[RSC] [NODE] [force]",
+        0,
+        "forget the history and look again",
+        refresh,
+    ),
+    command("param", ChangesCib, &[], SETTING, 3, "parameters", parameter),
+    command("meta", ChangesCib, &[], SETTING, 3, "meta attributes", meta),
+    command("utilization", ChangesCib, &[], SETTING, 3, "what it needs", utilization),
     command(
         "secret",
+        Local,
         &[],
         "RSC set|stash|unstash|delete|show|check NAME [VALUE]",
         3,
@@ -40,25 +58,27 @@ pub const COMMANDS: &[Command] = &[
     ),
     command(
         "failcount",
+        ActsOnCluster,
         &[],
         "RSC set|delete|show NODE [VALUE] [OPERATION] [INTERVAL]",
         3,
         "how often it failed",
         failures::failcount,
     ),
-    command("constraints", &[], "RSC", 1, "what it is tied to", constraints),
-    command("operations", &[], "[RSC] [NODE]", 0, "what was done", operations),
-    command("locate", &[], "RSC…", 0, "where it runs", locate),
-    command("scores", &[], "", 0, "placement scores", scores),
+    command("constraints", Reads, &[], "RSC", 1, "what it is tied to", constraints),
+    command("operations", Reads, &[], "[RSC] [NODE]", 0, "what was done", operations),
+    command("locate", Reads, &[], "RSC…", 0, "where it runs", locate),
+    command("scores", Reads, &[], "", 0, "placement scores", scores),
     command(
         "trace",
+        ChangesCib,
         &[],
         "RSC [OPERATION] [INTERVAL] [FOLDER]",
         1,
         "have its agent write down what it does",
         trace::trace,
     ),
-    command("untrace", &[], "RSC [OPERATION] [INTERVAL]", 1, "end that", trace::untrace),
+    command("untrace", ChangesCib, &[], "RSC [OPERATION] [INTERVAL]", 1, "end that", trace::untrace),
 ];
 
 fn status(shell: &mut Shell, given: &Given<'_>) -> Done {

@@ -1,5 +1,7 @@
 //! Commands that need no level (rule 5e.12).
 
+use commands::Effect::{Local, Reads};
+
 use super::{Command, ROOT, Step, command, described, ended, help as listed};
 use crate::own;
 use crate::shell::{Done, Given, Shell, Trouble};
@@ -7,21 +9,22 @@ use crate::shell::{Done, Given, Shell, Trouble};
 const STATUS: &str = "[bynode|inactive|ops|timing|failcounts|verbose|quiet|html|xml|simple|tickets|noheaders|detail|brief|full]…";
 
 pub const COMMANDS: &[Command] = &[
-    command("status", &[], STATUS, 0, "what runs where", status),
-    command("verify", &[], "[scores]", 0, "check the configuration", verify),
-    command("report", &[], "[OPTIONS…] [NAME]", 0, "collect logs", report),
+    command("status", Reads, &[], STATUS, 0, "what runs where", status),
+    command("verify", Reads, &[], "[scores]", 0, "check the configuration", verify),
+    command("report", Local, &[], "[OPTIONS…] [NAME]", 0, "collect logs", report),
 ];
 
 /// Both belong to every level.
 pub const HELP: Command = command(
     "help",
+    Reads,
     &["?", "-h", "--help"],
     "[LEVEL…] [COMMAND]",
     0,
     "what there is, and what it takes",
     help,
 );
-pub const LIST: Command = command("ls", &[], "", 0, "names of what there is", list);
+pub const LIST: Command = command("ls", Reads, &[], "", 0, "names of what there is", list);
 
 fn status(_: &mut Shell, given: &Given<'_>) -> Done {
     let mut options = vec!["-1"];

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use change::{Configuration, Pair};
+use commands::Effect::{ChangesCib, Local, Reads};
 use commands::Session;
 use wizards::{ALL, Category, Kind, Need, Parameter, Wizard, find};
 
@@ -14,11 +15,11 @@ use crate::work::{Committed, Work};
 use language::{select, show as statements};
 
 pub const COMMANDS: &[Command] = &[
-    command("list", &[], "[all] [names]", 0, "what there is", list),
-    command("show", &["info", "describe"], "WIZARD [all]", 1, "what it does, and what it asks", show),
-    command("verify", &[], "WIZARD NAME=VALUE…", 1, "what the answers would come to", verify),
-    command("run", &[], "WIZARD NAME=VALUE…", 1, "make it so", run),
-    command("json", &[], "'[\"list|show|verify|run\", …]'", 1, "the same for programs", json::run),
+    command("list", Reads, &[], "[all] [names]", 0, "what there is", list),
+    command("show", Reads, &["info", "describe"], "WIZARD [all]", 1, "what it does, and what it asks", show),
+    command("verify", Reads, &[], "WIZARD NAME=VALUE…", 1, "what the answers would come to", verify),
+    command("run", ChangesCib, &[], "WIZARD NAME=VALUE…", 1, "make it so", run),
+    command("json", Local, &[], "'[\"list|show|verify|run\", …]'", 1, "the same for programs", json::run),
 ];
 
 /// Answers of other versions about how a script is carried out.

@@ -1,17 +1,19 @@
 //! Tickets, as this cluster has them (rule 5e.8).
 
+use commands::Effect::{ActsOnCluster, Reads};
+
 use super::{Command, command};
 use crate::own;
 use crate::shell::{Done, Given, Shell, Trouble};
 
 pub const TICKET: &[Command] = &[
-    command("grant", &[], "TICKET", 1, "this cluster has the ticket", grant),
-    command("revoke", &[], "TICKET", 1, "this cluster has it no more", revoke),
-    command("standby", &[], "TICKET", 1, "what needs it is demoted or stopped", standby),
-    command("activate", &[], "TICKET", 1, "end its standby", activate),
-    command("show", &[], "TICKET", 1, "whether it is granted", show),
-    command("time", &[], "TICKET", 1, "when it was granted last", time),
-    command("delete", &[], "TICKET", 1, "forget it", delete),
+    command("grant", ActsOnCluster, &[], "TICKET", 1, "this cluster has the ticket", grant),
+    command("revoke", ActsOnCluster, &[], "TICKET", 1, "this cluster has it no more", revoke),
+    command("standby", ActsOnCluster, &[], "TICKET", 1, "what needs it is demoted or stopped", standby),
+    command("activate", ActsOnCluster, &[], "TICKET", 1, "end its standby", activate),
+    command("show", Reads, &[], "TICKET", 1, "whether it is granted", show),
+    command("time", Reads, &[], "TICKET", 1, "when it was granted last", time),
+    command("delete", ActsOnCluster, &[], "TICKET", 1, "forget it", delete),
 ];
 
 fn grant(shell: &mut Shell, given: &Given<'_>) -> Done {

@@ -2,6 +2,8 @@
 
 use std::path::PathBuf;
 
+use commands::Effect::{Local, Reads};
+
 use super::{Command, command, configure, script};
 use crate::columns;
 use crate::shell::{Done, Given, Shell, Trouble};
@@ -10,13 +12,13 @@ use crate::store::Store;
 const DRAFTS: Store = Store(".config/crm/drafts");
 
 pub const COMMANDS: &[Command] = &[
-    command("new", &[], "NAME WIZARD [params NAME=VALUE…]", 2, "a draft from a wizard", new),
-    command("load", &[], "[NAME]", 0, "work on this draft", load),
-    command("show", &[], "[NAME]", 0, "its statements", show),
-    command("edit", &[], "[NAME]", 0, "change it in an editor", edit),
-    command("apply", &[], "[update|replace] [NAME]", 0, "take it into the configuration", apply),
-    command("delete", &[], "NAME [force]", 1, "remove a draft", delete),
-    command("list", &[], "[templates|configs]", 0, "wizards and drafts", list),
+    command("new", Local, &[], "NAME WIZARD [params NAME=VALUE…]", 2, "a draft from a wizard", new),
+    command("load", Local, &[], "[NAME]", 0, "work on this draft", load),
+    command("show", Reads, &[], "[NAME]", 0, "its statements", show),
+    command("edit", Local, &[], "[NAME]", 0, "change it in an editor", edit),
+    command("apply", Local, &[], "[update|replace] [NAME]", 0, "take it into the configuration", apply),
+    command("delete", Local, &[], "NAME [force]", 1, "remove a draft", delete),
+    command("list", Reads, &[], "[templates|configs]", 0, "wizards and drafts", list),
 ];
 
 fn new(shell: &mut Shell, given: &Given<'_>) -> Done {

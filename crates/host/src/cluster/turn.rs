@@ -17,6 +17,8 @@ pub(super) struct Turn {
     fleet: Fleet,
     keeper: String,
     holder: String,
+    /// False in a dry run.
+    is_taken: bool,
 }
 
 impl Turn {
@@ -37,6 +39,9 @@ impl Turn {
 
 impl Drop for Turn {
     fn drop(&mut self) {
+        if !self.is_taken {
+            return;
+        }
         // it ends by itself if this does not arrive
         let _ = self.fleet.ask(&self.keeper, &Request::EndTurn { holder: self.holder.clone() });
     }
@@ -45,7 +50,15 @@ impl Drop for Turn {
 impl Command<'_> {
     /// Waits until the turn is free at `keeper`, and takes it for `holder`.
     pub(super) fn take_turn(&mut self, fleet: &Fleet, keeper: &str, holder: &str) -> Result<Turn> {
-        let turn = Turn { fleet: fleet.clone(), keeper: keeper.to_owned(), holder: holder.to_owned() };
+        let turn = Turn {
+            fleet: fleet.clone(),
+            keeper: keeper.to_owned(),
+            holder: holder.to_owned(),
+            is_taken: !self.dry_run,
+        };
+        if self.dry_run {
+            return Ok(turn);
+        }
         let request = turn.request();
         let begun = Instant::now();
         let mut told = String::new();

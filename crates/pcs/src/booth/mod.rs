@@ -1,7 +1,7 @@
 //! `pcs booth …`: tickets between clusters (rule 5d.7).
 
 mod file;
-mod hosts;
+pub mod hosts;
 
 use std::io::Write;
 use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
@@ -11,11 +11,11 @@ use std::process::{Command, ExitCode};
 use change::Configuration;
 use host::Secret;
 
+use super::Context;
 use super::given::{check_names, repeated};
 use super::resource::{self, Family};
 use super::wording::{Told, quoted};
 use super::words::{Failure, Options, Result, keyword_groups, pairs_as_given};
-use super::{Context, strs};
 
 const FOLDER: &str = "/etc/booth";
 
@@ -72,31 +72,20 @@ fn reason(error: &std::io::Error) -> String {
     text.split(" (os error").next().unwrap_or_default().to_owned()
 }
 
-impl Context<'_> {
-    pub(crate) fn booth(&self, words: &[String]) -> Result<ExitCode> {
-        let options = self.options;
-        match strs(words).as_slice() {
-            ["setup", ..] => setup(options, &words[1..])?,
-            ["ticket", "add", ticket, ..] => add_ticket(options, ticket, &words[3..])?,
-            ["ticket", "remove" | "delete", ticket] => remove_ticket(options, ticket)?,
-            ["ticket", verb @ ("grant" | "revoke"), ticket, site @ ..] if site.len() < 2 => {
-                self.hand_ticket(verb, ticket, site.first().copied())?;
-            }
-            ["config"] => print!("{}", Files::of(options)?.read()?),
-            ["create", "ip", address] => return self.create_booth(address),
-            ["delete" | "remove"] => return self.remove_booth(),
-            ["restart"] => return self.restart_booth(),
-            ["destroy"] => self.destroy_booth()?,
-            ["status"] => print!("{}", status(&Files::of(options)?.name)?),
-            [verb @ ("enable" | "disable" | "start" | "stop")] => control(verb, &Files::of(options)?.name)?,
-            ["config", node] => print!("{}", hosts::fetch(node, &Files::of(options)?.name)?.configuration),
-            ["pull", node] => hosts::pull(node, &Files::of(options)?.name)?,
-            ["sync"] => hosts::sync(options, &Files::of(options)?.name)?,
-            _ => return Err(Failure::words()),
-        }
-        Ok(ExitCode::SUCCESS)
-    }
+/// The name of the instance.
+pub fn name(options: &Options) -> Result<String> {
+    Ok(Files::of(options)?.name)
+}
 
+/// The configuration on this host, or on another one.
+pub fn config(options: &Options, node: Option<&str>) -> Result<String> {
+    match node {
+        Some(node) => Ok(hosts::fetch(node, &name(options)?)?.configuration),
+        None => Files::of(options)?.read(),
+    }
+}
+
+impl Context<'_> {
     /// What runs booth in the cluster: the service, if there is one with this configuration.
     fn booth_service(&self, configuration: &Configuration, files: &Files) -> Option<String> {
         let path = files.configuration.to_string_lossy();
@@ -111,7 +100,7 @@ impl Context<'_> {
         Some(configuration.id(found).to_owned())
     }
 
-    fn create_booth(&self, address: &str) -> Result<ExitCode> {
+    pub(crate) fn create_booth(&self, address: &str) -> Result<ExitCode> {
         let files = Files::of(self.options)?;
         files.read()?;
         let name = &files.name;
@@ -139,7 +128,7 @@ impl Context<'_> {
         })
     }
 
-    fn remove_booth(&self) -> Result<ExitCode> {
+    pub(crate) fn remove_booth(&self) -> Result<ExitCode> {
         let files = Files::of(self.options)?;
         let configuration = self.configuration()?;
         let service = self.booth_service(&configuration, &files).ok_or_else(|| not_found(&files))?;
@@ -148,14 +137,14 @@ impl Context<'_> {
         self.delete_resources(&[group], Family::Resource)
     }
 
-    fn restart_booth(&self) -> Result<ExitCode> {
+    pub(crate) fn restart_booth(&self) -> Result<ExitCode> {
         let files = Files::of(self.options)?;
         let configuration = self.configuration()?;
         let service = self.booth_service(&configuration, &files).ok_or_else(|| not_found(&files))?;
         crate::by_hand::restart(self, &[&service])
     }
 
-    fn destroy_booth(&self) -> Result<()> {
+    pub(crate) fn destroy_booth(&self) -> Result<()> {
         let files = Files::of(self.options)?;
         let configuration = self.configuration()?;
         if let Some(service) = self.booth_service(&configuration, &files) {
@@ -163,6 +152,7 @@ impl Context<'_> {
             return Err(Told::default().refuse(text));
         }
         for path in [&files.configuration, &files.key] {
+            host::guard::check_path(path)?;
             match std::fs::remove_file(path) {
                 Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
                     return Err(format!("Unable to remove {}: {}", path.display(), reason(&error)).into());
@@ -174,11 +164,12 @@ impl Context<'_> {
     }
 
     /// Grants or revokes a ticket through booth itself.
-    fn hand_ticket(&self, verb: &str, ticket: &str, site: Option<&str>) -> Result<()> {
+    pub(crate) fn hand_ticket(&self, verb: &str, ticket: &str, site: Option<&str>) -> Result<()> {
         let site = match site {
             Some(site) => site.to_owned(),
             None => self.own_site()?,
         };
+        host::guard::check(format_args!("{verb} a booth ticket"))?;
         let done = booth(&[verb, "-c", &Files::of(self.options)?.name, "-s", &site, ticket])?;
         eprint!("{done}");
         Ok(())
@@ -202,7 +193,7 @@ fn not_found(files: &Files) -> Failure {
 }
 
 /// `booth setup sites A… [arbitrators A…]`.
-fn setup(options: &Options, words: &[String]) -> Result<()> {
+pub fn setup(options: &Options, words: &[String]) -> Result<()> {
     let (head, groups) = keyword_groups(words, &["sites", "arbitrators"])?;
     let of = |keyword: &str| groups.get(keyword).copied().unwrap_or_default();
     let (sites, arbitrators) = (of("sites"), of("arbitrators"));
@@ -237,6 +228,7 @@ fn setup(options: &Options, words: &[String]) -> Result<()> {
 
 /// Nobody but the owner reads it.
 fn write_key(path: &Path, key: &[u8]) -> std::io::Result<()> {
+    host::guard::check_path(path)?;
     let mut file =
         std::fs::OpenOptions::new().mode(0o600).create(true).write(true).truncate(true).open(path)?;
     file.set_permissions(std::fs::Permissions::from_mode(0o600))?;
@@ -257,7 +249,7 @@ fn check_folder(files: &Files, force: bool) -> Result<()> {
     told.passed()
 }
 
-fn add_ticket(options: &Options, ticket: &str, words: &[String]) -> Result<()> {
+pub fn add_ticket(options: &Options, ticket: &str, words: &[String]) -> Result<()> {
     let files = Files::of(options)?;
     let given = pairs_as_given(words)?;
     let text = files.read()?;
@@ -284,7 +276,7 @@ fn add_ticket(options: &Options, ticket: &str, words: &[String]) -> Result<()> {
     files.write(&file::with_ticket(&text, ticket, &given))
 }
 
-fn remove_ticket(options: &Options, ticket: &str) -> Result<()> {
+pub fn remove_ticket(options: &Options, ticket: &str) -> Result<()> {
     let files = Files::of(options)?;
     let text = files.read()?;
     if !file::has_ticket(&text, ticket) {
@@ -309,7 +301,8 @@ fn booth(words: &[&str]) -> Result<String> {
 }
 
 /// `pcs booth status` and `pcs status booth`.
-pub fn status(name: &str) -> Result<String> {
+pub fn status(options: &Options) -> Result<String> {
+    let name = &name(options)?;
     let daemon = booth(&["status", "-c", name])?;
     let or_nothing = |words: &[&str]| booth(words).unwrap_or_default();
     let (tickets, peers) = (or_nothing(&["list", "-c", name]), or_nothing(&["peers", "-c", name]));
@@ -322,8 +315,9 @@ pub fn status(name: &str) -> Result<String> {
 }
 
 /// The service of an arbitrator on this host.
-fn control(verb: &str, name: &str) -> Result<()> {
-    let unit = format!("booth@{name}");
+pub fn control(verb: &str, options: &Options) -> Result<()> {
+    let unit = format!("booth@{}", name(options)?);
+    host::guard::check(format_args!("{verb} {unit}"))?;
     let output = Command::new("systemctl").args([verb, &unit]).output();
     let output = output.map_err(|error| format!("systemctl: {}", reason(&error)))?;
     if !output.status.success() {

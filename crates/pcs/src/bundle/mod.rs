@@ -450,7 +450,7 @@ mod tests {
             r#"<bundle id="B"><podman image="web:3"/><network><port-mapping id="B-port-map-443" port="443"/></network><storage/><meta_attributes id="B-meta_attributes"/></bundle>"#
         );
         let refused = create(&mut cib, &words("C container jail image=x"), &Options::default()).unwrap_err();
-        let text = refused.text(&[]);
+        let text = refused.text("");
         assert!(
             text.contains("'jail' is not a valid container type value, use 'docker', 'podman', 'rkt'"),
             "{text}"

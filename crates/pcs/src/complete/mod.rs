@@ -10,7 +10,7 @@ use cib::options::{CLUSTER_OPTIONS, RESOURCE_META_ATTRIBUTES};
 use commands::Session;
 use commands::local_agents::LocalAgents;
 
-use super::{declared, listing, resource, strs, usage, words};
+use super::{listing, resource, strs, table, words};
 use grammar::AGENT;
 
 /// What a placeholder mentions, and the elements whose ids can stand there.
@@ -33,13 +33,12 @@ const IDS: [(&str, &[&str]); 12] = [
 pub fn candidates(typed: &[String], begun: &str) -> Vec<String> {
     let Ok((options, words)) = words::split(typed) else { return Vec::new() };
     if begun.starts_with('-') {
-        let read = declared::read_by(&words, 1).unwrap_or_default().split_whitespace();
-        let tried = commands::trial::refusal("pcs", &words).is_none().then_some("--dry-run");
-        return read.chain(tried).chain(["--help"]).map(str::to_owned).collect();
+        let options = table::find(&words).into_iter().flat_map(|call| call.command.options());
+        return options.chain(["--help"]).map(str::to_owned).collect();
     }
     let words = strs(&words);
     let Some((group, rest)) = words.split_first() else {
-        return usage::groups().map(str::to_owned).collect();
+        return table::GROUPS.iter().map(|group| group.name.to_owned()).collect();
     };
     let configuration = LazyCell::new(|| {
         let cib = Session::open(options.file.as_deref()).and_then(|mut session| session.cib());
@@ -55,7 +54,8 @@ pub fn candidates(typed: &[String], begun: &str) -> Vec<String> {
         _ if rest.last() == Some(&"create") => Vec::new(),
         _ => values(word, &words, &configuration),
     };
-    usage::entries(group).flat_map(|entry| grammar::expected(entry, rest)).flat_map(fill).collect()
+    let entries = table::Group::named(group).into_iter().flat_map(table::Group::entries);
+    entries.flat_map(|entry| grammar::expected(entry.syntax, rest)).flat_map(fill).collect()
 }
 
 fn values(placeholder: &str, words: &[&str], configuration: &Configuration) -> Vec<String> {

@@ -1,14 +1,14 @@
 //! What pcs does across hosts (rules 5d.8 and 6.1 to 6.7), through Systole's host service.
 
-mod auth;
-mod config;
+pub mod auth;
+pub mod config;
 pub mod corosync_conf;
-mod nodes;
-mod power;
+pub mod nodes;
+pub mod power;
 pub mod reconfigure;
 pub mod recovery;
-mod setup;
-mod uidgid;
+pub mod setup;
+pub mod uidgid;
 mod voice;
 
 use std::process::ExitCode;
@@ -21,50 +21,10 @@ use host::fleet::Fleet;
 use host::plan::Plan;
 
 use super::words::{Failure, Options, Result};
-use corosync_conf as file;
 use voice::Lines;
 
-/// `pcs cluster …` where it concerns hosts and not the CIB. `None`: it is no such command.
-pub fn cluster(options: &Options, words: &[String]) -> Option<Result<ExitCode>> {
-    let (verb, rest) = words.split_first()?;
-    let names: Vec<&str> = rest.iter().map(String::as_str).collect();
-    Some(match (verb.as_str(), names.as_slice()) {
-        ("auth", names) => auth::cluster(options, names),
-        ("setup", _) => setup::run(options, rest),
-        ("start", names) => power::start(options, names),
-        ("stop", names) => power::stop(options, names),
-        ("enable" | "disable", names) => power::set_enabled(options, names, verb == "enable"),
-        ("kill", []) => power::kill(),
-        ("destroy", []) => power::destroy(options),
-        ("node", ["add", name, words @ ..]) => nodes::add(options, None, name, words),
-        ("node", ["remove" | "delete", names @ ..]) if !names.is_empty() => nodes::remove(options, names),
-        ("sync", [] | ["corosync"]) => config::sync(options),
-        ("reload", ["corosync"]) => config::reload(),
-        ("corosync", [] | [_]) => config::print(names.first().copied()),
-        ("config", [] | ["show"]) => file::listed::show(options),
-        ("config", ["update", ..]) => file::update(options, &rest[1..]),
-        ("config", ["uuid", "generate"]) => file::new_uuid(options),
-        ("link", [verb @ ("add" | "remove" | "delete"), _, ..]) => {
-            reconfigure::link(options, verb, &rest[1..])
-        }
-        ("authkey", ["corosync", file @ ..]) if file.len() < 2 => {
-            reconfigure::new_key(options, file.first().copied())
-        }
-        ("rename", [name]) => reconfigure::rename(options, name),
-        ("pcsd-status", names) => auth::status(names),
-        ("uidgid", words) => uidgid::run(words),
-        ("node", ["add-outside", member, name, words @ ..]) => nodes::add(options, Some(member), name, words),
-        ("node", ["clear", name]) => nodes::clear(options, name),
-        ("node", ["rename-corosync", old, new]) => nodes::rename_in_corosync(options, old, new),
-        ("node", ["rename-cib", old, new]) => nodes::rename_in_cib(options, old, new),
-        ("link", ["update", link, _, ..]) => reconfigure::update_link(options, link, &rest[2..]),
-        ("report", [destination]) => report(options, destination),
-        _ => return None,
-    })
-}
-
 /// `cluster report [--from T] [--to T] DEST`.
-fn report(options: &Options, destination: &str) -> Result<ExitCode> {
+pub fn report(options: &Options, destination: &str) -> Result<ExitCode> {
     let archive = format!("{}.tar.gz", destination.trim_end_matches(".tar.gz"));
     if !options.force && std::path::Path::new(&archive).exists() {
         return Err(format!("{archive} already exists, use --force to overwrite").into());
@@ -86,41 +46,24 @@ pub fn set_request_timeout(options: &Options) -> Result<()> {
     Ok(())
 }
 
-/// `pcs host …` and `pcs pcsd …`.
-pub fn host(options: &Options, group: &str, words: &[String]) -> Result<ExitCode> {
-    let names: Vec<&str> = words.iter().map(String::as_str).collect();
-    match (group, names.as_slice()) {
-        ("host", ["auth", names @ ..]) => auth::host(options, names),
-        ("host", ["deauth", names @ ..]) => auth::forget(names),
-        ("pcsd", ["status", names @ ..]) => auth::status(names),
-        ("pcsd", ["deauth"]) => auth::forget(&[]),
-        ("pcsd", ["deauth", ..]) => Err("hosts use certificates, not tokens: run 'pcs host deauth <host name>'".into()),
-        ("pcsd", ["sync-certificates"]) => {
-            host::fleet::spread(&Places::system())?;
-            auth::status(&[])
-        }
-        ("pcsd", ["certkey", _, _]) => Err(
-            "hosts make and renew their certificates themselves; for browsers use 'systole console serve --certificate FILE --key FILE'".into(),
-        ),
-        _ => Err(Failure::words()),
+/// `pcsd deauth`.
+pub fn forget_tokens(tokens: &[String]) -> Result<ExitCode> {
+    match tokens {
+        [] => auth::forget(&[]),
+        _ => Err("hosts use certificates, not tokens: run 'pcs host deauth <host name>'".into()),
     }
 }
 
-/// `pcs client …`.
-pub fn client(_: &Options, words: &[&str]) -> Result<ExitCode> {
-    match words {
-        ["local-auth"] | ["local-auth", _] => Err(missing(
-            "client local-auth",
-            "there is no pcsd here that would carry out commands of other users; run them as root, or give the user \
-             rights with 'pcs acl'",
-        )),
-        _ => Err(Failure::words()),
-    }
+pub fn sync_certificates() -> Result<ExitCode> {
+    host::fleet::spread(&Places::system())?;
+    auth::status(&[])
 }
 
-fn missing(command: &str, instead: &str) -> Failure {
-    format!("'pcs {command}' is not part of Systole yet: {instead}").into()
-}
+pub const NO_CERTKEY: &str = "hosts make and renew their certificates themselves; for browsers use \
+    'systole console serve --certificate FILE --key FILE'";
+
+pub const NO_LOCAL_AUTH: &str = "'pcs client local-auth' is not part of Systole yet: there is no pcsd here that would \
+    carry out commands of other users; run them as root, or give the user rights with 'pcs acl'";
 
 impl From<HostFailure> for Failure {
     fn from(failure: HostFailure) -> Failure {

@@ -60,9 +60,7 @@ pub fn clear(options: &Options, name: &str) -> Result<ExitCode> {
         )
         .into());
     }
-    Ok(commands::itself::run_again("crm_node", |command| {
-        command.args(["--force", "-R", name]);
-    }))
+    Ok(ExitCode::from(commands::own::run("crm_node", &["--force", "-R", name])))
 }
 
 /// `cluster node rename-corosync OLD NEW`.

@@ -29,12 +29,14 @@ pub fn reconfigure(
     Ok(ExitCode::SUCCESS)
 }
 
-/// `cluster link add N=A… [options …]`, `cluster link remove L…`.
-pub fn link(options: &Options, verb: &str, words: &[String]) -> Result<ExitCode> {
-    if verb == "add" {
-        let (addresses, given) = link_words(options, words, Empty::Wrong)?;
-        return reconfigure(options, While::Running, |whole| whole.add_link(&addresses, &given).map(drop));
-    }
+/// `cluster link add N=A… [options …]`.
+pub fn add_link(options: &Options, words: &[String]) -> Result<ExitCode> {
+    let (addresses, given) = link_words(options, words, Empty::Wrong)?;
+    reconfigure(options, While::Running, |whole| whole.add_link(&addresses, &given).map(drop))
+}
+
+/// `cluster link remove L…`.
+pub fn remove_links(options: &Options, words: &[String]) -> Result<ExitCode> {
     let links: Vec<usize> = words.iter().map(|word| link_number(word)).collect::<Result<_>>()?;
     reconfigure(options, While::Running, |whole| links.iter().try_for_each(|link| whole.remove_link(*link)))
 }

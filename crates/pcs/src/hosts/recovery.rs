@@ -10,20 +10,9 @@ use host::wire::{Answer, Request};
 
 use super::{fleet, with_command};
 use crate::wording::Told;
-use crate::words::{Failure, Options, Result};
+use crate::words::{Options, Result};
 
-pub fn run(options: &Options, words: &[&str]) -> Result<ExitCode> {
-    match words {
-        ["config"] => show(&configured()?),
-        ["status"] => return status(options, &configured()?),
-        ["set-recovery-site", node] => set(options, node)?,
-        ["destroy"] => store(options, &configured()?.remote, false)?,
-        _ => return Err(Failure::words()),
-    }
-    Ok(ExitCode::SUCCESS)
-}
-
-fn configured() -> Result<Sites> {
+pub fn configured() -> Result<Sites> {
     let sites = if local_nodes().is_empty() { None } else { sites::read(&Places::system())? };
     sites.ok_or_else(|| Told::default().refuse("Disaster-recovery is not configured"))
 }
@@ -36,7 +25,7 @@ fn role(is_primary: bool) -> &'static str {
     if is_primary { "Primary" } else { "Recovery" }
 }
 
-fn show(sites: &Sites) {
+pub fn show(sites: &Sites) {
     println!(
         "Local site:\n  Role: {}\nRemote site:\n  Role: {}\n  Nodes:",
         role(sites.is_primary),
@@ -45,7 +34,7 @@ fn show(sites: &Sites) {
     sites.remote.iter().for_each(|node| println!("    {node}"));
 }
 
-fn set(options: &Options, node: &str) -> Result<()> {
+pub fn set(options: &Options, node: &str) -> Result<()> {
     if sites::read(&Places::system())?.is_some() {
         return Err("Disaster-recovery already configured".into());
     }
@@ -65,7 +54,7 @@ fn set(options: &Options, node: &str) -> Result<()> {
 }
 
 /// Links the nodes of both sites, or lets them forget each other. This site comes last, so that the command can be repeated.
-fn store(options: &Options, remote: &[String], are_linked: bool) -> Result<()> {
+pub fn store(options: &Options, remote: &[String], are_linked: bool) -> Result<()> {
     let fleet = fleet()?;
     with_command(options, |command| {
         let (local, mut plan) = (command.nodes()?, Plan::default());
@@ -78,7 +67,7 @@ fn store(options: &Options, remote: &[String], are_linked: bool) -> Result<()> {
     })
 }
 
-fn status(options: &Options, sites: &Sites) -> Result<ExitCode> {
+pub fn status(options: &Options, sites: &Sites) -> Result<ExitCode> {
     let (fleet, mut is_whole) = (fleet()?, true);
     let request =
         Request::Status { full: options.flag("--full"), hide_inactive: options.flag("--hide-inactive") };

@@ -233,6 +233,6 @@ mod tests {
             assert_eq!(setup(line).unwrap_err(), Failure::words(), "{line}");
         }
         assert_eq!(setup("c n1 ip=1").unwrap_err().message, "Unknown options 'ip' for node 'n1'");
-        assert!(setup("c n1 transport tcp").unwrap_err().text(&[]).contains("'udpu'"));
+        assert!(setup("c n1 transport tcp").unwrap_err().text("").contains("'udpu'"));
     }
 }

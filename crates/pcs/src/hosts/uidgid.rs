@@ -2,39 +2,33 @@
 
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
 
 use change::corosync;
 use host::Places;
 
-use crate::words::{Failure, Result};
+use crate::words::Result;
 
 /// A user, a group or both; empty is none.
 #[derive(Debug, Default, PartialEq, Eq)]
-struct Allowed {
+pub struct Allowed {
     uid: String,
     gid: String,
 }
 
-/// `cluster uidgid [add|delete|remove [uid=U] [gid=G]]`.
-pub fn run(words: &[&str]) -> Result<ExitCode> {
-    let folder = Places::system().corosync_conf().with_file_name("uidgid.d");
-    match words {
-        [] => {
-            let all = all(&folder)?;
-            all.iter().for_each(|(_, it)| println!("UID/GID: uid={} gid={}", it.uid, it.gid));
-            if all.is_empty() {
-                eprintln!("No uidgids configured");
-            }
-        }
-        ["add", options @ ..] if !options.is_empty() => add(&folder, &read(options)?)?,
-        ["delete" | "remove", options @ ..] if !options.is_empty() => remove(&folder, &read(options)?)?,
-        _ => return Err(Failure::words()),
-    }
-    Ok(ExitCode::SUCCESS)
+pub fn folder() -> PathBuf {
+    Places::system().corosync_conf().with_file_name("uidgid.d")
 }
 
-fn read(options: &[&str]) -> Result<Allowed> {
+pub fn list(folder: &Path) -> Result<()> {
+    let all = all(folder)?;
+    all.iter().for_each(|(_, it)| println!("UID/GID: uid={} gid={}", it.uid, it.gid));
+    if all.is_empty() {
+        eprintln!("No uidgids configured");
+    }
+    Ok(())
+}
+
+pub fn read(options: &[&str]) -> Result<Allowed> {
     let mut allowed = Allowed::default();
     for option in options {
         match option.split_once('=') {
@@ -83,11 +77,12 @@ fn all(folder: &Path) -> Result<Vec<(PathBuf, Allowed)>> {
     Ok(found)
 }
 
-fn add(folder: &Path, new: &Allowed) -> Result<()> {
+pub fn add(folder: &Path, new: &Allowed) -> Result<()> {
     let Allowed { uid, gid } = new;
     if all(folder)?.iter().any(|(_, known)| known == new) {
         return Err(format!("uidgid file with uid={uid} and gid={gid} already exists").into());
     }
+    host::guard::check_path(folder)?;
     std::fs::create_dir_all(folder)
         .map_err(|error| format!("Unable to make {}: {error}", folder.display()))?;
     let lines = [("uid", uid), ("gid", gid)].into_iter().filter(|(_, value)| !value.is_empty());
@@ -97,13 +92,14 @@ fn add(folder: &Path, new: &Allowed) -> Result<()> {
     Ok(())
 }
 
-fn remove(folder: &Path, wanted: &Allowed) -> Result<()> {
+pub fn remove(folder: &Path, wanted: &Allowed) -> Result<()> {
     let found: Vec<PathBuf> =
         all(folder)?.into_iter().filter(|(_, known)| known == wanted).map(|(path, _)| path).collect();
     if found.is_empty() {
         return Err(format!("no uidgid files with uid={} and gid={} found", wanted.uid, wanted.gid).into());
     }
     for path in found {
+        host::guard::check_path(&path)?;
         std::fs::remove_file(&path)
             .map_err(|error| format!("Unable to remove {}: {error}", path.display()))?;
     }

@@ -61,6 +61,7 @@ impl Setup {
     /// Overwrites them, after a question.
     pub fn run(&self, options: &Options) -> Result<()> {
         let all = self.devices.join("', '");
+        host::guard::check(format_args!("overwrite '{all}'"))?;
         options.confirm(&format!("All current content on device(s) '{all}' will be overwritten"))?;
         if self.is_tight() {
             eprintln!("Warning: msgwait-timeout should be at least twice watchdog-timeout");

@@ -11,10 +11,9 @@ use crate::words::{Options, Result};
 
 /// The hosts that a command is for, and the way to them. `None`: this one only, because it was asked by another, or has
 /// none.
-pub fn all(words: &[&str], options: &Options) -> Option<(Fleet, Vec<String>)> {
-    let is_for_all = matches!(words, [] | ["enable" | "disable" | "config" | "status", ..]);
+pub fn all(options: &Options) -> Option<(Fleet, Vec<String>)> {
     // a host without an identity must not be given one by a look
-    if !is_for_all || std::env::var_os(THIS_HOST).is_some() || !Places::system().identity().exists() {
+    if std::env::var_os(THIS_HOST).is_some() || !Places::system().identity().exists() {
         return None;
     }
     let members = configuration(options).ok()?.members();

@@ -19,7 +19,7 @@ use commands::replace_file;
 use platform::watchdog::OWN_DEVICE;
 
 use crate::words::{Options, Result};
-use disks::Setup;
+pub use disks::Setup;
 use settings::{changed, read, value_of};
 pub use waiting::check_property;
 use waiting::others_wait;
@@ -35,43 +35,55 @@ const CLOSED: [&str; 4] = ["SBD_WATCHDOG_DEV", "SBD_OPTS", "SBD_PACEMAKER", "SBD
 
 const RESTART: &str = "Warning: Cluster restart is required in order to apply these changes.";
 
-/// One command. Settings are those of all hosts of the cluster, disks and watchdogs those of this one.
-pub fn run(words: &[&str], options: &Options) -> Result<ExitCode> {
-    if let Some((fleet, all)) = hosts::all(words, options) {
-        return hosts::run(&fleet, &all, words, options);
+/// Sends a command to all hosts of the cluster if they know each other, else runs `here`.
+fn on_all_hosts(words: &[&str], options: &Options, here: impl FnOnce() -> Result<()>) -> Result<ExitCode> {
+    match hosts::all(options) {
+        Some((fleet, all)) => hosts::run(&fleet, &all, words, options),
+        None => here().map(|()| ExitCode::SUCCESS),
     }
-    match words {
-        [verb @ ("enable" | "disable"), rest @ ..] if options.flag("--dry-run") => {
-            if *verb == "enable" {
-                check(&Wanted::read(rest, &host(), options.force)?, options)?;
-            }
-            if std::env::var_os(THIS_HOST).is_none() {
-                println!("Nothing was done. {} would be changed.", read()?.0.display());
-            }
+}
+
+pub fn set_enabled(enabled: bool, settings: &[&str], options: &Options) -> Result<ExitCode> {
+    let verb = if enabled { "enable" } else { "disable" };
+    on_all_hosts(&[&[verb], settings].concat(), options, || {
+        let wanted = enabled.then(|| Wanted::read(settings, &host(), options.force)).transpose()?;
+        if !options.flag("--dry-run") {
+            return wanted.as_ref().map_or_else(disable, enable);
         }
-        ["enable", rest @ ..] => enable(&Wanted::read(rest, &host(), options.force)?)?,
-        ["disable"] => disable()?,
-        ["config"] => print!("{}", shown(&read()?.1, &host())),
-        ["status"] | [] => status(options.flag("--full"))?,
-        ["device", "message", device, node, message] => {
-            return sbd(&["-d", device, "message", node, message]);
+        if let Some(wanted) = &wanted {
+            check(wanted, options)?;
         }
-        ["device", "setup", rest @ ..] => Setup::read(rest)?.run(options)?,
-        ["watchdog", "list"] => {
-            println!("Available watchdog(s):");
-            watchdogs().iter().for_each(|path| println!("  {path}"));
+        if std::env::var_os(THIS_HOST).is_none() {
+            println!("Nothing was done. {} would be changed.", read()?.0.display());
         }
-        ["watchdog", "test"] => test_watchdog(only_watchdog(&watchdogs())?, options)?,
-        ["watchdog", "test", path] => test_watchdog(path, options)?,
-        [other, ..] => {
-            return Err(format!(
-                "unknown command 'stonith sbd {other}'; there are: enable, disable, status, config, device setup, \
-                 device message, watchdog list, watchdog test"
-            )
-            .into());
-        }
-    }
+        Ok(())
+    })
+}
+
+pub fn config(options: &Options) -> Result<ExitCode> {
+    on_all_hosts(&["config"], options, || read().map(|(_, text)| print!("{}", shown(&text, &host()))))
+}
+
+pub fn show_status(options: &Options) -> Result<ExitCode> {
+    on_all_hosts(&["status"], options, || status(options.flag("--full")))
+}
+
+pub fn message(device: &str, node: &str, message: &str) -> Result<ExitCode> {
+    ::host::guard::check(format_args!("write to {device}"))?;
+    sbd(&["-d", device, "message", node, message])
+}
+
+pub fn list_watchdogs() -> Result<ExitCode> {
+    println!("Available watchdog(s):");
+    watchdogs().iter().for_each(|path| println!("  {path}"));
     Ok(ExitCode::SUCCESS)
+}
+
+pub fn test(watchdog: Option<&str>, options: &Options) -> Result<()> {
+    match watchdog {
+        Some(path) => test_watchdog(path, options),
+        None => test_watchdog(only_watchdog(&watchdogs())?, options),
+    }
 }
 
 /// Whether this host has what the settings name.
@@ -191,6 +203,7 @@ fn shown(text: &str, host: &str) -> String {
 }
 
 fn unit(verb: &str) -> Result<()> {
+    ::host::guard::check(format_args!("{verb} sbd.service"))?;
     let failed = |why: String| format!("unable to {verb} sbd.service: systemctl{why}").into();
     match Command::new("systemctl").args([verb, "sbd.service"]).output() {
         Ok(ended) if ended.status.success() => Ok(()),

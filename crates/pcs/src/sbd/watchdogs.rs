@@ -38,6 +38,7 @@ pub fn only_watchdog(all: &[String]) -> Result<&str> {
 
 /// Resets this host, if the watchdog works.
 pub fn test_watchdog(path: &str, options: &Options) -> Result<()> {
+    host::guard::check("reset the host")?;
     options.confirm(
         "This operation is expected to force-reboot this system without following any shutdown procedures",
     )?;

@@ -26,9 +26,14 @@ fn run(tools: &Tools, line: &str) -> Answer {
 fn the_real_host_is_not_changed() {
     let tools = beside_demo();
     // each would do no harm if it were carried out
-    for line in
-        ["pcs cluster uidgid", "pcs qdevice status net", "$S crm corosync set no.such", "$S host status"]
-    {
+    for line in [
+        "pcs cluster uidgid",
+        "pcs qdevice status net",
+        "$S crm corosync set no.such",
+        "$S host status",
+        "pcs cluster node add-remote",
+        "$S crm corosync link add",
+    ] {
         let answer = run(&tools, line);
         assert!(answer.code == 1 && answer.err.contains("would act on this real host"), "{line}: {answer:?}");
     }
@@ -50,4 +55,20 @@ fn secrets_are_copied_to_its_other_nodes() {
     let answer = run(&tools, "cibsecret sync");
     let copy = fs::read_to_string(tools.path("node1/secrets/db/password"));
     assert_eq!(copy.ok().as_deref(), Some("kept"), "{answer:?}");
+}
+
+/// Commands that the demo lets through because they are declared to read.
+#[test]
+fn reading_commands_leave_the_cib_unchanged() {
+    let tools = beside_demo();
+    assert_eq!(run(&tools, "pcs -f cib.xml resource create web ocf:pacemaker:Dummy").code, 0);
+    let cib = || fs::read_to_string(tools.path("cib.xml")).unwrap();
+    let before = cib();
+    let rows = pcs::GROUPS.iter().flat_map(|group| group.commands);
+    // `list` runs every installed agent
+    let reading = rows.filter(|row| row.effect == commands::Effect::Reads && row.words != "list");
+    for help in reading.flat_map(|row| row.help) {
+        let answer = run(&tools, &format!("{} -f cib.xml", help.example));
+        assert!(answer.code <= 2 && cib() == before, "{}: {answer:?}", help.example);
+    }
 }

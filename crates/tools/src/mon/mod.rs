@@ -70,8 +70,9 @@ const OPTIONS: &[Opt] = &[
     old_value(NO_SHORT, "as-html", "as-html"),
 ];
 
-const TABLE: Table = Table {
+pub const TABLE: Table = Table {
     tool: "crm_mon",
+    effect: commands::Effect::Reads,
     about: "show the state of the cluster (on a terminal: live, with keys; '?' lists them)",
     options: OPTIONS,
     examples: &[

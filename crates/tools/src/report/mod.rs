@@ -17,8 +17,9 @@ use commands::{Problem, tool, usage};
 use cib::mask::Mask;
 use window::Window;
 
-const TABLE: Table = Table {
+pub const TABLE: Table = Table {
     tool: "crm_report",
+    effect: commands::Effect::Local,
     about: "collect what is needed to understand a problem into one archive",
     options: &[
         value(

@@ -92,8 +92,9 @@ const OPTIONS: &[Opt] = &[
     old_flag(NO_SHORT, "un-migrate", "clear"),
 ];
 
-const TABLE: Table = Table {
+pub const TABLE: Table = Table {
     tool: "crm_resource",
+    effect: commands::Effect::ActsOnCluster,
     about: "query and change resources",
     options: OPTIONS,
     examples: &[

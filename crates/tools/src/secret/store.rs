@@ -37,6 +37,7 @@ impl Store {
     /// Writes value and digest. The digest comes last: a value without the right one is not used.
     pub fn set(&self, resource: &str, parameter: &str, value: &str) -> Result<(), Problem> {
         let folder = self.directory.join(resource);
+        commands::copies::refuse_to_write(&folder)?;
         let mut builder = fs::DirBuilder::new();
         let made = builder.recursive(true).mode(0o700).create(&folder);
         made.map_err(|error| failed("create", &folder, &error))?;
@@ -46,6 +47,7 @@ impl Store {
 
     pub fn remove(&self, resource: &str, parameter: &str) -> Result<(), Problem> {
         for path in [self.digest_file(resource, parameter), self.file(resource, parameter)] {
+            commands::copies::refuse_to_write(&path)?;
             match fs::remove_file(&path) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => {
                     return Err(failed("remove", &path, &error));

@@ -21,6 +21,7 @@ const INTERFACE: Opt =
 
 const INIT: Table = Table {
     tool: "crm cluster init",
+    effect: commands::Effect::ChangesHostByPlan,
     about: "make a new cluster; with the stage qdevice, sbd or admin, add that to the running one",
     options: &[
         value('n', "name", "NAME", "Name of the cluster (hacluster)"),
@@ -60,6 +61,7 @@ const INIT: Table = Table {
 
 const JOIN: Table = Table {
     tool: "crm cluster join",
+    effect: commands::Effect::ChangesHostByPlan,
     about: "add this host to a cluster",
     options: &[
         value('c', "cluster-node", "HOST", "A node of the cluster; asks for the password of hacluster there"),
@@ -73,6 +75,7 @@ const JOIN: Table = Table {
 
 const REMOVE: Table = Table {
     tool: "crm cluster remove",
+    effect: commands::Effect::ChangesHostByPlan,
     about: "take a node or the quorum device out of the cluster",
     options: &[
         value('c', "cluster-node", "NODE", "The node"),

@@ -11,8 +11,13 @@ use crate::hosts::{Call, call};
 use crate::levels::corosync::compare;
 use crate::shell::{Done, Given, Shell, Trouble};
 
-const OPTIONS: Table =
-    Table { tool: "crm cluster", about: "the same on several hosts, by ssh", options: &[], examples: &[] };
+const OPTIONS: Table = Table {
+    tool: "crm cluster",
+    effect: commands::Effect::ChangesHost,
+    about: "the same on several hosts, by ssh",
+    options: &[],
+    examples: &[],
+};
 const DIFF: Table = Table { options: &[flag(NO_SHORT, "checksum", "Only the SHA-256 of each")], ..OPTIONS };
 
 /// What a script printed on a host, or why it failed.
@@ -93,6 +98,7 @@ fn on_all(hosts: &[String], script: &str, input: &[u8]) -> Vec<Answer> {
 }
 
 fn on(host: &str, script: &str, input: &[u8]) -> Answer {
+    host::guard::check("run a shell command").map_err(|error| error.to_string())?;
     let ssh = ["-o", "BatchMode=yes", "-o", "ConnectTimeout=10", "--", host];
     let (program, words) = if host == host_name() { ("sh", &["-c"][..]) } else { ("ssh", &ssh[..]) };
     let mut command = Command::new(program);

@@ -1,5 +1,7 @@
 //! Constraints and templates that take more than one object.
 
+use commands::Effect::ChangesCib;
+
 use super::{Command, command, with_work};
 use crate::compose;
 use crate::shell::{Done, Given, Shell, Trouble};
@@ -7,8 +9,16 @@ use crate::work::Work;
 use language::Listed;
 
 pub const COMMANDS: &[Command] = &[
-    command("weak-bond", &["weak_bond"], "RSC…", 2, "in one place, where none depends on another", weak_bond),
-    command("template", &[], "RSC…", 1, "one template for several primitives", template),
+    command(
+        "weak-bond",
+        ChangesCib,
+        &["weak_bond"],
+        "RSC…",
+        2,
+        "in one place, where none depends on another",
+        weak_bond,
+    ),
+    command("template", ChangesCib, &[], "RSC…", 1, "one template for several primitives", template),
 ];
 
 fn free(work: &Work, prefix: &str) -> String {

@@ -8,6 +8,8 @@ mod state;
 mod timeouts;
 mod view;
 
+use commands::Effect::{ChangesCib, Local, Reads};
+
 use super::{Command, command, refused};
 use crate::shell::{Done, Given, Shell, Trouble};
 use crate::work::Work;
@@ -20,7 +22,7 @@ pub use timeouts::run as validated;
 pub use view::run_editor;
 
 const fn object(name: &'static str, words: &'static str, about: &'static str) -> Command {
-    Command { name, other: &[], words, least: 0, about, run: put, is_object: true, is_refused: false }
+    Command { is_object: true, ..command(name, ChangesCib, &[], words, 0, about, put) }
 }
 
 const fn renamed(other: &'static [&'static str], object: Command) -> Command {
@@ -67,44 +69,57 @@ pub const COMMANDS: &[Command] = &[
     object("xml", "ELEMENT", "an object as XML"),
     command(
         "show",
+        Reads,
         &[],
         "[xml] [ID|type:KIND|tag:TAG|related:ID|changed]…",
         0,
         "the configuration",
         view::show,
     ),
-    command("edit", &[], "[xml] [ID|type:KIND]…", 0, "change it in an editor", view::edit),
+    command("edit", Local, &[], "[xml] [ID|type:KIND]…", 0, "change it in an editor", view::edit),
     command(
         "filter",
+        ChangesCib,
         &[],
         "PROGRAM [xml] [ID|type:KIND]…",
         1,
         "change it by a program, an object a line",
         view::filter,
     ),
-    command("save", &[], "[xml] [ID…] FILE", 1, "write it to a file", view::save),
+    command("save", Local, &[], "[xml] [ID…] FILE", 1, "write it to a file", view::save),
     command(
         "load",
+        ChangesCib,
         &[],
         "[xml] replace|update|push FILE",
         2,
         "take a file's objects ('-': standard input)",
         load::load,
     ),
-    command("delete", &["rm"], "[--force] ID…", 0, "remove objects", change::delete),
-    command("rename", &[], "OLD NEW", 2, "give an object another id", change::rename),
+    command("delete", ChangesCib, &["rm"], "[--force] ID…", 0, "remove objects", change::delete),
+    command("rename", ChangesCib, &[], "OLD NEW", 2, "give an object another id", change::rename),
     command(
         "modgroup",
+        ChangesCib,
         &[],
         "GROUP add RSC [before|after RSC] | GROUP remove RSC",
         3,
         "change a group's members",
         change::modgroup,
     ),
-    command("set", &[], "ID.[OPERATION.][INTERVAL.]NAME VALUE", 2, "change one value", change::set),
-    command("erase", &[], "[nodes]", 0, "remove all but nodes, or nodes", change::erase),
+    command(
+        "set",
+        ChangesCib,
+        &[],
+        "ID.[OPERATION.][INTERVAL.]NAME VALUE",
+        2,
+        "change one value",
+        change::set,
+    ),
+    command("erase", ChangesCib, &[], "[nodes]", 0, "remove all but nodes, or nodes", change::erase),
     command(
         "default-timeouts",
+        ChangesCib,
         &["default_timeouts"],
         "RSC…",
         1,
@@ -113,26 +128,37 @@ pub const COMMANDS: &[Command] = &[
     ),
     command(
         "validate-all",
+        Reads,
         &["validate_all"],
         "RSC",
         1,
         "have the agent check the parameters",
         timeouts::validate,
     ),
-    command("commit", &[], "[force|replace] [force|replace]", 0, "give it to the cluster", state::commit),
-    command("verify", &[], "", 0, "check it", state::verify),
-    command("refresh", &[], "", 0, "forget changes, read it again", state::refresh),
+    command(
+        "commit",
+        ChangesCib,
+        &[],
+        "[force|replace] [force|replace]",
+        0,
+        "give it to the cluster",
+        state::commit,
+    ),
+    command("verify", Reads, &[], "", 0, "check it", state::verify),
+    command("refresh", Reads, &[], "", 0, "forget changes, read it again", state::refresh),
     command(
         "ptest",
+        Reads,
         &["simulate"],
         "[nograph|scores|utilization|actions|v]…",
         0,
         "what the cluster would do",
         state::simulate,
     ),
-    command("graph", &[], "[dot [FILE [FORMAT]]]", 0, "a drawing of it, for Graphviz", graph::graph),
+    command("graph", Local, &[], "[dot [FILE [FORMAT]]]", 0, "a drawing of it, for Graphviz", graph::graph),
     command(
         "_test",
+        Reads,
         &[],
         "",
         0,
@@ -140,10 +166,11 @@ pub const COMMANDS: &[Command] = &[
         state::check_structure,
     ),
     refused("rsctest", "not there: it needs a login on other hosts; 'crm_resource --force-check' tests here"),
-    command("schema", &[], "[SCHEMA]", 0, "the schema of the configuration", state::schema),
-    command("upgrade", &[], "[force]", 0, "to the newest schema", state::upgrade),
+    command("schema", ChangesCib, &[], "[SCHEMA]", 0, "the schema of the configuration", state::schema),
+    command("upgrade", ChangesCib, &[], "[force]", 0, "to the newest schema", state::upgrade),
     command(
         "get_property",
+        Reads,
         &["get-property"],
         "[-t] [PROPERTY…]",
         0,

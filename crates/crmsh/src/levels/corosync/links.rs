@@ -1,6 +1,7 @@
 //! `crm corosync link`: changes reach all nodes (rule 6.11.3).
 
 use change::Pair;
+use commands::Effect::{ChangesHostByPlan, ReadsHost};
 
 use super::nodes::OPTIONS;
 use crate::hosts::call;
@@ -8,10 +9,18 @@ use crate::levels::{Command, command};
 use crate::shell::{Done, Given, Shell, Trouble};
 
 pub const COMMANDS: &[Command] = &[
-    command("show", &[], "", 0, "addresses and options of each link", show),
-    command("add", &[], "NODE=ADDRESS… [options NAME=VALUE…]", 1, "one more link", add),
-    command("update", &[], "NUMBER [NODE=ADDRESS…] [options NAME=VALUE…]", 2, "change a link", update),
-    command("remove", &[], "NUMBER [--dry-run]", 1, "remove a link", remove),
+    command("show", ReadsHost, &[], "", 0, "addresses and options of each link", show),
+    command("add", ChangesHostByPlan, &[], "NODE=ADDRESS… [options NAME=VALUE…]", 1, "one more link", add),
+    command(
+        "update",
+        ChangesHostByPlan,
+        &[],
+        "NUMBER [NODE=ADDRESS…] [options NAME=VALUE…]",
+        2,
+        "change a link",
+        update,
+    ),
+    command("remove", ChangesHostByPlan, &[], "NUMBER [--dry-run]", 1, "remove a link", remove),
 ];
 
 fn show(_: &mut Shell, _: &Given<'_>) -> Done {

@@ -9,8 +9,13 @@ use super::scratch;
 use crate::hosts::{Call, DRY_RUN, call, fleet};
 use crate::shell::{Done, Given, Shell, Trouble};
 
-pub const OPTIONS: Table =
-    Table { tool: "crm corosync", about: "corosync.conf on all nodes", options: &[DRY_RUN], examples: &[] };
+pub const OPTIONS: Table = Table {
+    tool: "crm corosync",
+    effect: commands::Effect::ChangesHostByPlan,
+    about: "corosync.conf on all nodes",
+    options: &[DRY_RUN],
+    examples: &[],
+};
 const DIFF: Table = Table { options: &[flag(NO_SHORT, "checksum", "Only the SHA-256 of each")], ..OPTIONS };
 
 pub fn push(shell: &mut Shell, given: &Given<'_>) -> Done {

@@ -185,7 +185,7 @@ mod tests {
     }
 
     fn refused(setup: &Setup) -> String {
-        check(setup, false, &|_| false).err().map(|failure| failure.text(&[])).unwrap_or_default()
+        check(setup, false, &|_| false).err().map(|failure| failure.text("")).unwrap_or_default()
     }
 
     #[test]

@@ -1,10 +1,10 @@
-//! From words to commands: one file for each group of them. Whatever fits no arm is answered with how it is written.
+//! Handlers that are too long for their row in the table: they open the CIB, call the code of their topic, and print.
 
+mod cluster;
 mod constraint;
 mod resource;
 mod rights;
 mod settings;
-mod stonith;
 
 use std::process::ExitCode;
 
@@ -14,6 +14,14 @@ use super::recreate::Part;
 use super::resource::{self as resources, Family};
 use super::words::Result;
 use super::{Context, live, print_lines, print_told, recreate, show};
+
+/// Runs a deprecated command, after a warning that names its successor.
+pub(crate) fn renamed(now: &str, run: impl FnOnce() -> Result<ExitCode>) -> Result<ExitCode> {
+    eprintln!(
+        "Deprecation Warning: This command is deprecated and will be removed. Please use 'pcs {now}' instead."
+    );
+    run()
+}
 
 /// What several groups of commands share.
 impl Context<'_> {
@@ -32,7 +40,7 @@ impl Context<'_> {
     }
 
     /// Prints a part of the configuration in the format that is asked for.
-    fn list(
+    pub(crate) fn list(
         &self,
         part: Part<'_>,
         text: impl FnOnce(&Configuration) -> Result<Vec<String>>,
@@ -49,7 +57,7 @@ impl Context<'_> {
         }
     }
 
-    fn show_resources(&self, ids: &[String], fence_devices: bool) -> Result<ExitCode> {
+    pub(crate) fn show_resources(&self, ids: &[String], fence_devices: bool) -> Result<ExitCode> {
         let configuration = self.configuration()?;
         let what = if fence_devices { "stonith device" } else { "resource" };
         let mut missing = false;

@@ -1,0 +1,71 @@
+//! The cluster as a whole: its configuration, waiting for it, fencing its nodes.
+
+use std::process::ExitCode;
+
+use change::Configuration;
+use commands::Problem;
+
+use crate::words::{self, Result};
+use crate::{Context, hosts, live, print_lines, print_verbatim, quorum, recreate, show};
+
+impl Context<'_> {
+    pub(crate) fn fence(&self, nodes: &[String]) -> Result<ExitCode> {
+        let [node] = nodes else { return Err("must specify one (and only one) node to fence".into()) };
+        live::fence(&mut self.session()?, node, self.options.flag("--off"))
+    }
+
+    pub(crate) fn confirm_fenced(&self, nodes: &[String]) -> Result<ExitCode> {
+        let [node] = nodes else {
+            return Err("must specify one (and only one) node to confirm fenced".into());
+        };
+        live::confirm_fenced(&mut self.session()?, self.options, node)
+    }
+
+    pub(crate) fn wait(&self, timeout: Option<&str>) -> Result<ExitCode> {
+        let mut session = self.session()?;
+        let timeout = timeout.map(words::seconds).transpose()?.filter(|it| *it > 0);
+        session.client()?;
+        live::wait_until_settled(&mut session, timeout)?;
+        Ok(ExitCode::SUCCESS)
+    }
+
+    pub(crate) fn config(&self) -> Result<ExitCode> {
+        if self.options.output_format.as_deref() == Some("cmd") {
+            return print_verbatim(&recreate::whole(&self.configuration()?));
+        }
+        if self.options.output_format.as_deref() == Some("json") {
+            return Err(
+                "JSON is there for each part, as in 'pcs resource config --output-format=json'".into()
+            );
+        }
+        let mut session = self.session()?;
+        let configuration = Configuration::new(session.cib()?);
+        let corosync = self.options.corosync_conf.is_some().then(|| hosts::configuration(self.options));
+        let corosync = corosync.transpose()?;
+        let (name, members) = match session.client() {
+            _ if corosync.is_some() => {
+                let whole = corosync.clone().unwrap_or_default();
+                let members = whole.members().into_iter().map(|member| member.name).collect();
+                (whole.cluster_name().unwrap_or_default().to_owned(), members)
+            }
+            Ok(client) => {
+                let status = client.status().map_err(Problem::from)?;
+                (
+                    status.cluster.unwrap_or_default(),
+                    status.members.into_iter().map(|member| member.name).collect(),
+                )
+            }
+            Err(_) => {
+                let set = change::properties::configured(&configuration);
+                let name = set.into_iter().find(|(name, _)| name == "cluster-name").map(|(_, value)| value);
+                (name.unwrap_or_default(), Vec::new())
+            }
+        };
+        print_lines(&show::config(&configuration, &name, &members))?;
+        if let Some(whole) = corosync {
+            println!("\nQuorum:");
+            quorum::shown(&whole).lines().for_each(|line| println!("  {line}"));
+        }
+        Ok(ExitCode::SUCCESS)
+    }
+}

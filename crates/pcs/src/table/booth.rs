@@ -1,0 +1,119 @@
+//! The commands of `pcs booth`.
+
+use commands::Effect::{ActsOnCluster, ChangesCib, ChangesHost, ReadsHost};
+
+use super::{ANY, Command, Group, command, done, first, help, printed};
+use crate::booth;
+
+pub const GROUP: Group = Group {
+    name: "booth",
+    summary: "Tickets, which only one of several clusters holds.",
+    syntax: "<command>",
+    about: "Tickets, which only one of several clusters holds",
+    heading: "Commands",
+    commands: COMMANDS,
+    examples: &[],
+};
+
+const COMMANDS: &[Command] = &[
+    command("setup", 0..=ANY, ChangesHost, |pcs, args| done(booth::setup(pcs.options, args)))
+        .with_options("--force --booth-conf --booth-key --name")
+        .on_file_with("--booth-conf")
+        .with_help(&[help(
+            "setup sites <address> <address> [<address>...] [arbitrators <address> ...] [--force]",
+            "Writes a configuration of Booth.",
+            "pcs booth setup sites 192.0.2.10 198.51.100.10 arbitrators 203.0.113.10",
+        )]),
+    command("destroy", 0..=0, ChangesHost, |pcs, _| done(pcs.destroy_booth()))
+        .with_options("--name")
+        .with_help(&[help("destroy", "Removes it.", "pcs booth destroy")]),
+    command("ticket add", 1..=ANY, ChangesHost, |pcs, args| {
+        done(booth::add_ticket(pcs.options, &args[0], &args[1..]))
+    })
+    .with_options("--force --booth-conf --booth-key --name")
+    .on_file_with("--booth-conf")
+    .with_help(&[help(
+        "ticket add <ticket> [<name>=<value> ...]",
+        "A new ticket.",
+        "pcs booth ticket add web",
+    )]),
+    command("ticket delete|remove", 1..=1, ChangesHost, |pcs, args| {
+        done(booth::remove_ticket(pcs.options, &args[0]))
+    })
+    .with_options("--booth-conf --booth-key --name")
+    .on_file_with("--booth-conf")
+    .with_help(&[
+        help("ticket delete <ticket>", "Removes a ticket.", "pcs booth ticket delete web"),
+        help("ticket remove <ticket>", "The same as 'ticket delete'.", "pcs booth ticket remove web"),
+    ]),
+    command("config", 0..=1, ReadsHost, |pcs, args| printed(&booth::config(pcs.options, first(args))?))
+        .with_options("--name")
+        .with_help(&[help("config [<node>]", "Shows the configuration.", "pcs booth config")]),
+    command("create ip", 1..=1, ChangesCib, |pcs, args| pcs.create_booth(&args[0]))
+        .with_options("-f --force --name")
+        .with_help(&[help(
+            "create ip <address>",
+            "Has the cluster run Booth.",
+            "pcs booth create ip 192.0.2.10",
+        )]),
+    command("delete|remove", 0..=0, ChangesCib, |pcs, _| pcs.remove_booth())
+        .with_options("-f --force --name")
+        .with_help(&[
+            help("delete", "Removes Booth from the cluster.", "pcs booth delete"),
+            help("remove", "The same as 'delete'.", "pcs booth remove"),
+        ]),
+    command("restart", 0..=0, ActsOnCluster, |pcs, _| pcs.restart_booth())
+        .with_options("--name")
+        .with_help(&[help("restart", "Starts Booth anew.", "pcs booth restart")]),
+    command("ticket grant", 1..=2, ChangesHost, |pcs, args| {
+        done(pcs.hand_ticket("grant", &args[0], first(&args[1..])))
+    })
+    .with_options("--name")
+    .with_help(&[help(
+        "ticket grant <ticket> [<site address>]",
+        "Gives a ticket to a site.",
+        "pcs booth ticket grant web",
+    )]),
+    command("ticket revoke", 1..=2, ChangesHost, |pcs, args| {
+        done(pcs.hand_ticket("revoke", &args[0], first(&args[1..])))
+    })
+    .with_options("--name")
+    .with_help(&[help(
+        "ticket revoke <ticket> [<site address>]",
+        "Takes it back.",
+        "pcs booth ticket revoke web",
+    )]),
+    command("status", 0..=0, ReadsHost, |pcs, _| printed(&booth::status(pcs.options)?))
+        .with_options("--name")
+        .with_help(&[help("status", "State of Booth on this host.", "pcs booth status")]),
+    command("pull", 1..=1, ChangesHost, |pcs, args| {
+        done(booth::hosts::pull(&args[0], &booth::name(pcs.options)?))
+    })
+    .with_options("--name")
+    .with_help(&[help(
+        "pull <node>",
+        "Takes the configuration from another host.",
+        "pcs booth pull node1",
+    )]),
+    command("sync", 0..=0, ChangesHost, |pcs, _| {
+        done(booth::hosts::sync(pcs.options, &booth::name(pcs.options)?))
+    })
+    .with_options("--name --skip-offline --request-timeout")
+    .with_help(&[help(
+        "sync [--skip-offline]",
+        "Copies the configuration to all hosts.",
+        "pcs booth sync",
+    )]),
+    command("enable", 0..=0, ChangesHost, |pcs, _| done(booth::control("enable", pcs.options)))
+        .with_options("--name")
+        .with_help(&[help("enable", "Starts the arbitrator when the host boots.", "pcs booth enable")]),
+    command("disable", 0..=0, ChangesHost, |pcs, _| done(booth::control("disable", pcs.options)))
+        .with_options("--name")
+        .with_help(&[help("disable", "No longer starts it then.", "pcs booth disable")]),
+    command("start", 0..=0, ChangesHost, |pcs, _| done(booth::control("start", pcs.options)))
+        .with_options("--name")
+        .with_help(&[help("start", "Starts the arbitrator.", "pcs booth start")]),
+    command("stop", 0..=0, ChangesHost, |pcs, _| done(booth::control("stop", pcs.options)))
+        .with_options("--name")
+        .with_help(&[help("stop", "Stops it.", "pcs booth stop")]),
+];

@@ -1,0 +1,64 @@
+//! The commands of `pcs config`.
+
+use commands::Effect::{ChangesCib, ChangesHostByPlan, Local, Reads};
+
+use super::{Command, Group, command, first, help};
+use crate::{archive, checkpoint};
+
+pub const GROUP: Group = Group {
+    name: "config",
+    summary: "The whole configuration.",
+    syntax: "[commands]...",
+    about: "The whole configuration",
+    heading: "Commands",
+    commands: COMMANDS,
+    examples: &[],
+};
+
+const COMMANDS: &[Command] = &[
+    command("[show]", 0..=0, Reads, |pcs, _| pcs.config())
+        .with_options("-f --corosync_conf --output-format")
+        .with_help(&[help(
+            "[show] [--output-format text|cmd]",
+            "Everything that is configured; 'cmd' prints the commands that make it again.",
+            "pcs config show --output-format=cmd",
+        )]),
+    command("backup", 0..=1, Local, |pcs, args| archive::backup(pcs.options, first(args)))
+        .with_options("--force")
+        .with_help(&[help(
+            "backup [<filename>]",
+            "Keeps the configuration of the cluster in an archive.",
+            "pcs config backup before-upgrade",
+        )]),
+    command("restore", 0..=1, ChangesHostByPlan, |pcs, args| archive::restore(pcs.options, first(args)))
+        .with_options("--local --force --request-timeout")
+        .with_help(&[help(
+            "restore [--local] [<filename>]",
+            "Brings a kept configuration back.",
+            "pcs config restore --local before-upgrade.tar.bz2",
+        )]),
+    command("checkpoint", 0..=0, Reads, |_, _| checkpoint::list())
+        .with_options("-f --force")
+        .with_help(&[help("checkpoint", "Earlier versions of the configuration.", "pcs config checkpoint")]),
+    command("checkpoint view", 1..=1, Reads, |_, args| checkpoint::view(&args[0]))
+        .with_options("-f --force")
+        .with_help(&[help(
+            "checkpoint view <checkpoint_number>",
+            "One of them.",
+            "pcs config checkpoint view 3",
+        )]),
+    command("checkpoint diff", 2..=2, Reads, |pcs, args| pcs.differences(&args[0], &args[1]))
+        .with_options("-f --force")
+        .with_help(&[help(
+            "checkpoint diff <checkpoint_number> <checkpoint_number>",
+            "What is different between two; 'live' is the one that counts now.",
+            "pcs config checkpoint diff 3 live",
+        )]),
+    command("checkpoint restore", 1..=1, ChangesCib, |pcs, args| pcs.restore_checkpoint(&args[0]))
+        .with_options("-f --force")
+        .with_help(&[help(
+            "checkpoint restore <checkpoint_number>",
+            "Makes an earlier version count again.",
+            "pcs config checkpoint restore 3",
+        )]),
+];

@@ -1,0 +1,67 @@
+//! The commands of `pcs node`.
+
+use commands::Effect::ChangesCib;
+
+use super::{ANY, Command, Group, command, help};
+use crate::{property, strs};
+
+pub const GROUP: Group = Group {
+    name: "node",
+    summary: "Attributes, standby and maintenance of nodes.",
+    syntax: "<command>",
+    about: "Nodes: their attributes, and whether they are used",
+    heading: "Commands",
+    commands: COMMANDS,
+    examples: &[],
+};
+
+const COMMANDS: &[Command] = &[
+    command("attribute", 0..=ANY, ChangesCib, |pcs, args| {
+        pcs.node_values("instance_attributes", args, |cib| {
+            property::node_attribute(cib, args, pcs.options.force)
+        })
+    })
+    .with_options("-f --force --wait --name")
+    .with_help(&[help(
+        "attribute [[<node>] [--name <name>] | <node> <name>=<value> ...]",
+        "Node attributes, which rules and agents can use. A name without a value is removed.",
+        "pcs node attribute node1 rack=left",
+    )]),
+    command("maintenance", 0..=ANY, ChangesCib, |pcs, args| pcs.node_mode("maintenance", &strs(args)))
+        .with_options("-f --force --wait --all")
+        .with_help(&[help(
+            "maintenance [--all | <node>...] [--wait[=n]]",
+            "Leaves everything on a node as it is until 'unmaintenance'.",
+            "pcs node maintenance node1",
+        )]),
+    command("unmaintenance", 0..=ANY, ChangesCib, |pcs, args| pcs.node_mode("unmaintenance", &strs(args)))
+        .with_options("-f --force --wait --all")
+        .with_help(&[help(
+            "unmaintenance [--all | <node>...] [--wait[=n]]",
+            "The cluster cares for the node again.",
+            "pcs node unmaintenance node1",
+        )]),
+    command("standby", 0..=ANY, ChangesCib, |pcs, args| pcs.node_mode("standby", &strs(args)))
+        .with_options("-f --force --wait --all")
+        .with_help(&[help(
+            "standby [--all | <node>...] [--wait[=n]]",
+            "Moves all resources away from a node.",
+            "pcs node standby node1",
+        )]),
+    command("unstandby", 0..=ANY, ChangesCib, |pcs, args| pcs.node_mode("unstandby", &strs(args)))
+        .with_options("-f --force --wait --all")
+        .with_help(&[help(
+            "unstandby [--all | <node>...] [--wait[=n]]",
+            "Lets resources run there again.",
+            "pcs node unstandby --all",
+        )]),
+    command("utilization", 0..=ANY, ChangesCib, |pcs, args| {
+        pcs.node_values("utilization", args, |cib| property::node_utilization(cib, args))
+    })
+    .with_options("-f --force --wait --name")
+    .with_help(&[help(
+        "utilization [[<node>] [--name <name>] | <node> <name>=<value> ...]",
+        "What a node has to offer to resources.",
+        "pcs node utilization node1 memory=16384",
+    )]),
+];
