@@ -10,7 +10,6 @@
 
 pub mod alerts;
 pub mod attributes;
-mod bystanders;
 pub mod changes;
 pub mod config;
 pub mod event;

@@ -40,11 +40,6 @@ pub trait Planner: Send + fmt::Debug {
     /// The plan for this CIB. `now`: in the local zone.
     fn plan(&mut self, cib: &cib::Cib, now: DateTime) -> Planned;
 
-    /// The same for a CIB that the caller has no more use for.
-    fn plan_owned(&mut self, cib: cib::Cib, now: DateTime) -> Planned {
-        self.plan(&cib, now)
-    }
-
     /// One like this, for a copy of the node.
     fn another(&self) -> Box<dyn Planner>;
 }
@@ -139,29 +134,22 @@ pub fn executor_key(action: &Action) -> String {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct SchedulerPlanner;
 
-impl SchedulerPlanner {
-    /// Gives the plan to `take` before the scheduler's memory is freed.
-    pub fn plan_for<T>(cib: &cib::Cib, now: DateTime, take: impl FnOnce(Planned) -> T) -> T {
+impl Planner for SchedulerPlanner {
+    fn plan(&mut self, cib: &cib::Cib, now: DateTime) -> Planned {
         let options = scheduler::model::PlanOptions { is_executed: true, ..Default::default() };
         let plan = scheduler::plan(cib, now.into(), options);
         let violations = plan.violations();
         let changes = plan.graph.actions().filter(|action| !action.is_pseudo()).map(in_words);
         let warnings = plan.warnings();
         let told = warnings.iter().map(|notice| format!("warning: {notice}"));
-        take(Planned {
+        Planned {
             summary: changes.chain(told).collect(),
             severity: warnings.iter().map(|notice| severity(notice.severity)).max(),
             violations: violations.iter().map(ToString::to_string).collect(),
             remotes_in_reach: plan.remotes_in_reach(),
             migratable: plan.migratable(),
             graph: Arc::new(plan.graph),
-        })
-    }
-}
-
-impl Planner for SchedulerPlanner {
-    fn plan(&mut self, cib: &cib::Cib, now: DateTime) -> Planned {
-        SchedulerPlanner::plan_for(cib, now, |planned| planned)
+        }
     }
 
     fn another(&self) -> Box<dyn Planner> {

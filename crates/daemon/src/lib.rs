@@ -22,7 +22,6 @@ mod journal;
 mod load;
 mod memory;
 pub mod pacemaker;
-mod planner;
 mod pulse;
 pub mod recording;
 mod records;

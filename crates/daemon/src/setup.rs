@@ -41,6 +41,9 @@ pub(crate) const STAY_DOWN: i32 = 100;
 /// Longest path of a Unix socket.
 const MAX_SOCKET_PATH: usize = 107;
 
+/// Stack size of the node's thread, which runs the scheduler, in bytes.
+const NODE_STACK: usize = 16 << 20;
+
 /// The classic names under which agents call the tools.
 const TOOLS: [&str; 25] = [
     "systole",
@@ -269,7 +272,7 @@ async fn serve(
         let protection = watchdog::SelfFencing::of_host().begin();
         let config = node_config(&own_config, &*engine, &protection);
         Driver {
-            node: Node::new(config, restored, Box::new(crate::planner::ThreadPlanner)),
+            node: Node::new(config, restored, Box::new(cluster::SchedulerPlanner)),
             outbox: Vec::new(),
             engine,
             wire: Default::default(),
@@ -298,10 +301,8 @@ async fn drive(
     paths: &Paths,
 ) -> Result<Ending, DaemonError> {
     let (ending_in, ending) = oneshot::channel();
-    let spawned = std::thread::Builder::new()
-        .name(pulse::THREAD.to_owned())
-        .stack_size(crate::planner::STACK)
-        .spawn(move || {
+    let spawned =
+        std::thread::Builder::new().name(pulse::THREAD.to_owned()).stack_size(NODE_STACK).spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build();
             let end = match runtime {
                 Ok(runtime) => runtime.block_on(begin().run(sources)),

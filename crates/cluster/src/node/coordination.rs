@@ -10,7 +10,6 @@ use transition::Series;
 use super::Node;
 use super::joining::modify;
 use super::runner::{LOW_PRIORITY_WAIT, Resolution, Runner, Steps, Surroundings};
-use crate::bystanders;
 use crate::event::{EventId, Severity};
 use crate::history::{Entry, InFlightKey};
 use crate::interface::{Outbox, Output};
@@ -36,12 +35,6 @@ const SHORTEST_RECHECK: u64 = 500;
 /// over its whole document.
 const BETWEEN_COMPARISONS: u64 = 1000;
 
-/// At most so long after a plan without bystanders, a whole one follows; in milliseconds.
-const WHOLE_PLAN_AFTER: u64 = 2000;
-
-/// How often a plan is made anew around operations it does not want any more.
-const MOST_ATTEMPTS: usize = 4;
-
 /// What the DC keeps beside what every node has.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Dc {
@@ -52,9 +45,6 @@ pub struct Dc {
     recheck_at: Option<u64>,
     /// Why a plan is needed; empty if none is.
     triggers: Vec<String>,
-    /// The remote node whose loss was the first of them, in a cluster at rest.
-    #[serde(default)]
-    lost_remote: Option<String>,
     /// Recordings begin only between plans.
     #[serde(skip)]
     runner: Option<Runner>,
@@ -286,9 +276,7 @@ impl Node {
     }
 
     fn plan(&mut self, out: &mut Outbox) {
-        let quick = self.plan_without_bystanders();
-        let is_whole = quick.is_none();
-        let (planned, assumed) = quick.map_or_else(|| self.plan_around_operations(), |it| (it, Vec::new()));
+        let (planned, assumed) = self.plan_around_operations();
         self.doubts.note_plan(&planned.migratable, &self.history);
         let Some(dc) = &mut self.dc else { return };
         let because = std::mem::take(&mut dc.triggers);
@@ -309,11 +297,11 @@ impl Node {
         if because == [SEQUEL] {
             if series.has_done(&planned.graph) {
                 self.journal.take_reasons(&because);
-                return self.set_recheck(&planned, is_whole);
+                return self.set_recheck(&planned);
             }
             dc.series = series;
         }
-        self.set_recheck(&planned, is_whole);
+        self.set_recheck(&planned);
         self.last_transition += 1;
         let transition = self.last_transition;
         if !planned.graph.is_empty() {
@@ -325,17 +313,6 @@ impl Node {
             let earlier = dc.runner.take().map(Runner::into_earlier).unwrap_or_default();
             dc.runner = Some(Runner::new(transition, &planned, because, adopted, assumed, earlier));
         }
-    }
-
-    /// The first plan after the loss of a remote node, if it can do without the services of the others (rule 4.73.12).
-    fn plan_without_bystanders(&mut self) -> Option<Planned> {
-        let lost = self.dc.as_mut()?.lost_remote.take()?;
-        if !self.history.in_flight.is_empty() || self.fencing.is_under_way() {
-            return None;
-        }
-        let mut cib = self.cib_for_planner();
-        let left_out = bystanders::leave_out(&mut cib, &lost)?;
-        left_out.accept(self.planner.plan_owned(cib, self.now.local()))
     }
 
     fn cib_for_planner(&self) -> cib::Cib {
@@ -350,12 +327,12 @@ impl Node {
         loop {
             let mut cib = self.cib_for_planner();
             view_for_planner(&mut cib, &self.history, &assumed);
-            let planned = self.planner.plan_owned(cib, self.now.local());
+            let planned = self.planner.plan(&cib, self.now.local());
             let wanted = self.operations_wanted(&planned);
             let unwanted =
                 |key: &&InFlightKey| !assumed.contains(*key) && !wanted.iter().any(|(one, _)| one == *key);
             let more: Vec<InFlightKey> = self.history.in_flight.keys().filter(unwanted).cloned().collect();
-            if more.is_empty() || assumed.len() > MOST_ATTEMPTS * self.history.in_flight.len() {
+            if more.is_empty() {
                 return (planned, assumed);
             }
             assumed.extend(more);
@@ -402,8 +379,8 @@ impl Node {
         planned.graph.actions().filter_map(same).collect()
     }
 
-    fn set_recheck(&mut self, planned: &Planned, is_whole: bool) {
-        let interval = if is_whole { self.options().cluster_recheck_interval } else { WHOLE_PLAN_AFTER };
+    fn set_recheck(&mut self, planned: &Planned) {
+        let interval = self.options().cluster_recheck_interval;
         let by_graph = planned.graph.recheck_by.map(|at| {
             let wait = u64::try_from(at * 1000 - self.now.epoch_ms).unwrap_or(0);
             self.now.monotonic + wait.max(SHORTEST_RECHECK)
@@ -552,9 +529,6 @@ impl Node {
         };
         if known {
             return;
-        }
-        if failed && is_connection(&result.agent) && dc.triggers.is_empty() && !dc.is_running_plan() {
-            dc.lost_remote = Some(result.resource.clone());
         }
         if failed {
             self.count_failure(result, out);

@@ -4,7 +4,6 @@
 
 mod alerts;
 mod attributes;
-mod bystanders;
 mod clones;
 mod deaths;
 mod early_fencing;
