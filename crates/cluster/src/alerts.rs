@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::fencing::{FenceRecord, FenceState};
 use crate::history::Entry;
-use crate::operation::{ExecutionStatus, exit_text};
+use crate::operation::ExecutionStatus;
 
 /// Agents expect the version of a program that they know.
 const VERSION: &str = "2.1.5";
@@ -175,7 +175,7 @@ impl Occasion<'_> {
             ],
             Occasion::Fencing(record) => vec![
                 ("kind", "fencing".to_owned()),
-                ("node", record.target.clone()),
+                ("node", record.target.to_string()),
                 ("task", "st_notify_fence".to_owned()),
                 ("desc", fencing_in_words(record)),
                 ("rc", fencing_code(record).to_string()),
@@ -186,12 +186,9 @@ impl Occasion<'_> {
                     ("kind", "resource".to_owned()),
                     ("node", entry.on_node.clone()),
                     ("rsc", (*resource).to_owned()),
-                    ("task", entry.operation.clone()),
+                    ("task", entry.operation.to_string()),
                     ("interval", entry.interval.to_string()),
-                    (
-                        "desc",
-                        if is_done { exit_text(entry.exit_code) } else { entry.status.text() }.to_owned(),
-                    ),
+                    ("desc", if is_done { entry.exit_code.text() } else { entry.status.text() }.to_owned()),
                     ("rc", entry.exit_code.to_string()),
                     ("target_rc", entry.expected.to_string()),
                     ("status", entry.status.number().to_string()),
@@ -230,6 +227,7 @@ fn fencing_code(record: &FenceRecord) -> i32 {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::ExitCode;
     use crate::history::tests::entry;
     use crate::replica::Replica;
 
@@ -285,7 +283,7 @@ mod tests {
     fn rule_4_11_2_without_a_selection_everything_but_attributes() {
         let wanted = |select: &str| {
             let mut alerts = alerts(&format!("<alert id='a' path='/a'>{select}</alert>"));
-            let entry = entry("start", 0, 0);
+            let entry = entry("start", 0, ExitCode::OK);
             let resource = Occasion::Resource { resource: "r", entry: &entry };
             [&NODE, &resource, &PING].map(|occasion| alerts.runs(occasion, 0).len())
         };
@@ -315,7 +313,7 @@ mod tests {
             (ExecutionStatus::NoFenceDevice, "10", "No fence device"),
             (ExecutionStatus::NoSecrets, "11", "CIB secrets unavailable"),
         ] {
-            let mut entry = entry("start", 0, 1);
+            let mut entry = entry("start", 0, ExitCode::ERROR);
             entry.status = status;
             let runs = alerts.runs(&Occasion::Resource { resource: "r", entry: &entry }, 0);
             let told =
@@ -327,7 +325,7 @@ mod tests {
     #[test]
     fn rule_4_11_4_a_resource_operation_is_told_with_all_its_numbers() {
         let mut alerts = alerts("<alert id='a' path='/a'/>");
-        let mut entry = entry("monitor", 10_000, 7);
+        let mut entry = entry("monitor", 10_000, ExitCode::NOT_RUNNING);
         entry.executed = 15;
         let runs = alerts.runs(&Occasion::Resource { resource: "r", entry: &entry }, 0);
         for (name, expected) in [

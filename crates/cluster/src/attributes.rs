@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use cib::value::Score;
 use serde::{Deserialize, Serialize};
 
+use crate::NodeName;
 use crate::request::{AttributeAction, AttributeUpdate, AttributeValue};
 use crate::text::{Fragment, as_id};
 
@@ -66,10 +67,12 @@ impl Attributes {
     /// Values, restricted to a name or a node if given.
     #[must_use]
     pub fn select(&self, name: Option<&str>, node: Option<&str>) -> Vec<AttributeValue> {
-        let wanted = |at: &str, of: Option<&str>| of.is_none_or(|of| of.eq_ignore_ascii_case(at));
+        let node = node.map(NodeName::from);
         let mut found = Vec::new();
         for (attribute, state) in self.table.iter().filter(|(at, _)| name.is_none_or(|of| of == *at)) {
-            for (at, value) in state.values.iter().filter(|(at, _)| wanted(at, node)) {
+            for (at, value) in
+                state.values.iter().filter(|(at, _)| node.as_ref().is_none_or(|node| node == *at))
+            {
                 found.push(AttributeValue {
                     name: attribute.clone(),
                     node: at.clone(),

@@ -3,13 +3,14 @@
 use serde::{Deserialize, Serialize};
 
 use crate::membership::NodeId;
-use crate::operation::OperationId;
+use crate::operation::{Op, OperationId};
+use crate::{Incarnation, NodeName};
 
 /// A cluster node that the messaging configuration names.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Peer {
     pub id: NodeId,
-    pub name: String,
+    pub name: NodeName,
 }
 
 /// What the node does with its own `standby` attribute at its first join (rule 4.22.6).
@@ -26,9 +27,9 @@ pub enum StartState {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Config {
     pub id: NodeId,
-    pub name: String,
+    pub name: NodeName,
     /// A fresh UUID (36 characters) for each start of the daemon; it marks this run's transitions and joins.
-    pub incarnation: String,
+    pub incarnation: Incarnation,
     /// All nodes of the messaging configuration, this one included; later changes come as [`crate::Input::Peers`].
     pub peers: Vec<Peer>,
     /// `totem.cluster_name`; written as `cluster-name` when that is unset.
@@ -56,9 +57,9 @@ impl Config {
     pub fn plain(id: u32, name: &str, peers: &[(u32, &str)]) -> Config {
         Config {
             id: NodeId(id),
-            name: name.to_owned(),
-            incarnation: format!("00000000-0000-4000-8000-{id:012x}"),
-            peers: peers.iter().map(|&(id, name)| Peer { id: NodeId(id), name: name.to_owned() }).collect(),
+            name: name.into(),
+            incarnation: format!("00000000-0000-4000-8000-{id:012x}").into(),
+            peers: peers.iter().map(|&(id, name)| Peer { id: NodeId(id), name: name.into() }).collect(),
             cluster_name: Some("demo".to_owned()),
             infrastructure: "embedded".to_owned(),
             have_watchdog: false,
@@ -98,7 +99,7 @@ pub struct Leftover {
     /// Below [`OperationId::FIRST`], so that it never meets an id of this run.
     pub id: OperationId,
     pub resource: String,
-    pub action: String,
+    pub action: Op,
     /// Milliseconds that are left of its timeout; after that the node cancels it.
     pub remaining: u64,
 }

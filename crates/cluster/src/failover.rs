@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::Op;
 use crate::ring::{RingTimes, seconds};
 use crate::silences::Silences;
 
@@ -59,7 +60,7 @@ impl Loss {
             (format!("question ({devices}: off)"), self.answered),
             ("ring".to_owned(), Some(self.ring)),
             (fence, self.fenced),
-            ("start".to_owned(), running),
+            (Op::Start.to_string(), running),
         ];
         let (mut total, mut parts) = (0, Vec::new());
         for (step, end) in steps {

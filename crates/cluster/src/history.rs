@@ -14,12 +14,10 @@ use cib::live::{Attributes, HistoryChange, HistoryElement};
 use cib::status::{self, HistoryText};
 use serde::{Deserialize, Serialize};
 
+use crate::NodeName;
 use crate::membership::{AnyNode, NodeId};
-use crate::operation::{AgentMetadata, AgentName, ExecutionStatus};
+use crate::operation::{AgentMetadata, AgentName, ExecutionStatus, ExitCode, Op, OperationKey};
 use crate::text::printable;
-
-/// Exit code of an entry that is still pending.
-pub const PENDING_EXIT_CODE: i32 = 193;
 
 /// The UUID of operations that no transition ordered (rule 4.29.2).
 pub const NO_TRANSITION: &str = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
@@ -33,19 +31,19 @@ pub(crate) fn slot(resource: &str, kind: &str) -> String {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
     /// `operation_key`: `RSC_OP_INTERVAL`.
-    pub key: String,
+    pub key: OperationKey,
     /// Operation name after the reload mapping (rule 4.3.10).
-    pub operation: String,
+    pub operation: Op,
     pub feature_set: String,
     pub transition_key: String,
     pub exit_reason: String,
     /// Name of the node that ran it.
     pub on_node: String,
     pub call_id: i64,
-    pub exit_code: i32,
+    pub exit_code: ExitCode,
     pub status: ExecutionStatus,
     /// The exit code that counts as success.
-    pub expected: i32,
+    pub expected: ExitCode,
     /// Milliseconds.
     pub interval: u64,
     /// Epoch seconds.
@@ -56,7 +54,7 @@ pub struct Entry {
     pub queued: u64,
     pub digests: Digests,
     /// Source and target, for migrations.
-    pub migration: Option<(String, String)>,
+    pub migration: Option<(NodeName, NodeName)>,
 }
 
 /// Digests of the parameters of an operation (rule 4.29.4).
@@ -73,13 +71,7 @@ impl Entry {
     /// Whether the operation does something to the resource.
     #[must_use]
     pub fn changes_state(&self) -> bool {
-        self.interval == 0 && !matches!(self.operation.as_str(), "monitor" | "notify")
-    }
-
-    /// Whether its result goes into the history (rule 4.29.7), whatever `record-pending` says.
-    #[must_use]
-    pub fn is_recorded(&self) -> bool {
-        self.operation != "notify"
+        self.interval == 0 && !matches!(self.operation, Op::Monitor | Op::Notify)
     }
 
     /// Orders the results of a resource. What the DC says on behalf of a node has no number, and is the latest.
@@ -101,7 +93,7 @@ impl Entry {
             | S::NoFenceDevice
             | S::NoSecrets => true,
             S::Done | S::HardError | S::FatalError | S::NotInstalled => {
-                self.plain_exit_code() != self.expected
+                self.exit_code.plain() != self.expected
             }
         }
     }
@@ -109,30 +101,25 @@ impl Entry {
     /// A one-time monitor.
     #[must_use]
     pub fn is_probe(&self) -> bool {
-        self.operation == "monitor" && self.interval == 0
+        self.operation == Op::Monitor && self.interval == 0
     }
 
     /// A probe that finds its resource running or promoted. No plan expects that, and yet nothing has failed.
     #[must_use]
     pub fn has_found(&self) -> bool {
-        self.is_probe() && self.status == ExecutionStatus::Done && matches!(self.plain_exit_code(), 0 | 8)
+        self.is_probe() && self.status == ExecutionStatus::Done && self.exit_code.is_active()
     }
 
     /// Whether a resource stays locked to its node after this: a stop that worked, or a probe that found it
     /// inactive (rule 4.35.5). A lock after a failed stop would have the scheduler forget the failure.
     #[must_use]
     pub fn keeps_shutdown_lock(&self) -> bool {
-        let code = if self.operation == "stop" { Some(0) } else { self.is_probe().then_some(7) };
+        let code = if self.operation == Op::Stop {
+            Some(ExitCode::OK)
+        } else {
+            self.is_probe().then_some(ExitCode::NOT_RUNNING)
+        };
         self.status == ExecutionStatus::Done && code == Some(self.exit_code)
-    }
-
-    /// The exit code with "degraded" read as what it degrades.
-    fn plain_exit_code(&self) -> i32 {
-        match self.exit_code {
-            190 => 0,
-            191 => 8,
-            code => code,
-        }
     }
 
     fn magic(&self) -> String {
@@ -143,13 +130,13 @@ impl Entry {
     #[must_use]
     pub fn slots(&self, resource: &str) -> Vec<String> {
         let last = || slot(resource, "last");
-        if matches!(self.operation.as_str(), "migrate_to" | "migrate_from") {
-            vec![self.key.clone()]
+        if matches!(self.operation, Op::MigrateTo | Op::MigrateFrom) {
+            vec![self.key.to_string()]
         } else if self.is_failure() {
             let failure = slot(resource, "last_failure");
             if self.interval == 0 { vec![failure, last()] } else { vec![failure] }
         } else if self.interval > 0 {
-            vec![self.key.clone()]
+            vec![self.key.to_string()]
         } else {
             vec![last()]
         }
@@ -161,8 +148,8 @@ impl Entry {
         let mut all = Vec::with_capacity(21);
         all.extend([
             ("id", printable(slot)),
-            ("operation_key", printable(&self.key)),
-            ("operation", printable(&self.operation)),
+            ("operation_key", printable(self.key.as_str())),
+            ("operation", printable(self.operation.as_str())),
             ("crm-debug-origin", Cow::Borrowed("executor")),
             ("crm_feature_set", printable(&self.feature_set)),
             ("transition-key", printable(&self.transition_key)),
@@ -170,7 +157,7 @@ impl Entry {
             ("exit-reason", printable(&self.exit_reason)),
             ("on_node", printable(&self.on_node)),
             ("call-id", number(self.call_id)),
-            ("rc-code", number(self.exit_code.into())),
+            ("rc-code", number(self.exit_code.0.into())),
             ("op-status", number(self.status.number().into())),
             ("interval", unsigned(self.interval)),
             ("last-rc-change", number(self.last_change)),
@@ -185,7 +172,10 @@ impl Entry {
             all.extend([("op-secure-params", printable(names)), ("op-secure-digest", printable(digest))]);
         }
         if let Some((source, target)) = &self.migration {
-            all.extend([("migrate_source", printable(source)), ("migrate_target", printable(target))]);
+            all.extend([
+                ("migrate_source", printable(source.as_str())),
+                ("migrate_target", printable(target.as_str())),
+            ]);
         }
         all
     }
@@ -196,16 +186,16 @@ impl Entry {
         let pair = |first, second| Some((shown.text(first)?.to_owned(), shown.text(second)?.to_owned()));
         let time = |value: Option<i64>| value.and_then(|value| u64::try_from(value).ok()).unwrap_or(0);
         Some(Entry {
-            key: shown.operation_key()?.to_owned(),
-            operation: shown.operation()?.to_owned(),
+            key: shown.operation_key()?.into(),
+            operation: shown.operation()?.into(),
             feature_set: text(HistoryText::FeatureSet),
             transition_key: text(HistoryText::TransitionKey),
             exit_reason: text(HistoryText::ExitReason),
             on_node: text(HistoryText::OnNode),
             call_id: shown.call_id?,
-            exit_code: i32::try_from(shown.rc_code?).ok()?,
+            exit_code: ExitCode(i32::try_from(shown.rc_code?).ok()?),
             status: ExecutionStatus::from_number(shown.op_status?)?,
-            expected: shown.expected_rc(),
+            expected: ExitCode(shown.expected_rc()),
             interval: u64::from(shown.interval),
             last_change: shown.last_rc_change.unwrap_or(0),
             executed: time(shown.exec_time),
@@ -215,7 +205,8 @@ impl Entry {
                 restart: pair(HistoryText::OpForceRestart, HistoryText::OpRestartDigest),
                 secure: pair(HistoryText::OpSecureParams, HistoryText::OpSecureDigest),
             },
-            migration: pair(HistoryText::MigrateSource, HistoryText::MigrateTarget),
+            migration: pair(HistoryText::MigrateSource, HistoryText::MigrateTarget)
+                .map(|(source, target)| (source.into(), target.into())),
         })
     }
 
@@ -225,8 +216,8 @@ impl Entry {
         let magic = self.magic();
         let mut texts = vec![
             (HistoryText::Id, slot),
-            (HistoryText::OperationKey, &*self.key),
-            (HistoryText::Operation, &*self.operation),
+            (HistoryText::OperationKey, self.key.as_str()),
+            (HistoryText::Operation, self.operation.as_str()),
             (HistoryText::DebugOrigin, "executor"),
             (HistoryText::FeatureSet, &*self.feature_set),
             (HistoryText::TransitionKey, &*self.transition_key),
@@ -247,7 +238,7 @@ impl Entry {
         }
         let mut entry = status::HistoryEntry::new(texts);
         entry.call_id = Some(self.call_id);
-        entry.rc_code = Some(i64::from(self.exit_code));
+        entry.rc_code = Some(i64::from(self.exit_code.0));
         entry.op_status = Some(i64::from(self.status.number()));
         entry.interval = u32::try_from(self.interval).unwrap_or(u32::MAX);
         entry.last_rc_change = Some(self.last_change);
@@ -289,12 +280,12 @@ impl ResourceHistory {
 
     /// Recurring operations have ended. A failure of one stays in its own slot.
     pub fn forget_recurring(&mut self) {
-        self.entries.retain(|slot, entry| entry.interval == 0 || *slot != entry.key);
+        self.entries.retain(|slot, entry| entry.interval == 0 || slot != entry.key.as_str());
     }
 
     /// Takes a result in. A one-time operation other than a monitor drops the recurring results (rule 4.29.8).
     pub fn record(&mut self, resource: &str, entry: &Entry) {
-        if entry.interval == 0 && entry.operation != "monitor" {
+        if entry.interval == 0 && entry.operation != Op::Monitor {
             self.forget_recurring();
         }
         if entry.changes_state() && entry.call_id > 0 {
@@ -314,11 +305,11 @@ impl ResourceHistory {
     fn keep_last_active(&mut self, resource: &str, next: &Entry) {
         let kept = slot(resource, "last_active");
         let tells = |last: &&Arc<Entry>| {
-            let is_found = last.is_probe() && matches!(last.plain_exit_code(), 0 | 8);
-            let is_begun = matches!(last.operation.as_str(), "start" | "promote") && !last.is_failure();
+            let is_found = last.is_probe() && last.exit_code.is_active();
+            let is_begun = matches!(last.operation, Op::Start | Op::Promote) && !last.is_failure();
             last.status == ExecutionStatus::Done && (is_found || is_begun)
         };
-        if next.operation != "demote" {
+        if next.operation != Op::Demote {
             self.entries.remove(&kept);
         } else if let Some(last) = self.entries.get(&slot(resource, "last")).filter(tells) {
             self.entries.insert(kept, last.clone());
@@ -329,7 +320,7 @@ impl ResourceHistory {
     /// active is none.
     #[must_use]
     pub fn has_failure(&self) -> bool {
-        let found = |entry: &Entry| entry.is_probe() && matches!(entry.exit_code, 0 | 7 | 8 | 190 | 191);
+        let found = |entry: &Entry| entry.is_probe() && entry.exit_code.is_state();
         self.entries.values().any(|entry| entry.is_failure() && !found(entry))
     }
 
@@ -352,7 +343,7 @@ impl ResourceHistory {
     #[must_use]
     pub fn is_active(&self, resource: &str) -> bool {
         let last = self.last(resource);
-        last.is_some_and(|entry| entry.operation != "stop" && matches!(entry.plain_exit_code(), 0 | 8))
+        last.is_some_and(|entry| entry.operation != Op::Stop && entry.exit_code.is_active())
     }
 
     /// Whether the resource is active, and nothing has failed since it was started or found.
@@ -371,12 +362,12 @@ impl ResourceHistory {
         if self.is_active(resource) {
             return;
         }
-        let is_promoted = matches!(last.operation.as_str(), "promote" | "demote")
-            || matches!(last.plain_exit_code(), 8 | 9);
-        let exit_code = if is_promoted { 8 } else { 0 };
+        let is_promoted = matches!(last.operation, Op::Promote | Op::Demote)
+            || matches!(last.exit_code.plain(), ExitCode::PROMOTED | ExitCode::FAILED_PROMOTED);
+        let exit_code = if is_promoted { ExitCode::PROMOTED } else { ExitCode::OK };
         let found = Entry {
-            key: format!("{resource}_monitor_0"),
-            operation: "monitor".to_owned(),
+            key: OperationKey::new(resource, &Op::Monitor, 0),
+            operation: Op::Monitor,
             transition_key: format!("0:-1:{exit_code}:{NO_TRANSITION}"),
             exit_reason: String::new(),
             status: ExecutionStatus::Done,
@@ -393,7 +384,10 @@ impl ResourceHistory {
     pub fn has_ended(&self, resource: &str) -> bool {
         self.last(resource).is_some_and(|entry| {
             entry.status == ExecutionStatus::Done
-                && matches!((entry.operation.as_str(), entry.exit_code), ("stop", 0) | ("monitor", 7))
+                && matches!(
+                    (&entry.operation, entry.exit_code),
+                    (Op::Stop, ExitCode::OK) | (Op::Monitor, ExitCode::NOT_RUNNING)
+                )
         })
     }
 
@@ -411,24 +405,24 @@ impl ResourceHistory {
         let is_in_vain = |it: &Arc<Entry>| it.is_probe() && !it.has_found();
         self.shutdown_lock.is_none()
             && self.entries.values().any(is_in_vain)
-            && self.entries.values().all(|it| is_in_vain(it) || it.operation == "stop")
+            && self.entries.values().all(|it| is_in_vain(it) || it.operation == Op::Stop)
     }
 
     /// Takes in an operation on a remote node whose result will never arrive, though the agent goes on there. Until the
     /// resource is probed, stopped or started again, it counts as being started (or promoted): it may be active, and
     /// nothing relies on that.
     pub fn record_interrupted(&mut self, resource: &str, interrupted: &Entry) {
-        let operation = match interrupted.operation.as_str() {
+        let operation = match interrupted.operation {
             _ if !interrupted.changes_state() => return,
-            "promote" | "demote" => "promote",
-            _ => "start",
+            Op::Promote | Op::Demote => Op::Promote,
+            _ => Op::Start,
         };
         let entry = Entry {
-            key: format!("{resource}_{operation}_0"),
-            operation: operation.to_owned(),
+            key: OperationKey::new(resource, &operation, 0),
+            operation,
             call_id: 0,
             status: ExecutionStatus::Pending,
-            exit_code: PENDING_EXIT_CODE,
+            exit_code: ExitCode::PENDING,
             exit_reason: String::new(),
             migration: None,
             ..interrupted.clone()
@@ -479,14 +473,14 @@ pub struct InFlightKey {
     pub node: AnyNode,
     pub resource: String,
     /// `RSC_OP_INTERVAL`.
-    pub key: String,
+    pub key: OperationKey,
 }
 
 impl InFlightKey {
     /// Whether the operation has an interval.
     #[must_use]
     pub fn recurs(&self) -> bool {
-        !self.key.ends_with("_0")
+        self.key.recurs()
     }
 }
 
@@ -568,7 +562,7 @@ impl History {
         let connects = |(key, one): (&InFlightKey, &InFlight)| {
             key.resource == name
                 && one.executor != member
-                && matches!(one.entry.operation.as_str(), "start" | "migrate_from")
+                && matches!(one.entry.operation, Op::Start | Op::MigrateFrom)
         };
         self.connections(name).any(|(id, _)| id != member) || self.in_flight.iter().any(connects)
     }
@@ -620,13 +614,14 @@ impl History {
 
     /// Operations under way on a node.
     pub fn pending_on(&self, node: &AnyNode) -> impl Iterator<Item = (&InFlightKey, &InFlight)> {
-        let from = InFlightKey { node: node.clone(), resource: String::new(), key: String::new() };
+        let from = InFlightKey { node: node.clone(), resource: String::new(), key: OperationKey::default() };
         self.in_flight.range(from..).take_while(move |(key, _)| key.node == *node)
     }
 
     /// Operations under way of a resource on a node.
     pub fn pending(&self, node: &AnyNode, resource: &str) -> impl Iterator<Item = (&InFlightKey, &InFlight)> {
-        let from = InFlightKey { node: node.clone(), resource: resource.to_owned(), key: String::new() };
+        let from =
+            InFlightKey { node: node.clone(), resource: resource.to_owned(), key: OperationKey::default() };
         self.in_flight.range(from..).take_while(move |(key, _)| key.node == *node && key.resource == resource)
     }
 
@@ -733,23 +728,23 @@ fn counts(name: &str, interval: u64) -> bool {
 /// The action by which the agent takes changed parameters without a restart, if it has one: it depends on the OCF
 /// version that the agent announces (rule 4.3.10).
 #[must_use]
-pub fn reload_action(metadata: &AgentMetadata) -> Option<&'static str> {
+pub fn reload_action(metadata: &AgentMetadata) -> Option<Op> {
     let offers = |name: &str| metadata.actions.iter().any(|action| action.name == name);
     let new = metadata.ocf_version.as_deref().is_some_and(|version| {
         cib::value::compare_versions(version.trim(), "1.1") != std::cmp::Ordering::Less
     });
-    let action = if new { "reload-agent" } else { "reload" };
-    offers(action).then_some(action)
+    let action = if new { Op::ReloadAgent } else { Op::Reload };
+    offers(action.as_str()).then_some(action)
 }
 
 /// The parameters a change of which needs a restart, if the agent can reload at all (rule 4.3.10).
 fn restart_names(metadata: &AgentMetadata) -> Option<Vec<&str>> {
-    let keeps = |parameter: &crate::AgentParameter, action| match action {
-        "reload-agent" => !parameter.reloadable,
+    let keeps = |parameter: &crate::AgentParameter, action: &Op| match action {
+        Op::ReloadAgent => !parameter.reloadable,
         _ => parameter.unique,
     };
     let action = reload_action(metadata)?;
-    let kept = metadata.parameters.iter().filter(|parameter| keeps(parameter, action));
+    let kept = metadata.parameters.iter().filter(|parameter| keeps(parameter, &action));
     Some(kept.map(|parameter| parameter.name.as_str()).collect())
 }
 
@@ -772,10 +767,10 @@ fn between_spaces(names: &[&str]) -> String {
 pub(crate) mod tests {
     use super::*;
 
-    pub(crate) fn entry(operation: &str, interval: u64, exit_code: i32) -> Entry {
+    pub(crate) fn entry(operation: &str, interval: u64, exit_code: ExitCode) -> Entry {
         Entry {
-            key: format!("web_{operation}_{interval}"),
-            operation: operation.to_owned(),
+            key: format!("web_{operation}_{interval}").into(),
+            operation: operation.into(),
             feature_set: "3.20.5".to_owned(),
             transition_key: "1:2:0:uuid".to_owned(),
             exit_reason: String::new(),
@@ -783,7 +778,7 @@ pub(crate) mod tests {
             call_id: 1,
             exit_code,
             status: ExecutionStatus::Done,
-            expected: 0,
+            expected: ExitCode::OK,
             interval,
             last_change: 0,
             executed: 0,
@@ -795,21 +790,31 @@ pub(crate) mod tests {
 
     #[test]
     fn results_go_to_their_slots() {
-        assert_eq!(entry("start", 0, 0).slots("web"), ["web_last_0"]);
-        assert_eq!(entry("start", 0, 1).slots("web"), ["web_last_failure_0", "web_last_0"]);
-        assert_eq!(entry("monitor", 10_000, 0).slots("web"), ["web_monitor_10000"]);
-        assert_eq!(entry("monitor", 10_000, 7).slots("web"), ["web_last_failure_0"]);
-        assert_eq!(entry("migrate_to", 0, 1).slots("web"), ["web_migrate_to_0"]);
+        assert_eq!(entry(Op::Start.as_str(), 0, ExitCode::OK).slots("web"), ["web_last_0"]);
+        assert_eq!(
+            entry(Op::Start.as_str(), 0, ExitCode::ERROR).slots("web"),
+            ["web_last_failure_0", "web_last_0"]
+        );
+        assert_eq!(entry(Op::Monitor.as_str(), 10_000, ExitCode::OK).slots("web"), ["web_monitor_10000"]);
+        assert_eq!(
+            entry(Op::Monitor.as_str(), 10_000, ExitCode::NOT_RUNNING).slots("web"),
+            ["web_last_failure_0"]
+        );
+        assert_eq!(entry(Op::MigrateTo.as_str(), 0, ExitCode::ERROR).slots("web"), ["web_migrate_to_0"]);
     }
 
     #[test]
     fn a_stop_drops_the_recurring_results_but_not_the_failure() {
         let agent = AgentName { class: "ocf".into(), provider: Some("x".into()), agent_type: "y".into() };
         let mut history = ResourceHistory::new(agent);
-        for result in [entry("start", 0, 0), entry("monitor", 10_000, 0), entry("monitor", 10_000, 7)] {
+        for result in [
+            entry(Op::Start.as_str(), 0, ExitCode::OK),
+            entry(Op::Monitor.as_str(), 10_000, ExitCode::OK),
+            entry(Op::Monitor.as_str(), 10_000, ExitCode::NOT_RUNNING),
+        ] {
             history.record("web", &result);
         }
-        history.record("web", &entry("stop", 0, 0));
+        history.record("web", &entry(Op::Stop.as_str(), 0, ExitCode::OK));
         let slots: Vec<&str> = history.entries.keys().map(String::as_str).collect();
         assert_eq!(slots, ["web_last_0", "web_last_failure_0"]);
     }
@@ -819,13 +824,13 @@ pub(crate) mod tests {
         let agent = AgentName { class: "ocf".into(), provider: Some("x".into()), agent_type: "y".into() };
         let mut history = ResourceHistory::new(agent);
         let results = [
-            (entry("monitor", 0, 7), "ended"),
-            (entry("migrate_from", 0, 0), "works"),
-            (entry("monitor", 10_000, 7), "active"),
-            (entry("stop", 0, 0), "ended"),
-            (entry("start", 0, 0), "works"),
-            (entry("migrate_to", 0, 0), "works"),
-            (entry("stop", 0, 1), "unknown"),
+            (entry(Op::Monitor.as_str(), 0, ExitCode::NOT_RUNNING), "ended"),
+            (entry(Op::MigrateFrom.as_str(), 0, ExitCode::OK), "works"),
+            (entry(Op::Monitor.as_str(), 10_000, ExitCode::NOT_RUNNING), "active"),
+            (entry(Op::Stop.as_str(), 0, ExitCode::OK), "ended"),
+            (entry(Op::Start.as_str(), 0, ExitCode::OK), "works"),
+            (entry(Op::MigrateTo.as_str(), 0, ExitCode::OK), "works"),
+            (entry(Op::Stop.as_str(), 0, ExitCode::ERROR), "unknown"),
         ];
         for (call_id, (result, expected)) in (1..).zip(results) {
             history.record("web", &Entry { call_id, ..result });
@@ -843,9 +848,9 @@ pub(crate) mod tests {
     fn a_monitor_that_the_dc_gave_up_has_failed_after_the_start() {
         let agent = AgentName { class: "ocf".into(), provider: Some("x".into()), agent_type: "y".into() };
         let mut history = ResourceHistory::new(agent);
-        history.record("web", &Entry { call_id: 3, ..entry("start", 0, 0) });
+        history.record("web", &Entry { call_id: 3, ..entry(Op::Start.as_str(), 0, ExitCode::OK) });
         assert!(history.works("web"));
-        history.record("web", &Entry { call_id: -1, ..entry("monitor", 10_000, 1) });
+        history.record("web", &Entry { call_id: -1, ..entry(Op::Monitor.as_str(), 10_000, ExitCode::ERROR) });
         assert!(!history.works("web"));
     }
 
@@ -855,11 +860,13 @@ pub(crate) mod tests {
         let (host, far) = (AnyNode::Cluster(NodeId(1)), AnyNode::from_id("far"));
         let agent = AgentName { class: "ocf".into(), provider: Some("x".into()), agent_type: "y".into() };
         let mut history = History::default();
-        history.resource_mut(&far, "web", &agent).record("web", &entry("start", 0, 0));
+        history.resource_mut(&far, "web", &agent).record("web", &entry(Op::Start.as_str(), 0, ExitCode::OK));
         assert_eq!(history.executor_of(&far), None);
         assert!(history.known_by(NodeId(1)).nodes.is_empty());
-        history.resource_mut(&host, "web", &agent).record("web", &entry("start", 0, 1));
-        history.resource_mut(&host, "far", &agent).record("far", &entry("start", 0, 0));
+        history
+            .resource_mut(&host, "web", &agent)
+            .record("web", &entry(Op::Start.as_str(), 0, ExitCode::ERROR));
+        history.resource_mut(&host, "far", &agent).record("far", &entry(Op::Start.as_str(), 0, ExitCode::OK));
         assert_eq!(history.executor_of(&far), Some(NodeId(1)));
         assert_eq!(history.known_by(NodeId(1)), history);
         history.forget_node(&host);
@@ -870,13 +877,14 @@ pub(crate) mod tests {
     fn what_the_cib_shows_is_read_as_it_was() {
         let agent = AgentName { class: "ocf".into(), provider: None, agent_type: "y".into() };
         let mut history = ResourceHistory::new(agent);
-        let mut start = entry("start", 0, 0);
+        let mut start = entry(Op::Start.as_str(), 0, ExitCode::OK);
         start.digests.restart = Some((" a ".into(), "1".into()));
         start.migration = Some(("node1".into(), "node2".into()));
         history.record("web", &start);
-        history.record("web", &entry("monitor", 10_000, 7));
+        history.record("web", &entry(Op::Monitor.as_str(), 10_000, ExitCode::NOT_RUNNING));
         assert_eq!(ResourceHistory::read(&history.typed("web")), Some(history.clone()));
-        let pending = Entry { status: ExecutionStatus::Pending, ..entry("stop", 0, PENDING_EXIT_CODE) };
+        let pending =
+            Entry { status: ExecutionStatus::Pending, ..entry(Op::Stop.as_str(), 0, ExitCode::PENDING) };
         history.record("web", &pending);
         let read = ResourceHistory::read(&history.typed("web")).unwrap();
         assert!(read.has_beginning("web") && !read.has_ended("web") && !read.works("web"));

@@ -17,6 +17,7 @@ use crate::load::Load;
 use crate::membership::NodeId;
 use crate::protocol::Levels;
 use crate::replica::Version;
+use crate::{Incarnation, NodeName};
 
 /// The feature set this program has: what it can do, and what the CIB it writes needs.
 pub const FEATURE_SET: &str = "3.20.5";
@@ -32,8 +33,8 @@ pub fn dc_version(dc: &Hello, level: u16) -> String {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Hello {
     pub id: NodeId,
-    pub name: String,
-    pub incarnation: String,
+    pub name: NodeName,
+    pub incarnation: Incarnation,
     pub feature_set: String,
     /// Milliseconds since the epoch, of the start of this run.
     pub started: i64,
@@ -66,10 +67,10 @@ pub struct Hello {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub power_checks: Vec<PowerCheck>,
     /// The latest run of each node's daemon that it knows of.
-    pub runs: BTreeMap<NodeId, String>,
+    pub runs: BTreeMap<NodeId, Incarnation>,
     /// The same of remote nodes, by their names in lower case.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub remote_runs: BTreeMap<String, String>,
+    pub remote_runs: BTreeMap<NodeName, Incarnation>,
     /// The number of the last round with quorum that it took part in, in this run or an earlier one.
     pub quorum_round: u64,
     /// Of each node of which its status has a state: whether nothing runs there for certain once it is away.
@@ -185,7 +186,7 @@ pub struct Decision {
 #[must_use]
 pub fn decide(hellos: &BTreeMap<NodeId, Hello>) -> Option<Decision> {
     let owners = owners_of_names(hellos);
-    let is_owner = |hello: &&Hello| owners.get(&hello.name.to_lowercase()) == Some(&hello.id);
+    let is_owner = |hello: &&Hello| owners.get(&hello.name) == Some(&hello.id);
     // a newcomer of another major version must not lead those who were there before
     let age = |hello: &&Hello| (hello.fresh, !hello.was_quorate, hello.started, hello.id);
     let (major, _) = release(&hellos.values().filter(is_owner).min_by_key(age)?.feature_set);
@@ -194,7 +195,7 @@ pub fn decide(hellos: &BTreeMap<NodeId, Hello>) -> Option<Decision> {
     let mut members = Vec::new();
     let mut refused = Vec::new();
     for hello in hellos.values() {
-        let reason = match owners.get(&hello.name.to_lowercase()) {
+        let reason = match owners.get(&hello.name) {
             Some(owner) if *owner != hello.id => Some(name_taken(hello, *owner)),
             _ => refusal(dc, hello).or_else(|| distance(dc, hello)),
         };
@@ -248,8 +249,8 @@ fn witnesses<'a>(
 #[must_use]
 pub fn latest_runs<'a>(
     members: impl Iterator<Item = &'a Hello> + Clone,
-    round: &str,
-) -> BTreeMap<NodeId, String> {
+    round: &Incarnation,
+) -> BTreeMap<NodeId, Incarnation> {
     let mut latest = agreed_runs(members.clone().flat_map(|hello| &hello.runs), round);
     latest.extend(members.map(|hello| (hello.id, hello.incarnation.clone())));
     latest
@@ -260,9 +261,9 @@ pub fn latest_runs<'a>(
 /// that was ordered before is a proof.
 #[must_use]
 pub fn agreed_runs<'a, Node: Clone + Ord + 'a>(
-    told: impl Iterator<Item = (&'a Node, &'a String)>,
-    round: &str,
-) -> BTreeMap<Node, String> {
+    told: impl Iterator<Item = (&'a Node, &'a Incarnation)>,
+    round: &Incarnation,
+) -> BTreeMap<Node, Incarnation> {
     let mut agreed = BTreeMap::new();
     for (node, run) in told {
         let known = agreed.entry(node.clone()).or_insert_with(|| run.clone());
@@ -307,18 +308,18 @@ fn preference(hello: &Hello) -> impl Ord + use<> {
         Reverse(hello.is_dc),
         hello.fresh,
         hello.started,
-        hello.name.to_lowercase(),
+        hello.name.clone(),
         hello.id,
     )
 }
 
 /// Whose each name is: of two members with one name it belongs to the one that was there before.
-fn owners_of_names(hellos: &BTreeMap<NodeId, Hello>) -> BTreeMap<String, NodeId> {
+fn owners_of_names(hellos: &BTreeMap<NodeId, Hello>) -> BTreeMap<NodeName, NodeId> {
     let mut by_age: Vec<&Hello> = hellos.values().collect();
     by_age.sort_by_key(|hello| (hello.fresh, hello.started, hello.id));
     let mut owners = BTreeMap::new();
     for hello in by_age {
-        owners.entry(hello.name.to_lowercase()).or_insert(hello.id);
+        owners.entry(hello.name.clone()).or_insert(hello.id);
     }
     owners
 }
@@ -463,8 +464,8 @@ mod tests {
     fn members_know_one_latest_run_of_each_node_and_trust_none_they_disagree_about() {
         let knows = |id: u32, runs: &[(u32, &str)]| {
             let mut hello = hello(id, &format!("n{id}"), (0, 1, 0), "x");
-            hello.incarnation = format!("own{id}");
-            hello.runs = runs.iter().map(|(id, run)| (NodeId(*id), (*run).to_owned())).collect();
+            hello.incarnation = format!("own{id}").into();
+            hello.runs = runs.iter().map(|(id, run)| (NodeId(*id), (*run).into())).collect();
             hello
         };
         let members = [
@@ -472,9 +473,13 @@ mod tests {
             knows(2, &[]),
             knows(3, &[(4, "a"), (5, "c"), (6, "d")]),
         ];
-        let latest = latest_runs(members.iter(), "7.0");
-        let latest: Vec<(u32, &str)> = latest.iter().map(|(id, run)| (id.0, run.as_str())).collect();
-        assert_eq!(latest, [(1, "own1"), (2, "own2"), (3, "own3"), (4, "a"), (5, "7.0"), (6, "d")]);
+        let latest = latest_runs(members.iter(), &"7.0".into());
+        let latest: Vec<_> = latest.into_iter().map(|(id, run)| (id.0, run)).collect();
+        assert_eq!(
+            latest,
+            [(1, "own1"), (2, "own2"), (3, "own3"), (4, "a"), (5, "7.0"), (6, "d")]
+                .map(|(id, run)| (id, run.into()))
+        );
     }
 
     #[test]

@@ -17,6 +17,7 @@ pub mod executor;
 pub mod failover;
 pub mod fencing;
 pub mod history;
+mod incarnation;
 pub mod interface;
 pub mod join;
 pub mod load;
@@ -24,6 +25,7 @@ pub mod membership;
 pub mod message;
 mod migrations;
 mod node;
+mod node_name;
 pub mod operation;
 pub mod planner;
 pub mod protocol;
@@ -46,14 +48,16 @@ pub use config::{Config, Leftover, Peer, Restored, StartState};
 pub use event::{Asker, Event, EventId, EventKind, Severity};
 pub use fencing::watchdog::Timing as WatchdogTiming;
 pub use fencing::{FenceRecord, FenceState, RegisteredDevice, RegistryChange};
+pub use incarnation::Incarnation;
 pub use interface::{CibWriteError, Input, Outbox, Output, PeerProtocol};
 pub use load::{Load, Sample as LoadSample};
 pub use membership::{AnyNode, NodeId, View, ViewId};
 pub use message::{Body, Message};
 pub use node::Node;
+pub use node_name::NodeName;
 pub use operation::{
-    AgentAction, AgentMetadata, AgentName, AgentParameter, AgentRun, ExecutionStatus, FenceRun, OperationId,
-    OperationResult,
+    AgentAction, AgentMetadata, AgentName, AgentParameter, AgentRun, ExecutionStatus, ExitCode, FenceAction,
+    FenceRun, Op, OperationId, OperationKey, OperationResult,
 };
 pub use planner::{Planner, SchedulerPlanner};
 pub use protocol::{Levels, MessageError, PROTOCOL};

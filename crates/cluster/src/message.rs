@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::Incarnation;
 use crate::event::Asker;
 use crate::executor::Job;
 use crate::fencing::{FenceOrder, FenceRecord, Offer};
@@ -9,7 +10,7 @@ use crate::history::{Entry, InFlightKey};
 use crate::join::Hello;
 use crate::load::Load;
 use crate::membership::{AnyNode, NodeId, ViewId};
-use crate::operation::{AgentName, ExecutionStatus};
+use crate::operation::{AgentName, ExecutionStatus, OperationKey};
 use crate::replica::Version;
 use crate::request::{AttributeUpdate, Client, Edit, FenceRequest, Request, RequestId};
 
@@ -109,7 +110,7 @@ pub enum Body {
 pub struct RemoteUp {
     pub name: String,
     /// Tells this connection from all others. Even one that is taken over may be to a host that has restarted unnoticed.
-    pub run: String,
+    pub run: Incarnation,
     /// From another cluster node, without a gap.
     pub taken_over: bool,
     /// Seconds since the remote host's executor was started, if it tells.
@@ -166,7 +167,7 @@ pub enum Task {
     Run(Box<Job>),
     Cancel {
         resource: String,
-        key: String,
+        key: OperationKey,
     },
     /// Stop the cluster services.
     Shutdown,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use crate::history::{self, Entry, History, ResourceHistory};
 use crate::membership::AnyNode;
-use crate::operation::ExecutionStatus;
+use crate::operation::{ExecutionStatus, ExitCode, Op};
 
 impl ResourceHistory {
     /// Whether it has the result of a migration away from its node.
@@ -29,7 +29,7 @@ impl History {
         if let Some(sent) = self.missed_by(node, resource, entry) {
             return entry.last_change.min(sent.last_change);
         }
-        if entry.interval > 0 || entry.operation == "migrate_from" || !self.migrated.contains(resource) {
+        if entry.interval > 0 || entry.operation == Op::MigrateFrom || !self.migrated.contains(resource) {
             return entry.last_change;
         }
         let slot = sent_slot(resource);
@@ -41,7 +41,7 @@ impl History {
     /// The result of an open migration to `target` that this probe there may have missed: it found nothing, and the resource
     /// was started nowhere since.
     pub(crate) fn missed_by(&self, target: &AnyNode, resource: &str, probe: &Entry) -> Option<&Entry> {
-        if !probe.is_probe() || probe.exit_code != 7 {
+        if !probe.is_probe() || probe.exit_code != ExitCode::NOT_RUNNING {
             return None;
         }
         let open = self.migrations.iter().find(|it| it.resource == resource && it.target == *target)?;
@@ -51,7 +51,7 @@ impl History {
         let mut active = self.histories_of(resource).filter(|(_, history)| history.is_active(resource));
         let mut ordered = self.in_flight.iter().filter(|(key, _)| key.resource == resource);
         let is_started = active.any(|(node, _)| *node != open.source || !is_latest)
-            || ordered.any(|(_, it)| it.entry.operation == "start");
+            || ordered.any(|(_, it)| it.entry.operation == Op::Start);
         (!is_started).then_some(&**sent)
     }
 
@@ -62,17 +62,17 @@ impl History {
         resource: &str,
         entry: &Entry,
     ) -> Vec<AnyNode> {
-        if entry.operation == "migrate_to" {
+        if entry.operation == Op::MigrateTo {
             self.migrated.insert(resource.to_owned());
         } else if !self.migrated.contains(resource) {
             return Vec::new();
         }
-        if matches!(entry.operation.as_str(), "migrate_from" | "stop") {
+        if matches!(entry.operation, Op::MigrateFrom | Op::Stop) {
             self.note_arrival(node, resource);
         }
-        match entry.operation.as_str() {
-            "migrate_to" => self.put_target_before(resource, entry),
-            "stop" => self.end_migrations(node, resource, &entry.on_node),
+        match entry.operation {
+            Op::MigrateTo => self.put_target_before(resource, entry),
+            Op::Stop => self.end_migrations(node, resource, &entry.on_node),
             _ => Vec::new(),
         }
     }
@@ -115,7 +115,7 @@ impl History {
         history::Migration { resource, source, .. }: &history::Migration,
     ) -> bool {
         self.resource(source, resource).is_some_and(|history| history.has_finished_sending(resource))
-            && self.pending(source, resource).all(|(_, it)| it.entry.operation != "migrate_to")
+            && self.pending(source, resource).all(|(_, it)| it.entry.operation != Op::MigrateTo)
     }
 
     /// The history of `target` tells of the migrations there whose results are known.
@@ -179,5 +179,5 @@ fn received_slot(resource: &str) -> String {
 }
 
 fn leads_to(sent: &Entry, node: &str) -> bool {
-    sent.migration.as_ref().is_some_and(|(_, target)| target.eq_ignore_ascii_case(node))
+    sent.migration.as_ref().is_some_and(|(_, target)| target == node)
 }

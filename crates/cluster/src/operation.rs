@@ -1,8 +1,16 @@
 //! Operations of resource agents and their results, as they pass between the node and its driver.
 
+mod exit_code;
+mod key;
+mod name;
+
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+
+pub use exit_code::ExitCode;
+pub use key::OperationKey;
+pub use name::{FenceAction, Op};
 
 /// Identifies one run of an agent on this node (operations, metadata and fence agents share the numbers).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -31,9 +39,7 @@ pub struct AgentRun {
     /// The resource as the executor knows it (`OCF_RESOURCE_INSTANCE`, rule 4.3.2).
     pub resource: String,
     pub agent: AgentName,
-    /// `start`, `stop`, `monitor`, `promote`, `demote`, `notify`, `migrate_to`, `migrate_from`,
-    /// `reload`, `reload-agent`.
-    pub action: String,
+    pub action: Op,
     /// Instance parameters, `crm_feature_set` and `CRM_meta_*`, ready to be prefixed with `OCF_RESKEY_`;
     /// `CRM_meta_op_target_rc` is already removed (rule 4.3.4).
     pub parameters: BTreeMap<String, String>,
@@ -134,7 +140,7 @@ pub struct OperationResult {
     pub id: OperationId,
     pub status: ExecutionStatus,
     /// OCF exit code (rule 4.3.6).
-    pub exit_code: i32,
+    pub exit_code: ExitCode,
     /// The agent's own reason, or the driver's for failures outside the agent; empty if none.
     pub exit_reason: String,
     /// Captured standard output and error, already bounded by the driver (for logs, and for fence agents).
@@ -152,7 +158,7 @@ impl OperationResult {
     pub fn plain(
         id: OperationId,
         status: ExecutionStatus,
-        exit_code: i32,
+        exit_code: ExitCode,
         exit_reason: &str,
     ) -> OperationResult {
         OperationResult {
@@ -212,24 +218,4 @@ pub struct AgentParameter {
     pub reloadable: bool,
     pub unique: bool,
     pub private: bool,
-}
-
-/// What an agent's exit code says, in lower case as alerts and `pcs` have it (rule 4.3.6).
-#[must_use]
-pub fn exit_text(code: i32) -> &'static str {
-    match code {
-        0 => "ok",
-        1 => "error",
-        2 => "invalid parameter",
-        3 => "unimplemented feature",
-        4 => "insufficient privileges",
-        5 => "not installed",
-        6 => "not configured",
-        7 => "not running",
-        8 => "promoted",
-        9 => "promoted (failed)",
-        190 => "degraded",
-        191 => "promoted (degraded)",
-        _ => "unknown",
-    }
 }

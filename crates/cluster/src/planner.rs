@@ -17,7 +17,7 @@ use transition::{Action, Graph, Work};
 use crate::event::Severity;
 use crate::history::{History, InFlight, InFlightKey, ResourceHistory};
 use crate::membership::AnyNode;
-use crate::operation::ExecutionStatus;
+use crate::operation::{ExecutionStatus, FenceAction, Op, OperationKey};
 
 /// What came of planning.
 #[derive(Clone, Debug, Default)]
@@ -73,7 +73,7 @@ pub fn view_for_planner(cib: &mut cib::Cib, history: &History, assumed: &[InFlig
             if assumed.contains(key) {
                 assume(operation, resource, &mut confirmed);
             } else {
-                is_stopping |= operation.entry.operation == "stop";
+                is_stopping |= operation.entry.operation == Op::Stop;
             }
         }
         let position = state.history.iter().position(|known| *known.id == *resource);
@@ -92,13 +92,13 @@ pub fn view_for_planner(cib: &mut cib::Cib, history: &History, assumed: &[InFlig
 
 /// Adds the expected result, unless it says nothing about where the resource is active.
 fn assume(operation: &InFlight, resource: &str, confirmed: &mut Option<ResourceHistory>) {
-    if operation.entry.operation == "monitor" || !operation.entry.is_recorded() {
+    if operation.entry.operation == Op::Monitor || !operation.entry.operation.is_recorded() {
         return;
     }
     let mut entry = operation.entry.clone();
     entry.call_id = i64::MAX;
     let history = confirmed.get_or_insert_with(|| ResourceHistory::new(operation.agent.clone()));
-    if entry.operation == "start" {
+    if entry.operation == Op::Start {
         // it is in the plan again then, so that what needs the resource waits for it; earlier failures are answered by it
         history.entries.retain(|_, earlier| !earlier.is_failure());
     } else {
@@ -122,12 +122,12 @@ pub fn in_flight_key(action: &Action) -> Option<InFlightKey> {
 /// The key by which the executor and its history know an operation. The graph calls an instance that has no
 /// history yet by its own name (`db:2_start_0`); for the executor it is `db`, like all that came before.
 #[must_use]
-pub fn executor_key(action: &Action) -> String {
+pub fn executor_key(action: &Action) -> OperationKey {
     let renamed =
         action.primitive.as_ref().zip(action.instance.as_ref()).and_then(|(primitive, instance)| {
             action.key.strip_prefix(&**instance).map(|rest| format!("{}{rest}", primitive.id))
         });
-    renamed.unwrap_or_else(|| action.key.to_string())
+    renamed.unwrap_or_else(|| action.key.to_string()).into()
 }
 
 /// The real scheduler.
@@ -170,10 +170,12 @@ fn severity(severity: scheduler::model::Severity) -> Severity {
 /// An action with its reason, as one line for people.
 fn in_words(action: &Action) -> String {
     let what = match action.work() {
-        Work::Fence => format!("fence ({})", action.fence_operation().map_or("reboot", |word| word)),
-        Work::Cancel => format!("cancel {}", action.cancelled_operation().map_or("monitor", |word| word)),
+        Work::Fence => format!("fence ({})", FenceAction::of(action)),
+        Work::Cancel => {
+            format!("cancel {}", action.cancelled_operation().map_or(Op::Monitor.as_str(), |word| word))
+        }
         Work::Shutdown => "shut down".to_owned(),
-        _ if &*action.operation == "monitor" && action.interval() == 0 => "probe".to_owned(),
+        _ if Op::of(action) == Op::Monitor && action.interval() == 0 => "probe".to_owned(),
         _ => action.operation.to_string(),
     };
     let resource = action.primitive.as_ref().map(|one| format!(" {}", one.id)).unwrap_or_default();

@@ -17,6 +17,7 @@ use cib::text::Text;
 use cib::{CibDocument, Origin};
 use serde::{Deserialize, Serialize};
 
+use crate::NodeName;
 use crate::alerts::Alerts;
 use crate::fencing::devices::Devices;
 use crate::history::History;
@@ -73,7 +74,7 @@ struct Settings {
 #[derive(Clone, Debug)]
 struct Names {
     /// Id, name and whether it is a cluster node, of each node of the configuration.
-    nodes: Vec<(String, String, bool)>,
+    nodes: Vec<(String, NodeName, bool)>,
     /// The executor's names of each resource that is no primitive, and of those in it.
     executor_ids: BTreeMap<String, Vec<String>>,
     primitives: BTreeSet<String>,
@@ -543,7 +544,7 @@ impl Replica {
 
     /// Ids and names of the cluster nodes in the configuration.
     #[must_use]
-    pub fn cluster_nodes(&self) -> Vec<(String, String)> {
+    pub fn cluster_nodes(&self) -> Vec<(String, NodeName)> {
         let nodes = &self.names().nodes;
         nodes
             .iter()
@@ -554,15 +555,22 @@ impl Replica {
 
     /// Ids and names of all nodes in the configuration, remote ones that only a resource makes included.
     #[must_use]
-    pub fn all_nodes(&self) -> Vec<(String, String)> {
+    pub fn all_nodes(&self) -> Vec<(String, NodeName)> {
         self.names().nodes.iter().map(|(id, name, _)| (id.clone(), name.clone())).collect()
+    }
+
+    /// The id and the configured spelling of one of those, by its name.
+    #[must_use]
+    pub fn node_named(&self, name: &str) -> Option<(String, NodeName)> {
+        let (id, known, _) = self.names().nodes.iter().find(|(_, known, _)| known == name)?;
+        Some((id.clone(), known.clone()))
     }
 
     /// The id of one of those, by its name.
     #[must_use]
     pub fn node_id(&self, name: &str) -> Option<&str> {
         let mut nodes = self.names().nodes.iter();
-        nodes.find(|(_, known, _)| known.eq_ignore_ascii_case(name)).map(|(id, _, _)| id.as_str())
+        nodes.find(|(_, known, _)| known == name).map(|(id, _, _)| id.as_str())
     }
 
     /// Whether the node is configured as a remote one.
@@ -637,13 +645,13 @@ impl Replica {
         self.names.get_or_init(|| {
             let typed = self.configured();
             let entries = typed.configuration.nodes.iter().map(|node| {
-                let name = node.uname.as_deref().unwrap_or(&node.id).to_owned();
+                let name = node.uname.as_deref().unwrap_or(&node.id).into();
                 (node.id.to_string(), name, node.kind == NodeKind::Member)
             });
-            let mut nodes: Vec<(String, String, bool)> = entries.collect();
+            let mut nodes: Vec<(String, NodeName, bool)> = entries.collect();
             for name in typed.configuration.resources.iter().flat_map(remote_nodes) {
-                if !nodes.iter().any(|(_, known, _)| known.eq_ignore_ascii_case(&name)) {
-                    nodes.push((name.clone(), name, false));
+                if !nodes.iter().any(|(_, known, _)| *known == name) {
+                    nodes.push((name.clone(), name.into(), false));
                 }
             }
             let mut executor_ids = BTreeMap::new();
@@ -773,6 +781,7 @@ pub fn node_state_path(id: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use crate::ExitCode;
     use proptest::prelude::*;
 
     use super::*;
@@ -813,12 +822,12 @@ mod tests {
         let key = InFlightKey {
             node: node.clone(),
             resource: resource.into(),
-            key: format!("{resource}_{operation}_{interval}"),
+            key: format!("{resource}_{operation}_{interval}").into(),
         };
         let mut entry = Entry {
             call_id: number as i64,
             migration: number.is_multiple_of(3).then(|| ("node1".into(), "node2".into())),
-            ..entry(operation, interval, 0)
+            ..entry(operation, interval, ExitCode::OK)
         };
         match news {
             News::Ordered => {
@@ -829,7 +838,7 @@ mod tests {
             }
             News::Done { failed, reloadable } => {
                 history.in_flight.remove(&key);
-                entry.exit_code = i32::from(*failed);
+                entry.exit_code = ExitCode(i32::from(*failed));
                 entry.digests.restart = reloadable.then(|| (" a ".into(), "1".into()));
                 history.resource_mut(node, resource, &agent).record(resource, &entry);
             }
@@ -851,7 +860,7 @@ mod tests {
                     </cluster_property_set></crm_config><nodes><node id='1' uname='a'/></nodes><resources/>\
                     <constraints/></configuration><status/></cib>";
         let (replica, _) = Replica::load(Some(text));
-        assert_eq!(replica.cluster_nodes(), [("1".to_owned(), "a".to_owned())]);
+        assert_eq!(replica.cluster_nodes(), [("1".to_owned(), "a".into())]);
         let now = DateTime::from_timestamp(1_700_000_000, 0);
         assert_eq!(replica.property("cluster-name", now).as_deref(), Some("late"));
     }

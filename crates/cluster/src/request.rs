@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::event::Asker;
 use crate::fencing::{FenceRecord, RegisteredDevice, RegistryChange};
 use crate::membership::{NodeId, View};
+use crate::{FenceAction, NodeName};
 
 /// The kinds of change (rule 4.23.2 and the options of `cibadmin`).
 pub use cib::Edit;
@@ -261,9 +262,8 @@ impl AttributeUpdate {
 /// A request for fencing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FenceRequest {
-    pub target: String,
-    /// `off`, `reboot` or `on`.
-    pub action: String,
+    pub target: NodeName,
+    pub action: FenceAction,
     /// Milliseconds.
     pub timeout: u64,
     /// Milliseconds to wait before the first device; `None`: no delays at all, the devices' own included.
@@ -278,7 +278,7 @@ impl FenceRequest {
     /// Whether it makes the target go down.
     #[must_use]
     pub fn takes_down(&self) -> bool {
-        crate::fencing::takes_down(&self.action)
+        self.action.takes_down()
     }
 }
 

@@ -7,6 +7,7 @@ use std::fmt;
 
 use cib::acl::{Mode, Rights};
 
+use crate::NodeName;
 use crate::request::{AttributeAction, Request};
 use crate::text::{Fragment, as_id};
 
@@ -115,12 +116,12 @@ impl<'a> Part<'a> {
 
     /// Whether a user may do this with the part on every node that it is about. `nodes`: ids and names.
     #[must_use]
-    pub fn is_open(&self, rights: &Rights, mode: Mode, nodes: &[(String, String)]) -> bool {
+    pub fn is_open(&self, rights: &Rights, mode: Mode, nodes: &[(String, NodeName)]) -> bool {
         let allowed = |id: &str, name: &str| rights.least(&self.text(id, name)) >= mode;
         match self.node() {
             None => allowed("", ""),
             Some(Some(node)) => {
-                let by_name = nodes.iter().find(|(_, name)| name.eq_ignore_ascii_case(node));
+                let by_name = nodes.iter().find(|(_, name)| name == node);
                 match by_name.or_else(|| nodes.iter().find(|(id, _)| id == node)) {
                     Some((id, name)) => allowed(id, name),
                     None => allowed(node, node),

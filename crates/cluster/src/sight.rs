@@ -2,6 +2,7 @@
 
 use cib::acl::{Mode, Rights};
 
+use crate::NodeName;
 use crate::event::EventKind;
 use crate::fencing::FenceRecord;
 use crate::rights::Part;
@@ -10,13 +11,13 @@ use crate::rights::Part;
 pub struct Sight {
     rights: Rights,
     /// Ids and names.
-    nodes: Vec<(String, String)>,
+    nodes: Vec<(String, NodeName)>,
 }
 
 impl Sight {
     /// With these rights, in a cluster of these nodes (ids and names); nothing for who sees everything.
     #[must_use]
-    pub fn new(rights: Option<Rights>, nodes: Vec<(String, String)>) -> Option<Sight> {
+    pub fn new(rights: Option<Rights>, nodes: Vec<(String, NodeName)>) -> Option<Sight> {
         rights.filter(|rights| !rights.reads_all()).map(|rights| Sight { rights, nodes })
     }
 

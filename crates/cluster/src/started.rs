@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::executor::Job;
-use crate::operation::{ExecutionStatus, OperationResult};
+use crate::operation::{ExecutionStatus, Op, OperationResult};
 
 /// Instance parameters by resource. Lost when the node restarts: then the current ones are used.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -18,14 +18,14 @@ impl Started {
     /// Remembers what a start, a reload or a probe that found the resource was given; a stop that succeeded
     /// ends the memory.
     pub fn learn(&mut self, order: &Job, result: &OperationResult) {
-        let runs = result.status == ExecutionStatus::Done && matches!(result.exit_code, 0 | 8 | 190 | 191);
-        match order.operation.as_str() {
-            "start" | "reload" | "reload-agent" | "monitor" if runs && order.interval == 0 => {
+        let runs = result.status == ExecutionStatus::Done && result.exit_code.is_active();
+        match order.operation {
+            Op::Start | Op::Reload | Op::ReloadAgent | Op::Monitor if runs && order.interval == 0 => {
                 let own = order.parameters.iter().filter(|(name, _)| !is_meta(name));
                 let own = own.map(|(name, value)| (name.clone(), value.clone())).collect();
                 self.parameters.insert(order.resource.clone(), own);
             }
-            "stop" if runs => self.forget(&order.resource),
+            Op::Stop if runs => self.forget(&order.resource),
             _ => {}
         }
     }
@@ -44,7 +44,7 @@ impl Started {
     pub fn parameters(&self, order: &Job) -> BTreeMap<String, String> {
         let given = &order.parameters;
         match self.parameters.get(&order.resource) {
-            Some(started) if order.operation == "stop" => {
+            Some(started) if order.operation == Op::Stop => {
                 let meta = given.iter().filter(|(name, _)| is_meta(name));
                 let meta = meta.map(|(name, value)| (name.clone(), value.clone()));
                 started.clone().into_iter().chain(meta).collect()

@@ -55,7 +55,7 @@ impl Alone {
 }
 
 fn peers(list: &[(u32, &str)]) -> Input {
-    Input::Peers(list.iter().map(|(id, name)| Peer { id: NodeId(*id), name: (*name).to_owned() }).collect())
+    Input::Peers(list.iter().map(|(id, name)| Peer { id: NodeId(*id), name: (*name).into() }).collect())
 }
 
 #[test]

@@ -110,7 +110,7 @@ impl LocalAgents {
             spare_group: false,
         };
         let outcome = self.effective()?.block_on(self.all().run(&run, Control::default()));
-        let mut text = cluster::operation::exit_text(outcome.exit_code).to_owned();
+        let mut text = cluster::ExitCode(outcome.exit_code).text().to_owned();
         if !outcome.exit_reason.is_empty() {
             text = format!("{text} ({})", outcome.exit_reason);
         }

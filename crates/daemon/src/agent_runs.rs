@@ -9,7 +9,7 @@ use agents::process::Watched;
 use agents::{Agent, Agents, Control, Outcome, Status};
 use cluster::remote::{LinkId, LinkOrder};
 use cluster::{
-    AgentMetadata, AgentName, AgentRun, ExecutionStatus, FenceRun, Input, Leftover, OperationId,
+    AgentMetadata, AgentName, AgentRun, ExecutionStatus, ExitCode, FenceRun, Input, Leftover, OperationId,
     OperationResult,
 };
 use platform::FileMark;
@@ -88,7 +88,12 @@ impl AgentRuns {
                 let status = outlive(&record, cancelled).await;
                 records.remove(record.pid);
                 lock(&cancels).remove(&leftover.id);
-                let result = OperationResult::plain(leftover.id, status, 1, "started by an earlier daemon");
+                let result = OperationResult::plain(
+                    leftover.id,
+                    status,
+                    ExitCode::ERROR,
+                    "started by an earlier daemon",
+                );
                 // at the end of the daemon nobody wants it
                 let _ = results.send(Input::OperationDone(result)).await;
             });
@@ -169,7 +174,7 @@ async fn run_agent(
     let record = Record::of(&operation);
     let run = agents::Run {
         agent,
-        action: operation.action,
+        action: operation.action.to_string(),
         resource: operation.resource,
         parameters: operation.parameters,
         timeout: Duration::from_millis(operation.timeout),
@@ -247,7 +252,7 @@ fn result(id: OperationId, outcome: Outcome, queued: Duration) -> OperationResul
             Status::NotInstalled => ExecutionStatus::NotInstalled,
             Status::NoSecrets => ExecutionStatus::NoSecrets,
         },
-        exit_code: outcome.exit_code,
+        exit_code: ExitCode(outcome.exit_code),
         exit_reason: cut(&outcome.exit_reason, 1000),
         stdout: cut(&outcome.stdout, MAX_OUTPUT),
         stderr: cut(&outcome.stderr, MAX_OUTPUT),
@@ -356,6 +361,7 @@ async fn outlive(record: &Record, mut cancelled: oneshot::Receiver<()>) -> Execu
 #[cfg(test)]
 mod tests {
     use super::*;
+    use cluster::Op;
 
     #[test]
     fn rule_4_10_10_an_agent_that_cannot_be_named_is_told_as_a_result() {
@@ -367,7 +373,7 @@ mod tests {
                 id: OperationId::FIRST,
                 resource: "r".to_owned(),
                 agent,
-                action: "start".to_owned(),
+                action: Op::Start,
                 parameters: BTreeMap::new(),
                 timeout: 1000,
                 interval: 0,

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ::api::Severity;
-use cluster::{ExecutionStatus, FenceRun, Input, NodeId, OperationResult, View};
+use cluster::{ExecutionStatus, ExitCode, FenceRun, Input, NodeId, OperationResult, View};
 use messaging::Engine;
 use tokio::sync::{mpsc, watch};
 use tokio::task::spawn_blocking;
@@ -59,7 +59,7 @@ fn has_other_hosts(view: &View) -> bool {
 
 fn name(engine: &dyn Engine, id: u32) -> String {
     let peer = engine.peers().into_iter().find(|peer| peer.id == NodeId(id));
-    peer.map_or_else(|| format!("node {id}"), |peer| peer.name)
+    peer.map_or_else(|| format!("node {id}"), |peer| peer.name.to_string())
 }
 
 fn reason_to_leave(engine: &dyn Engine, found: &BTreeSet<u32>) -> String {
@@ -131,7 +131,7 @@ impl Guard {
         let reason = format!(
             "{target} runs Pacemaker and is not fenced: install Systole there, or switch it off and run 'pcs stonith confirm {target}'"
         );
-        let result = OperationResult::plain(run.id, ExecutionStatus::Error, 1, &reason);
+        let result = OperationResult::plain(run.id, ExecutionStatus::Error, ExitCode::ERROR, &reason);
         self.results.try_send(Input::FenceDone(result)).is_ok()
     }
 

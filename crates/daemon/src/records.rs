@@ -40,7 +40,7 @@ impl Record {
             start: uptime(),
             latest: 0,
             resource: operation.resource.clone(),
-            action: operation.action.clone(),
+            action: operation.action.to_string(),
             deadline: epoch().saturating_add(operation.timeout),
             spare_group: operation.spare_group,
         }
@@ -59,7 +59,7 @@ impl Record {
         Leftover {
             id: OperationId(id),
             resource: self.resource.clone(),
-            action: self.action.clone(),
+            action: self.action.clone().into(),
             remaining: self.deadline.saturating_sub(epoch()),
         }
     }

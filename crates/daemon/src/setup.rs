@@ -345,7 +345,7 @@ fn node_config(config: &DaemonConfig, engine: &dyn Engine, protection: &watchdog
     Config {
         id: local.id,
         name: local.name.clone(),
-        incarnation: uuid(),
+        incarnation: uuid().into(),
         peers: engine.peers(),
         cluster_name: engine.cluster_name().map(str::to_owned),
         infrastructure: engine.infrastructure().to_owned(),

@@ -83,8 +83,8 @@ pub fn load(configuration: &str) -> Request {
 #[must_use]
 pub fn fence(target: &str, action: &str) -> FenceRequest {
     FenceRequest {
-        target: target.to_owned(),
-        action: action.to_owned(),
+        target: target.into(),
+        action: action.into(),
         timeout: 60_000,
         delay: Some(0),
         tolerance: 0,

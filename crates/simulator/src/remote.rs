@@ -4,7 +4,7 @@ mod network;
 
 use cluster::remote::server::{Effect, Server};
 use cluster::remote::{LinkEnd, LinkEvent, LinkOrder};
-use cluster::{AgentRun, ExecutionStatus, Leftover, Now, OperationId, OperationResult};
+use cluster::{AgentRun, ExecutionStatus, ExitCode, Leftover, Now, Op, OperationId, OperationResult};
 
 use crate::world::World;
 use network::Network;
@@ -188,7 +188,7 @@ impl World {
     /// If this process is a migration that has worked so far, its service goes over to the target, or it fails.
     fn migrate_remotely(&mut self, name: &str, process: usize) {
         let Some(host) = self.remotes.get(name) else { return };
-        let is_one = |it: &&Process| it.run.action == "migrate_to" && it.code == 0;
+        let is_one = |it: &&Process| it.run.action == Op::MigrateTo && it.code == 0;
         let Some(Process { run, began, .. }) = host.processes.get(process).filter(is_one).cloned() else {
             return;
         };
@@ -228,7 +228,7 @@ impl World {
         let keys =
             [format!("{}:{}:{name}", run.resource, run.action), format!("{}:{}", run.resource, run.action)];
         let code = keys.iter().find_map(|key| self.agents.codes.get(key)).copied().unwrap_or(0);
-        if run.action == "start" && !run.parameters.contains_key("CRM_meta_clone") {
+        if run.action == Op::Start && !run.parameters.contains_key("CRM_meta_clone") {
             let elsewhere = self.active_anywhere(&run.resource).into_iter().filter(|other| other != name);
             let texts = elsewhere
                 .map(|other| format!("{} is started on {name} while it is active on {other}", run.resource));
@@ -279,7 +279,7 @@ impl RemoteHost {
     fn end(&mut self, process: usize) -> OperationResult {
         let Process { began, ends_at, run, status, mut code } = self.processes.remove(process);
         let is_active = self.active.contains(&run.resource);
-        if !is_active || code == 0 && matches!(&*run.action, "stop" | "demote") {
+        if !is_active || code == 0 && matches!(run.action.as_str(), "stop" | "demote") {
             self.promoted.retain(|one| *one != run.resource);
         }
         match run.action.as_str() {
@@ -295,6 +295,9 @@ impl RemoteHost {
             "monitor" if self.promoted.contains(&run.resource) => code = 8,
             _ => {}
         }
-        OperationResult { executed: ends_at - began, ..OperationResult::plain(run.id, status, code, "") }
+        OperationResult {
+            executed: ends_at - began,
+            ..OperationResult::plain(run.id, status, ExitCode(code), "")
+        }
     }
 }

@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::history::{Entry, PENDING_EXIT_CODE, digests};
-use crate::operation::{AgentName, ExecutionStatus};
+use crate::NodeName;
+use crate::history::{Entry, digests};
+use crate::operation::{AgentName, ExecutionStatus, ExitCode, Op, OperationKey};
 
 /// Longest delay of a recurring operation's first run that its result is waited for, in milliseconds (rule 4.10.8).
 const LONGEST_AWAITED_DELAY: u64 = 5 * 60 * 1000;
@@ -16,9 +17,9 @@ const LONGEST_AWAITED_DELAY: u64 = 5 * 60 * 1000;
 pub struct Job {
     pub resource: String,
     pub agent: AgentName,
-    pub operation: String,
+    pub operation: Op,
     /// `RSC_OP_INTERVAL` as history names it.
-    pub key: String,
+    pub key: OperationKey,
     /// Milliseconds.
     pub interval: u64,
     /// Milliseconds.
@@ -28,7 +29,7 @@ pub struct Job {
     /// Everything the agent gets.
     pub parameters: BTreeMap<String, String>,
     /// The exit code that counts as success.
-    pub expected: i32,
+    pub expected: ExitCode,
     pub transition_key: String,
     pub feature_set: String,
     /// Name of the node on which the operation takes place.
@@ -43,16 +44,11 @@ pub struct Job {
 }
 
 impl Job {
-    /// Whether it leaves traces in history (rule 4.29.7).
-    #[must_use]
-    pub fn is_recorded(&self) -> bool {
-        self.operation != "notify"
-    }
-
     /// Whether the pending entry is written (rule 4.29.6).
     #[must_use]
     pub fn records_pending(&self) -> bool {
-        self.is_recorded() && self.meta("record_pending").is_none_or(|text| cib::value::is_true(Some(text)))
+        self.operation.is_recorded()
+            && self.meta("record_pending").is_none_or(|text| cib::value::is_true(Some(text)))
     }
 
     /// A meta attribute by its name without `CRM_meta_`.
@@ -72,7 +68,7 @@ impl Job {
             exit_reason: String::new(),
             on_node: self.on_node.clone(),
             call_id: -1,
-            exit_code: PENDING_EXIT_CODE,
+            exit_code: ExitCode::PENDING,
             status: ExecutionStatus::Pending,
             expected: self.expected,
             interval: self.interval,
@@ -84,15 +80,15 @@ impl Job {
         }
     }
 
-    pub(super) fn migration(&self) -> Option<(String, String)> {
-        if !matches!(self.operation.as_str(), "migrate_to" | "migrate_from") {
+    pub(super) fn migration(&self) -> Option<(NodeName, NodeName)> {
+        if !matches!(self.operation, Op::MigrateTo | Op::MigrateFrom) {
             return None;
         }
-        Some((self.meta("migrate_source")?.to_owned(), self.meta("migrate_target")?.to_owned()))
+        Some((self.meta("migrate_source")?.into(), self.meta("migrate_target")?.into()))
     }
 
     pub(super) fn changes_state(&self) -> bool {
-        self.interval == 0 && !matches!(self.operation.as_str(), "monitor" | "notify")
+        self.interval == 0 && !matches!(self.operation, Op::Monitor | Op::Notify)
     }
 
     /// Whether it is the same recurring operation with the same parameters: what runs for one is good for both.

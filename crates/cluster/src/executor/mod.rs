@@ -19,7 +19,8 @@ use crate::fencing;
 use crate::history::{Digests, Entry, digests, reload_action};
 use crate::interface::{Outbox, Output};
 use crate::operation::{
-    AgentMetadata, AgentName, AgentRun, ExecutionStatus, FenceRun, OperationId, OperationResult,
+    AgentMetadata, AgentName, AgentRun, ExecutionStatus, ExitCode, FenceRun, Op, OperationId, OperationKey,
+    OperationResult,
 };
 use crate::request::RunningOperation;
 use crate::started::Started;
@@ -134,7 +135,7 @@ impl Executor {
             running.since = now.monotonic;
             if let What::Leftover { action, until } = &mut running.what {
                 *until += now.monotonic;
-                if matches!(action.as_str(), "monitor" | "status" | "notify" | "meta-data") {
+                if matches!(action, Op::Monitor | Op::Status | Op::Notify | Op::MetaData) {
                     running.cancelled = true;
                     out.push(Output::Cancel(running.id));
                 }
@@ -174,7 +175,7 @@ impl Executor {
             if slot.recurring.contains_key(&order.key) {
                 delay = 0;
             }
-            finished = self.end(&resource, |key| key == order.key, out);
+            finished = self.end(&resource, |key| *key == order.key, out);
         }
         let not_before = now.monotonic + delay;
         let slot = self.resources.entry(resource.clone()).or_default();
@@ -194,13 +195,14 @@ impl Executor {
     /// (rule 4.10.9).
     #[must_use]
     pub fn refuse(&self, order: Job, reason: &str, now: Now) -> Finished {
-        let result = OperationResult::plain(OperationId(0), ExecutionStatus::Refused, 1, reason);
+        let result =
+            OperationResult::plain(OperationId(0), ExecutionStatus::Refused, ExitCode::ERROR, reason);
         let entry = self.entry(&order, &result, -1, now.epoch());
         Finished { order: Arc::new(order), entry, repeated: false }
     }
 
     /// Ends a recurring operation. Returns the results of what never ran.
-    pub fn cancel(&mut self, resource: &str, key: &str, out: &mut Outbox) -> Vec<Finished> {
+    pub fn cancel(&mut self, resource: &str, key: &OperationKey, out: &mut Outbox) -> Vec<Finished> {
         self.end(resource, |candidate| candidate == key, out)
     }
 
@@ -230,7 +232,12 @@ impl Executor {
 
     /// Ends recurring operations with such keys, wherever they are: idle, running, waiting for their turn, or for
     /// metadata.
-    fn end(&mut self, resource: &str, which: impl Fn(&str) -> bool, out: &mut Outbox) -> Vec<Finished> {
+    fn end(
+        &mut self,
+        resource: &str,
+        which: impl Fn(&OperationKey) -> bool,
+        out: &mut Outbox,
+    ) -> Vec<Finished> {
         let slot = self.resources.get_mut(resource);
         let mut ended = slot.map(|slot| slot.end_recurring(&which, out)).unwrap_or_default();
         let of_these = |order: &Job| order.resource == resource && order.interval > 0 && which(&order.key);
@@ -243,7 +250,7 @@ impl Executor {
 
     /// Results of recurring operations that were ended before they had any.
     fn cancelled(&self, orders: Vec<Arc<Job>>) -> Vec<Finished> {
-        let result = OperationResult::plain(OperationId(0), ExecutionStatus::Cancelled, 0, "");
+        let result = OperationResult::plain(OperationId(0), ExecutionStatus::Cancelled, ExitCode::OK, "");
         let finished = |order: Arc<Job>| {
             let entry = self.entry(&order, &result, -1, 0);
             Finished { order, entry, repeated: false }
@@ -438,14 +445,13 @@ impl Executor {
             let running = slot.running.as_ref()?;
             let (action, interval) = match &running.what {
                 What::Job(order) => (order.operation.clone(), order.interval),
-                What::Repeat(key, _) => slot
-                    .recurring
-                    .get(key)
-                    .map_or((key.clone(), 0), |one| (one.order.operation.clone(), one.order.interval)),
+                What::Repeat(key, _) => slot.recurring.get(key).map_or((key.as_str().into(), 0), |one| {
+                    (one.order.operation.clone(), one.order.interval)
+                }),
                 What::Leftover { action, .. } => (action.clone(), 0),
             };
             let since = now.monotonic.saturating_sub(running.since);
-            Some(RunningOperation { resource: resource.clone(), action, interval, since })
+            Some(RunningOperation { resource: resource.clone(), action: action.to_string(), interval, since })
         };
         self.resources.iter().filter_map(running).collect()
     }
@@ -503,12 +509,12 @@ impl Executor {
         if !order.is_fencing() {
             return None;
         }
-        let code = match order.operation.as_str() {
-            "stop" => {
+        let code = match order.operation {
+            Op::Stop => {
                 self.devices.remove(&order.resource);
                 0
             }
-            "monitor" if order.interval == 0 => {
+            Op::Monitor if order.interval == 0 => {
                 if self.has_device(&order.resource) {
                     0
                 } else {
@@ -517,7 +523,7 @@ impl Executor {
             }
             _ => return None,
         };
-        Some(OperationResult::plain(OperationId(0), ExecutionStatus::Done, code, ""))
+        Some(OperationResult::plain(OperationId(0), ExecutionStatus::Done, ExitCode(code), ""))
     }
 
     /// `since`: when its turn could have come.
@@ -532,8 +538,8 @@ impl Executor {
             }
             What::Leftover { .. } => return,
         };
-        if order.agent.class == "ocf" && !matches!(order.operation.as_str(), "stop") {
-            let max_age = if order.operation == "start" { METADATA_AGE } else { u64::MAX };
+        if order.agent.class == "ocf" && order.operation != Op::Stop {
+            let max_age = if order.operation == Op::Start { METADATA_AGE } else { u64::MAX };
             self.fetch_metadata(&order.agent, max_age, now, out);
         }
         let id = self.next_id();
@@ -577,12 +583,12 @@ impl Executor {
     }
 
     /// The action the agent knows for a reload (rule 4.3.10); others unchanged.
-    fn agent_action(&self, order: &Job) -> String {
-        let known = match order.operation.as_str() {
-            "reload" | "reload-agent" => self.agent_metadata(&order.agent).and_then(reload_action),
+    fn agent_action(&self, order: &Job) -> Op {
+        let known = match order.operation {
+            Op::Reload | Op::ReloadAgent => self.agent_metadata(&order.agent).and_then(reload_action),
             _ => None,
         };
-        known.map_or_else(|| order.operation.clone(), str::to_owned)
+        known.unwrap_or_else(|| order.operation.clone())
     }
 
     /// The end of an ordered run: remembers recurring ones, waits for metadata if they are on their way.
@@ -594,10 +600,11 @@ impl Executor {
         now: Now,
     ) -> Vec<Finished> {
         self.started.learn(&order, &result);
-        if order.is_fencing() && order.operation == "start" {
+        if order.is_fencing() && order.operation == Op::Start {
             self.devices.insert(order.resource.clone(), succeeded(&result));
         }
-        let waits = order.is_recorded() && self.fetching.values().any(|agent| *agent == order.agent);
+        let waits =
+            order.operation.is_recorded() && self.fetching.values().any(|agent| *agent == order.agent);
         if waits {
             self.held.push((order, result, started));
             return Vec::new();
@@ -630,7 +637,13 @@ impl Executor {
 
     /// The end of a repeated run: told only if exit code or status differ from what was told last, or if it was
     /// asked for again (rules 4.10.3, 4.10.4).
-    fn repeated(&mut self, resource: &str, key: &str, result: &OperationResult, now: Now) -> Vec<Finished> {
+    fn repeated(
+        &mut self,
+        resource: &str,
+        key: &OperationKey,
+        result: &OperationResult,
+        now: Now,
+    ) -> Vec<Finished> {
         let call = self.next_call;
         let slot = self.resources.get_mut(resource);
         let Some(recurring) = slot.and_then(|slot| slot.recurring.get_mut(key)) else { return Vec::new() };
@@ -657,21 +670,23 @@ impl Executor {
 
     fn entry(&self, order: &Job, result: &OperationResult, call: i64, at: i64) -> Entry {
         let failed_reload = !succeeded(result);
-        let operation = match order.operation.as_str() {
-            "reload" | "reload-agent" if failed_reload => "monitor",
-            "reload" | "reload-agent" => "start",
-            other => other,
+        let operation = match order.operation {
+            Op::Reload | Op::ReloadAgent if failed_reload => Op::Monitor,
+            Op::Reload | Op::ReloadAgent => Op::Start,
+            _ => order.operation.clone(),
         };
         let (status, exit_code) = match (result.status, result.exit_code) {
             // whatever a notified instance says (rule 4.3.5)
-            _ if order.operation == "notify" => (ExecutionStatus::Done, 0),
+            _ if order.operation == Op::Notify => (ExecutionStatus::Done, ExitCode::OK),
             // what an agent says about its resource is not an execution error (rule 4.2.4)
-            (ExecutionStatus::Error, code @ (7 | 8 | 190 | 191)) => (ExecutionStatus::Done, code),
+            (ExecutionStatus::Error, code) if code.is_state() && code != ExitCode::OK => {
+                (ExecutionStatus::Done, code)
+            }
             other => other,
         };
         let mut entry = Entry {
             key: order.key.clone(),
-            operation: operation.to_owned(),
+            operation,
             feature_set: order.feature_set.clone(),
             transition_key: order.transition_key.clone(),
             exit_reason: String::new(),
@@ -694,14 +709,14 @@ impl Executor {
     }
 
     fn digests(&self, order: &Job) -> Digests {
-        let metadata = if order.operation == "stop" { None } else { self.agent_metadata(&order.agent) };
+        let metadata = if order.operation == Op::Stop { None } else { self.agent_metadata(&order.agent) };
         digests(&order.parameters, order.interval, metadata)
     }
 }
 
 /// The monitor that a fence device's start and monitor are (rule 4.8.6). `timeout`: in milliseconds.
 fn device_monitor(id: OperationId, order: &Job, timeout: u64) -> Output {
-    let word = fencing::device::word(&order.parameters, "monitor");
+    let word = fencing::device::word(&order.parameters, Op::Monitor.as_str());
     Output::Fence(FenceRun {
         id,
         device: order.resource.clone(),
@@ -725,16 +740,16 @@ fn again(running: &Running, slot: &Slot, result: &OperationResult, now: Now) -> 
     let failed = !succeeded(result) && result.status != ExecutionStatus::TimedOut;
     let (limit, left) = (device_timeout(&order), running.until.saturating_sub(now.monotonic));
     let early = limit.saturating_sub(left) * 10 < limit * 7;
-    let more = running.attempts < fencing::device::attempts(&order.parameters, "monitor");
+    let more = running.attempts < fencing::device::attempts(&order.parameters, Op::Monitor.as_str());
     (failed && early && more).then_some(now.monotonic + PAUSE)
 }
 
 fn succeeded(result: &OperationResult) -> bool {
-    result.status == ExecutionStatus::Done && result.exit_code == 0
+    result.status == ExecutionStatus::Done && result.exit_code == ExitCode::OK
 }
 
 /// What makes a result of a recurring operation another one (rule 4.10.3): not its words, which may count or date.
-fn essence(result: &OperationResult) -> (ExecutionStatus, i32) {
+fn essence(result: &OperationResult) -> (ExecutionStatus, ExitCode) {
     (result.status, result.exit_code)
 }
 

@@ -8,13 +8,13 @@ use serde::{Deserialize, Serialize};
 use super::job::Job;
 use crate::fencing;
 use crate::interface::{Outbox, Output};
-use crate::operation::{ExecutionStatus, OperationId};
+use crate::operation::{ExecutionStatus, ExitCode, Op, OperationId, OperationKey};
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Slot {
     pub(super) running: Option<Running>,
     pub(super) queue: VecDeque<Queued>,
-    pub(super) recurring: BTreeMap<String, Recurring>,
+    pub(super) recurring: BTreeMap<OperationKey, Recurring>,
 }
 
 /// An order that waits for its turn.
@@ -50,10 +50,10 @@ pub(super) struct Running {
 pub(super) enum What {
     Job(Arc<Job>),
     /// A recurring operation that was due, with the order that asked for it again meanwhile.
-    Repeat(String, Option<Arc<Job>>),
+    Repeat(OperationKey, Option<Arc<Job>>),
     /// From an earlier run of the daemon, until the moment given.
     Leftover {
-        action: String,
+        action: Op,
         until: u64,
     },
 }
@@ -64,13 +64,17 @@ pub(super) struct Recurring {
     /// When the next run is due; none while it runs.
     pub(super) due: Option<u64>,
     /// What was told last; nothing if the next result is to be told whatever it is.
-    pub(super) last: Option<(ExecutionStatus, i32)>,
+    pub(super) last: Option<(ExecutionStatus, ExitCode)>,
 }
 
 impl Slot {
     /// Ends recurring operations with such keys: forgets them, and kills their run if there is one (rule 4.10.6).
     /// Returns the orders of those that still waited for their first run.
-    pub(super) fn end_recurring(&mut self, which: impl Fn(&str) -> bool, out: &mut Outbox) -> Vec<Arc<Job>> {
+    pub(super) fn end_recurring(
+        &mut self,
+        which: impl Fn(&OperationKey) -> bool,
+        out: &mut Outbox,
+    ) -> Vec<Arc<Job>> {
         self.recurring.retain(|key, _| !which(key));
         let (dropped, kept): (VecDeque<Queued>, VecDeque<Queued>) = std::mem::take(&mut self.queue)
             .into_iter()
@@ -121,7 +125,7 @@ impl Slot {
     }
 
     /// Whether a run of the recurring operation with this key is under way.
-    pub(super) fn runs(&self, key: &str) -> bool {
+    pub(super) fn runs(&self, key: &OperationKey) -> bool {
         self.running.as_ref().is_some_and(|running| running.recurs(|candidate| candidate == key))
     }
 
@@ -135,8 +139,8 @@ impl Slot {
         let due = || self.due_key(now).and_then(|key| self.recurring.get(key)).map(|one| &one.order);
         let first = self.queue.front().map(|queued| &queued.order);
         let Some(order) = first.or_else(due) else { return false };
-        let needs_device = order.is_fencing()
-            && (order.interval > 0 || !matches!(order.operation.as_str(), "stop" | "monitor"));
+        let needs_device =
+            order.is_fencing() && (order.interval > 0 || !matches!(order.operation, Op::Stop | Op::Monitor));
         let in_use = uses.get(resource).copied().unwrap_or(0);
         needs_device && fencing::device::action_limit(&order.parameters).is_some_and(|limit| in_use >= limit)
     }
@@ -157,7 +161,7 @@ impl Slot {
     }
 
     /// The recurring operation that is due longest.
-    pub(super) fn due_key(&self, now: u64) -> Option<&String> {
+    pub(super) fn due_key(&self, now: u64) -> Option<&OperationKey> {
         let due = self.recurring.iter().filter_map(|(key, one)| one.due.map(|at| (at, key)));
         due.filter(|(at, _)| *at <= now).min().map(|(_, key)| key)
     }
@@ -174,7 +178,7 @@ impl Running {
     }
 
     /// Whether it is a run of a recurring operation with such a key.
-    fn recurs(&self, which: impl Fn(&str) -> bool) -> bool {
+    fn recurs(&self, which: impl Fn(&OperationKey) -> bool) -> bool {
         match &self.what {
             What::Repeat(key, _) => which(key),
             What::Job(order) => order.interval > 0 && which(&order.key),

@@ -4,13 +4,13 @@ fn order(operation: &str, interval: u64) -> Job {
     Job {
         resource: "web".to_owned(),
         agent: AgentName { class: "lsb".to_owned(), provider: None, agent_type: "web".to_owned() },
-        operation: operation.to_owned(),
-        key: format!("web_{operation}_{interval}"),
+        operation: operation.into(),
+        key: format!("web_{operation}_{interval}").into(),
         interval,
         timeout: 20_000,
         start_delay: 0,
         parameters: BTreeMap::new(),
-        expected: 0,
+        expected: ExitCode::OK,
         transition_key: "1:1:0:uuid".to_owned(),
         feature_set: "3.20.5".to_owned(),
         on_node: "node1".to_owned(),
@@ -27,19 +27,22 @@ fn at(milliseconds: u64) -> Now {
 
 fn runs(out: &mut Outbox) -> Vec<(OperationId, String)> {
     let run = |output: Output| match output {
-        Output::Run(operation) => Some((operation.id, operation.action)),
+        Output::Run(operation) => Some((operation.id, operation.action.to_string())),
         _ => None,
     };
     std::mem::take(out).into_iter().filter_map(run).collect()
 }
 
 fn ended(id: OperationId, code: i32) -> OperationResult {
-    OperationResult::plain(id, ExecutionStatus::Done, code, "")
+    OperationResult::plain(id, ExecutionStatus::Done, ExitCode(code), "")
 }
 
 /// What was told: operation, status and exit code.
 fn told(finished: &[Finished]) -> Vec<(&str, ExecutionStatus, i32)> {
-    finished.iter().map(|one| (&*one.entry.operation, one.entry.status, one.entry.exit_code)).collect()
+    finished
+        .iter()
+        .map(|one| (one.entry.operation.as_str(), one.entry.status, one.entry.exit_code.0))
+        .collect()
 }
 
 #[test]
@@ -88,12 +91,12 @@ fn rule_4_10_3_another_reason_alone_is_no_news() {
     for (round, reason) in ["lag 5 s", "lag 6 s"].into_iter().enumerate() {
         let id = runs(&mut out)[0].0;
         let now = round as u64 * 10_000;
-        let result = OperationResult::plain(id, ExecutionStatus::Done, 1, reason);
+        let result = OperationResult::plain(id, ExecutionStatus::Done, ExitCode::ERROR, reason);
         count.push(executor.done(result, at(now), &mut out).len());
         executor.deadline(at(now + 10_000), &mut out);
     }
     let id = runs(&mut out)[0].0;
-    let late = OperationResult::plain(id, ExecutionStatus::TimedOut, 1, "lag 6 s");
+    let late = OperationResult::plain(id, ExecutionStatus::TimedOut, ExitCode::ERROR, "lag 6 s");
     count.push(executor.done(late, at(20_000), &mut out).len());
     assert_eq!(count, [1, 0, 1]);
 }
@@ -170,9 +173,9 @@ fn rule_4_10_6_a_cancelled_run_is_killed_and_is_no_failure() {
     let mut out = Vec::new();
     executor.order(order("monitor", 10_000), at(0), &mut out);
     let run = runs(&mut out)[0].0;
-    assert!(executor.cancel("web", "web_monitor_10000", &mut out).is_empty());
+    assert!(executor.cancel("web", &"web_monitor_10000".into(), &mut out).is_empty());
     assert_eq!(out, [Output::Cancel(run)]);
-    let killed = OperationResult::plain(run, ExecutionStatus::Cancelled, 1, "");
+    let killed = OperationResult::plain(run, ExecutionStatus::Cancelled, ExitCode::ERROR, "");
     let finished = executor.done(killed, at(1), &mut out);
     assert_eq!(told(&finished), [("monitor", ExecutionStatus::Cancelled, 0)]);
     assert!(!finished[0].entry.is_failure());
@@ -182,7 +185,7 @@ fn rule_4_10_6_a_cancelled_run_is_killed_and_is_no_failure() {
     out.retain(|output| matches!(output, Output::Run(_)));
     let run = runs(&mut out)[0].0;
     executor.done(ended(run, 0), at(3), &mut out);
-    assert!(executor.cancel("web", "web_monitor_10000", &mut out).is_empty() && out.is_empty());
+    assert!(executor.cancel("web", &"web_monitor_10000".into(), &mut out).is_empty() && out.is_empty());
     assert_eq!(executor.next_deadline(), None);
 }
 
@@ -196,7 +199,7 @@ fn rule_4_10_6_what_waits_for_metadata_can_be_cancelled() {
     let Output::FetchMetadata { id: metadata, .. } = out[0] else { panic!("{out:?}") };
     let run = runs(&mut out)[0].0;
     assert!(executor.done(ended(run, 0), at(1), &mut out).is_empty());
-    let finished = executor.cancel("web", "web_monitor_10000", &mut out);
+    let finished = executor.cancel("web", &"web_monitor_10000".into(), &mut out);
     assert_eq!(told(&finished), [("monitor", ExecutionStatus::Cancelled, 0)]);
     assert!(executor.metadata(metadata, None, at(2)).is_empty());
     assert_eq!((executor.recurring(), executor.next_deadline()), (0, None));
@@ -208,7 +211,7 @@ fn rule_4_10_8_nobody_waits_for_a_first_run_that_lies_far_ahead() {
     let mut executor = Executor::new("node1", Vec::new());
     let mut out = Vec::new();
     assert!(executor.order(delayed(300_000), at(0), &mut out).is_empty());
-    executor.cancel("web", "web_monitor_10000", &mut out);
+    executor.cancel("web", &"web_monitor_10000".into(), &mut out);
     for _ in 0..2 {
         let finished = executor.order(delayed(300_001), at(0), &mut out);
         assert_eq!(told(&finished), [("monitor", ExecutionStatus::Pending, 193)]);
@@ -289,7 +292,7 @@ fn rule_4_10_1_operations_of_a_resource_run_one_after_the_other() {
     assert_eq!(first[0].1, "stop");
     assert_eq!(first.len(), 1);
     let finished = executor.done(ended(first[0].0, 0), at(5), &mut out);
-    assert_eq!(finished[0].entry.operation, "stop");
+    assert_eq!(finished[0].entry.operation, Op::Stop);
     assert_eq!(runs(&mut out)[0].1, "start");
 }
 
@@ -350,12 +353,8 @@ fn a_stop_gets_what_the_resource_was_started_with() {
 
 #[test]
 fn what_an_earlier_run_left_behind_goes_first() {
-    let leftover = Leftover {
-        id: OperationId(7),
-        resource: "web".to_owned(),
-        action: "stop".to_owned(),
-        remaining: 500,
-    };
+    let leftover =
+        Leftover { id: OperationId(7), resource: "web".to_owned(), action: Op::Stop, remaining: 500 };
     let mut executor = Executor::new("node1", vec![leftover]);
     let mut out = Vec::new();
     executor.begin(at(1000), &mut out);
@@ -395,7 +394,7 @@ fn rule_4_3_5_only_the_expected_exit_code_is_a_success_and_notifications_always_
     let mut executor = Executor::new("node1", Vec::new());
     let mut out = Vec::new();
     let mut end = |operation: &str, interval: u64, expected: i32, code: i32| {
-        let order = Job { expected, ..order(operation, interval) };
+        let order = Job { expected: ExitCode(expected), ..order(operation, interval) };
         executor.order(order, at(0), &mut out);
         let run = runs(&mut out)[0].0;
         executor.done(ended(run, code), at(1), &mut out).remove(0).entry
@@ -412,10 +411,10 @@ fn rule_4_3_5_only_the_expected_exit_code_is_a_success_and_notifications_always_
         ("migrate_to", 0, 0, 1, true),
     ] {
         let entry = end(operation, interval, expected, code);
-        assert_eq!((entry.is_failure(), entry.exit_code), (failed, code), "{operation}");
+        assert_eq!((entry.is_failure(), entry.exit_code.0), (failed, code), "{operation}");
     }
     let entry = end("notify", 0, 0, 1);
-    assert_eq!((entry.status, entry.exit_code), (ExecutionStatus::Done, 0));
+    assert_eq!((entry.status, entry.exit_code.0), (ExecutionStatus::Done, 0));
 }
 
 #[test]
@@ -458,7 +457,7 @@ fn rule_4_7_6_a_device_is_asked_again_before_its_monitor_fails() {
     let (second, limit) = run(&mut out);
     assert_eq!(limit, 18_500);
     let finished = executor.done(ended(second, 0), at(1600), &mut out);
-    assert!(finished.len() == 1 && finished[0].entry.exit_code == 0 && executor.has_device("web"));
+    assert!(finished.len() == 1 && finished[0].entry.exit_code == ExitCode::OK && executor.has_device("web"));
     // not more often than allowed, nor late, nor after a timeout
     for (retries, ends_at, status) in [
         ("1", 100, ExecutionStatus::Done),
@@ -467,7 +466,7 @@ fn rule_4_7_6_a_device_is_asked_again_before_its_monitor_fails() {
     ] {
         executor.order(with("start", 0, retries), at(10_000), &mut out);
         let (first, _) = run(&mut out);
-        let result = OperationResult::plain(first, status, 1, "");
+        let result = OperationResult::plain(first, status, ExitCode::ERROR, "");
         assert_eq!(executor.done(result, at(10_000 + ends_at), &mut out).len(), 1, "{retries} {ends_at}");
     }
     executor.order(with("start", 0, "2"), at(30_000), &mut out);

@@ -1,5 +1,6 @@
 //! One fence device: whom it fences, how long that takes, and what its agent is told (rules 4.7, 4.8).
 
+use crate::NodeName;
 use std::collections::BTreeMap;
 
 use cib::value::parse_interval;
@@ -25,12 +26,12 @@ pub struct Device {
     pub parameters: BTreeMap<String, String>,
     /// `None`: depends on what the agent offers.
     pub check: Option<HostCheck>,
-    pub hosts: Vec<String>,
-    pub aliases: BTreeMap<String, String>,
+    pub hosts: Vec<NodeName>,
+    pub aliases: Vec<(NodeName, String)>,
     /// At most so many uses at once on a node; `None` is unlimited.
     pub action_limit: Option<usize>,
-    /// Nodes that may not use it (names in lower case).
-    pub banned: Vec<String>,
+    /// Nodes that may not use it.
+    pub banned: Vec<NodeName>,
     /// `provides=unfencing`: nodes that join must be switched on by it (rule 4.56.1).
     pub unfences: bool,
     /// What is wrong with its parameters, for people; it is used all the same.
@@ -38,19 +39,21 @@ pub struct Device {
 }
 
 impl Device {
-    /// The device with these evaluated parameters; `banned`: names of nodes in lower case.
+    /// The device with these evaluated parameters; `banned`: nodes that may not use it.
     #[must_use]
     pub fn new(
         id: &str,
         agent: &str,
         parameters: BTreeMap<String, String>,
-        banned: Vec<String>,
+        banned: Vec<NodeName>,
         unfences: bool,
     ) -> Device {
         let text = |name: &str| parameters.get(name).map(String::as_str);
         let aliases = text("pcmk_host_map").map(parse_map).unwrap_or_default();
+        let aliases: Vec<(NodeName, String)> =
+            aliases.into_iter().map(|(host, alias)| (host.into(), alias)).collect();
         let mut hosts = text("pcmk_host_list").map(parse_hosts).unwrap_or_default();
-        hosts.extend(aliases.keys().cloned());
+        hosts.extend(aliases.iter().map(|(host, _)| host.clone()));
         Device {
             id: id.to_owned(),
             agent: agent.to_owned(),
@@ -69,20 +72,19 @@ impl Device {
     /// when they are used.
     #[must_use]
     pub fn may_fence(&self, target: &str) -> bool {
-        self.check != Some(HostCheck::Static)
-            || self.hosts.iter().any(|host| host.eq_ignore_ascii_case(target))
+        self.check != Some(HostCheck::Static) || self.hosts.iter().any(|host| host == target)
     }
 
     /// Whether this node may use it.
     #[must_use]
     pub fn usable_by(&self, node: &str) -> bool {
-        !self.banned.contains(&node.to_lowercase())
+        !self.banned.contains(&node.into())
     }
 
     /// What the device calls the target.
     #[must_use]
     pub fn alias<'a>(&'a self, target: &'a str) -> &'a str {
-        let known = self.aliases.iter().find(|(host, _)| host.eq_ignore_ascii_case(target));
+        let known = self.aliases.iter().find(|(host, _)| host == target);
         known.map_or(target, |(_, alias)| alias)
     }
 
@@ -240,7 +242,7 @@ fn parse_map(text: &str) -> BTreeMap<String, String> {
 
 /// Names from a host list or an agent's output (rule 4.8.4).
 #[must_use]
-pub fn parse_hosts(text: &str) -> Vec<String> {
+pub fn parse_hosts(text: &str) -> Vec<NodeName> {
     let text = text.replace("\\n", "\n");
     let lines = text.lines().filter(|line| !line.contains("invalid") && !line.contains("variable"));
     let entries = lines.flat_map(|line| line.split(|at: char| at.is_whitespace() || matches!(at, ',' | ';')));
@@ -250,7 +252,11 @@ pub fn parse_hosts(text: &str) -> Vec<String> {
             .take_while(|at| at.is_ascii_alphanumeric() || matches!(at, '_' | '-' | '.'))
             .collect::<String>()
     };
-    entries.map(prefix).filter(|name| !name.is_empty() && name != "on" && name != "off").collect()
+    entries
+        .map(prefix)
+        .filter(|name| !name.is_empty() && name != "on" && name != "off")
+        .map(NodeName::from)
+        .collect()
 }
 
 /// `pcmk_delay_base`: one value, or `node:value;...`; milliseconds.
@@ -319,7 +325,7 @@ mod tests {
     fn device(parameters: &[(&str, &str)]) -> Device {
         let parameters =
             parameters.iter().map(|(name, value)| (String::from(*name), String::from(*value))).collect();
-        Device::new("fence", "fence_x", parameters, vec!["node3".to_owned()], false)
+        Device::new("fence", "fence_x", parameters, vec!["node3".into()], false)
     }
 
     #[test]

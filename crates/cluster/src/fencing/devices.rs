@@ -1,5 +1,6 @@
 //! Fence devices and topology as the CIB configures them (rules 4.8.7, 4.52).
 
+use crate::NodeName;
 use std::collections::BTreeMap;
 
 use cib::config::{Constraint, FencingTarget, LocationConstraint, Resource, ResourceKind, Tag};
@@ -19,8 +20,8 @@ pub struct Devices {
     /// In document order.
     pub devices: Vec<Device>,
     pub(super) levels: Vec<Level>,
-    /// Permanent attributes by node name in lower case, for topology by attribute.
-    node_attributes: BTreeMap<String, Vec<(String, String)>>,
+    /// Permanent attributes by node name, for topology by attribute.
+    node_attributes: BTreeMap<NodeName, Vec<(String, String)>>,
     warnings: Vec<String>,
     /// `fencing-watchdog-timeout` is set.
     pub(super) watchdog: bool,
@@ -66,7 +67,7 @@ impl Devices {
             })
             .collect();
         let node_attributes =
-            nodes.iter().map(|(name, values)| (name.to_lowercase(), plain(values))).collect();
+            nodes.iter().map(|(name, values)| (name.as_str().into(), plain(values))).collect();
         Devices { devices, levels, node_attributes, warnings, watchdog }
     }
 
@@ -88,7 +89,7 @@ impl Devices {
 
     /// A permanent attribute of a node.
     pub(super) fn node_attribute(&self, node: &str, name: &str) -> Option<&str> {
-        let all = self.node_attributes.get(&node.to_lowercase())?;
+        let all = self.node_attributes.get(&node.into())?;
         all.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
     }
 
@@ -128,7 +129,8 @@ impl Devices {
     /// nodes have theirs by name too (rule 4.52.8).
     #[must_use]
     pub fn topology(&self, target: &str) -> Vec<Vec<String>> {
-        let exact = |level: &&Level| matches!(&level.target, FencingTarget::Node(name) if name.eq_ignore_ascii_case(target));
+        let exact =
+            |level: &&Level| matches!(level.target, FencingTarget::Node(_)) && self.applies(level, target);
         let entry = (self.levels.iter().find(exact))
             .or_else(|| self.levels.iter().find(|level| self.applies(level, target)));
         let Some(entry) = entry else { return Vec::new() };
@@ -141,12 +143,12 @@ impl Devices {
 
     fn applies(&self, level: &Level, target: &str) -> bool {
         match &level.target {
-            FencingTarget::Node(name) => name.eq_ignore_ascii_case(target),
+            FencingTarget::Node(name) => NodeName::from(target) == **name,
             FencingTarget::Pattern(pattern) => {
                 cib::pattern::Pattern::expression(pattern).is_ok_and(|pattern| pattern.matches(target))
             }
             FencingTarget::Attribute { name, value } => {
-                let attributes = self.node_attributes.get(&target.to_lowercase());
+                let attributes = self.node_attributes.get(&target.into());
                 attributes
                     .is_some_and(|all| all.iter().any(|(known, text)| **known == **name && **text == **value))
             }
@@ -235,14 +237,13 @@ pub(super) fn watchdog_problem(id: &str, agent: &str, enabled: bool) -> Option<S
     }
 }
 
-/// Nodes on which the location constraints of these resources come to less than nothing (rule 4.8.7). Names
-/// in lower case.
+/// Nodes on which the location constraints of these resources come to less than nothing (rule 4.8.7).
 fn banned_nodes(
     names: &[String],
     cib: &cib::Cib,
     nodes: &[(String, Values)],
     input: &RuleInput<'_>,
-) -> Vec<String> {
+) -> Vec<NodeName> {
     let configuration = &cib.configuration;
     let constraints: Vec<&LocationConstraint> = (configuration.constraints.iter())
         .filter_map(|constraint| match constraint {
@@ -261,7 +262,7 @@ fn banned_nodes(
         Some(score) => score < Score::ZERO,
         None => !symmetric,
     };
-    nodes.iter().filter(is_banned).map(|(name, _)| name.to_lowercase()).collect()
+    nodes.iter().filter(is_banned).map(|(name, _)| name.as_str().into()).collect()
 }
 
 /// Whether the constraint is about one of these resources.
@@ -301,7 +302,7 @@ fn score_for(
         return rule.score.as_ref().and_then(resolve).filter(|_| passes);
     }
     let node = location.node.as_deref()?;
-    location.score.as_ref().and_then(resolve).filter(|_| node.eq_ignore_ascii_case(name))
+    location.score.as_ref().and_then(resolve).filter(|_| NodeName::from(name) == node)
 }
 
 /// A node's attributes as rules see them.

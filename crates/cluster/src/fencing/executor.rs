@@ -11,7 +11,7 @@ use crate::executor::Executor;
 use crate::interface::{Outbox, Output};
 use crate::membership::NodeId;
 use crate::message::Body;
-use crate::operation::{AgentMetadata, ExecutionStatus, OperationId, OperationResult};
+use crate::operation::{AgentMetadata, ExecutionStatus, ExitCode, FenceAction, OperationId, OperationResult};
 use crate::time::Now;
 
 /// Pause before a failed action is repeated, in milliseconds.
@@ -77,7 +77,7 @@ impl FenceExecutor {
                 "the device is not configured any more",
             ));
         };
-        let is_split = splits && order.action == "reboot" && device.reboots_by_off_and_on();
+        let is_split = splits && order.action == FenceAction::Reboot && device.reboots_by_off_and_on();
         self.jobs.push(FenceJob { is_split, ..FenceJob::new(order, device.clone(), State::Metadata) });
         self.metadata(agents, now, out);
         None
@@ -131,7 +131,9 @@ impl FenceExecutor {
 
     /// Milliseconds to wait before an off or reboot (rule 4.54.1).
     fn delay(&mut self, job: &FenceJob) -> u64 {
-        let Some(requested) = job.order.delay.filter(|_| job.order.action != "on") else { return 0 };
+        let Some(requested) = job.order.delay.filter(|_| job.order.action != FenceAction::On) else {
+            return 0;
+        };
         let (base, max) = job.device.delays(&job.order.target);
         // whole seconds
         let spread = (max - base) / 1000;
@@ -143,7 +145,7 @@ impl FenceExecutor {
         let at = self.jobs.iter().position(|job| job.state == State::Running(result.id))?;
         let mut job = self.jobs.remove(at);
         let device = job.device.id.clone();
-        let succeeded = result.status == ExecutionStatus::Done && result.exit_code == 0;
+        let succeeded = result.status == ExecutionStatus::Done && result.exit_code == ExitCode::OK;
         if succeeded {
             agents.release_device(&device);
             let mut all = vec![told(&job.order, ExecutionStatus::Done, "")];
@@ -158,7 +160,7 @@ impl FenceExecutor {
         }
         let timed_out = result.status == ExecutionStatus::TimedOut || says_timeout(&result.stderr);
         let used = job.budget.saturating_sub(job.until.saturating_sub(now.monotonic));
-        let may_repeat = job.is_wanted && job.runs < job.device.attempts(&job.order.action);
+        let may_repeat = job.is_wanted && job.runs < job.device.attempts(job.order.action.as_str());
         if may_repeat && !timed_out && used * 10 < job.budget * 7 {
             job.state = State::Pause(now.monotonic + PAUSE);
             self.jobs.push(job);
@@ -227,7 +229,7 @@ impl FenceExecutor {
 
 impl FenceJob {
     fn new(order: FenceOrder, device: Device, state: State) -> FenceJob {
-        let budget = device.timeout(&order.action, order.timeout);
+        let budget = device.timeout(order.action.as_str(), order.timeout);
         FenceJob { order, device, state, until: 0, budget, runs: 0, is_wanted: true, is_split: false }
     }
 
@@ -247,7 +249,7 @@ impl FenceJob {
         self.state = State::Running(id);
         let metadata = agents.agent_metadata(&agent(&self.device));
         // without knowledge of a reboot it is switched off (rules 4.8.5, 4.51.3)
-        let only_off = self.order.action == "reboot" && !offers(metadata, "reboot");
+        let only_off = self.order.action == FenceAction::Reboot && !offers(metadata, "reboot");
         self.is_split &= ["reboot", "off", "on"].iter().all(|action| offers(metadata, action))
             && !has_automatic_on(metadata);
         let action = if only_off || self.is_split { "off" } else { self.order.action.as_str() };
@@ -269,9 +271,9 @@ pub fn switch_on(operation: &str, executor: NodeId, device: &str, target: &str, 
         attempt: 1,
         executor,
         device: device.to_owned(),
-        target: target.to_owned(),
+        target: target.into(),
         target_incarnation: None,
-        action: "on".to_owned(),
+        action: FenceAction::On,
         timeout,
         delay: None,
         has_begun: true,

@@ -6,7 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::devices::Devices;
 use super::{FenceOrder, FenceRecord, FenceState};
-use crate::operation::ExecutionStatus;
+use crate::operation::{ExecutionStatus, FenceAction};
+use crate::{Incarnation, NodeName};
 
 /// With more records than this, old finished ones are dropped (rule 4.62.2).
 const MOST: usize = 500;
@@ -18,7 +19,7 @@ const KEPT: usize = 250;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FenceHistory {
     records: Vec<FenceRecord>,
-    failures: BTreeMap<String, u32>,
+    failures: BTreeMap<NodeName, u32>,
     /// Pending operations that nobody wants any more.
     withdrawn: BTreeSet<String>,
     /// During a join round: what was announced in it, which is all that its members know alike.
@@ -82,7 +83,7 @@ impl FenceHistory {
     }
 
     fn count(&mut self, record: &FenceRecord) {
-        let target = record.target.to_lowercase();
+        let target = record.target.clone();
         match record.state {
             FenceState::Done => {
                 self.failures.remove(&target);
@@ -137,10 +138,10 @@ impl FenceHistory {
             known.id != request.id
                 && self.in_round.as_ref().is_none_or(|announced| announced.contains(&known.id))
                 && known.is_under_way()
-                && known.target.eq_ignore_ascii_case(&request.target)
+                && known.target == request.target
                 && known.action == request.action
-                && known.is_about(request.target_incarnation.as_deref())
-                && known.executor.as_ref().is_none_or(|name| !name.eq_ignore_ascii_case(&known.target))
+                && known.is_about(request.target_incarnation.as_ref())
+                && known.executor.as_ref().is_none_or(|name| known.target != name)
         })
     }
 
@@ -191,26 +192,24 @@ impl FenceHistory {
     /// Failures in a row of a target (rule 4.55.2).
     #[must_use]
     pub fn failures(&self, target: &str) -> u32 {
-        self.failures.get(&target.to_lowercase()).copied().unwrap_or(0)
+        self.failures.get(&target.into()).copied().unwrap_or(0)
     }
 
     /// Forgets how often a node could not be fenced: it was removed.
     pub fn forget_failures(&mut self, target: &str) {
-        self.failures.remove(&target.to_lowercase());
+        self.failures.remove(&target.into());
     }
 
     /// Forgets finished operations of a target (of all without one).
     pub fn forget(&mut self, target: Option<&str>) {
-        self.records.retain(|known| {
-            known.state.is_pending()
-                || target.is_some_and(|target| !known.target.eq_ignore_ascii_case(target))
-        });
+        self.records
+            .retain(|known| known.state.is_pending() || target.is_some_and(|target| known.target != target));
     }
 
     /// Pending operations whose owner's run is not among these any more (rules 4.51.7, 4.62.2).
     #[must_use]
-    pub fn abandoned(&self, runs: &[&str]) -> Vec<FenceRecord> {
-        let lost = |record: &&FenceRecord| record.is_under_way() && !runs.contains(&record.owner.as_str());
+    pub fn abandoned(&self, runs: &[&Incarnation]) -> Vec<FenceRecord> {
+        let lost = |record: &&FenceRecord| record.is_under_way() && !runs.contains(&&record.owner);
         self.records.iter().filter(lost).cloned().collect()
     }
 
@@ -219,7 +218,7 @@ impl FenceHistory {
     pub fn recent_success(
         &self,
         target: &str,
-        action: &str,
+        action: &FenceAction,
         tolerance: u64,
         now: i64,
     ) -> Option<&FenceRecord> {
@@ -228,8 +227,8 @@ impl FenceHistory {
         self.records.iter().rev().find(|record| {
             tolerance > 0
                 && record.state == FenceState::Done
-                && record.target.eq_ignore_ascii_case(target)
-                && record.action == action
+                && record.target == target
+                && record.action == *action
                 && young(record)
         })
     }
@@ -250,12 +249,12 @@ mod tests {
     pub(crate) fn record(id: &str, state: FenceState) -> FenceRecord {
         FenceRecord {
             id: id.to_owned(),
-            target: "node1".to_owned(),
-            action: "off".to_owned(),
+            target: "node1".into(),
+            action: FenceAction::Off,
             client: "test".to_owned(),
             user: None,
             origin: "node2".to_owned(),
-            owner: "run".to_owned(),
+            owner: "run".into(),
             executor: None,
             devices: Vec::new(),
             state,
@@ -305,17 +304,17 @@ mod tests {
     fn an_operation_of_a_run_that_is_gone_is_abandoned() {
         let mut history = FenceHistory::default();
         history.take(&record("a", FenceState::Executing));
-        assert!(history.abandoned(&["run"]).is_empty());
-        assert_eq!(history.abandoned(&["other run of node2"]).len(), 1);
+        assert!(history.abandoned(&[&"run".into()]).is_empty());
+        assert_eq!(history.abandoned(&[&"other run of node2".into()]).len(), 1);
     }
 
     #[test]
     fn a_young_success_counts() {
         let mut history = FenceHistory::default();
         history.take(&record("a", FenceState::Done));
-        assert!(history.recent_success("node1", "off", 10, 5009).is_some());
-        assert!(history.recent_success("node1", "off", 10, 5011).is_none());
-        assert!(history.recent_success("node1", "reboot", 10, 5009).is_none());
-        assert!(history.recent_success("node1", "off", 0, 5000).is_none());
+        assert!(history.recent_success("node1", &FenceAction::Off, 10, 5009).is_some());
+        assert!(history.recent_success("node1", &FenceAction::Off, 10, 5011).is_none());
+        assert!(history.recent_success("node1", &FenceAction::Reboot, 10, 5009).is_none());
+        assert!(history.recent_success("node1", &FenceAction::Off, 0, 5000).is_none());
     }
 }

@@ -10,10 +10,13 @@ use serde::{Deserialize, Serialize};
 use super::Offer;
 use super::device::{Device, HostCheck, agent_input, parse_hosts, port_parameter};
 use super::devices::Devices;
+use crate::NodeName;
 use crate::executor::Executor;
 use crate::interface::{Outbox, Output};
 use crate::message::Body;
-use crate::operation::{AgentMetadata, AgentName, ExecutionStatus, FenceRun, OperationId, OperationResult};
+use crate::operation::{
+    AgentMetadata, AgentName, ExecutionStatus, ExitCode, FenceAction, FenceRun, OperationId, OperationResult,
+};
 use crate::time::Now;
 
 /// How long a device's list of hosts is believed, in milliseconds (rule 4.8.3).
@@ -38,8 +41,8 @@ pub struct Inquiries {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct Inquiry {
     operation: String,
-    target: String,
-    action: String,
+    target: NodeName,
+    action: FenceAction,
     timeout: u64,
     undecided: Vec<String>,
     /// What `status` said.
@@ -49,7 +52,7 @@ struct Inquiry {
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct HostList {
-    hosts: Vec<String>,
+    hosts: Vec<NodeName>,
     at: u64,
 }
 
@@ -57,7 +60,7 @@ struct HostList {
 struct Question {
     device: String,
     /// The target that `status` is about; `list` has none.
-    target: Option<String>,
+    target: Option<NodeName>,
 }
 
 /// What an inquiry works with.
@@ -83,7 +86,7 @@ impl Inquiries {
         &mut self,
         operation: &str,
         target: &str,
-        action: &str,
+        action: &FenceAction,
         timeout: u64,
         around: &mut Surroundings<'_>,
         out: &mut Outbox,
@@ -92,7 +95,7 @@ impl Inquiries {
         let undecided = around.devices.devices.iter().filter(mine).map(|device| device.id.clone()).collect();
         self.open.push(Inquiry {
             operation: operation.to_owned(),
-            target: target.to_owned(),
+            target: target.into(),
             action: action.to_owned(),
             timeout,
             undecided,
@@ -149,9 +152,9 @@ impl Inquiries {
         let on = actions.iter().find(|action| action.name == "on");
         let on_target: Vec<String> =
             actions.iter().filter(|action| action.on_target).map(|action| action.name.clone()).collect();
-        let is_target = inquiry.target.eq_ignore_ascii_case(around.node);
-        let only_there = on_target.contains(&inquiry.action);
-        if only_there && !is_target || inquiry.action == "on" && on.is_none() {
+        let is_target = inquiry.target == around.node;
+        let only_there = on_target.contains(&inquiry.action.to_string());
+        if only_there && !is_target || inquiry.action == FenceAction::On && on.is_none() {
             return None;
         }
         Some(Offer {
@@ -220,9 +223,7 @@ impl Inquiries {
         match self.lists.get(&device.id) {
             Some(list) if now.saturating_sub(list.at) <= LIST_AGE => {
                 let alias = device.alias(&inquiry.target);
-                let is_target = |host: &String| {
-                    host.eq_ignore_ascii_case(alias) || host.eq_ignore_ascii_case(&inquiry.target)
-                };
+                let is_target = |host: &NodeName| host == alias || inquiry.target == host;
                 if list.hosts.iter().any(is_target) { Answer::Yes } else { Answer::No }
             }
             _ => {
@@ -248,7 +249,7 @@ impl Inquiries {
         let action = if target.is_some() { "status" } else { "list" };
         let id = around.agents.next_id();
         let metadata = around.agents.agent_metadata(&agent(device));
-        self.asking.insert(id, Question { device: device.id.clone(), target: target.map(str::to_owned) });
+        self.asking.insert(id, Question { device: device.id.clone(), target: target.map(NodeName::from) });
         out.push(Output::Fence(agent_run(
             device,
             metadata,
@@ -267,16 +268,16 @@ impl Inquiries {
         match question.target {
             Some(target) => {
                 // 2 is off: known as well (rule 4.7.4)
-                let knows = ran && matches!(result.exit_code, 0 | 2);
+                let knows = ran && matches!(result.exit_code, ExitCode::OK | ExitCode::POWER_OFF);
                 if knows {
                     self.worked.insert(id.clone());
                 }
-                let about = |inquiry: &&mut Inquiry| inquiry.target.eq_ignore_ascii_case(&target);
+                let about = |inquiry: &&mut Inquiry| inquiry.target == target;
                 for inquiry in self.open.iter_mut().filter(about) {
                     inquiry.answers.insert(id.clone(), knows);
                 }
             }
-            None if ran && result.exit_code == 0 => {
+            None if ran && result.exit_code == ExitCode::OK => {
                 self.worked.insert(id.clone());
                 let hosts = parse_hosts(&result.stdout);
                 self.lists.insert(id.clone(), HostList { hosts, at: now.monotonic });

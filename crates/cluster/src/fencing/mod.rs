@@ -24,6 +24,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::membership::NodeId;
+use crate::{FenceAction, Incarnation, NodeName};
 
 pub use device::agent_input;
 pub use history::FenceHistory;
@@ -46,9 +47,8 @@ pub const UNFENCING_ATTRIBUTES: [&str; 3] = ["#node-unfenced", "#digests-all", "
 pub struct FenceRecord {
     /// Unique: `INCARNATION-NUMBER` of who asked.
     pub id: String,
-    pub target: String,
-    /// `off`, `reboot` or `on`.
-    pub action: String,
+    pub target: NodeName,
+    pub action: FenceAction,
     /// The program that asked.
     pub client: String,
     /// The user who did, if it was one.
@@ -56,7 +56,7 @@ pub struct FenceRecord {
     /// Node that owns the operation.
     pub origin: String,
     /// The run of the owner's daemon: an operation does not outlive it.
-    pub owner: String,
+    pub owner: Incarnation,
     /// Node that runs the agent, or ran the successful one; `a human` for a confirmation.
     pub executor: Option<String>,
     /// Devices that were used with success, in this order.
@@ -72,7 +72,7 @@ pub struct FenceRecord {
     pub merged_into: Option<String>,
     /// The run of the target's daemon that was acted on: the latest that was known when a device was ordered, nothing
     /// if none was. A node that came back since is not the one fenced.
-    pub target_incarnation: Option<String>,
+    pub target_incarnation: Option<Incarnation>,
     /// The target's daemon was heard after the operation had been announced as done: the device lies, or
     /// cuts off something else than power.
     pub survived: bool,
@@ -98,20 +98,15 @@ impl FenceRecord {
     /// Whether it is about the run that is the latest one known now: only then has nobody come back since. What was
     /// done while no run was known is no proof for one that has joined later.
     #[must_use]
-    pub fn is_about(&self, latest: Option<&str>) -> bool {
-        self.target_incarnation.as_deref() == latest
+    pub fn is_about(&self, latest: Option<&Incarnation>) -> bool {
+        self.target_incarnation.as_ref() == latest
     }
 
     /// Whether it makes the target go down.
     #[must_use]
     pub fn takes_down(&self) -> bool {
-        takes_down(&self.action)
+        self.action.takes_down()
     }
-}
-
-/// Whether an action makes a node go down.
-pub(crate) fn takes_down(action: &str) -> bool {
-    matches!(action, "off" | "reboot")
 }
 
 /// How far a fencing operation is (rule 4.62.1).
@@ -163,11 +158,10 @@ pub struct FenceOrder {
     pub attempt: u32,
     pub executor: NodeId,
     pub device: String,
-    pub target: String,
+    pub target: NodeName,
     /// The latest run of the target's daemon that the owner knows of.
-    pub target_incarnation: Option<String>,
-    /// `off`, `reboot` or `on`.
-    pub action: String,
+    pub target_incarnation: Option<Incarnation>,
+    pub action: FenceAction,
     /// Milliseconds, unless the device says otherwise.
     pub timeout: u64,
     /// Milliseconds before the device's own delays; `None`: no delay at all.

@@ -8,8 +8,9 @@ use serde::{Deserialize, Serialize};
 use super::devices::Devices;
 use super::walk::{Offers, Verdict, Walk};
 use super::{FenceOrder, FenceRecord, Offer, WATCHDOG_DEVICE};
+use crate::Incarnation;
 use crate::membership::NodeId;
-use crate::operation::ExecutionStatus;
+use crate::operation::{ExecutionStatus, FenceAction};
 use crate::request::{FenceRequest, RequestId};
 
 /// Who waits for the result beside the journal.
@@ -111,7 +112,7 @@ impl FenceOperation {
 
     /// A device is going to be used. `incarnation`: the latest known run of the target. Where several devices have to act
     /// together, what counts is the run at the first of them.
-    pub fn begin_use(&mut self, executor: String, incarnation: Option<String>) {
+    pub fn begin_use(&mut self, executor: String, incarnation: Option<Incarnation>) {
         self.record.executor = Some(executor);
         if self.record.devices.is_empty() {
             self.record.target_incarnation = incarnation;
@@ -122,8 +123,9 @@ impl FenceOperation {
     pub fn wait_for<'a>(&mut self, earlier: impl Iterator<Item = &'a FenceRecord>) {
         let takes_down = self.request.takes_down();
         let needs_several = takes_down && self.topology.iter().any(|level| level.len() > 1);
-        let conflicts =
-            |one: &&FenceRecord| one.takes_down() != takes_down || needs_several && one.action == "reboot";
+        let conflicts = |one: &&FenceRecord| {
+            one.takes_down() != takes_down || needs_several && one.action == FenceAction::Reboot
+        };
         self.after = earlier.filter(conflicts).map(|one| one.id.clone()).collect();
     }
 
@@ -172,7 +174,7 @@ impl FenceOperation {
         if self.asked.iter().all(|node| heard(&node)) {
             return true;
         }
-        if self.request.action == "on" {
+        if self.request.action == FenceAction::On {
             return false;
         }
         let others_heard = self.asked.iter().filter(|node| !is_target(node)).all(|node| heard(&node));
@@ -202,14 +204,14 @@ impl FenceOperation {
     }
 
     /// Milliseconds that one use of a device may take, its own delays included.
-    fn time_of(&self, device: &str, action: &str, context: &Context<'_>) -> u64 {
+    fn time_of(&self, device: &str, action: &FenceAction, context: &Context<'_>) -> u64 {
         if device == WATCHDOG_DEVICE {
             return context.watchdog.unwrap_or(0);
         }
         self.offers.limit(device, action).unwrap_or(self.request.timeout)
     }
 
-    fn order(&mut self, device: &str, action: &str, executor: NodeId, context: &Context<'_>) -> Next {
+    fn order(&mut self, device: &str, action: &FenceAction, executor: NodeId, context: &Context<'_>) -> Next {
         self.attempts += 1;
         // the requested delay holds for the first use only (rule 4.54.2)
         let delay = self.request.delay.map(|delay| if self.used_delay { 0 } else { delay });
@@ -241,7 +243,7 @@ impl FenceOperation {
         if self.walk.as_ref().is_some_and(Walk::only_optional_left) {
             return Next::Succeeded;
         }
-        let nobody = self.attempts == 0 && self.topology.is_empty() && self.request.action != "on";
+        let nobody = self.attempts == 0 && self.topology.is_empty() && self.request.action != FenceAction::On;
         if nobody && context.watchdog.is_some() {
             return self.wait_for_watchdog(context);
         }

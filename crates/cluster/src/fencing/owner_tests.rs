@@ -67,12 +67,12 @@ impl<'a> Scenario<'a> {
     fn operation(&self) -> FenceOperation {
         let record = FenceRecord {
             id: "x".to_owned(),
-            target: "node3".to_owned(),
-            action: self.action.to_owned(),
+            target: "node3".into(),
+            action: self.action.into(),
             client: String::new(),
             user: None,
             origin: "node1".to_owned(),
-            owner: String::new(),
+            owner: Incarnation::default(),
             executor: None,
             devices: Vec::new(),
             state: FenceState::Querying,
@@ -85,8 +85,8 @@ impl<'a> Scenario<'a> {
             devices_changed: false,
         };
         let request = FenceRequest {
-            target: "node3".to_owned(),
-            action: self.action.to_owned(),
+            target: "node3".into(),
+            action: self.action.into(),
             timeout: 60_000,
             delay: Some(5000),
             tolerance: 0,
@@ -305,7 +305,7 @@ fn rule_4_52_5_a_reboot_of_two_devices_is_off_and_on_and_only_off_counts() {
     }
     assert!(operation.only_optional_left());
     let Next::Order(order) = operation.next(&scenario.context(0)) else { panic!("no order") };
-    assert_eq!(order.action, "on");
+    assert_eq!(order.action, FenceAction::On);
     operation.result(order.attempt, false, ExecutionStatus::Error, "");
     let Next::Order(order) = operation.next(&scenario.context(0)) else { panic!("no order") };
     operation.result(order.attempt, false, ExecutionStatus::TimedOut, "");

@@ -7,8 +7,9 @@ use serde::{Deserialize, Serialize};
 use super::FenceRecord;
 use super::device::Device;
 use super::devices::Devices;
+use crate::Incarnation;
 use crate::membership::NodeId;
-use crate::operation::{ExecutionStatus, OperationResult};
+use crate::operation::{ExecutionStatus, ExitCode, OperationResult};
 
 /// The node attribute that `systole fence test` writes: `TIME ACTION by DEVICE+DEVICE on NODE digest=DIGEST`.
 pub const PROVEN: &str = "fence-proven";
@@ -144,8 +145,8 @@ impl Power {
     pub fn of(result: &OperationResult) -> Power {
         let says_off = result.stdout.lines().any(|line| line.trim().eq_ignore_ascii_case("status: off"));
         match (result.status, result.exit_code) {
-            (ExecutionStatus::Done, 0) => Power::On,
-            (ExecutionStatus::Done, 2) if says_off => Power::Off,
+            (ExecutionStatus::Done, ExitCode::OK) => Power::On,
+            (ExecutionStatus::Done, ExitCode::POWER_OFF) if says_off => Power::Off,
             _ => Power::Unknown,
         }
     }
@@ -156,7 +157,7 @@ impl Power {
 pub struct PowerCheck {
     pub target: NodeId,
     /// The run of the target's daemon.
-    pub run: String,
+    pub run: Incarnation,
     pub asker: NodeId,
     /// [`PowerLevel::proof`] at that time.
     pub proof: String,
@@ -253,8 +254,8 @@ mod tests {
             let plain = OperationResult::plain(OperationId(1), status, code, "");
             Power::of(&OperationResult { stdout: stdout.to_owned(), ..plain })
         };
-        assert_eq!(power(ExecutionStatus::Done, 2, "Status: OFF\n"), Power::Off);
-        assert_eq!(power(ExecutionStatus::Done, 2, "usage: on|off|status\n"), Power::Unknown);
-        assert_eq!(power(ExecutionStatus::TimedOut, 2, "Status: OFF\n"), Power::Unknown);
+        assert_eq!(power(ExecutionStatus::Done, ExitCode(2), "Status: OFF\n"), Power::Off);
+        assert_eq!(power(ExecutionStatus::Done, ExitCode(2), "usage: on|off|status\n"), Power::Unknown);
+        assert_eq!(power(ExecutionStatus::TimedOut, ExitCode(2), "Status: OFF\n"), Power::Unknown);
     }
 }

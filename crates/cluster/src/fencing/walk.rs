@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use serde::{Deserialize, Serialize};
 
 use super::{Offer, WATCHDOG_DEVICE};
+use crate::FenceAction;
 use crate::membership::NodeId;
 
 /// What the members offered.
@@ -58,9 +59,9 @@ impl Offers {
 
     /// Milliseconds that one use of a device for this action may take, on whichever node.
     #[must_use]
-    pub fn limit(&self, device: &str, action: &str) -> Option<u64> {
+    pub fn limit(&self, device: &str, action: &FenceAction) -> Option<u64> {
         let offers = self.all().filter(|offer| offer.device == device);
-        offers.filter_map(|offer| offer.limits.get(action).copied()).max()
+        offers.filter_map(|offer| offer.limits.get(action.as_str()).copied()).max()
     }
 
     fn of(&self, node: NodeId) -> &[Offer] {
@@ -76,17 +77,18 @@ impl Offers {
     }
 
     /// Whether an action of the device runs only on the target.
-    fn only_on_target(&self, device: &str, action: &str) -> bool {
-        self.all().any(|offer| offer.device == device && offer.on_target.iter().any(|one| one == action))
+    fn only_on_target(&self, device: &str, action: &FenceAction) -> bool {
+        self.all()
+            .any(|offer| offer.device == device && offer.on_target.iter().any(|one| one == action.as_str()))
     }
 
     /// Members that may use the device for the action, best first: where it was verified, the target last
     /// (rules 4.8.3, 4.51.6).
-    fn executors(&self, device: &str, action: &str, members: &[NodeId]) -> Vec<NodeId> {
+    fn executors(&self, device: &str, action: &FenceAction, members: &[NodeId]) -> Vec<NodeId> {
         let only_target = self.only_on_target(device, action);
         let may = |node: &&NodeId| {
             let Some(offer) = self.offer(**node, device) else { return false };
-            if action == "on" && !offer.offers_on {
+            if *action == FenceAction::On && !offer.offers_on {
                 return false;
             }
             !only_target || self.is_target(**node)
@@ -102,7 +104,7 @@ impl Offers {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pick {
     pub device: String,
-    pub action: String,
+    pub action: FenceAction,
     /// `None`: nobody; the target's watchdog is waited for.
     pub executor: Option<NodeId>,
 }
@@ -128,8 +130,9 @@ impl Walk {
     /// The way for an action, as far as is known now. `levels`: the topology of the target, if it has one, which
     /// is then the only way (rule 4.51.5). `unfencing`: devices that an `on` needs even if nobody offers them.
     #[must_use]
-    pub fn new(action: &str, levels: &[Vec<String>], unfencing: &[String], offers: &Offers) -> Walk {
-        let levels = if action == "on" { &levels_for_on(levels, unfencing, offers) } else { levels };
+    pub fn new(action: &FenceAction, levels: &[Vec<String>], unfencing: &[String], offers: &Offers) -> Walk {
+        let levels =
+            if *action == FenceAction::On { &levels_for_on(levels, unfencing, offers) } else { levels };
         if !levels.is_empty() {
             return Walk::Levels(LevelWalk::new(action, levels, offers));
         }
@@ -160,7 +163,7 @@ impl Walk {
 
     /// Devices and actions that this way may use up to its end, for the operation's limit (rule 4.53.3).
     #[must_use]
-    pub fn uses(&self, offers: &Offers) -> Vec<(String, String)> {
+    pub fn uses(&self, offers: &Offers) -> Vec<(String, FenceAction)> {
         match self {
             Walk::Nodes(walk) => walk.uses(offers),
             Walk::Levels(walk) => walk.uses(),
@@ -184,7 +187,7 @@ fn levels_for_on(levels: &[Vec<String>], unfencing: &[String], offers: &Offers) 
 /// One node after the other tries all devices it has (rule 4.51.4).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeWalk {
-    action: String,
+    action: FenceAction,
     tried: Vec<NodeId>,
     node: Option<NodeId>,
     queue: VecDeque<String>,
@@ -246,7 +249,7 @@ impl NodeWalk {
     }
 
     /// What the chosen node may still do, or the node with the most to do.
-    fn uses(&self, offers: &Offers) -> Vec<(String, String)> {
+    fn uses(&self, offers: &Offers) -> Vec<(String, FenceAction)> {
         let most = offers.nodes.values().max_by_key(|known| known.devices.len());
         let devices = most.into_iter().flat_map(|known| &known.devices);
         devices.map(|offer| (offer.device.clone(), self.action.clone())).collect()
@@ -266,13 +269,13 @@ pub struct LevelWalk {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Step {
     device: String,
-    action: String,
+    action: FenceAction,
     /// Failures do not count: the `on` half of a reboot (rule 4.52.5).
     optional: bool,
 }
 
 impl LevelWalk {
-    fn new(action: &str, levels: &[Vec<String>], offers: &Offers) -> LevelWalk {
+    fn new(action: &FenceAction, levels: &[Vec<String>], offers: &Offers) -> LevelWalk {
         let levels = levels.iter().map(|level| steps(action, level, offers)).collect();
         LevelWalk { levels, level: 0, at: 0, tried: Vec::new() }
     }
@@ -328,20 +331,20 @@ impl LevelWalk {
         level.is_some_and(|level| self.at > 0 && level[self.at..].iter().all(|step| step.optional))
     }
 
-    fn uses(&self) -> Vec<(String, String)> {
+    fn uses(&self) -> Vec<(String, FenceAction)> {
         self.levels.iter().flatten().map(|step| (step.device.clone(), step.action.clone())).collect()
     }
 }
 
 /// A level of two or more devices reboots by switching all off and then all on (rule 4.52.5); one of a single
 /// device has it do the reboot (rule 4.52.6).
-fn steps(action: &str, level: &[String], offers: &Offers) -> Vec<Step> {
-    let step = |device: &String, action: &str, optional: bool| Step {
+fn steps(action: &FenceAction, level: &[String], offers: &Offers) -> Vec<Step> {
+    let step = |device: &String, action: &FenceAction, optional: bool| Step {
         device: device.clone(),
         action: action.to_owned(),
         optional,
     };
-    if action != "reboot" || level.len() < 2 {
+    if *action != FenceAction::Reboot || level.len() < 2 {
         return level.iter().map(|device| step(device, action, false)).collect();
     }
     let comes_back = |device: &&String| {
@@ -350,6 +353,6 @@ fn steps(action: &str, level: &[String], offers: &Offers) -> Vec<Step> {
         let unfences = of_device().any(|offer| offer.automatic);
         !unfences && of_device().any(|offer| offer.offers_on && !offer.stays_off)
     };
-    let off = level.iter().map(|device| step(device, "off", false));
-    off.chain(level.iter().filter(comes_back).map(|device| step(device, "on", true))).collect()
+    let off = level.iter().map(|device| step(device, &FenceAction::Off, false));
+    off.chain(level.iter().filter(comes_back).map(|device| step(device, &FenceAction::On, true))).collect()
 }

@@ -25,7 +25,7 @@ impl Node {
         out: &mut Outbox,
     ) {
         if let Request::UpdateAttribute(AttributeUpdate { node: node @ None, .. }) = &mut request {
-            *node = Some(self.config.name.clone());
+            *node = Some(self.config.name.to_string());
         }
         // users leave some of the room to root and the agents
         let most = if client.restricted { MOST_WAITING / 2 } else { MOST_WAITING };
@@ -218,7 +218,7 @@ impl Node {
     /// The change that sets or deletes an attribute in `nodes`.
     fn permanent_attribute(&self, node: &str, name: &str, value: Option<&str>) -> Result<Edit, Refusal> {
         let nodes = self.replica.all_nodes();
-        let known = nodes.iter().find(|(id, known)| known.eq_ignore_ascii_case(node) || id == node);
+        let known = nodes.iter().find(|(id, known)| known == node || id == node);
         let Some((id, uname)) = known else { return Err(unknown_node(node)) };
         Ok(match value {
             Some(value) => {
@@ -255,7 +255,7 @@ impl Node {
             member: self.view.hosts.contains(&id),
             online: self.view.members.contains(&id) && !self.incompatible_now().contains_key(&id),
             joined: self.is_joined() && self.members.contains(id),
-            incarnation: self.members.run(id).cloned(),
+            incarnation: self.members.run(id).map(ToString::to_string),
             problem: (self.incompatible(id))
                 .map(|protocol| incompatible::problem(&[&self.known_name(id)], protocol)),
             feature_set: self.members.get(id).map(Member::feature_set).map(str::to_owned),
@@ -265,7 +265,7 @@ impl Node {
         problems.extend(self.members.ids().filter_map(|id| self.refutation(id)));
         NodeStatus {
             id: self.config.id,
-            name: self.config.name.clone(),
+            name: self.config.name.to_string(),
             phase: self.phase,
             view: self.view.clone(),
             dc: if self.is_joined() { self.dc().map(str::to_owned) } else { None },

@@ -21,6 +21,8 @@ use super::clients::unknown_node;
 use super::joining::{SHUTDOWN, delete, modify_status};
 use super::members::{Member, Members};
 use super::pretended::Pretended;
+use super::trigger::Trigger;
+use crate::NodeName;
 use crate::alerts::Occasion;
 use crate::attributes::{AttributeChange, Updated};
 use crate::changes::Made;
@@ -31,7 +33,7 @@ use crate::interface::{Outbox, Output};
 use crate::join::FEATURE_SET;
 use crate::membership::{AnyNode, NodeId};
 use crate::message::{Body, PlanNotice, ResultMessage, Task, Work};
-use crate::operation::ExecutionStatus;
+use crate::operation::{ExecutionStatus, ExitCode, Op};
 use crate::replica::Replica;
 use crate::replica::{Version, node_state_path};
 use crate::request::{
@@ -173,7 +175,8 @@ impl Node {
                         asker: client.at(&origin),
                     };
                     let event = self.event(kind, None, Vec::new(), out);
-                    let what = if configuration { "the configuration changed" } else { "the CIB changed" };
+                    let what =
+                        if configuration { Trigger::ConfigurationChanged } else { Trigger::CibChanged };
                     self.trigger(what, Some(event));
                 }
                 if asked_here && configuration {
@@ -227,13 +230,14 @@ impl Node {
 
     fn after_update(&mut self, updated: Updated, asker: Option<&Asker>, out: &mut Outbox) {
         for change in updated.changes {
-            let what = format!("attribute {} of {} changed", change.name, change.node);
+            let what =
+                Trigger::AttributeChanged { name: change.name.clone(), node: change.node.as_str().into() };
             let matters = self.may_matter(&change.name);
             let AttributeChange { name, node, value } = change;
             let kind = EventKind::AttributeChanged { name, node, value, asker: asker.cloned() };
             let event = self.event(kind, None, Vec::new(), out);
             if matters && !updated.write.is_empty() {
-                self.trigger(&what, Some(event));
+                self.trigger(what, Some(event));
             }
         }
         self.flush_attributes(&updated.write, out);
@@ -276,8 +280,8 @@ impl Node {
             .replica
             .all_nodes()
             .into_iter()
-            .find(|(id, known)| known.eq_ignore_ascii_case(name) || id.eq_ignore_ascii_case(name));
-        known.map(|(_, name)| name)
+            .find(|(id, known)| known == name || NodeName::from(name) == id);
+        known.map(|(_, name)| name.to_string())
     }
 
     pub(super) fn flush_attributes(&mut self, names: &[String], out: &mut Outbox) {
@@ -300,7 +304,7 @@ impl Node {
         }
         if names.iter().any(|name| self.may_matter(name)) {
             self.write_status(&changes);
-            self.trigger("node attributes were written", None);
+            self.trigger(Trigger::AttributesWritten, None);
         } else {
             // a cluster at rest stays so: there is nothing to be done about it
             let was_idle = self.idle.is_idle();
@@ -421,7 +425,7 @@ impl Node {
     fn journal_start(&mut self, transition: u64, item: &Work, out: &mut Outbox) {
         let node = Some(self.name_of_any(&item.node));
         let (operation, resource) = match &item.task {
-            Task::Run(order) => (order.operation.clone(), Some(order.resource.clone())),
+            Task::Run(order) => (order.operation.to_string(), Some(order.resource.clone())),
             Task::Cancel { resource, key } => (format!("cancel {key}"), Some(resource.clone())),
             Task::Shutdown => ("shutdown".to_owned(), None),
         };
@@ -435,7 +439,7 @@ impl Node {
     fn perform(&mut self, task: Task, out: &mut Outbox) {
         match task {
             // the DC cannot have known yet that this node leaves
-            Task::Run(order) if order.operation == "start" && self.is_leaving() => {
+            Task::Run(order) if order.operation == Op::Start && self.is_leaving() => {
                 let refused = self.executor.refuse(*order, "this node is shutting down", self.now);
                 self.tell_results(vec![refused]);
             }
@@ -482,9 +486,7 @@ impl Node {
             if !known {
                 self.doubt_target(&result);
             }
-        } else if was_in_flight
-            && result.entry.exit_code == crate::history::PENDING_EXIT_CODE
-            && result.entry.changes_state()
+        } else if was_in_flight && result.entry.exit_code == ExitCode::PENDING && result.entry.changes_state()
         {
             // the connection to its remote node was ended meanwhile
             let history = self.history.resource_mut(&result.node, &result.resource, &result.agent);
@@ -502,9 +504,9 @@ impl Node {
             self.alert(&Occasion::Resource { resource: &result.resource, entry: &result.entry }, out);
         }
         self.on_result_as_dc(&key, &result, was_in_flight, known, event, out);
-        if result.entry.operation == "stop" && matches!(&*result.agent.agent_type, "podman" | "docker") {
+        if result.entry.operation == Op::Stop && matches!(&*result.agent.agent_type, "podman" | "docker") {
             // a bundle's connection loses its address with the container, so the next plan clears its failures
-            self.trigger("a container was stopped", Some(event));
+            self.trigger(Trigger::ContainerStopped, Some(event));
         }
     }
 
@@ -563,17 +565,15 @@ impl Node {
         let causes = Vec::from_iter(self.journal.operation_ended(key));
         let entry = &result.entry;
         // the history records a reload as a start (rule 4.3.10); the journal says what was run
-        let reload = ["reload", "reload-agent"]
-            .into_iter()
-            .find(|it| entry.key.strip_suffix("_0").is_some_and(|key| key.ends_with(it)));
+        let reload = [Op::Reload, Op::ReloadAgent].into_iter().find(|it| entry.key.subject_of(it).is_some());
         let kind = EventKind::OperationDone {
             through: matches!(result.node, AnyNode::Remote(_)).then(|| self.name_of(result.executor)),
             node: self.name_of_any(&result.node),
             resource: result.resource.clone(),
-            action: reload.unwrap_or(&entry.operation).to_owned(),
+            action: reload.as_ref().unwrap_or(&entry.operation).to_string(),
             interval: entry.interval,
             status: entry.status.text().to_owned(),
-            exit_code: entry.exit_code,
+            exit_code: entry.exit_code.0,
             exit_reason: entry.exit_reason.clone(),
             executed: entry.executed,
             failed: entry.is_failure() && !entry.has_found(),
@@ -586,7 +586,7 @@ impl Node {
         if let Some(history) =
             self.history.nodes.get_mut(&key.node).and_then(|all| all.get_mut(&key.resource))
         {
-            history.entries.remove(&key.key);
+            history.entries.remove(key.key.as_str());
             self.show_history(&key.node, &key.resource);
         }
         self.on_cancelled_as_dc(key);
@@ -610,7 +610,8 @@ impl Node {
             self.forget_failures(&node, resource, out);
             let slot = crate::history::slot(resource, "last_failure");
             let meant = |entry: &Entry| {
-                operation.is_none_or(|operation| entry.operation == operation && entry.interval == interval)
+                operation
+                    .is_none_or(|operation| entry.operation == operation.into() && entry.interval == interval)
             };
             let history = self.history.nodes.get_mut(&node).and_then(|all| all.get_mut(resource));
             if let Some(history) =
@@ -620,7 +621,7 @@ impl Node {
                 self.show_history(&node, resource);
             }
         }
-        self.trigger(&format!("failures of {resource} on {node} were cleared"), None);
+        self.trigger(Trigger::FailuresCleared { resource: resource.to_owned(), node: node.into() }, None);
         self.on_failures_cleared_as_dc(node, resource);
     }
 
@@ -643,7 +644,7 @@ impl Node {
             self.now.monotonic,
         );
         self.after_update(updated, None, out);
-        self.trigger(&format!("{name} wants to leave"), Some(event));
+        self.trigger(Trigger::ShutdownRequested(name.into()), Some(event));
     }
 
     /// A pretended failure (rule 4.36.3).
@@ -662,8 +663,8 @@ impl Node {
             let failure = Pretended {
                 resource,
                 agent,
-                operation: "asyncmon",
-                exit_code: 1,
+                operation: Op::AsyncMonitor,
+                exit_code: ExitCode::ERROR,
                 reason: "Simulated failure",
             };
             self.pretend(&place, failure, out);
@@ -686,12 +687,10 @@ impl Node {
             let text = format!("{name} is a member: stop the cluster there before removing it");
             return refused(RefusalCode::Invalid, text);
         }
-        let known = self.replica.all_nodes().into_iter().find(|(_, known)| known.eq_ignore_ascii_case(name));
+        let known = self.replica.node_named(name);
         // of a deleted remote node only the state is left (rule 4.86.1)
-        let deleted = self
-            .remote_state(name)
-            .filter(|state| state.remote_node)
-            .map(|_| (name.to_owned(), name.to_owned()));
+        let deleted =
+            self.remote_state(name).filter(|state| state.remote_node).map(|_| (name.to_owned(), name.into()));
         let Some((id, name)) = known.or(deleted) else {
             return Reply::Refused(unknown_node(name));
         };
@@ -711,7 +710,7 @@ impl Node {
             delete(node_state_path(&id)),
         ];
         self.write_own(&changes, at);
-        self.trigger(&format!("{name} was removed"), None);
+        self.trigger(Trigger::NodeRemoved(name), None);
         Reply::Done
     }
 
@@ -788,8 +787,7 @@ pub(super) fn refused(code: RefusalCode, message: String) -> Reply {
 
 /// The id under which the status has a node. Who is no cluster node is a remote one, whose id is its name.
 pub(super) fn id_in_status(name: &str, members: &Members, states: &[NodeState], replica: &Replica) -> String {
-    let is_named =
-        |state: &&NodeState| state.uname.as_deref().unwrap_or(&state.id).eq_ignore_ascii_case(name);
+    let is_named = |state: &&NodeState| NodeName::from(name) == state.uname.as_deref().unwrap_or(&state.id);
     let known = || states.iter().find(is_named).map(|state| &*state.id).or_else(|| replica.node_id(name));
     members.id(name).map_or_else(|| known().unwrap_or(name).to_owned(), |id| id.to_string())
 }

@@ -9,21 +9,20 @@ use transition::Series;
 
 use super::Node;
 use super::joining::modify;
-use super::runner::{LOW_PRIORITY_WAIT, Resolution, Runner, Steps, Surroundings};
+use super::runner::{Command, LOW_PRIORITY_WAIT, Resolution, Runner, Steps, Surroundings};
+use super::trigger::Trigger;
+use crate::NodeName;
 use crate::event::{EventId, Severity};
 use crate::history::{Entry, InFlightKey};
 use crate::interface::{Outbox, Output};
 use crate::membership::{AnyNode, NodeId};
 use crate::message::{Body, Forget, ResultMessage};
-use crate::operation::ExecutionStatus;
+use crate::operation::{ExecutionStatus, ExitCode, FenceAction, Op, OperationKey};
 use crate::planner::{Planned, in_flight_key, view_for_planner};
 use crate::remote::host::is_connection;
 use crate::replica::Version;
 use crate::request::{AttributeUpdate, TransitionStatus};
 use crate::text::Fragment;
-
-/// The reason for each plan of a series but the first.
-const SEQUEL: &str = "the last plan was carried out";
 
 /// How long a gain of quorum waits for more nodes, in milliseconds (rule 4.20.4).
 const QUORUM_DELAY: u64 = 5000;
@@ -44,7 +43,7 @@ pub struct Dc {
     delay_until: Option<u64>,
     recheck_at: Option<u64>,
     /// Why a plan is needed; empty if none is.
-    triggers: Vec<String>,
+    triggers: Vec<Trigger>,
     /// Recordings begin only between plans.
     #[serde(skip)]
     runner: Option<Runner>,
@@ -120,6 +119,10 @@ impl Dc {
         self.runner.as_ref().is_some_and(is_running) || !self.series.is_empty()
     }
 
+    fn reasons(&self) -> Vec<String> {
+        self.triggers.iter().map(Trigger::to_string).collect()
+    }
+
     /// Nothing says to wait with a plan.
     fn may_plan(&self) -> bool {
         self.hold_until.is_none() && self.delay_until.is_none()
@@ -153,9 +156,9 @@ impl Node {
     }
 
     /// Something happened that may change what should be done (rule 4.33.2). What is under way goes on (rule 4.33.1).
-    pub(super) fn trigger(&mut self, what: &str, cause: Option<EventId>) {
+    pub(super) fn trigger(&mut self, what: Trigger, cause: Option<EventId>) {
         if let Some(event) = cause {
-            self.journal.note_reason(what, event);
+            self.journal.note_reason(&what, event);
         }
         if self.dc.is_none() {
             return;
@@ -164,8 +167,8 @@ impl Node {
         let now = self.now.monotonic;
         let Some(dc) = &mut self.dc else { return };
         self.idle.clear();
-        if !dc.triggers.iter().any(|known| known == what) {
-            dc.triggers.push(what.to_owned());
+        if !dc.triggers.contains(&what) {
+            dc.triggers.push(what);
         }
         dc.delay_until = (delay > 0).then_some(now + delay);
     }
@@ -177,9 +180,9 @@ impl Node {
         dc.series.add(runner.graph());
         // nothing has happened that `transition-delay` would wait for more of
         if dc.triggers.is_empty() {
-            dc.triggers.push(SEQUEL.to_owned());
+            dc.triggers.push(Trigger::Sequel);
             dc.delay_until = Some(self.now.monotonic);
-            self.journal.note_reason(SEQUEL, cause);
+            self.journal.note_reason(&Trigger::Sequel, cause);
         }
     }
 
@@ -220,7 +223,7 @@ impl Node {
             self.on_action_overdue(action, key, out);
         }
         if recheck {
-            self.trigger("time passed", None);
+            self.trigger(Trigger::Recheck, None);
         }
     }
 
@@ -230,7 +233,7 @@ impl Node {
         if let (Some(key), Some(operation)) = (&key, operation) {
             let entry = Entry {
                 status: ExecutionStatus::TimedOut,
-                exit_code: 1,
+                exit_code: ExitCode::ERROR,
                 exit_reason: "no result from the node within the timeout and cluster-delay".to_owned(),
                 ..operation.entry.clone()
             };
@@ -242,7 +245,7 @@ impl Node {
                 container: None,
                 shutdown_lock: None,
                 entry,
-                recorded: operation.entry.is_recorded(),
+                recorded: operation.entry.operation.is_recorded(),
                 repeated: false,
                 on_fail: None,
             };
@@ -251,7 +254,7 @@ impl Node {
             if let Some(runner) = self.runner() {
                 runner.finish(action, false);
             }
-            self.trigger("an action took too long", None);
+            self.trigger(Trigger::ActionTimedOut, None);
         }
     }
 
@@ -279,7 +282,8 @@ impl Node {
         let (planned, assumed) = self.plan_around_operations();
         self.doubts.note_plan(&planned.migratable, &self.history);
         let Some(dc) = &mut self.dc else { return };
-        let because = std::mem::take(&mut dc.triggers);
+        let because = dc.reasons();
+        let is_sequel = std::mem::take(&mut dc.triggers) == [Trigger::Sequel];
         dc.recheck_at = None;
         let series = std::mem::take(&mut dc.series);
         if !planned.violations.is_empty() {
@@ -294,7 +298,7 @@ impl Node {
             }
             return;
         }
-        if because == [SEQUEL] {
+        if is_sequel {
             if series.has_done(&planned.graph) {
                 self.journal.take_reasons(&because);
                 return self.set_recheck(&planned);
@@ -344,12 +348,12 @@ impl Node {
         if self.history.in_flight.is_empty() {
             return Vec::new();
         }
-        let resources_with = |operations: &[&str]| -> BTreeSet<_> {
-            let actions = planned.graph.actions().filter(|action| operations.contains(&&*action.operation));
+        let resources_with = |operations: &[Op]| -> BTreeSet<_> {
+            let actions = planned.graph.actions().filter(|action| operations.contains(&Op::of(action)));
             actions.filter_map(in_flight_key).map(|key| (key.node, key.resource)).collect()
         };
         let (stopped, changed) =
-            (resources_with(&["stop"]), resources_with(&["stop", "start", "promote", "demote"]));
+            (resources_with(&[Op::Stop]), resources_with(&[Op::Stop, Op::Start, Op::Promote, Op::Demote]));
         let synapses = planned.graph.synapses.iter();
         let triggers: Triggers<'_> =
             synapses.map(|synapse| (synapse.action.id, synapse.triggers.as_slice())).collect();
@@ -357,10 +361,10 @@ impl Node {
             let key = in_flight_key(action)?;
             let operation = self.history.in_flight.get(&key)?;
             let resource = (key.node.clone(), key.resource.clone());
-            let is_another = match &*action.operation {
+            let is_another = match Op::of(action) {
                 // it is to come after a stop, its own or that of what it needs
-                "start" => stopped.contains(&resource) || comes_after_restart(&triggers, action),
-                "promote" => stopped.contains(&resource),
+                Op::Start => stopped.contains(&resource) || comes_after_restart(&triggers, action),
+                Op::Promote => stopped.contains(&resource),
                 // the one under way ends when the resource changes its state (rule 4.10.5)
                 _ => key.recurs() && changed.contains(&resource),
             };
@@ -368,10 +372,10 @@ impl Node {
                 return None;
             }
             // whatever its parameters are now
-            if &*action.operation == "stop" {
+            if Op::of(action) == Op::Stop {
                 return Some((key, action.id));
             }
-            let wanted = super::runner::order(action, 0, "").pending_entry(0);
+            let wanted = super::runner::order(action, 0, &self.config.incarnation).pending_entry(0);
             let is_same =
                 wanted.digests.all == operation.digest && wanted.migration == operation.entry.migration;
             is_same.then_some((key, action.id))
@@ -498,7 +502,7 @@ impl Node {
             }
         }
         if gained || lost {
-            self.trigger(if gained { "quorum was gained" } else { "quorum was lost" }, None);
+            self.trigger(if gained { Trigger::QuorumGained } else { Trigger::QuorumLost }, None);
         }
     }
 
@@ -512,14 +516,16 @@ impl Node {
         out: &mut Outbox,
     ) {
         let failed = result.entry.is_failure();
-        let word = if failed { "failed" } else { "changed" };
         let node = self.name_of_any(&result.node);
         if was_in_flight && !known && self.repeats.count(key, &result.entry, self.now.monotonic) {
             self.notice(Severity::Warning, self.repeats.problem(key, &node), out);
         }
-        let what = match result.entry.has_found() {
-            true => format!("{} was found running on {node}", result.resource),
-            false => format!("{} of {} {word} on {node}", result.entry.operation, result.resource),
+        let (operation, resource, node) =
+            (result.entry.operation.clone(), result.resource.clone(), node.into());
+        let what = match failed {
+            _ if result.entry.has_found() => Trigger::FoundRunning { resource, node },
+            true => Trigger::OperationFailed { operation, resource, node },
+            false => Trigger::ResultChanged { operation, resource, node },
         };
         self.journal.note_reason(&what, event);
         let Some(dc) = &mut self.dc else { return };
@@ -554,7 +560,7 @@ impl Node {
             _ => !expected,
         };
         if is_news {
-            self.trigger(&what, None);
+            self.trigger(what, None);
         }
     }
 
@@ -566,15 +572,15 @@ impl Node {
             // what failed is the connection
             || entry.status == ExecutionStatus::NotConnected && matches!(result.node, AnyNode::Remote(_))
             || matches!(
-                entry.operation.as_str(),
-                "migrate_to" | "migrate_from" | "notify" | "reload" | "reload-agent"
+                entry.operation,
+                Op::MigrateTo | Op::MigrateFrom | Op::Notify | Op::Reload | Op::ReloadAgent
             );
         if uncounted {
             return;
         }
-        let fatal = match entry.operation.as_str() {
-            "start" => self.options().start_failure_is_fatal,
-            "stop" => true,
+        let fatal = match entry.operation {
+            Op::Start => self.options().start_failure_is_fatal,
+            Op::Stop => true,
             _ => false,
         };
         let node = self.name_of_any(&result.node);
@@ -600,20 +606,20 @@ impl Node {
             return;
         }
         if let (Some(runner), Some(resource), Some(node)) = (self.runner(), &what.resource, &what.node) {
-            runner.command_done("forget", resource, node);
+            runner.command_done(Command::Forget, resource, node);
         }
     }
 
     pub(super) fn on_failures_cleared_as_dc(&mut self, node: &str, resource: &str) {
         if let Some(runner) = self.runner() {
-            runner.command_done("clear", resource, node);
+            runner.command_done(Command::ClearFailures, resource, node);
         }
     }
 
     pub(super) fn transition_status(&self) -> Option<TransitionStatus> {
         let dc = self.dc.as_ref()?;
         let runner = dc.runner.as_ref().filter(|runner| !runner.is_over())?;
-        let aborted = (!dc.triggers.is_empty()).then(|| dc.triggers.join("; "));
+        let aborted = (!dc.triggers.is_empty()).then(|| dc.reasons().join("; "));
         Some(TransitionStatus { aborted, ..runner.status() })
     }
 }
@@ -630,25 +636,25 @@ fn comes_after_restart(triggers: &Triggers<'_>, action: &transition::Action) -> 
         for first in triggers.get(&id).into_iter().copied().flatten().filter(|first| seen.insert(first.id)) {
             next.push(first.id);
             if !first.is_pseudo() {
-                operations.insert(first.key.to_string());
+                operations.insert(OperationKey::from(&*first.key));
             }
         }
     }
-    let ends = |begin: &str, end: &str| {
+    let ends = |begin: Op, end: Op| {
         operations
             .iter()
-            .filter_map(|key| key.strip_suffix(begin))
-            .any(|one| operations.contains(&format!("{one}{end}")))
+            .filter_map(|key| key.subject_of(&begin))
+            .any(|one| operations.contains(&OperationKey::new(one, &end, 0)))
     };
-    ends("_start_0", "_stop_0") || ends("_promote_0", "_demote_0")
+    ends(Op::Start, Op::Stop) || ends(Op::Promote, Op::Demote)
 }
 
 /// Whether a plan takes this node down.
 fn fences(planned: &Planned, target: &str) -> bool {
     let is_meant = |action: &transition::Action| {
         action.work() == transition::Work::Fence
-            && action.fence_operation().is_none_or(|word| **word != *"on")
-            && action.node.as_ref().is_some_and(|node| node.name.eq_ignore_ascii_case(target))
+            && FenceAction::of(action) != FenceAction::On
+            && action.node.as_ref().is_some_and(|node| NodeName::from(target) == node.name)
     };
     planned.graph.actions().any(is_meant)
 }

@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Node;
 use super::commands::refused;
+use crate::Incarnation;
 use crate::event::{Asker, EventKind, Severity};
 use crate::fencing::devices::Devices;
 use crate::fencing::executor::switched_on;
@@ -24,7 +25,7 @@ use crate::fencing::{
 use crate::interface::{Outbox, Output};
 use crate::membership::NodeId;
 use crate::message::Body;
-use crate::operation::{ExecutionStatus, OperationResult};
+use crate::operation::{ExecutionStatus, ExitCode, OperationResult};
 use crate::request::{FenceRequest, RefusalCode, Reply, RequestId};
 use early::Early;
 use own_devices::OwnDevices;
@@ -127,7 +128,7 @@ impl Fencing {
             action: request.action.clone(),
             client: request.client.clone(),
             user,
-            origin: scene.config.name.clone(),
+            origin: scene.config.name.to_string(),
             owner: scene.config.incarnation.clone(),
             executor: None,
             devices: Vec::new(),
@@ -232,10 +233,10 @@ impl Fencing {
 
 /// Whether an operation does what a plan wants (rule 4.61.1): an equal one, and where the node is to go down any that
 /// takes it down. A reboot on top of an administrator's `off` would switch the node on again.
-fn serves(record: &FenceRecord, request: &FenceRequest, latest_run: Option<&str>) -> bool {
-    let on_itself = record.executor.as_ref().is_some_and(|name| name.eq_ignore_ascii_case(&record.target));
+fn serves(record: &FenceRecord, request: &FenceRequest, latest_run: Option<&Incarnation>) -> bool {
+    let on_itself = record.executor.as_ref().is_some_and(|name| record.target == name);
     let both_down = record.takes_down() && request.takes_down() && !on_itself;
-    record.target.eq_ignore_ascii_case(&request.target)
+    record.target == request.target
         && (record.action == request.action || both_down)
         && record.is_about(latest_run)
 }
@@ -333,12 +334,12 @@ impl Node {
     fn fence_under_way(&self, request: &FenceRequest) -> Option<String> {
         let run = self.fencing_scene().latest_run(&request.target);
         let asked = self.outgoing.undelivered().find_map(|body| match body {
-            Body::FenceStarted { record, .. } if serves(record, request, run.as_deref()) => Some(record),
+            Body::FenceStarted { record, .. } if serves(record, request, run.as_ref()) => Some(record),
             _ => None,
         });
         let is_open = |record: &&FenceRecord| record.state.is_pending() && record.merged_into.is_none();
         let mut open = self.fencing.records().iter().filter(is_open);
-        let found = asked.or_else(|| open.find(|record| serves(record, request, run.as_deref())));
+        let found = asked.or_else(|| open.find(|record| serves(record, request, run.as_ref())));
         found.map(|record| record.id.clone())
     }
 
@@ -496,7 +497,7 @@ impl Node {
             return;
         }
         let options = self.replica.options(self.now.local());
-        let nodes = || self.replica.cluster_nodes().into_iter().map(|(_, name)| name).collect();
+        let nodes = || self.replica.cluster_nodes().into_iter().map(|(_, name)| name.to_string()).collect();
         let Some(warnings) = self.fencing.devices.take_warnings(options, nodes) else { return };
         let is_dc = self.is_dc();
         for text in warnings.iter().filter(|_| is_dc) {
@@ -518,9 +519,9 @@ impl Node {
 
 /// How a device's monitor is recorded: a fence agent knows success and failure only.
 fn as_resource_result(result: OperationResult) -> OperationResult {
-    let failed = result.status == ExecutionStatus::Done && result.exit_code != 0;
+    let failed = result.status == ExecutionStatus::Done && result.exit_code != ExitCode::OK;
     if failed {
-        return OperationResult { exit_code: 1, status: ExecutionStatus::Error, ..result };
+        return OperationResult { exit_code: ExitCode::ERROR, status: ExecutionStatus::Error, ..result };
     }
     result
 }

@@ -8,17 +8,19 @@ use cib::live::HistoryChange;
 
 use super::Node;
 use super::joining::{SHUTDOWN, set_property};
+use super::trigger::Trigger;
 use crate::event::Severity;
 use crate::history::ResourceHistory;
 use crate::interface::Outbox;
 use crate::membership::{AnyNode, NodeId};
 use crate::message::Forget;
 use crate::request::AttributeUpdate;
+use crate::{NodeName, Op};
 
 /// The resources of which the status has a history on a node.
 struct Histories {
     node: AnyNode,
-    name: String,
+    name: NodeName,
     /// Sorted by their names without the numbers of instances.
     resources: Vec<String>,
     /// Nobody can look at what runs there.
@@ -28,7 +30,7 @@ struct Histories {
 impl Histories {
     fn new((node, name, mut resources): (String, String, Vec<String>)) -> Histories {
         resources.sort_by(|one, other| base_name(one).cmp(base_name(other)));
-        Histories { node: AnyNode::from_id(&node), name, resources, is_out_of_sight: false }
+        Histories { node: AnyNode::from_id(&node), name: name.into(), resources, is_out_of_sight: false }
     }
 
     /// Those with such names, with or without the numbers of instances; all of them if there are no names.
@@ -71,10 +73,10 @@ impl Node {
         }
         self.flush_attributes(&names, out);
         if told {
-            self.trigger("histories were cleaned up", None);
+            self.trigger(Trigger::CleanedUp, None);
         } else if forgotten.iter().any(|(_, name)| known.iter().any(|of| of.name == *name)) {
             // a removed remote node exists for the scheduler as long as its connection has a history
-            self.trigger("a remote node was removed", None);
+            self.trigger(Trigger::RemoteRemoved, None);
         }
         // a plan forgets what is no longer configured
         self.repeats.forget(all.iter().map(|what| what.resource.as_deref()).collect());
@@ -97,9 +99,7 @@ impl Node {
             false => vec![id.to_owned()],
         });
         let there = |of: &&Histories| {
-            what.node
-                .as_deref()
-                .is_none_or(|node| node.eq_ignore_ascii_case(&of.name) || *node == of.node.to_string())
+            what.node.as_deref().is_none_or(|node| of.name == node || *node == of.node.to_string())
         };
         for of in known.iter().filter(there) {
             for resource in of.meant_by(wanted.as_deref(), what.by_administrator) {
@@ -168,7 +168,7 @@ impl Node {
     /// Without a history the stop would be in no plan, and nothing would wait for it: not what it needs, and not the services
     /// of a guest that it ends.
     fn is_being_stopped(&self, node: &AnyNode, resource: &str) -> bool {
-        self.history.pending(node, resource).any(|(_, operation)| operation.entry.operation == "stop")
+        self.history.pending(node, resource).any(|(_, operation)| operation.entry.operation == Op::Stop)
     }
 
     /// Whether the next plan looks for a resource on a node of which nothing is known (rule 3.8.2); where a rule decides
@@ -184,7 +184,7 @@ impl Node {
         let mut is_listed = None;
         for constraint in &configuration.constraints {
             let Constraint::Location(location) = constraint else { continue };
-            let is_here = location.node.as_deref().is_none_or(|name| name.eq_ignore_ascii_case(node));
+            let is_here = location.node.as_deref().is_none_or(|name| NodeName::from(node) == name);
             let is_meant = || {
                 let members = location.sets.iter().flat_map(|set| &set.members);
                 location.rsc_pattern.is_some() || location.rsc.iter().chain(members).any(|id| means(id))

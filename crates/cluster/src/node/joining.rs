@@ -13,6 +13,7 @@ use cib::iso8601::DateTime;
 use cib::status::{MemberState, NodeState};
 use scheduler::WITHOUT_QUORUM;
 
+use super::trigger::Trigger;
 use crate::alerts::Occasion;
 use crate::attributes::Attributes;
 use crate::changes::Changes;
@@ -29,9 +30,7 @@ use crate::replica::{Version, node_state_path};
 use crate::request::{AttributeUpdate, Edit, Phase};
 use crate::state_form::StateForm;
 use crate::text::Fragment;
-
-/// The reason of the first plan after a round.
-const MEMBERSHIP_CHANGED: &str = "the membership changed";
+use crate::{Incarnation, NodeName};
 
 /// How long a manager may be away while its host is there, in milliseconds.
 const MANAGER_RETURN: u64 = 3_000;
@@ -105,12 +104,12 @@ impl Node {
             return member.name().to_owned();
         }
         if let Some(peer) = self.config.peers.iter().find(|peer| peer.id == id) {
-            return peer.name.clone();
+            return peer.name.to_string();
         }
         // taken out of the messaging configuration, and not yet of the CIB
         let id = id.to_string();
         let configured = self.replica.cluster_nodes().into_iter().find(|(known, _)| *known == id);
-        configured.map_or(id, |(_, name)| name)
+        configured.map_or(id, |(_, name)| name.to_string())
     }
 
     fn on_quorum(&mut self, view: View, out: &mut Outbox) {
@@ -334,7 +333,7 @@ impl Node {
         let Some(dc) = hellos.get(&decision.dc) else { return };
         self.fenced_hosts.end_round();
         self.incompatible.end_round();
-        let round = format!("{}.{}", self.view.id.0, self.round.number());
+        let round = Incarnation::from(format!("{}.{}", self.view.id.0, self.round.number()));
         self.members = Members::new(&decision, &hellos, &round);
         self.doubt_fences(&decision, &hellos, &round);
         if decision.status_from.is_none() {
@@ -453,7 +452,7 @@ impl Node {
         let mut attributes: Attributes = dc.attributes.clone();
         let cluster_nodes = self.cluster_node_names(dc, hellos);
         for name in attributes.nodes() {
-            if cluster_nodes.iter().any(|known| known.eq_ignore_ascii_case(&name)) {
+            if cluster_nodes.iter().any(|known| *known == name) {
                 attributes.forget_node(&name);
             }
         }
@@ -480,8 +479,8 @@ impl Node {
         self.attributes.replace(attributes);
     }
 
-    fn cluster_node_names(&self, dc: &Hello, hellos: &BTreeMap<NodeId, Hello>) -> Vec<String> {
-        let mut names: Vec<String> = dc.peers.iter().map(|peer| peer.name.clone()).collect();
+    fn cluster_node_names(&self, dc: &Hello, hellos: &BTreeMap<NodeId, Hello>) -> Vec<NodeName> {
+        let mut names: Vec<NodeName> = dc.peers.iter().map(|peer| peer.name.clone()).collect();
         names.extend(hellos.values().map(|hello| hello.name.clone()));
         names.extend(self.replica.cluster_nodes().into_iter().map(|(_, name)| name));
         names
@@ -532,10 +531,10 @@ impl Node {
     ) -> Vec<Edit> {
         let ends = known_ends(decision.members.iter().filter_map(|id| hellos.get(id)));
         let cib = self.replica.states();
-        let mut names: BTreeMap<String, String> = self.replica.cluster_nodes().into_iter().collect();
+        let mut names: BTreeMap<String, NodeName> = self.replica.cluster_nodes().into_iter().collect();
         let states = cib.status.nodes.iter().filter(|state| !state.remote_node);
         names.extend(
-            states.map(|state| (state.id.to_string(), state.uname.as_deref().unwrap_or_default().to_owned())),
+            states.map(|state| (state.id.to_string(), state.uname.as_deref().unwrap_or_default().into())),
         );
         let is_member = |id: &str| decision.members.iter().any(|member| *id == *member.to_string());
         names.retain(|id, _| !is_member(id) && !self.replica.is_remote(id));
@@ -561,7 +560,7 @@ impl Node {
         dc: &Hello,
         hellos: &BTreeMap<NodeId, Hello>,
     ) -> Vec<Edit> {
-        let mut nodes: BTreeMap<NodeId, String> =
+        let mut nodes: BTreeMap<NodeId, NodeName> =
             dc.peers.iter().map(|peer| (peer.id, peer.name.clone())).collect();
         nodes.extend(
             decision
@@ -572,8 +571,7 @@ impl Node {
         );
         let mut changes = Vec::new();
         for (id, name) in self.replica.cluster_nodes() {
-            let other_id =
-                nodes.iter().any(|(now, known)| known.eq_ignore_ascii_case(&name) && now.to_string() != id);
+            let other_id = nodes.iter().any(|(now, known)| *known == name && now.to_string() != id);
             if other_id {
                 changes.push(delete(format!("/cib/configuration/nodes/node[@id='{id}']")));
                 changes.push(delete(node_state_path(&id)));
@@ -630,19 +628,19 @@ impl Node {
         let number = self.quorum.join(dc.quorate, self.view.quorate, all_had, last);
         out.extend(number.map(Output::KeepQuorumRound));
         let kind = EventKind::Joined {
-            dc: dc.name.clone(),
+            dc: dc.name.to_string(),
             members: self.members.all().map(|member| member.name().to_owned()).collect(),
             cib_version: self.replica.version().to_string(),
-            cib_from: hellos.get(&decision.cib_from).map_or_else(String::new, |hello| hello.name.clone()),
+            cib_from: hellos.get(&decision.cib_from).map_or_else(String::new, |hello| hello.name.to_string()),
         };
         let joined = self.event(kind, None, self.journal.view(), out);
-        self.journal.note_reason(MEMBERSHIP_CHANGED, joined);
+        self.journal.note_reason(&Trigger::MembershipChanged, joined);
         if self.is_dc() {
             self.report_older_releases(out);
             let hold = self.planning_hold();
             self.dc = Some(Dc::new(hold));
             self.doubts = Doubts::default();
-            self.trigger(MEMBERSHIP_CHANGED, None);
+            self.trigger(Trigger::MembershipChanged, None);
             if self.round.is_outdated() {
                 // nothing is planned before that is delivered
                 self.send(Body::Rejoin { reason: "quorum or hosts changed meanwhile".to_owned() }, out);

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use serde::{Deserialize, Serialize};
 
+use super::trigger::Trigger;
 use crate::event::EventId;
 use crate::history::InFlightKey;
 
@@ -68,8 +69,8 @@ impl Journal {
     }
 
     /// Remembers an event as a possible reason of a plan.
-    pub fn note_reason(&mut self, what: &str, event: EventId) {
-        self.reasons.push_back((what.to_owned(), event));
+    pub fn note_reason(&mut self, what: &Trigger, event: EventId) {
+        self.reasons.push_back((what.to_string(), event));
         if self.reasons.len() > MOST_REASONS {
             self.reasons.pop_front();
         }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::Node;
+use crate::Op;
 use crate::event::{EventKind, Severity};
 use crate::failover::Loss;
 use crate::fencing::FenceState;
@@ -38,13 +39,13 @@ impl Losses {
                 EventKind::FenceDone(record)
                     if record.state == FenceState::Done
                         && record.takes_down()
-                        && record.target.eq_ignore_ascii_case(&loss.node) =>
+                        && record.target == loss.node =>
                 {
                     loss.fenced.get_or_insert(now - *since);
                     loss.devices.clone_from(&record.devices);
                 }
                 EventKind::OperationDone { resource, action, failed: false, .. }
-                    if matches!(action.as_str(), "start" | "promote") =>
+                    if matches!(Op::from(&**action), Op::Start | Op::Promote) =>
                 {
                     if let Some(running) = loss.resources.get_mut(resource) {
                         *running = Some(now - *since);

@@ -10,13 +10,14 @@ use super::Node;
 use super::commands::in_flight_key;
 use super::joining::modify_status;
 use super::outgoing::Outgoing;
+use super::trigger::Trigger;
 use crate::FenceRecord;
 use crate::config::Leftover;
 use crate::history::{History, InFlight, InFlightKey, Migration};
 use crate::interface::Outbox;
 use crate::membership::{AnyNode, NodeId};
 use crate::message::{Body, ResultMessage, Task, Work};
-use crate::operation::ExecutionStatus;
+use crate::operation::{ExecutionStatus, ExitCode, Op};
 use crate::remote::host::is_connection;
 use crate::replica::Replica;
 use crate::text::Fragment;
@@ -53,7 +54,7 @@ impl Departures {
 /// The migrations that agents of an earlier run of this node's daemon may still carry out. Where they lead is not known.
 pub(super) fn left_over(leftovers: &[Leftover], own: NodeId, replica: &Replica) -> BTreeSet<Migration> {
     let mut all = BTreeSet::new();
-    for Leftover { resource, .. } in leftovers.iter().filter(|it| it.action == "migrate_to") {
+    for Leftover { resource, .. } in leftovers.iter().filter(|it| it.action == Op::MigrateTo) {
         let nodes = replica.all_nodes().into_iter().map(|(id, _)| AnyNode::from_id(&id));
         let to = |target| Migration { resource: resource.clone(), source: own.into(), target };
         all.extend(nodes.filter(|node| *node != own.into()).map(to));
@@ -81,23 +82,23 @@ impl OpenMigrations<'_> {
 
     /// Whether an action has to wait. `guests_fenced`: whose end is about to be told.
     pub fn hold_up(&self, action: &Action, plan: &Walker, guests_fenced: &[String]) -> bool {
-        match (action.work(), &*action.operation) {
+        match (action.work(), Op::of(action)) {
             // the target is probed when the members have heard of the source's end
-            (Kind::Operation, "start") => self.open().filter(|it| is_of(action, it)).any(|it| {
+            (Kind::Operation, Op::Start) => self.open().filter(|it| is_of(action, it)).any(|it| {
                 let AnyNode::Remote(guest) = &it.source else { return false };
                 let tells = |body: &Body| matches!(body, Body::GuestFenced { name, .. } if name == guest);
                 guests_fenced.contains(guest) || self.outgoing.on_their_way().any(tells)
             }),
             // the target may be back from a reset that has yet to be reported, and would then count as empty
-            (Kind::Operation, "migrate_to") => action.meta("migrate_target").is_some_and(|target| {
-                self.fences.iter().any(|it| it.is_under_way() && it.target.eq_ignore_ascii_case(target))
-            }),
+            (Kind::Operation, Op::MigrateTo) => action
+                .meta("migrate_target")
+                .is_some_and(|target| self.fences.iter().any(|it| it.is_under_way() && it.target == target)),
             // the target is probed after the source, and has to be there for that
             (Kind::Shutdown, _) => self.open().filter(|it| is_on(action, &it.target)).any(|it| {
-                let connects = |one: &Action| &*one.operation == "start" && is_connection_to(one, &it.source);
+                let connects = |one: &Action| Op::of(one) == Op::Start && is_connection_to(one, &it.source);
                 is_to_come(plan, |one| probes_source(one, it) || connects(one))
             }),
-            (Kind::Operation, "stop") => {
+            (Kind::Operation, Op::Stop) => {
                 let mut open = self.open().filter(|it| is_connection_to(action, &it.target));
                 open.any(|it| is_to_come(plan, |one| probes_source(one, it)))
             }
@@ -111,7 +112,7 @@ fn is_to_come(plan: &Walker, is_meant: impl Fn(&Action) -> bool) -> bool {
 }
 
 fn probes_source(action: &Action, migration: &Migration) -> bool {
-    let is_probe = &*action.operation == "monitor" && action.interval() == 0;
+    let is_probe = Op::of(action) == Op::Monitor && action.interval() == 0;
     is_probe && is_of(action, migration) && is_on(action, &migration.source)
 }
 
@@ -137,14 +138,14 @@ impl Node {
 
     /// Where an operation takes a service, if it does.
     fn target_of_migration(&self, operation: &InFlight) -> Option<AnyNode> {
-        let is_one = operation.entry.operation == "migrate_to" && !is_connection(&operation.agent);
+        let is_one = operation.entry.operation == Op::MigrateTo && !is_connection(&operation.agent);
         self.any_node(&operation.entry.migration.as_ref().filter(|_| is_one)?.1)
     }
 
     /// The member that has to know of this work before it begins, if that is another than its executor (rule 1.14.11).
     pub(super) fn receiver_of(&self, item: &Work) -> Option<NodeId> {
         let order = match &item.task {
-            Task::Run(order) if order.operation == "migrate_to" => order,
+            Task::Run(order) if order.operation == Op::MigrateTo => order,
             _ => return None,
         };
         let target =
@@ -167,9 +168,9 @@ impl Node {
     /// the order was long on its way to a remote source. So no fencing so far has ended a service that arrives there.
     pub(super) fn doubt_target(&mut self, result: &ResultMessage) {
         let ResultMessage { node: source, resource, entry, .. } = result;
-        let has_arrived = entry.operation == "migrate_to"
+        let has_arrived = entry.operation == Op::MigrateTo
             && !is_connection(&result.agent)
-            && (entry.status, entry.exit_code) == (ExecutionStatus::Done, 0);
+            && (entry.status, entry.exit_code) == (ExecutionStatus::Done, ExitCode::OK);
         let Some((_, name)) = entry.migration.as_ref().filter(|_| has_arrived) else { return };
         let is_remote = |node: &AnyNode| matches!(node, AnyNode::Remote(_));
         let Some(target) = self.any_node(name).filter(|it| is_remote(it) || is_remote(source)) else {
@@ -187,7 +188,7 @@ impl Node {
         state.open("node_state").attribute("id", target.to_string()).attribute("uname", name);
         state.attribute("expected", "member");
         self.write_status(&[modify_status(state.finish())]);
-        self.trigger(&format!("{resource} has migrated to {name}, which is absent"), None);
+        self.trigger(Trigger::MigratedToAbsentNode { resource: resource.clone(), node: name.clone() }, None);
     }
 
     /// Has the targets of such migrations probed, once nothing can arrive there any more.
@@ -204,7 +205,7 @@ impl Node {
             if self.history.resource(target, resource).is_some_and(|history| history.has_ended(resource)) {
                 self.forget_history(target, resource, out);
                 self.show_history(target, resource);
-                self.trigger(&format!("{resource} may have migrated"), None);
+                self.trigger(Trigger::MayHaveMigrated { resource: resource.clone() }, None);
             }
         }
         // callers go on to read the status

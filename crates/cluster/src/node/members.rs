@@ -8,21 +8,22 @@ use crate::join::{Decision, Hello, agreed_runs, latest_runs};
 use crate::load::Load;
 use crate::membership::{AnyNode, NodeId};
 use crate::protocol::Levels;
+use crate::{Incarnation, NodeName};
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Members {
     accepted: BTreeMap<NodeId, Member>,
     /// The latest known run of each node's daemon, lost ones included.
-    runs: BTreeMap<NodeId, String>,
+    runs: BTreeMap<NodeId, Incarnation>,
     /// The same of remote nodes, by their names in lower case. Each connection begins a run (rule 4.73.13).
-    remote_runs: BTreeMap<String, String>,
+    remote_runs: BTreeMap<NodeName, Incarnation>,
     dc: Option<NodeId>,
     level: u16,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Member {
-    name: String,
+    name: NodeName,
     feature_set: String,
     levels: Levels,
     action_limit: usize,
@@ -54,7 +55,7 @@ impl Member {
 
 impl Members {
     /// What a join round led to. `round`: a name for it that is never used twice.
-    pub fn new(decision: &Decision, hellos: &BTreeMap<NodeId, Hello>, round: &str) -> Members {
+    pub fn new(decision: &Decision, hellos: &BTreeMap<NodeId, Hello>, round: &Incarnation) -> Members {
         let accepted = || decision.members.iter().filter_map(|id| hellos.get(id));
         let member = |hello: &Hello| Member {
             name: hello.name.clone(),
@@ -104,12 +105,12 @@ impl Members {
 
     /// Name of a member; its number if it is none.
     pub fn name(&self, id: NodeId) -> String {
-        self.get(id).map_or_else(|| id.to_string(), |member| member.name.clone())
+        self.get(id).map_or_else(|| id.to_string(), |member| member.name.to_string())
     }
 
     /// Id of a member by its name.
     pub fn id(&self, name: &str) -> Option<NodeId> {
-        self.accepted.iter().find(|(_, member)| member.name.eq_ignore_ascii_case(name)).map(|(id, _)| *id)
+        self.accepted.iter().find(|(_, member)| member.name == name).map(|(id, _)| *id)
     }
 
     pub fn dc(&self) -> Option<NodeId> {
@@ -117,45 +118,44 @@ impl Members {
     }
 
     /// The latest known run of a node's daemon.
-    pub fn run(&self, id: NodeId) -> Option<&String> {
+    pub fn run(&self, id: NodeId) -> Option<&Incarnation> {
         self.runs.get(&id)
     }
 
-    pub fn runs(&self) -> &BTreeMap<NodeId, String> {
+    pub fn runs(&self) -> &BTreeMap<NodeId, Incarnation> {
         &self.runs
     }
 
-    pub fn remote_runs(&self) -> &BTreeMap<String, String> {
+    pub fn remote_runs(&self) -> &BTreeMap<NodeName, Incarnation> {
         &self.remote_runs
     }
 
     /// The latest known run of a node of any kind.
-    pub fn latest_run(&self, node: &AnyNode) -> Option<&String> {
+    pub fn latest_run(&self, node: &AnyNode) -> Option<&Incarnation> {
         match node {
             AnyNode::Cluster(id) => self.run(*id),
-            AnyNode::Remote(name) => self.remote_runs.get(&name.to_ascii_lowercase()),
+            AnyNode::Remote(name) => self.remote_runs.get(&name.as_str().into()),
         }
     }
 
     /// A node is in this run from now on, unless it is a member: those have told theirs.
-    pub fn begin_run(&mut self, node: AnyNode, run: String) {
+    pub fn begin_run(&mut self, node: AnyNode, run: Incarnation) {
         match node {
             AnyNode::Cluster(id) if self.contains(id) => {}
             AnyNode::Cluster(id) => drop(self.runs.insert(id, run)),
-            AnyNode::Remote(name) => drop(self.remote_runs.insert(name.to_ascii_lowercase(), run)),
+            AnyNode::Remote(name) => drop(self.remote_runs.insert(NodeName::from(name).lowercase(), run)),
         }
     }
 
     /// The same, where nothing was heard from the node: the run's name only gets another ending, the time and call of an
     /// operation that shows it to be alive.
     pub fn renew_run(&mut self, node: AnyNode, (time, call): (i64, i64)) {
-        let name = self.latest_run(&node).and_then(|run| run.split('+').next()).unwrap_or_default();
-        let run = format!("{name}+{time}.{call}");
+        let run = self.latest_run(&node).cloned().unwrap_or_default().renewed(time, call);
         self.begin_run(node, run);
     }
 
     /// Whether a member is in this run.
-    pub fn has_run(&self, run: &str) -> bool {
+    pub fn has_run(&self, run: &Incarnation) -> bool {
         self.ids().any(|id| self.runs.get(&id).is_some_and(|known| known == run))
     }
 

@@ -29,6 +29,7 @@ mod runner;
 mod second_look;
 mod steps;
 mod tools;
+mod trigger;
 
 use std::borrow::Cow;
 
@@ -439,11 +440,7 @@ impl Node {
     /// A node of any kind by its name.
     fn any_node(&self, name: &str) -> Option<AnyNode> {
         let member = self.member_id(name).map(AnyNode::Cluster);
-        member.or_else(|| {
-            let nodes = self.replica.all_nodes();
-            let known = nodes.iter().find(|(_, known)| known.eq_ignore_ascii_case(name));
-            known.map(|(id, _)| AnyNode::from_id(id))
-        })
+        member.or_else(|| self.replica.node_id(name).map(AnyNode::from_id))
     }
 
     /// Id of a member by its name.
@@ -537,7 +534,7 @@ impl Node {
             let result = ResultMessage {
                 node: node.clone(),
                 executor: self.config.id,
-                recorded: order.is_recorded() && entry.status != ExecutionStatus::Refused,
+                recorded: order.operation.is_recorded() && entry.status != ExecutionStatus::Refused,
                 on_fail: order.meta("on_fail").map(str::to_owned),
                 resource: order.resource.clone(),
                 agent: order.agent.clone(),

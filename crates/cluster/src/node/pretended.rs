@@ -8,14 +8,14 @@ use crate::interface::Outbox;
 use crate::join::FEATURE_SET;
 use crate::membership::AnyNode;
 use crate::message::{Body, ResultMessage};
-use crate::operation::{AgentName, ExecutionStatus};
+use crate::operation::{AgentName, ExecutionStatus, ExitCode, Op, OperationKey};
 
 /// What is to be known of a resource.
 pub struct Pretended<'a> {
     pub resource: &'a str,
     pub agent: AgentName,
-    pub operation: &'a str,
-    pub exit_code: i32,
+    pub operation: Op,
+    pub exit_code: ExitCode,
     pub reason: &'a str,
 }
 
@@ -24,8 +24,8 @@ impl Node {
     pub(super) fn pretend(&mut self, node: &AnyNode, what: Pretended<'_>, out: &mut Outbox) {
         let Pretended { resource, agent, operation, exit_code, reason } = what;
         let entry = Entry {
-            key: format!("{resource}_{operation}_0"),
-            operation: operation.to_owned(),
+            key: OperationKey::new(resource, &operation, 0),
+            operation,
             feature_set: FEATURE_SET.to_owned(),
             transition_key: format!("0:-1:0:{NO_TRANSITION}"),
             exit_reason: reason.to_owned(),
@@ -33,7 +33,7 @@ impl Node {
             call_id: self.remotes.executor(node).unwrap_or(&mut self.executor).take_call(),
             exit_code,
             status: ExecutionStatus::Done,
-            expected: 0,
+            expected: ExitCode::OK,
             interval: 0,
             last_change: self.now.epoch(),
             executed: 0,

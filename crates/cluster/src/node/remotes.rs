@@ -12,13 +12,14 @@ use serde::{Deserialize, Serialize};
 use super::Node;
 use super::joining::{SHUTDOWN, delete, modify_scope, modify_status, without_quorum};
 use super::pretended::Pretended;
+use super::trigger::Trigger;
 use crate::event::Severity;
 use crate::executor::Executor;
-use crate::history::{InFlightKey, PENDING_EXIT_CODE};
+use crate::history::InFlightKey;
 use crate::interface::{Outbox, Output};
 use crate::membership::{AnyNode, NodeId};
 use crate::message::{Body, RemoteUp, Task};
-use crate::operation::{AgentRun, ExecutionStatus, OperationId, OperationResult};
+use crate::operation::{AgentRun, ExecutionStatus, ExitCode, Op, OperationId, OperationResult};
 use crate::remote::host::{self, Effect, Host};
 use crate::remote::message::Registered;
 use crate::remote::{LinkEvent, LinkId};
@@ -235,7 +236,7 @@ impl Node {
         self.take_effects(name, effects, out);
         if !runs {
             let reason = format!("there is no connection to {name}");
-            let result = OperationResult::plain(id, ExecutionStatus::Refused, 1, &reason);
+            let result = OperationResult::plain(id, ExecutionStatus::Refused, ExitCode::ERROR, &reason);
             self.with_executor(name, out, |executor, outbox| executor.done(result, now, outbox));
         }
     }
@@ -279,8 +280,9 @@ impl Node {
     /// Whether another member than this one has made the latest connection to a remote node.
     pub(super) fn is_taken_from(&self, node: &AnyNode, executor: NodeId) -> bool {
         let run = self.members.latest_run(node).filter(|_| matches!(node, AnyNode::Remote(_)));
-        let maker = run.and_then(|run| run.rsplit_once('-')).map(|(maker, _)| maker);
-        let has_made = |id: NodeId| self.members.run(id).is_some_and(|run| Some(run.as_str()) == maker);
+        let has_made = |id: NodeId| {
+            run.zip(self.members.run(id)).is_some_and(|(run, daemon)| run.is_connection_of(daemon))
+        };
         self.members.ids().any(|id| id != executor && has_made(id))
     }
 
@@ -318,7 +320,7 @@ impl Node {
         }
         let up = RemoteUp {
             name: name.to_owned(),
-            run: format!("{}-{}", self.config.incarnation, self.remotes.executors),
+            run: self.config.incarnation.connection(self.remotes.executors),
             taken_over,
             uptime: host.uptime,
             start_state: host.start_state,
@@ -355,7 +357,7 @@ impl Node {
             self.send(Body::Attributes { updates: vec![AttributeUpdate::delete(name, SHUTDOWN)] }, out);
         }
         if !self.executor.hurry(name, now) {
-            self.tell_of_connection(name, ("asyncmon", 1), reason, out);
+            self.tell_of_connection(name, (Op::AsyncMonitor, ExitCode::ERROR), reason, out);
         }
     }
 
@@ -374,7 +376,7 @@ impl Node {
             executor.leave(outbox);
             Vec::new()
         });
-        let exit_code = if status == ExecutionStatus::Refused { PENDING_EXIT_CODE } else { 1 };
+        let exit_code = if status == ExecutionStatus::Refused { ExitCode::PENDING } else { ExitCode::ERROR };
         for id in running {
             let result = OperationResult::plain(id, status, exit_code, reason);
             self.with_executor(name, out, |executor, outbox| executor.done(result, now, outbox));
@@ -382,7 +384,7 @@ impl Node {
     }
 
     /// Has everybody know of this node's connection what no operation told.
-    fn tell_of_connection(&mut self, name: &str, result: (&str, i32), reason: &str, out: &mut Outbox) {
+    fn tell_of_connection(&mut self, name: &str, result: (Op, ExitCode), reason: &str, out: &mut Outbox) {
         let own = AnyNode::Cluster(self.config.id);
         let Some(agent) = self.history.resource(&own, name).map(|history| history.agent.clone()) else {
             return;
@@ -403,10 +405,10 @@ impl Node {
 
     /// The result of a monitor of the connection: its loss is no failure while the remote node is in maintenance.
     fn hushed(&mut self, name: &str, result: OperationResult) -> OperationResult {
-        let failed = result.status != ExecutionStatus::Done || result.exit_code != 0;
+        let failed = result.status != ExecutionStatus::Done || result.exit_code != ExitCode::OK;
         let is_monitor = self.executor.is_repeating(name);
         if failed && is_monitor && self.is_in_maintenance(name) {
-            return OperationResult::plain(result.id, ExecutionStatus::Done, 0, "");
+            return OperationResult::plain(result.id, ExecutionStatus::Done, ExitCode::OK, "");
         }
         result
     }
@@ -415,7 +417,7 @@ impl Node {
     fn note_quiet_loss(&mut self, name: &str, out: &mut Outbox) {
         let finished = self.executor.forget(name, out);
         self.tell_results(finished);
-        self.tell_of_connection(name, ("stop", 0), "", out);
+        self.tell_of_connection(name, (Op::Stop, ExitCode::OK), "", out);
         self.send(Body::RemoteDown { name: name.to_owned(), is_vacated: false }, out);
     }
 
@@ -449,7 +451,7 @@ impl Node {
         }
         let event =
             self.notice(Severity::Info, format!("{name} is connected through {}", self.name_of(from)), out);
-        self.trigger(&format!("{name} was connected"), Some(event));
+        self.trigger(Trigger::Connected(name.as_str().into()), Some(event));
     }
 
     /// Forgets what ran on a remote node, but for what is locked to it, and its attributes unless it keeps them.
@@ -516,7 +518,7 @@ impl Node {
         let expected = if is_down { "down" } else { "member" };
         self.write_status(&[membership(name, 0, &[("expected", expected)], self.state_form())]);
         let event = self.notice(Severity::Info, format!("{name} is not connected any more"), out);
-        self.trigger(&format!("{name} was disconnected"), Some(event));
+        self.trigger(Trigger::Disconnected(name.into()), Some(event));
     }
 
     /// Converts what was written before a rolling upgrade. A join round rewrites the states of cluster nodes anyway.
@@ -564,7 +566,7 @@ impl Node {
             let before = self.replica.version();
             self.write_status(&[state_change(name, &[("expected", "down")])]);
             if self.replica.version() != before {
-                self.trigger(&format!("{name} has no fence device"), None);
+                self.trigger(Trigger::NoFenceDevice(name.into()), None);
             }
         }
     }

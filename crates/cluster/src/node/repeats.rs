@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use crate::Op;
 use crate::history::{Entry, InFlightKey};
 
 /// So often in a row something is repeated without a pause if it does not fail: people change their minds.
@@ -59,7 +60,7 @@ impl Repeats {
     /// Counts an operation that has just ended. True if people should hear of it now.
     pub fn count(&mut self, key: &InFlightKey, entry: &Entry, now: u64) -> bool {
         // instances are told of each other all the time
-        if entry.interval > 0 || entry.operation == "notify" {
+        if entry.interval > 0 || entry.operation == Op::Notify {
             return false;
         }
         if now >= self.swept + IN_A_ROW {

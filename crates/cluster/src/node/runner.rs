@@ -19,10 +19,11 @@ use crate::join::FEATURE_SET;
 use crate::load::{self, Load};
 use crate::membership::{AnyNode, NodeId};
 use crate::message::{Forget, PlanNotice, ResultMessage, Task, Work};
-use crate::operation::AgentName;
+use crate::operation::{AgentName, ExitCode, FenceAction, Op, OperationKey};
 use crate::planner::{Planned, executor_key, in_flight_key};
 use crate::remote::host::is_connection;
 use crate::request::TransitionStatus;
+use crate::{Incarnation, NodeName};
 
 /// Time limit of a one-time operation that has none, in milliseconds: about when the DC gives up waiting for it.
 const WITHOUT_LIMIT: u64 = 60_000;
@@ -44,7 +45,7 @@ pub struct Runner {
     /// Actions of resources whose operations are planned around.
     blocked: Vec<Action>,
     /// Actions that are confirmed by a command: kind, resource and node.
-    commands: BTreeMap<(&'static str, String, String), Vec<u32>>,
+    commands: BTreeMap<(Command, String, NodeName), Vec<u32>>,
     deadlines: BTreeMap<u32, (u64, Option<InFlightKey>)>,
     /// Deadline and begin of operations that earlier plans had handed out: a new plan gives no new time.
     earlier: Earlier,
@@ -72,7 +73,7 @@ pub struct Surroundings<'a> {
     pub now: u64,
     pub own: NodeId,
     /// The run of this node's daemon, for transition keys.
-    pub run: &'a str,
+    pub run: &'a Incarnation,
     pub members: &'a Members,
     pub history: &'a History,
     pub repeats: &'a Repeats,
@@ -108,6 +109,13 @@ pub enum Effect {
     Fence(Box<Action>, String),
     /// Failures of a resource on a node are forgotten.
     Clear { resource: String, node: String },
+}
+
+/// A message whose delivery completes an action.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Command {
+    Forget,
+    ClearFailures,
 }
 
 /// How a plan ended.
@@ -202,15 +210,15 @@ impl Runner {
     /// restart what the resource needs there.
     pub fn has_resumed(&self, result: &ResultMessage) -> bool {
         let begins = |action: &Action| {
-            &*action.operation == "migrate_to"
+            Op::of(action) == Op::MigrateTo
                 && action.primitive.as_ref().is_some_and(|it| *it.id == *result.resource)
         };
-        result.entry.operation == "migrate_from" && !self.walker.graph().actions().any(begins)
+        result.entry.operation == Op::MigrateFrom && !self.walker.graph().actions().any(begins)
     }
 
     /// The longest delay of what is under way of the same resource on the same node, in milliseconds.
     fn delay_before(&self, key: &InFlightKey) -> u32 {
-        let from = InFlightKey { key: String::new(), ..key.clone() };
+        let from = InFlightKey { key: OperationKey::default(), ..key.clone() };
         let same = self.awaited.range(from..);
         let same = same.take_while(|(one, _)| one.node == key.node && one.resource == key.resource);
         let delays = same.filter_map(|(_, id)| Some(self.walker.action(*id)?.start_delay()));
@@ -225,15 +233,14 @@ impl Runner {
     }
 
     /// An action is done when a command is carried out.
-    fn await_command(&mut self, kind: &'static str, resource: &str, node: &str, action: u32) {
-        let actions =
-            self.commands.entry((kind, resource.to_owned(), node.to_ascii_lowercase())).or_default();
+    fn await_command(&mut self, kind: Command, resource: &str, node: &str, action: u32) {
+        let actions = self.commands.entry((kind, resource.to_owned(), node.into())).or_default();
         actions.push(action);
     }
 
     /// A command was carried out.
-    pub fn command_done(&mut self, kind: &'static str, resource: &str, node: &str) {
-        let actions = self.commands.remove(&(kind, resource.to_owned(), node.to_ascii_lowercase()));
+    pub fn command_done(&mut self, kind: Command, resource: &str, node: &str) {
+        let actions = self.commands.remove(&(kind, resource.to_owned(), node.into()));
         actions.into_iter().flatten().for_each(|action| self.finish(action, true));
     }
 
@@ -354,7 +361,7 @@ impl Runner {
     pub fn owes_notifications(&self) -> bool {
         self.walker.graph().synapses.iter().any(|synapse| {
             synapse.priority >= transition::INFINITY
-                && &*synapse.action.operation == "notify"
+                && Op::of(&synapse.action) == Op::Notify
                 && self.walker.outcome(synapse.action.id).is_none()
                 && self.leads_to(synapse.action.id)
         })
@@ -381,7 +388,7 @@ impl Runner {
                     Some(Outcome::Failed) => return false,
                     // a notification that only a limit holds back has nothing but these right before it
                     Some(Outcome::Done) if trigger.is_pseudo() => next.push(trigger.id),
-                    Some(Outcome::Done) => begun |= &*trigger.operation != "notify",
+                    Some(Outcome::Done) => begun |= Op::of(trigger) != Op::Notify,
                     None if self.walker.awaited(trigger.id).is_some() => begun = true,
                     None => {
                         let infinite = position
@@ -409,7 +416,7 @@ impl Runner {
             let action = &synapse.action;
             action.work() == Kind::Operation
                 && action.interval() == 0
-                && action.head.executor().is_some_and(|executor| executor.name.eq_ignore_ascii_case(node))
+                && action.head.executor().is_some_and(|executor| NodeName::from(node) == executor.name)
                 && self.walker.outcome(action.id).is_none()
                 && !synapse.triggers.iter().any(failed)
         })
@@ -546,7 +553,7 @@ impl Runner {
         let executor = action.head.executor().and_then(|node| around.members.id(&node.name));
         let resource =
             action.primitive.as_ref().map(|one| one.id.to_string()).or_else(|| history_name(&action));
-        let is_start = action.work() == Kind::Operation && &*action.operation == "start";
+        let is_start = action.work() == Kind::Operation && Op::of(&action) == Op::Start;
         if is_start && resource.as_deref().is_some_and(around.is_doubted) {
             steps.doubted.extend(resource);
             self.blocked.push(action);
@@ -572,12 +579,12 @@ impl Runner {
             }
             (Kind::Forget | Kind::RemoveHistory, _) => {
                 let Some(resource) = resource else { return self.finish(action.id, false) };
-                self.await_command("forget", &resource, &node_name, action.id);
+                self.await_command(Command::Forget, &resource, &node_name, action.id);
                 steps.forgets.push(Forget::planned(resource, node_name));
             }
             (Kind::ClearFailCount, _) => {
                 let Some(resource) = resource else { return self.finish(action.id, false) };
-                self.await_command("clear", &resource, &node_name, action.id);
+                self.await_command(Command::ClearFailures, &resource, &node_name, action.id);
                 steps.effects.push(Effect::Clear { resource, node: node_name });
             }
             // a recurring operation ends with the member that carried it out
@@ -601,7 +608,7 @@ impl Runner {
                 !self.is_adopted(action) && (self.is_blocked(action) || self.awaits_change_of_role(action))
             }
             Kind::Fence => {
-                let is_unfencing = action.fence_operation().is_some_and(|word| **word == *"on");
+                let is_unfencing = FenceAction::of(action) == FenceAction::On;
                 is_unfencing
                     && around.members.id(node).is_none()
                     && !around.history.is_connected(node)
@@ -625,12 +632,12 @@ impl Runner {
     /// Whether the action may rely on a change of role that the plan takes for done and that is still under way. The plan
     /// has no action for it, so it does not say what is ordered after it.
     fn awaits_change_of_role(&self, action: &Action) -> bool {
-        let awaited: &[&str] = match &*action.operation {
-            "start" | "promote" | "migrate_to" => &["_promote_0", "_demote_0", "_stop_0"],
-            "stop" | "demote" => &["_demote_0", "_stop_0"],
+        let awaited: &[Op] = match Op::of(action) {
+            Op::Start | Op::Promote | Op::MigrateTo => &[Op::Promote, Op::Demote, Op::Stop],
+            Op::Stop | Op::Demote => &[Op::Demote, Op::Stop],
             _ => &[],
         };
-        self.planned_around.iter().any(|key| awaited.iter().any(|end| key.key.ends_with(end)))
+        self.planned_around.iter().any(|key| awaited.iter().any(|op| key.key.subject_of(op).is_some()))
     }
 
     /// Whether an operation that the plan does not want is under way on the action's node. A node that left meanwhile would
@@ -673,7 +680,7 @@ impl Runner {
             self.awaited.insert(key, action.id);
             let mut order =
                 Job { awaited: self.walker.is_waited_for(action.id), ..order(action, self.id, around.run) };
-            if order.operation == "stop"
+            if order.operation == Op::Stop
                 && is_connection(&order.agent)
                 && self.vacates(&order.resource, around)
             {
@@ -708,7 +715,7 @@ impl Runner {
         let (Some(operation), Some(resource)) = (action.cancelled_operation(), resource) else {
             return self.finish(action.id, false);
         };
-        let key = format!("{resource}_{operation}_{}", action.interval());
+        let key = OperationKey::new(&resource, &Op::from(&**operation), action.interval().into());
         self.set_deadline(action, None, around);
         let work = work(action, executor, Task::Cancel { resource: resource.clone(), key: key.clone() });
         self.awaited.insert(InFlightKey { node: work.node.clone(), resource, key }, action.id);
@@ -738,7 +745,7 @@ impl Runner {
 }
 
 fn starts(action: &Action, resource: &str) -> bool {
-    &*action.operation == "start" && action.primitive.as_ref().is_some_and(|it| *it.id == *resource)
+    Op::of(action) == Op::Start && action.primitive.as_ref().is_some_and(|it| *it.id == *resource)
 }
 
 /// An action for a node.
@@ -758,11 +765,11 @@ struct Bounds {
 }
 
 /// The order for a planned operation, with the exit code that the plan expects of it (rule 4.3.5).
-pub fn order(action: &Action, transition: u64, incarnation: &str) -> Job {
+pub fn order(action: &Action, transition: u64, incarnation: &Incarnation) -> Job {
     let primitive = action.primitive.as_ref();
     let text = |value: Option<&transition::Name>| value.map(ToString::to_string);
     let pairs = action.attributes.iter().chain(&action.numbered);
-    let expected = action.expected_status();
+    let expected = ExitCode(action.expected_status());
     Job {
         resource: primitive.map(|one| one.id.to_string()).unwrap_or_default(),
         agent: AgentName {
@@ -770,7 +777,7 @@ pub fn order(action: &Action, transition: u64, incarnation: &str) -> Job {
             provider: primitive.and_then(|one| text(one.provider.as_ref())),
             agent_type: primitive.and_then(|one| text(one.kind.as_ref())).unwrap_or_default(),
         },
-        operation: action.operation.to_string(),
+        operation: Op::of(action),
         key: executor_key(action),
         interval: u64::from(action.interval()),
         timeout: time_limit(action.timeout(), action.interval()),

@@ -6,6 +6,8 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::Node;
+use super::trigger::Trigger;
+use crate::Op;
 use crate::history::History;
 use crate::interface::Outbox;
 use crate::message::{Body, Forget};
@@ -55,10 +57,9 @@ impl Doubts {
 /// Whether all that is known of a resource is that probes found nothing, or failed.
 fn is_missing(resource: &str, history: &History) -> bool {
     history.histories_of(resource).all(|(_, it)| it.has_seen_nothing())
-        && history
-            .in_flight
-            .iter()
-            .all(|(key, it)| key.resource != resource || it.entry.is_probe() || it.entry.operation == "stop")
+        && history.in_flight.iter().all(|(key, it)| {
+            key.resource != resource || it.entry.is_probe() || it.entry.operation == Op::Stop
+        })
 }
 
 impl Node {
@@ -67,6 +68,6 @@ impl Node {
         let what =
             resources.into_iter().map(|it| Forget { node: None, ..Forget::planned(it, String::new()) });
         self.send(Body::Forget { what: what.collect(), at: self.now.epoch() }, out);
-        self.trigger("a service may have migrated while it was looked for", None);
+        self.trigger(Trigger::Reprobe, None);
     }
 }

@@ -3,6 +3,7 @@
 use super::Node;
 use super::lost_migrations::OpenMigrations;
 use super::runner::{Effect, Steps, Surroundings};
+use crate::FenceAction;
 use crate::event::{EventKind, Severity};
 use crate::fencing::DC_CLIENT;
 use crate::fencing::owner::Waiting;
@@ -79,8 +80,8 @@ impl Node {
             Effect::Fence(action, target) => {
                 let number = |name: &str| action.meta(name).and_then(|text| cib::value::parse_interval(text));
                 let request = FenceRequest {
-                    target,
-                    action: action.fence_operation().map_or("reboot", |word| word).to_owned(),
+                    target: target.into(),
+                    action: FenceAction::of(&action),
                     timeout: self.options().fencing_timeout,
                     delay: Some(
                         number("priority_fencing_delay").or(number("priority-fencing-delay")).unwrap_or(0),

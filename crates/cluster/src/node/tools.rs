@@ -204,7 +204,7 @@ impl Node {
         match task {
             "node-info" => {
                 let nodes = self.replica.all_nodes();
-                let known = nodes.iter().find(|(id, name)| name.eq_ignore_ascii_case(node) || id == node);
+                let known = nodes.iter().find(|(id, name)| name == node || id == node);
                 xml.open("node").attribute("have-quorum", self.view.quorate).attribute("crmd", "member");
                 if let Some((id, name)) = known {
                     xml.attribute("id", id).attribute("uname", name);

@@ -6,6 +6,7 @@ use xml::{Document, Element};
 
 use super::message::{number, text_of};
 use super::tools::{ERRORS, FENCE_STATES, Server, element, options};
+use crate::Incarnation;
 use crate::fencing::{FenceRecord, FenceState};
 use crate::join::FEATURE_SET;
 use crate::membership::{NodeId, View};
@@ -337,7 +338,7 @@ pub fn fence(request: &FenceRequest) -> Call {
     let delay = request.delay.map_or_else(|| "-1".to_owned(), |delay| (delay / 1000).to_string());
     let data = [
         ("st_target", request.target.as_str()),
-        ("st_device_action", &request.action),
+        ("st_device_action", request.action.as_str()),
         ("st_timeout", &timeout),
         ("st_tolerance", &tolerance),
         ("st_delay", &delay),
@@ -410,12 +411,12 @@ fn fence_record(entry: Element<'_>) -> FenceRecord {
     let state = number::<usize>(entry, "st_state").and_then(|at| FENCE_STATES.get(at));
     FenceRecord {
         id: text_of(entry, "st_remote_op"),
-        target: text_of(entry, "st_target"),
-        action: text_of(entry, "st_device_action"),
+        target: text_of(entry, "st_target").into(),
+        action: text_of(entry, "st_device_action").into(),
         client: text_of(entry, "st_clientname"),
         user: None,
         origin: text_of(entry, "st_origin"),
-        owner: String::new(),
+        owner: Incarnation::default(),
         executor: entry.attr("st_delegate").map(str::to_owned),
         devices: Vec::new(),
         state: state.copied().unwrap_or(FenceState::Failed),
@@ -454,7 +455,14 @@ mod tests {
         let asked = AttributeUpdate { dampening: Some(1500), private: true, utilization: true, ..set };
         assert_eq!(read(&update(&asked, "far")), Request::UpdateAttribute(asked));
         let (target, action, client) = ("a".to_owned(), "off".to_owned(), "far".to_owned());
-        let asked = FenceRequest { target, action, timeout: 9000, delay: None, tolerance: 3, client };
+        let asked = FenceRequest {
+            target: target.into(),
+            action: action.into(),
+            timeout: 9000,
+            delay: None,
+            tolerance: 3,
+            client,
+        };
         assert_eq!(read(&fence(&asked)), Request::Fence(asked));
         assert_eq!(read(&confirm_fenced("a")), Request::ConfirmFenced { target: "a".to_owned() });
     }

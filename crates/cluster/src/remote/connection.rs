@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::frame::{Reader, Records};
 use super::message::{Answer, Command, Notice, RELEASE, Registered, Reply, Run, RunResult, VERSION, errno};
 use super::proxy::Proxy;
-use crate::operation::{AgentName, AgentRun, ExecutionStatus, OperationId, OperationResult};
+use crate::operation::{AgentName, AgentRun, ExecutionStatus, ExitCode, OperationId, OperationResult};
 
 /// How long a remote host may take for a reply, in milliseconds (rule 4.94.4).
 const REPLY: u64 = 10_000;
@@ -244,7 +244,7 @@ impl Connection {
         let reason = format!("the remote executor refused the operation (error {})", -code);
         let is_superseded = code == errno::SUPERSEDED;
         let status = if is_superseded { ExecutionStatus::Refused } else { ExecutionStatus::Error };
-        out.news.push(News::Done(OperationResult::plain(id, status, 1, &reason)));
+        out.news.push(News::Done(OperationResult::plain(id, status, ExitCode::ERROR, &reason)));
         // of two that connect at the same moment, the earlier may have got no notice of the later
         if is_superseded {
             out.news.push(News::Rival);
@@ -290,7 +290,7 @@ mod tests {
                 provider: Some("pacemaker".into()),
                 agent_type: "Dummy".into(),
             },
-            action: action.to_owned(),
+            action: action.into(),
             parameters: BTreeMap::from([("state".to_owned(), "/run/x".to_owned())]),
             timeout: 20_000,
             interval: 10_000,
@@ -356,7 +356,7 @@ mod tests {
             20,
             &mut out,
         );
-        let done = OperationResult::plain(OperationId(7), ExecutionStatus::Done, 0, "");
+        let done = OperationResult::plain(OperationId(7), ExecutionStatus::Done, ExitCode::OK, "");
         assert_eq!(out.news, [News::Done(done)]);
         assert_eq!(connection.into_running(), [OperationId(8)]);
     }

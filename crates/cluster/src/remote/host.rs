@@ -9,7 +9,7 @@ use super::connection::{Broken, Connection, News, Outcome};
 use super::link::{LinkEnd, LinkEvent, LinkId, LinkOrder};
 use super::message::Registered;
 use super::proxy::Proxy;
-use crate::operation::{AgentName, AgentRun, ExecutionStatus, OperationId, OperationResult};
+use crate::operation::{AgentName, AgentRun, ExecutionStatus, ExitCode, Op, OperationId, OperationResult};
 
 /// The port that a remote host listens on.
 pub const PORT: u16 = 3121;
@@ -116,23 +116,28 @@ impl Host {
     pub fn order(&mut self, operation: AgentRun, now: u64, links: &mut u64, out: &mut Vec<Effect>) {
         let id = operation.id;
         let done = |out: &mut Vec<Effect>| out.push(Effect::Done(success(id)));
-        match operation.action.as_str() {
-            "start" | "migrate_from" => self.start(operation, now, links, out),
-            "stop" if self.announced && !self.taken => {
+        match operation.action {
+            Op::Start | Op::MigrateFrom => self.start(operation, now, links, out),
+            Op::Stop if self.announced && !self.taken => {
                 // the other one needs it until it has its own (rule 4.71.2)
                 let until = now + operation.timeout / 2;
                 self.order = Some(Ordered { operation, until });
             }
-            "stop" => self.stop(id, out),
-            "monitor" => self.check(operation, now, out),
-            "migrate_to" => {
+            Op::Stop => self.stop(id, out),
+            Op::Monitor => self.check(operation, now, out),
+            Op::MigrateTo => {
                 self.announced = true;
                 done(out);
             }
-            "reload" | "reload-agent" => done(out),
+            Op::Reload | Op::ReloadAgent => done(out),
             other => {
                 let reason = format!("a connection to a remote node has no action {other}");
-                out.push(Effect::Done(OperationResult::plain(id, ExecutionStatus::Unsupported, 3, &reason)));
+                out.push(Effect::Done(OperationResult::plain(
+                    id,
+                    ExecutionStatus::Unsupported,
+                    ExitCode(3),
+                    &reason,
+                )));
             }
         }
     }
@@ -140,7 +145,7 @@ impl Host {
     /// Nobody wants the operation any more.
     pub fn cancel(&mut self, id: OperationId, out: &mut Vec<Effect>) {
         if self.order.take_if(|order| order.operation.id == id).is_some() {
-            out.push(Effect::Done(OperationResult::plain(id, ExecutionStatus::Cancelled, 0, "")));
+            out.push(Effect::Done(OperationResult::plain(id, ExecutionStatus::Cancelled, ExitCode::OK, "")));
         }
     }
 
@@ -252,7 +257,7 @@ impl Host {
             LinkEnd::NotInstalled(_) => (ExecutionStatus::NotInstalled, 5),
         };
         self.order = None;
-        out.push(Effect::Done(OperationResult::plain(id, status, code, end.reason())));
+        out.push(Effect::Done(OperationResult::plain(id, status, ExitCode(code), end.reason())));
     }
 
     fn stop(&mut self, id: OperationId, out: &mut Vec<Effect>) {
@@ -273,7 +278,7 @@ impl Host {
             // the history that would have had it stopped is gone, and the remote host obeys only the successor
             _ if self.taken && operation.interval == 0 => {
                 self.end(out);
-                OperationResult::plain(id, ExecutionStatus::Done, 7, "")
+                OperationResult::plain(id, ExecutionStatus::Done, ExitCode::NOT_RUNNING, "")
             }
             _ if self.is_up() && operation.interval > 0 => {
                 let timeout = operation.timeout;
@@ -283,23 +288,23 @@ impl Host {
             }
             _ if self.is_up() => success(id),
             Some(reason) if operation.interval > 0 => {
-                OperationResult::plain(id, ExecutionStatus::Error, 1, reason)
+                OperationResult::plain(id, ExecutionStatus::Error, ExitCode::ERROR, reason)
             }
-            _ => OperationResult::plain(id, ExecutionStatus::Done, 7, ""),
+            _ => OperationResult::plain(id, ExecutionStatus::Done, ExitCode::NOT_RUNNING, ""),
         };
         out.push(Effect::Done(result));
     }
 
     /// The time of an operation is up.
     fn overdue(&mut self, operation: AgentRun, out: &mut Vec<Effect>) {
-        match operation.action.as_str() {
-            "stop" => self.stop(operation.id, out),
-            "monitor" => {
+        match operation.action {
+            Op::Stop => self.stop(operation.id, out),
+            Op::Monitor => {
                 let reason = "the remote host did not answer in time";
                 out.push(Effect::Done(OperationResult::plain(
                     operation.id,
                     ExecutionStatus::TimedOut,
-                    1,
+                    ExitCode::ERROR,
                     reason,
                 )));
                 self.cut(reason, out);
@@ -310,7 +315,7 @@ impl Host {
                 out.push(Effect::Done(OperationResult::plain(
                     operation.id,
                     ExecutionStatus::TimedOut,
-                    1,
+                    ExitCode::ERROR,
                     reason,
                 )));
             }
@@ -347,18 +352,18 @@ impl Host {
                     *is_up = true;
                 }
                 let Some(Ordered { operation, .. }) = self.order.take() else { return };
-                out.push(Effect::Up { taken_over: operation.action == "migrate_from", host });
+                out.push(Effect::Up { taken_over: operation.action == Op::MigrateFrom, host });
                 out.push(Effect::Done(success(operation.id)));
             }
             News::Done(result) => out.push(Effect::Remote(result)),
             News::Alive => {
-                if let Some(order) = self.order.take_if(|order| order.operation.action == "monitor") {
+                if let Some(order) = self.order.take_if(|order| order.operation.action == Op::Monitor) {
                     out.push(Effect::Done(success(order.operation.id)));
                 }
             }
             News::Rival if self.announced => {
                 self.taken = true;
-                if let Some(order) = self.order.take_if(|order| order.operation.action == "stop") {
+                if let Some(order) = self.order.take_if(|order| order.operation.action == Op::Stop) {
                     self.stop(order.operation.id, out);
                 }
             }
@@ -379,7 +384,12 @@ impl Host {
         if let Some(order) = self.order.take() {
             let status =
                 if *why == Broken::Silent { ExecutionStatus::TimedOut } else { ExecutionStatus::Error };
-            out.push(Effect::Done(OperationResult::plain(order.operation.id, status, 1, &why.to_string())));
+            out.push(Effect::Done(OperationResult::plain(
+                order.operation.id,
+                status,
+                ExitCode::ERROR,
+                &why.to_string(),
+            )));
         }
     }
 
@@ -387,9 +397,9 @@ impl Host {
         let running = self.close(out).map(Connection::into_running).unwrap_or_default();
         if let Some(order) = self.order.take() {
             let id = order.operation.id;
-            let result = match order.operation.action.as_str() {
-                "stop" => success(id),
-                _ => OperationResult::plain(id, ExecutionStatus::Error, 1, &reason),
+            let result = match order.operation.action {
+                Op::Stop => success(id),
+                _ => OperationResult::plain(id, ExecutionStatus::Error, ExitCode::ERROR, &reason),
             };
             out.push(Effect::Done(result));
         }
@@ -414,7 +424,7 @@ impl Host {
 }
 
 fn success(id: OperationId) -> OperationResult {
-    OperationResult::plain(id, ExecutionStatus::Done, 0, "")
+    OperationResult::plain(id, ExecutionStatus::Done, ExitCode::OK, "")
 }
 
 /// Where the remote host is (rule 4.70.2).
@@ -456,7 +466,7 @@ mod tests {
                 id: OperationId(id),
                 resource: "far".to_owned(),
                 agent,
-                action: action.to_owned(),
+                action: action.into(),
                 parameters: BTreeMap::from([("addr".to_owned(), "10.0.0.9".to_owned())]),
                 timeout: 20_000,
                 interval,
@@ -498,7 +508,7 @@ mod tests {
         /// Result codes of the connection's operations that ended: number, status, exit code.
         fn done(&self) -> Vec<(u64, ExecutionStatus, i32)> {
             let done = self.out.iter().filter_map(|effect| match effect {
-                Effect::Done(result) => Some((result.id.0, result.status, result.exit_code)),
+                Effect::Done(result) => Some((result.id.0, result.status, result.exit_code.0)),
                 _ => None,
             });
             done.collect()
@@ -555,7 +565,7 @@ mod tests {
             id: OperationId(9),
             resource: "web".to_owned(),
             agent: AgentName { class: "systemd".into(), provider: None, agent_type: "web".into() },
-            action: "start".to_owned(),
+            action: Op::Start,
             parameters: BTreeMap::new(),
             timeout: 1000,
             interval: 0,

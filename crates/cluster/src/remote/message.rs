@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use xml::{Document, Element, NodeId};
 
 use super::proxy::Proxy;
-use crate::operation::AgentName;
+use crate::operation::{AgentName, ExitCode, Op};
 use crate::text::printable;
 
 /// The version of the protocol that this program announces (rule 4.90.2).
@@ -58,7 +58,7 @@ pub enum Command {
     /// Ends a recurring operation.
     Cancel {
         resource: String,
-        action: String,
+        action: Op,
         interval: u64,
     },
     Poke,
@@ -76,7 +76,7 @@ pub enum Command {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Run {
     pub resource: String,
-    pub action: String,
+    pub action: Op,
     pub interval: u64,
     pub timeout: u64,
     pub start_delay: u64,
@@ -136,7 +136,7 @@ pub enum Notice {
 pub struct RunResult {
     pub call: i64,
     pub run: Run,
-    pub exit_code: i32,
+    pub exit_code: ExitCode,
     /// `op-status` (rule 4.2.4).
     pub status: i32,
     pub exit_reason: String,
@@ -205,7 +205,7 @@ impl Command {
             }
             Command::Cancel { resource, action, interval } => {
                 let data = resource_data(xml, "0", "0", resource);
-                set(xml, data, "lrmd_rsc_action", action);
+                set(xml, data, "lrmd_rsc_action", action.as_str());
                 set(xml, data, "lrmd_rsc_interval", &interval.to_string());
             }
             Command::Check { watchdog } => {
@@ -248,7 +248,7 @@ impl Command {
             "lrmd_rsc_exec" => Command::Execute(read_run(data?)),
             "lrmd_rsc_cancel" => Command::Cancel {
                 resource,
-                action: of_data("lrmd_rsc_action"),
+                action: of_data("lrmd_rsc_action").into(),
                 interval: data.and_then(|data| self::number(data, "lrmd_rsc_interval")).unwrap_or(0),
             },
             "lrmd_rsc_poke" => Command::Poke,
@@ -383,7 +383,7 @@ impl RunResult {
             call: number(root, "lrmd_callid").unwrap_or(0),
             run: read_run(root),
             // nothing that says how it ended is no success
-            exit_code: number(root, "lrmd_exec_rc").unwrap_or(1),
+            exit_code: number(root, "lrmd_exec_rc").map_or(ExitCode::ERROR, ExitCode),
             status: number(root, "lrmd_exec_op_status").unwrap_or(4),
             exit_reason: text_of(root, "lrmd_rsc_exit_reason"),
             output: text_of(root, "lrmd_rsc_output"),
@@ -406,7 +406,7 @@ fn resource_data(xml: &mut Document, options: &str, timeout: &str, resource: &st
 }
 
 fn write_run(xml: &mut Document, to: NodeId, run: &Run) {
-    set(xml, to, "lrmd_rsc_action", &run.action);
+    set(xml, to, "lrmd_rsc_action", run.action.as_str());
     set(xml, to, "lrmd_rsc_interval", &run.interval.to_string());
     set(xml, to, "lrmd_timeout", &run.timeout.to_string());
     set(xml, to, "lrmd_rsc_start_delay", &run.start_delay.to_string());
@@ -416,7 +416,7 @@ fn write_run(xml: &mut Document, to: NodeId, run: &Run) {
 fn read_run(from: Element<'_>) -> Run {
     Run {
         resource: text_of(from, "lrmd_rsc_id"),
-        action: text_of(from, "lrmd_rsc_action"),
+        action: text_of(from, "lrmd_rsc_action").into(),
         interval: number(from, "lrmd_rsc_interval").unwrap_or(0),
         timeout: number(from, "lrmd_timeout").unwrap_or(0),
         start_delay: number(from, "lrmd_rsc_start_delay").unwrap_or(0),
@@ -513,7 +513,7 @@ mod tests {
             lrmd_exec_time="30" lrmd_queue_time="0" lrmd_rsc_userdata_str="6:5:0:457"
             lrmd_remote_msg_id="0" lrmd_remote_msg_type="notify"><attributes a="b"/></lrmd_notify>"#;
         let Some(Answer::Notice(Notice::Result(result))) = Answer::read(result) else { panic!("no result") };
-        assert_eq!((result.exit_code, result.status, result.executed), (7, 0, 30));
+        assert_eq!((result.exit_code.0, result.status, result.executed), (7, 0, 30));
     }
 
     #[test]
@@ -540,7 +540,7 @@ mod tests {
             resource in word(), action in word(), interval: u64, timeout: u64, start_delay: u64, mark in word(),
             parameters in proptest::collection::btree_map("[a-zA-Z0-9_ -]{1,8}", word(), 0..5),
         ) -> Run {
-            Run { resource, action, interval, timeout, start_delay, mark, parameters }
+            Run { resource, action: action.into(), interval, timeout, start_delay, mark, parameters }
         }
     }
 
@@ -566,7 +566,7 @@ mod tests {
 
         #[test]
         fn answers_arrive_as_they_were_sent(
-            run in any_run(), to: u64, code: i64, agent in any_agent(), reason in word(), exit_code: i32, status: i32,
+            run in any_run(), to: u64, code: i64, agent in any_agent(), reason in word(), exit_code in any::<i32>().prop_map(ExitCode), status: i32,
         ) {
             let result = RunResult {
                 call: code, run, exit_code, status, exit_reason: reason.clone(), output: reason.clone(),

@@ -343,8 +343,8 @@ fn read_fencing(root: Element<'_>, session: &str, node: &str) -> Wish {
         ("st_fence_history", _) => return Wish::Fencing(call),
         ("st_fence", Some(target)) if has(options::CONFIRMED) => Request::ConfirmFenced { target },
         ("st_fence", Some(target)) => Request::Fence(FenceRequest {
-            target,
-            action: text_of(data, "st_device_action"),
+            target: target.into(),
+            action: text_of(data, "st_device_action").into(),
             timeout: milliseconds("st_timeout").filter(|timeout| *timeout > 0).unwrap_or(FENCE_TIMEOUT),
             delay: if data.attr("st_delay").is_some() { milliseconds("st_delay") } else { Some(0) },
             tolerance: number(data, "st_tolerance").unwrap_or(0),

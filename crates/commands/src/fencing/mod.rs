@@ -186,7 +186,7 @@ impl Fences {
     /// The nodes a device fences, as it or its configuration says.
     pub fn targets(&self, device: &Device) -> Result<Vec<String>, Problem> {
         if self.check(device) == HostCheck::Static || device.is_watchdog() {
-            let mut hosts = device.hosts.clone();
+            let mut hosts: Vec<String> = device.hosts.iter().map(ToString::to_string).collect();
             hosts.sort();
             hosts.dedup();
             return Ok(hosts);
@@ -195,7 +195,7 @@ impl Fences {
         if !answer.success {
             return Err(Problem::new(1, format!("{} did not give its list: {}", device.id, answer.errors)));
         }
-        Ok(parse_hosts(&answer.output))
+        Ok(parse_hosts(&answer.output).iter().map(ToString::to_string).collect())
     }
 
     /// Whether a device fences a node (rule 4.8.3).

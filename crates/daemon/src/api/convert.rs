@@ -88,8 +88,8 @@ pub(super) fn operation(operation: api::Operation, local: &str, program: &str) -
         api::Operation::Maintenance { node, on } => Request::Maintenance { node, on },
         api::Operation::Fence { node, action, timeout_ms, delay_ms, tolerance_s, client: asked_by } => {
             Request::Fence(FenceRequest {
-                target: node,
-                action,
+                target: node.into(),
+                action: action.into(),
                 timeout: timeout_ms.unwrap_or(FENCE_TIMEOUT_MS),
                 delay: delay_ms,
                 tolerance: tolerance_s,
@@ -236,8 +236,8 @@ pub(super) fn fencing(record: cluster::FenceRecord) -> api::Fencing {
         at: record.seconds(),
         at_ms: record.at,
         id: record.id,
-        target: record.target,
-        action: record.action,
+        target: record.target.to_string(),
+        action: record.action.to_string(),
         client: record.client,
         origin: record.origin,
         executor: record.executor,

@@ -182,7 +182,7 @@ pub(super) async fn operate(caller: Caller, Sent(operation): Sent<Operation>) ->
     };
     let is_leaving = matches!(operation, Operation::Shutdown { .. });
     let local = match &caller.context.engine {
-        Some(engine) => engine.local().name.clone(),
+        Some(engine) => engine.local().name.to_string(),
         None => match caller.ask(cluster::Request::Status, Some(ANSWER)).await? {
             Reply::Status(status) => status.name,
             other => return Err(unexpected(&other)),

@@ -10,9 +10,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use ::api::Severity;
-use cluster::Input;
 use cluster::remote::LinkId;
 use cluster::remote::server::{Effect, Server};
+use cluster::{Input, Op};
 use platform::watchdog::sbd;
 use tokio::sync::mpsc;
 
@@ -179,7 +179,7 @@ impl Driver {
         match effect {
             Effect::Link(link, order) => self.links.order(link, order),
             Effect::Run(run) => {
-                if run.action != "monitor" {
+                if run.action != Op::Monitor {
                     self.journal.daemon(Severity::Info, format!("{} {}", run.action, run.resource));
                 }
                 self.order(Task::Run(run));

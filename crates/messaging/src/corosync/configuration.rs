@@ -129,12 +129,12 @@ fn assemble(
         });
         let name = name.or_else(|| (id == local).then(|| host_name.to_owned()));
         if let Some(name) = name {
-            peers.push(Peer { id: NodeId(id), name });
+            peers.push(Peer { id: NodeId(id), name: name.into() });
         }
     }
     let own = peers.iter().find(|peer| peer.id.0 == local).cloned();
     let own = own.unwrap_or_else(|| {
-        let own = Peer { id: NodeId(local), name: host_name.to_owned() };
+        let own = Peer { id: NodeId(local), name: host_name.into() };
         peers.push(own.clone());
         own
     });

@@ -254,7 +254,7 @@ impl Member {
         let hello = Hello {
             protocol: PROTOCOL,
             node: self.local.id.0,
-            name: self.local.name.clone(),
+            name: self.local.name.to_string(),
             view: self.view.as_ref().map(|view| view.id.0),
             delivered: self.delivered,
             retained: u32::try_from(self.retained.len()).unwrap_or(u32::MAX),

@@ -106,8 +106,7 @@ pub enum BusError {
 
 /// Makes a bus directory for nodes with these names and the ids 1, 2, 3, …
 pub fn create(directory: &Path, cluster_name: &str, names: &[&str]) -> Result<Bus, BusError> {
-    let nodes =
-        (1..).zip(names).map(|(id, name)| Peer { id: NodeId(id), name: (*name).to_owned() }).collect();
+    let nodes = (1..).zip(names).map(|(id, name)| Peer { id: NodeId(id), name: (*name).into() }).collect();
     let bus = Bus { cluster_name: Some(cluster_name.to_owned()), nodes, two_node: false };
     write(directory, &bus)?;
     Ok(bus)
@@ -142,7 +141,7 @@ pub fn read(directory: &Path) -> Result<Bus, BusError> {
 pub fn cut(directory: &Path, node: &str) -> Result<(), BusError> {
     let peer = find(&read(directory)?, directory, node)?;
     let mut partition = read_partition(directory)?;
-    partition.0.insert(peer.id.0.to_string(), peer.name);
+    partition.0.insert(peer.id.0.to_string(), peer.name.to_string());
     repartition(directory, &partition)
 }
 
@@ -161,7 +160,7 @@ pub fn cuts(directory: &Path) -> Result<Vec<String>, BusError> {
         .nodes
         .into_iter()
         .filter(|peer| !partition.label(peer.id).is_empty())
-        .map(|peer| peer.name)
+        .map(|peer| peer.name.to_string())
         .collect())
 }
 
@@ -259,7 +258,7 @@ fn claim(directory: &Path, local: &Peer) -> Result<File, BusError> {
         std::thread::sleep(Duration::from_millis(10));
     }
     let pid = fs::read_to_string(&path).unwrap_or_else(|_| "unknown".to_owned());
-    Err(BusError::AlreadyRunning { name: local.name.clone(), pid })
+    Err(BusError::AlreadyRunning { name: local.name.to_string(), pid })
 }
 
 /// A node's handle on the embedded bus.

@@ -100,7 +100,7 @@ struct World {
 }
 
 fn bus() -> Bus {
-    let nodes = (1..=NODES).map(|id| Peer { id: NodeId(id), name: format!("node{id}") }).collect();
+    let nodes = (1..=NODES).map(|id| Peer { id: NodeId(id), name: format!("node{id}").into() }).collect();
     Bus { cluster_name: None, nodes, two_node: false }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::{
-    AgentMetadata, AgentName, AgentRun, ExecutionStatus, FenceRun, Input, NodeId, OperationId,
+    AgentMetadata, AgentName, AgentRun, ExecutionStatus, ExitCode, FenceRun, Input, NodeId, Op, OperationId,
     OperationResult,
 };
 
@@ -102,21 +102,21 @@ impl World {
     }
 
     pub(super) fn run_agent(&mut self, id: NodeId, operation: AgentRun) {
-        let duration = self.duration(id, &operation.resource, &operation.action);
+        let duration = self.duration(id, &operation.resource, operation.action.as_str());
         let name = self.hosts.get(&id).map_or("", |host| &host.name);
-        let fixed = self.agents.fixed_code(&operation.resource, &operation.action, name);
+        let fixed = self.agents.fixed_code(&operation.resource, operation.action.as_str(), name);
         let may_fail = matches!(operation.action.as_str(), "start" | "stop" | "migrate_to" | "migrate_from");
         let fails = may_fail && self.agents.fails > 0 && self.random.chance(self.agents.fails);
-        let fails = fails || operation.action == "stop" && self.agents.quirk(id) == Quirk::StopsFail;
+        let fails = fails || operation.action == Op::Stop && self.agents.quirk(id) == Quirk::StopsFail;
         let code = fixed.unwrap_or(i32::from(fails));
-        if operation.action == "start" {
+        if operation.action == Op::Start {
             self.started += 1;
         }
         let is_instance = operation.parameters.contains_key("CRM_meta_clone");
         let most =
             operation.parameters.get("CRM_meta_promoted_max").and_then(|text| text.parse::<u32>().ok());
-        if operation.action != "promote" || most.is_none_or(|most| most <= 1) {
-            invariants::before_action(self, id, &operation.action, &operation.resource, is_instance);
+        if operation.action != Op::Promote || most.is_none_or(|most| most <= 1) {
+            invariants::before_action(self, id, operation.action.as_str(), &operation.resource, is_instance);
         }
         let time = self.time;
         let Some(host) = self.hosts.get_mut(&id) else { return };
@@ -125,7 +125,7 @@ impl World {
             id: operation.id,
             run: host.runs,
             resource: operation.resource,
-            action: operation.action,
+            action: operation.action.to_string(),
             ends_at: (time + duration).min(timeout_at),
             timed_out: duration > operation.timeout,
             timeout_at,
@@ -163,7 +163,7 @@ impl World {
         let Some(host) = self.hosts.get_mut(&id) else { return };
         let Some(at) = host.processes.iter().position(|process| process.id == operation) else { return };
         host.processes.remove(at);
-        let result = OperationResult::plain(operation, ExecutionStatus::Cancelled, 1, "");
+        let result = OperationResult::plain(operation, ExecutionStatus::Cancelled, ExitCode::ERROR, "");
         self.later(id, 1, Input::OperationDone(result));
     }
 
@@ -297,8 +297,11 @@ impl World {
             (ExecutionStatus::Done, code, if matches!(code, 0 | 7 | 8) { "" } else { "simulated" })
         };
         let executed = self.time - process.began;
-        let mut result =
-            OperationResult { stdout, executed, ..OperationResult::plain(process.id, status, code, reason) };
+        let mut result = OperationResult {
+            stdout,
+            executed,
+            ..OperationResult::plain(process.id, status, ExitCode(code), reason)
+        };
         if let Some(planted) = self.planted {
             planted.misread(&process.action, process.is_fencing(), &mut result);
         }

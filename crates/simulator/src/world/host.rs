@@ -119,7 +119,7 @@ impl Host {
             leftovers.push(Leftover {
                 id: process.id,
                 resource: process.resource.clone(),
-                action: process.action.clone(),
+                action: process.action.clone().into(),
                 remaining: process.timeout_at.saturating_sub(time),
             });
         }
@@ -151,7 +151,7 @@ impl World {
         host.without_quorum_since = None;
         host.has_view = false;
         let mut config = Config::plain(id.0, name, &peers);
-        config.incarnation = host.incarnation();
+        config.incarnation = host.incarnation().into();
         config.have_watchdog = self.watchdog_bound.is_some();
         config.watchdog_bound = self.watchdog_bound;
         config.action_limit = self.action_limit;

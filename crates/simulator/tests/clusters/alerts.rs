@@ -1,6 +1,6 @@
 //! Alerts: which node has which agents run, and when.
 
-use cluster::{AlertRun, AttributeUpdate, FenceRequest, Request};
+use cluster::{AlertRun, AttributeUpdate, FenceAction, FenceRequest, Request};
 use simulator::{World, demo};
 
 use super::{configured, settled, wait};
@@ -38,8 +38,8 @@ fn rule_4_11_5_every_node_tells_of_a_fencing_and_of_a_lost_member() {
     let mut world = watched(400);
     let since = world.alerts.len();
     let request = FenceRequest {
-        target: "node3".to_owned(),
-        action: "off".to_owned(),
+        target: "node3".into(),
+        action: FenceAction::Off,
         timeout: 60_000,
         delay: Some(0),
         tolerance: 0,

@@ -1,6 +1,6 @@
 //! Who may fence when, and what follows from it, rule by rule, on whole clusters.
 
-use cluster::{EventKind, FenceRecord, FenceRequest, FenceState, Reply, Request, RequestId};
+use cluster::{EventKind, FenceAction, FenceRecord, FenceRequest, FenceState, Reply, Request, RequestId};
 use simulator::invariants::{group_runs_once, replicas_agree};
 use simulator::{World, demo};
 
@@ -90,7 +90,9 @@ fn rule_4_53_1_the_dc_asks_with_its_property_a_tool_with_its_option() {
     let begun = world.time;
     world.kill("node3");
     wait(&mut world, 30_000, |world| {
-        history(world, "node2").iter().any(|one| one.action == "reboot" && one.state == FenceState::Failed)
+        history(world, "node2")
+            .iter()
+            .any(|one| one.action == FenceAction::Reboot && one.state == FenceState::Failed)
     });
     assert!((7000..9000).contains(&(world.time - begun)), "{}", world.timeline_text());
 }
@@ -194,7 +196,7 @@ fn rule_4_56_4_a_node_that_cannot_be_switched_on_is_not_taken_for_down() {
     let records = history(&world, "node2");
     assert!(records.iter().any(|record| record.state == FenceState::Failed), "{records:?}");
     assert!(
-        records.iter().all(|record| record.action == "on" && record.state != FenceState::Done),
+        records.iter().all(|record| record.action == FenceAction::On && record.state != FenceState::Done),
         "{records:?}"
     );
     for name in ["node1", "node2", "node3"] {

@@ -40,7 +40,14 @@ fn user(name: &str) -> Client {
 
 fn fence() -> Request {
     let (target, action, client) = ("node3".to_owned(), "off".to_owned(), "test".to_owned());
-    Request::Fence(FenceRequest { target, action, timeout: 1000, delay: None, tolerance: 0, client })
+    Request::Fence(FenceRequest {
+        target: target.into(),
+        action: action.into(),
+        timeout: 1000,
+        delay: None,
+        tolerance: 0,
+        client,
+    })
 }
 
 /// Each request with the members who may make it while access control is in force.

@@ -21,7 +21,7 @@ use crate::join::Hello;
 use crate::membership::NodeId;
 use crate::message::Body;
 use crate::node::Node;
-use crate::operation::{OperationId, OperationResult};
+use crate::operation::{FenceAction, OperationId, OperationResult};
 use crate::request::FenceRequest;
 use crate::ring::RingTimes;
 use hurry::Hurry;
@@ -200,8 +200,8 @@ impl Node {
 
     fn record_of_off(&mut self, watch: &Watch) -> FenceRecord {
         let request = FenceRequest {
-            target: watch.target.clone(),
-            action: self.options().fencing_action.name().to_owned(),
+            target: watch.target.clone().into(),
+            action: self.options().fencing_action.name().into(),
             timeout: 0,
             delay: None,
             tolerance: 0,
@@ -209,7 +209,7 @@ impl Node {
         };
         let (fencing, (scene, _)) = self.fencing_parts();
         FenceRecord {
-            executor: Some(scene.config.name.clone()),
+            executor: Some(scene.config.name.to_string()),
             devices: watch.level.ids(),
             state: FenceState::Done,
             target_incarnation: Some(watch.run.clone()),
@@ -274,8 +274,7 @@ impl Node {
 
     /// Not if the host is down already, or is being fenced: that operation decides whether it stays off.
     fn counts_as_fenced(&self, FoundOff { target, record, .. }: &FoundOff) -> bool {
-        let is_under_way =
-            |one: &FenceRecord| one.state.is_pending() && one.target.eq_ignore_ascii_case(&record.target);
+        let is_under_way = |one: &FenceRecord| one.state.is_pending() && one.target == record.target;
         !self.members.contains(*target)
             && self.ends().get(target) == Some(&false)
             && self.fencing_scene().proves_end(record)
@@ -287,13 +286,13 @@ impl Node {
     pub(super) fn may_split(&self, order: &FenceOrder) -> bool {
         let is_proven = |level: PowerLevel| level.ids().contains(&order.device);
         self.options().early_fencing
-            && !order.target.eq_ignore_ascii_case(&self.config.name)
+            && order.target != self.config.name
             && PowerLevel::of(&order.target, self.fencing.devices()).is_ok_and(is_proven)
     }
 
     /// The asker switches the host on, as an ordinary reboot would have.
     fn finish_reboot(&mut self, record: &FenceRecord, out: &mut Outbox) {
-        if record.action != "reboot" || record.owner != self.config.incarnation {
+        if record.action != FenceAction::Reboot || record.owner != self.config.incarnation {
             return;
         }
         for id in &record.devices {

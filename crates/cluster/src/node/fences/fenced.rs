@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::Incarnation;
 use crate::alerts::Occasion;
 use crate::event::{Asker, EventKind, Severity};
 use crate::fencing::owner::Waiting;
@@ -16,7 +17,8 @@ use crate::node::clients::unknown_node;
 use crate::node::commands::refused;
 use crate::node::fences::Fencing;
 use crate::node::joining::{delete, modify_status};
-use crate::operation::ExecutionStatus;
+use crate::node::trigger::Trigger;
+use crate::operation::{ExecutionStatus, FenceAction};
 use crate::replica::node_state_path;
 use crate::request::{AttributeUpdate, FenceRequest, RefusalCode, Reply, RequestId};
 use crate::text::Fragment;
@@ -41,7 +43,7 @@ impl Fencing {
     }
 
     /// Operations whose owners are in none of these runs any more have failed. `at`: epoch milliseconds.
-    fn end_abandoned(&mut self, runs: &[&str], at: i64) -> Vec<FenceRecord> {
+    fn end_abandoned(&mut self, runs: &[&Incarnation], at: i64) -> Vec<FenceRecord> {
         let failed = |record| FenceRecord {
             state: FenceState::Failed,
             status: ExecutionStatus::Error.number(),
@@ -63,9 +65,9 @@ impl Fencing {
 
     /// Results for the operations that are this run's to manage, but of which it has only learned from others: the
     /// announcement reached them and not this node. Nobody else would ever end them. `at`: epoch milliseconds.
-    fn end_missed(&self, run: &str, at: i64) -> Vec<FenceRecord> {
+    fn end_missed(&self, run: &Incarnation, at: i64) -> Vec<FenceRecord> {
         let is_missed = |record: &&FenceRecord| {
-            record.owner == run && record.is_under_way() && !self.owned.contains(&record.id)
+            record.owner == *run && record.is_under_way() && !self.owned.contains(&record.id)
         };
         let failed = |record: &FenceRecord| FenceRecord {
             state: FenceState::Failed,
@@ -107,7 +109,7 @@ impl Node {
             // on every node, whoever fenced (rule 4.57.7)
             self.alert(&Occasion::Fencing(&record), out);
         }
-        if down && record.target.eq_ignore_ascii_case(&self.config.name) {
+        if down && record.target == self.config.name {
             self.on_own_fencing(&record, out);
             return;
         }
@@ -144,7 +146,7 @@ impl Node {
         &mut self,
         decision: &Decision,
         hellos: &BTreeMap<NodeId, Hello>,
-        round: &str,
+        round: &Incarnation,
     ) {
         for hello in decision.behind.iter().filter_map(|id| hellos.get(id)) {
             let is_doubtful = |record: &&FenceRecord| {
@@ -177,12 +179,8 @@ impl Node {
             self.event(EventKind::FenceHistoryChanged { how }, None, Vec::new(), out);
         }
         self.fencing.history.end_round();
-        let runs: Vec<&str> = decision
-            .members
-            .iter()
-            .filter_map(|id| hellos.get(id))
-            .map(|hello| &*hello.incarnation)
-            .collect();
+        let runs: Vec<&Incarnation> =
+            decision.members.iter().filter_map(|id| hellos.get(id)).map(|hello| &hello.incarnation).collect();
         for record in self.fencing.end_abandoned(&runs, dc.now * 1000) {
             self.forget_devices_of(&record.id);
             self.event(EventKind::FenceDone(record.clone()), None, Vec::new(), out);
@@ -235,7 +233,7 @@ impl Node {
     /// is heard again, or plans made before it notices would wait for a node that seems to be starting.
     /// `at`: epoch seconds of its end.
     pub(in crate::node) fn note_node_down(&mut self, target: &str, at: i64, out: &mut Outbox) {
-        let known = self.replica.all_nodes().into_iter().find(|(_, name)| name.eq_ignore_ascii_case(target));
+        let known = self.replica.node_named(target);
         let Some((id, name)) = known else { return };
         let path = node_state_path(&id);
         let has_state = self.replica.has(&path);
@@ -249,7 +247,7 @@ impl Node {
         }
         // its wish to leave goes too, so the plan that fenced it cannot have connected to it again
         if self.replica.is_remote(&id) && self.replica.has(&format!("{path}/transient_attributes/*/nvpair")) {
-            self.trigger(&format!("the attributes of {name} are gone"), None);
+            self.trigger(Trigger::AttributesLost(name.clone()), None);
         }
         self.attributes.forget_node(&name);
         let lost = self.history.forget_node(&AnyNode::from_id(&id));
@@ -295,7 +293,7 @@ impl Node {
                 Waiting::Action(transition, action) => {
                     let Some(runner) = self.runner_mut(transition) else { continue };
                     planned = true;
-                    if record.action == "on" && counts {
+                    if record.action == FenceAction::On && counts {
                         unfenced = runner.digests(action);
                     }
                     runner.finish(action, counts);
@@ -310,11 +308,11 @@ impl Node {
             self.send(Body::Attributes { updates }, out);
         }
         if is_outdated {
-            self.trigger(&format!("fence devices changed during the unfencing of {}", record.target), None);
+            self.trigger(Trigger::UnfencingOutdated(record.target.clone()), None);
         } else if !success {
             self.after_failed_fence(record, planned, out);
         } else if !planned || !counts {
-            self.trigger(&format!("{} was fenced", record.target), None);
+            self.trigger(Trigger::Fenced(record.target.clone()), None);
         }
     }
 
@@ -330,7 +328,8 @@ impl Node {
             let text = format!("{} cannot be fenced: {}", record.target, record.reason);
             self.notice(Severity::Error, text, out);
         } else if planned {
-            self.trigger(&format!("fencing of {} failed: {}", record.target, record.reason), None);
+            let (node, reason) = (record.target.clone(), record.reason.clone());
+            self.trigger(Trigger::FencingFailed { node, reason }, None);
         }
     }
 
@@ -342,14 +341,14 @@ impl Node {
         asker: Asker,
         out: &mut Outbox,
     ) {
-        let known = self.replica.all_nodes().into_iter().find(|(_, name)| name.eq_ignore_ascii_case(target));
+        let known = self.replica.node_named(target);
         let Some((_, target)) = known else {
             return self.reply(id, Reply::Refused(unknown_node(target)), out);
         };
         self.notice(Severity::Warning, format!("a human confirmed that {target} is down"), out);
         let request = FenceRequest {
             target,
-            action: "off".to_owned(),
+            action: FenceAction::Off,
             timeout: 0,
             delay: None,
             tolerance: 0,

@@ -52,9 +52,8 @@ impl Owned {
 
     /// Lets a new operation wait for those that could undo it, or that it could undo.
     pub fn queue(&mut self, new: &FenceRecord, history: &FenceHistory) {
-        let is_earlier = |one: &&FenceRecord| {
-            one.id != new.id && one.state.is_pending() && one.target.eq_ignore_ascii_case(&new.target)
-        };
+        let is_earlier =
+            |one: &&FenceRecord| one.id != new.id && one.state.is_pending() && one.target == new.target;
         if let Some(operation) = self.operations.get_mut(&new.id) {
             operation.wait_for(history.records().iter().filter(is_earlier));
         }
@@ -209,7 +208,7 @@ fn order_use(operation: &mut FenceOperation, mut order: FenceOrder, scene: &Scen
 fn wait_for_watchdog(operation: &mut FenceOperation, attempt: u32, scene: &Scene<'_>) -> Vec<Step> {
     let target = operation.request.target.clone();
     let target_incarnation = scene.latest_run(&target);
-    operation.begin_use(target.clone(), target_incarnation.clone());
+    operation.begin_use(target.to_string(), target_incarnation.clone());
     let mut steps = vec![Step::Warn(format!("waiting for the watchdog of {target} to fire"))];
     if let Some(executor) = scene.members.id(&target) {
         steps.push(Step::Send(Body::FenceExecute(FenceOrder {

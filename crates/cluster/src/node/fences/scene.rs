@@ -11,6 +11,7 @@ use crate::membership::{AnyNode, NodeId, View};
 use crate::node::members::Members;
 use crate::replica::Replica;
 use crate::time::Now;
+use crate::{Incarnation, NodeName};
 
 /// The node among the others.
 pub(in crate::node) struct Scene<'a> {
@@ -41,29 +42,28 @@ impl Scene<'_> {
     /// Who manages an operation: this node, unless it is the target and somebody else is there (rule 4.51.1).
     pub fn owner(&self, target: &str) -> NodeId {
         let own = self.config.id;
-        if !target.eq_ignore_ascii_case(&self.config.name) {
+        if self.config.name != target {
             return own;
         }
         self.present().into_iter().find(|id| *id != own).unwrap_or(own)
     }
 
     /// The name of the node with this id, if no node has it as a name.
-    pub fn name_by_number(&self, target: &str) -> Option<String> {
+    pub fn name_by_number(&self, target: &str) -> Option<NodeName> {
         let nodes = self.replica.all_nodes();
-        let is_name = nodes.iter().any(|(_, name)| name.eq_ignore_ascii_case(target));
+        let is_name = nodes.iter().any(|(_, name)| name == target);
         nodes.into_iter().find(|(id, _)| !is_name && id == target).map(|(_, name)| name)
     }
 
     /// The node of this name. What is no cluster node counts as a remote one.
     pub fn node(&self, target: &str) -> AnyNode {
-        let by_name =
-            || self.replica.all_nodes().into_iter().find(|(_, name)| name.eq_ignore_ascii_case(target));
+        let by_name = || self.replica.node_named(target);
         let id = self.members.id(target).or_else(|| by_name()?.0.parse().ok().map(NodeId));
         id.map_or_else(|| AnyNode::Remote(target.to_owned()), AnyNode::Cluster)
     }
 
     /// The latest known run of a node.
-    pub fn latest_run(&self, target: &str) -> Option<String> {
+    pub fn latest_run(&self, target: &str) -> Option<Incarnation> {
         self.members.latest_run(&self.node(target)).cloned()
     }
 
@@ -76,7 +76,7 @@ impl Scene<'_> {
     /// Whether nobody has come back under the target's name since a device was ordered. All members know the same latest
     /// run of each node.
     pub fn is_about_latest_run(&self, record: &FenceRecord) -> bool {
-        record.is_about(self.latest_run(&record.target).as_deref())
+        record.is_about(self.latest_run(&record.target).as_ref())
     }
 
     /// Whether the target is certainly down now because of this.
@@ -86,8 +86,7 @@ impl Scene<'_> {
 
     /// Whether the cluster would give storage back to a node that was lost or fenced and has not returned (rule 4.56.5).
     pub fn unfences_absent_node(&self, record: &FenceRecord, history: &FenceHistory) -> bool {
-        let fenced_it =
-            |one: &FenceRecord| one.target.eq_ignore_ascii_case(&record.target) && self.proves_end(one);
+        let fenced_it = |one: &FenceRecord| one.target == record.target && self.proves_end(one);
         let is_absent = || match self.node(&record.target) {
             AnyNode::Cluster(id) => !self.members.contains(id),
             AnyNode::Remote(_) => history.records().iter().any(fenced_it),
@@ -100,7 +99,7 @@ impl Scene<'_> {
     /// nodes, or names that are no node's, have one).
     pub fn watchdog_wait(&self, target: &str, devices: &Devices) -> Option<u64> {
         let property = self.replica.options(self.now.local()).fencing_watchdog_timeout;
-        let is_node = self.replica.cluster_nodes().iter().any(|(_, name)| name.eq_ignore_ascii_case(target));
+        let is_node = self.replica.cluster_nodes().iter().any(|(_, name)| name == target);
         watchdog::wait(property, self.config.watchdog_bound)
             .filter(|_| self.view.quorate && is_node && devices.watchdog_applies_to(target))
     }

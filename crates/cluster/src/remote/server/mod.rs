@@ -15,7 +15,7 @@ use super::link::{LinkEvent, LinkId, LinkOrder};
 use super::message::{Answer, Command, Notice, RELEASE, Registered, Reply, VERSION, errno};
 use super::proxy::Proxy;
 use crate::config::Leftover;
-use crate::operation::{AgentRun, OperationId, OperationResult};
+use crate::operation::{AgentRun, Op, OperationId, OperationResult};
 use crate::time::Now;
 use operations::{Operations, Progress};
 
@@ -178,7 +178,7 @@ impl Server {
                 code(0)
             }
             // a start that was delayed in the network must not follow the probe of the node that took over
-            Command::Execute(run) if is_superseded && run.action != "monitor" => code(errno::SUPERSEDED),
+            Command::Execute(run) if is_superseded && run.action != Op::Monitor => code(errno::SUPERSEDED),
             Command::Execute(run) => {
                 code(self.operate(out, |operations, progress| operations.execute(run, now, progress)))
             }

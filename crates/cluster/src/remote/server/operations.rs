@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use crate::config::Leftover;
-use crate::operation::{AgentName, AgentRun, ExecutionStatus, OperationId, OperationResult};
+use crate::operation::{AgentName, AgentRun, ExecutionStatus, ExitCode, Op, OperationId, OperationResult};
 use crate::remote::message::{Run, RunResult, errno};
 use crate::time::Now;
 
@@ -41,7 +41,7 @@ struct Call {
     run: Run,
     due: u64,
     /// The last result of a recurring operation: only changes are reported.
-    reported: Option<(ExecutionStatus, i32)>,
+    reported: Option<(ExecutionStatus, ExitCode)>,
 }
 
 #[derive(Clone, Debug)]
@@ -57,7 +57,7 @@ struct Running {
 impl Operations {
     pub(super) fn after(leftovers: Vec<Leftover>, now: Now) -> Operations {
         let resource = |Leftover { id, resource, action, remaining }| {
-            let deadline = Some(now.monotonic + if action == "monitor" { 0 } else { remaining });
+            let deadline = Some(now.monotonic + if action == Op::Monitor { 0 } else { remaining });
             let running = Some(Running { id, call: None, started: now, deadline });
             (resource, Resource { running, ..Resource::default() })
         };
@@ -89,7 +89,7 @@ impl Operations {
         if resource.queue.len() >= MOST_QUEUED {
             return errno::BUSY;
         }
-        if run.action == "stop" {
+        if run.action == Op::Stop {
             resource.cancel(|_| true, out);
         } else if run.interval > 0 {
             // it goes on under the new call (rule 4.10.4)
@@ -104,9 +104,9 @@ impl Operations {
     }
 
     /// Ends a recurring operation. Returns 0 or a negative error.
-    pub(super) fn cancel(&mut self, name: &str, action: &str, interval: u64, out: &mut Vec<Progress>) -> i64 {
+    pub(super) fn cancel(&mut self, name: &str, action: &Op, interval: u64, out: &mut Vec<Progress>) -> i64 {
         let Some(resource) = self.resources.get_mut(name) else { return errno::UNKNOWN_RESOURCE };
-        let found = resource.cancel(|run| run.action == action && run.interval == interval, out);
+        let found = resource.cancel(|run| run.action == *action && run.interval == interval, out);
         if found { 0 } else { errno::UNSUPPORTED }
     }
 
@@ -182,7 +182,8 @@ impl Resource {
     /// Ends recurring operations and reports them as cancelled. Returns whether there were any.
     fn cancel(&mut self, which: impl Fn(&Run) -> bool, out: &mut Vec<Progress>) -> bool {
         let calls = self.take_recurring(which);
-        let cancelled = || OperationResult::plain(OperationId(0), ExecutionStatus::Cancelled, 0, "");
+        let cancelled =
+            || OperationResult::plain(OperationId(0), ExecutionStatus::Cancelled, ExitCode::OK, "");
         out.extend(calls.iter().map(|call| Progress::Report(call.result(cancelled(), Now::default()))));
         !calls.is_empty()
     }

@@ -1,7 +1,7 @@
 use proptest::prelude::*;
 
 use super::*;
-use crate::operation::{AgentName, ExecutionStatus};
+use crate::operation::{AgentName, ExecutionStatus, ExitCode};
 use crate::remote::{LinkEnd, Run};
 
 /// A server with one connection and the resource `web`. Each step returns its effects in short words.
@@ -69,13 +69,13 @@ impl Play {
     }
 
     fn execute(&mut self, link: u64, action: &str, interval: u64) -> String {
-        let run = Run { resource: "web".to_owned(), action: action.to_owned(), interval, ..Run::default() };
+        let run = Run { resource: "web".to_owned(), action: action.into(), interval, ..Run::default() };
         self.command(link, Command::Execute(run))
     }
 
     fn finish(&mut self, code: i32) -> String {
         let Some(id) = self.running.pop() else { return "nothing runs".to_owned() };
-        let result = OperationResult::plain(id, ExecutionStatus::Done, code, "");
+        let result = OperationResult::plain(id, ExecutionStatus::Done, ExitCode(code), "");
         self.step(|server, now, out| server.done(result, now, out))
     }
 
@@ -127,7 +127,8 @@ fn a_late_start_from_a_superseded_connection_is_refused() {
 #[test]
 fn a_probe_waits_for_the_start_of_a_killed_daemon() {
     let (resource, action) = ("web".to_owned(), "start".to_owned());
-    let mut play = Play::new(vec![Leftover { id: OperationId(1), resource, action, remaining: 5000 }]);
+    let mut play =
+        Play::new(vec![Leftover { id: OperationId(1), resource, action: action.into(), remaining: 5000 }]);
     assert_eq!(
         [play.execute(1, "monitor", 0), play.wait(), play.finish(1)],
         ["reply 1", "5000: kill", "run monitor"]

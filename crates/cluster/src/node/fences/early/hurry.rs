@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::NodeName;
 use crate::interface::{Outbox, Output};
 use crate::membership::{NodeId, View};
 use crate::node::Node;
@@ -82,7 +83,7 @@ impl Node {
     /// A host that was fenced is not waited for.
     pub(in crate::node) fn give_up_missing(&mut self, target: &str) {
         let mut missing = std::mem::take(&mut self.fencing.early.hurry.missing);
-        missing.retain(|id, _| !self.known_name(*id).eq_ignore_ascii_case(target));
+        missing.retain(|id, _| NodeName::from(target) != self.known_name(*id));
         self.fencing.early.hurry.missing = missing;
     }
 

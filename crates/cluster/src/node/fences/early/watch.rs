@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use crate::Incarnation;
 use crate::executor::Executor;
 use crate::fencing::device::Device;
 use crate::fencing::inquiry::{agent, agent_run};
@@ -26,7 +27,7 @@ const TURN: u64 = 1_000;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Watch {
     pub target: String,
-    pub run: String,
+    pub run: Incarnation,
     pub level: PowerLevel,
     pub found: Option<FoundOff>,
     question: Option<Question>,
@@ -58,7 +59,7 @@ pub(super) enum Answer {
 }
 
 impl Watch {
-    pub fn new(target: String, run: String, level: PowerLevel, now: u64) -> Watch {
+    pub fn new(target: String, run: Incarnation, level: PowerLevel, now: u64) -> Watch {
         let (found, question, on_at, said_off) = (None, None, None, None);
         Watch { target, run, level, found, question, on_at, check_at: now, was_asked: false, said_off }
     }

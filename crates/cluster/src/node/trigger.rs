@@ -1,0 +1,114 @@
+//! Reasons to make a new plan.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::{NodeName, Op};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum Trigger {
+    /// Each plan that ends well is followed by another (rule 4.33.5).
+    Sequel,
+    MembershipChanged,
+    ConfigurationChanged,
+    CibChanged,
+    AttributesWritten,
+    ContainerStopped,
+    Recheck,
+    ActionTimedOut,
+    QuorumGained,
+    QuorumLost,
+    CleanedUp,
+    RemoteRemoved,
+    Reprobe,
+    ShutdownRequested(NodeName),
+    NodeRemoved(NodeName),
+    AttributesLost(NodeName),
+    Connected(NodeName),
+    Disconnected(NodeName),
+    NoFenceDevice(NodeName),
+    Fenced(NodeName),
+    UnfencingOutdated(NodeName),
+    AttributeChanged {
+        name: String,
+        node: NodeName,
+    },
+    FailuresCleared {
+        resource: String,
+        node: NodeName,
+    },
+    FencingFailed {
+        node: NodeName,
+        reason: String,
+    },
+    MigratedToAbsentNode {
+        resource: String,
+        node: NodeName,
+    },
+    MayHaveMigrated {
+        resource: String,
+    },
+    FoundRunning {
+        resource: String,
+        node: NodeName,
+    },
+    OperationFailed {
+        operation: Op,
+        resource: String,
+        node: NodeName,
+    },
+    ResultChanged {
+        operation: Op,
+        resource: String,
+        node: NodeName,
+    },
+}
+
+/// The text in [`crate::message::PlanNotice::because`]. Members use it to link a plan to its events, so a rewording loses
+/// these links while a cluster runs two releases.
+impl fmt::Display for Trigger {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Trigger::Sequel => f.write_str("the last plan was carried out"),
+            Trigger::MembershipChanged => f.write_str("the membership changed"),
+            Trigger::ConfigurationChanged => f.write_str("the configuration changed"),
+            Trigger::CibChanged => f.write_str("the CIB changed"),
+            Trigger::AttributesWritten => f.write_str("node attributes were written"),
+            Trigger::ContainerStopped => f.write_str("a container was stopped"),
+            Trigger::Recheck => f.write_str("time passed"),
+            Trigger::ActionTimedOut => f.write_str("an action took too long"),
+            Trigger::QuorumGained => f.write_str("quorum was gained"),
+            Trigger::QuorumLost => f.write_str("quorum was lost"),
+            Trigger::CleanedUp => f.write_str("histories were cleaned up"),
+            Trigger::RemoteRemoved => f.write_str("a remote node was removed"),
+            Trigger::Reprobe => f.write_str("a service may have migrated while it was looked for"),
+            Trigger::ShutdownRequested(node) => write!(f, "{node} wants to leave"),
+            Trigger::NodeRemoved(node) => write!(f, "{node} was removed"),
+            Trigger::AttributesLost(node) => write!(f, "the attributes of {node} are gone"),
+            Trigger::Connected(node) => write!(f, "{node} was connected"),
+            Trigger::Disconnected(node) => write!(f, "{node} was disconnected"),
+            Trigger::NoFenceDevice(node) => write!(f, "{node} has no fence device"),
+            Trigger::Fenced(node) => write!(f, "{node} was fenced"),
+            Trigger::UnfencingOutdated(node) => {
+                write!(f, "fence devices changed during the unfencing of {node}")
+            }
+            Trigger::AttributeChanged { name, node } => write!(f, "attribute {name} of {node} changed"),
+            Trigger::FailuresCleared { resource, node } => {
+                write!(f, "failures of {resource} on {node} were cleared")
+            }
+            Trigger::FencingFailed { node, reason } => write!(f, "fencing of {node} failed: {reason}"),
+            Trigger::MigratedToAbsentNode { resource, node } => {
+                write!(f, "{resource} has migrated to {node}, which is absent")
+            }
+            Trigger::MayHaveMigrated { resource } => write!(f, "{resource} may have migrated"),
+            Trigger::FoundRunning { resource, node } => write!(f, "{resource} was found running on {node}"),
+            Trigger::OperationFailed { operation, resource, node } => {
+                write!(f, "{operation} of {resource} failed on {node}")
+            }
+            Trigger::ResultChanged { operation, resource, node } => {
+                write!(f, "{operation} of {resource} changed on {node}")
+            }
+        }
+    }
+}
