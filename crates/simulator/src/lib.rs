@@ -3,7 +3,7 @@
 //!
 //! Everything follows from a seed: the same seed gives the same run on every machine. [`World`] is for
 //! tests that step it by hand, [`scenario`] plays what people write as text, [`rehearsal`] has each part of a cluster fail, [`faults`] makes random runs, [`invariants`] says
-//! what must always hold.
+//! what must always hold. [`wide`] generates scenarios from all options and kinds of faults.
 
 #![warn(clippy::iter_over_hash_type)]
 
@@ -17,6 +17,7 @@ pub mod rehearsal;
 pub mod remote;
 pub mod sabotage;
 pub mod scenario;
+pub mod wide;
 pub mod world;
 
 pub use random::Random;

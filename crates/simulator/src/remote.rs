@@ -6,7 +6,7 @@ use cluster::remote::server::{Effect, Server};
 use cluster::remote::{LinkEnd, LinkEvent, LinkOrder};
 use cluster::{AgentRun, ExecutionStatus, ExitCode, Leftover, Now, Op, OperationId, OperationResult};
 
-use crate::world::World;
+use crate::world::{AgentRules, World};
 use network::Network;
 
 /// A host that runs services for the cluster.
@@ -25,8 +25,10 @@ pub struct RemoteHost {
     pub promoted: Vec<String>,
     /// How many services were started here.
     pub starts: usize,
-    /// Of a guest: it has power while this resource is active on a cluster node.
-    launcher: Option<String>,
+    /// Of a guest: it has power while this resource is active somewhere.
+    pub(crate) launcher: Option<String>,
+    /// Its address, if that is not its name.
+    pub(crate) address: Option<String>,
     /// When power comes back by itself.
     returns_at: Option<u64>,
     daemon: Option<Server>,
@@ -143,7 +145,10 @@ impl World {
     }
 
     fn next_on(&self, host: &RemoteHost) -> Option<(u64, Next)> {
-        let is_launched = host.launcher.as_ref().map(|launcher| !self.active_on(launcher).is_empty());
+        let is_launched = host
+            .launcher
+            .as_ref()
+            .map(|launcher| self.services().any(|(_, active, _)| active.contains(launcher)));
         if is_launched == Some(!host.powered) {
             return Some((self.time, if host.powered { Next::PowerOff } else { Next::PowerOn }));
         }
@@ -178,7 +183,11 @@ impl World {
             Next::Deadline => self.step_remote(&name, Server::deadline),
             Next::Process(at) => {
                 self.migrate_remotely(&name, at);
-                let Some(result) = self.remotes.get_mut(&name).map(|host| host.end(at)) else { return false };
+                let Some(result) = self.remotes.get_mut(&name).map(|host| host.end(at, &name, &self.agents))
+                else {
+                    return false;
+                };
+                self.end_guests();
                 self.step_remote(&name, |server, now, out| server.done(result, now, out));
             }
         }
@@ -193,7 +202,8 @@ impl World {
             return;
         };
         let target = run.parameters.get("CRM_meta_migrate_target").map_or("", String::as_str);
-        let has_arrived = host.active.contains(&run.resource) && self.receive(target, &run.resource, began);
+        let has_arrived =
+            host.active.contains(&run.resource) && self.send(&run.resource, name, target, began);
         if let Some(host) = self.remotes.get_mut(name).filter(|_| !has_arrived) {
             host.processes[process].code = 1;
         }
@@ -223,12 +233,13 @@ impl World {
     }
 
     fn begin(&mut self, name: &str, run: AgentRun) {
-        let fixed = self.agents.durations.get(&format!("{}:{}", run.resource, run.action)).copied();
+        let fixed = self.agents.fixed_duration(&run.resource, run.action.as_str());
         let duration = fixed.unwrap_or_else(|| self.ordinary_duration());
-        let keys =
-            [format!("{}:{}:{name}", run.resource, run.action), format!("{}:{}", run.resource, run.action)];
-        let code = keys.iter().find_map(|key| self.agents.codes.get(key)).copied().unwrap_or(0);
-        if run.action == Op::Start && !run.parameters.contains_key("CRM_meta_clone") {
+        let code = self.agents.fixed_code(&run.resource, run.action.as_str(), name).unwrap_or(0);
+        if run.action == Op::Start
+            && !run.parameters.contains_key("CRM_meta_clone")
+            && self.watch.copies.is_none()
+        {
             let elsewhere = self.active_anywhere(&run.resource).into_iter().filter(|other| other != name);
             let texts = elsewhere
                 .map(|other| format!("{} is started on {name} while it is active on {other}", run.resource));
@@ -265,6 +276,14 @@ impl RemoteHost {
         self.launcher.is_some()
     }
 
+    pub(crate) fn has_daemon(&self) -> bool {
+        self.daemon.is_some()
+    }
+
+    pub(crate) fn running_agents(&self) -> impl Iterator<Item = &AgentRun> {
+        self.processes.iter().map(|process| &process.run)
+    }
+
     fn start_daemon(&mut self, now: u64) {
         let leftover = |(number, Process { run, began, .. }): (u64, &mut Process)| {
             run.id = OperationId(number);
@@ -276,8 +295,9 @@ impl RemoteHost {
         (self.powered, self.is_leaving, self.returns_at) = (true, false, None);
     }
 
-    fn end(&mut self, process: usize) -> OperationResult {
+    fn end(&mut self, process: usize, name: &str, agents: &AgentRules) -> OperationResult {
         let Process { began, ends_at, run, status, mut code } = self.processes.remove(process);
+        let habit = agents.habit(&run.resource, run.action.as_str(), name);
         let is_active = self.active.contains(&run.resource);
         if !is_active || code == 0 && matches!(run.action.as_str(), "stop" | "demote") {
             self.promoted.retain(|one| *one != run.resource);
@@ -295,6 +315,7 @@ impl RemoteHost {
             "monitor" if self.promoted.contains(&run.resource) => code = 8,
             _ => {}
         }
+        let code = habit.and_then(|habit| habit.code(is_active)).unwrap_or(code);
         OperationResult {
             executed: ends_at - began,
             ..OperationResult::plain(run.id, status, ExitCode(code), "")

@@ -86,6 +86,10 @@ fn mistakes_are_told_with_their_place_and_what_is_expected() {
         ("nodes a\nstart\nafter soon heal", "line 3, column 7: 'soon' is no time: 500ms, 30s"),
         ("nodes a\nstart\nstrat a", "line 3, column 1: nothing is called 'strat'; did you mean 'start'?"),
         ("nodes a\nstart\nfail web on a", "line 3, column 6: there is no resource 'web', but none"),
+        ("nodes a\nguest g\nstart", "line 2, column 1: expected: guest NAME in RESOURCE"),
+        ("nodes a b\nwatchdog 5s\nstart", "line 3, column 1: watchdog fencing needs three or more nodes"),
+        ("nodes a\nstart\ncut a", "line 3, column 5: there is no remote or guest node 'a'"),
+        ("nodes a\nstart\nafter 3 deliveries", "line 3, column 7: expected: after COUNT deliveries EVENT"),
         ("nodes a\nstart\nkill a\nkill a", "line 4, column 1: the cluster does not run on a at this moment"),
     ];
     for (text, expected) in cases {

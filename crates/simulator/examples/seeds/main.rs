@@ -11,6 +11,7 @@
 //! | `speed` | measures how fast simulated time passes |
 //! | `scan FIRST COUNT [STEP]` | lists all seeds that break something; with a step of 4, those of one edition |
 //! | `show SEED` | tells the story of one, without shrinking it |
+//! | `wide`, `stories`, `play` | generated scenarios: see [`wide::USAGE`] |
 
 #![allow(
     clippy::disallowed_macros,
@@ -19,6 +20,7 @@
 )]
 
 mod mended;
+mod wide;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::ExitCode;
@@ -47,6 +49,7 @@ fn main() -> ExitCode {
             ExitCode::from(2)
         }
         (["planted", names @ ..], _) => play_planted(names),
+        (["wide" | "stories" | "play", ..], _) => wide::main(&words),
         (["mended"], _) => play_mended(),
         (["scan", ..], [first, count]) => scan(*first, *count, 1),
         (["scan", ..], [first, count, step]) => scan(*first, *count, *step),
@@ -54,7 +57,8 @@ fn main() -> ExitCode {
         (_, [first, count, seconds]) => run_seeds(*first, *count, Duration::from_secs(*seconds)),
         _ => {
             eprintln!(
-                "usage: seeds FIRST COUNT SECONDS | seeds planted [NAME...] | seeds mended | seeds speed | seeds scan FIRST COUNT [STEP] | seeds show SEED"
+                "usage: seeds FIRST COUNT SECONDS | seeds planted [NAME...] | seeds mended | seeds speed | seeds scan FIRST COUNT [STEP] | seeds show SEED\n{}",
+                wide::USAGE
             );
             ExitCode::from(2)
         }

@@ -5,6 +5,7 @@ mod attributes;
 pub mod bounds;
 mod cause;
 mod changes;
+pub mod copies;
 pub mod exclusive;
 mod fencing;
 mod fixed_point;
@@ -12,6 +13,7 @@ mod order;
 mod overlap;
 mod placement;
 mod quorum;
+pub(crate) mod recovery;
 mod replay;
 mod replicas;
 mod rest;
@@ -51,6 +53,8 @@ pub struct Watch {
     pub changes: Changes,
     pub counters: Counters,
     pub ticket: Ticket,
+    /// Replaces the checks of single starts and promotions, which know no limits or waivers.
+    pub copies: Option<copies::Copies>,
     /// Only in some runs: it takes several times as long.
     pub replays: Option<Replays>,
 }
@@ -59,6 +63,7 @@ pub struct Watch {
 pub fn before_action(world: &mut World, id: NodeId, action: &str, resource: &str, is_instance: bool) {
     let mut broken = Vec::from_iter(overlap::broken_by(world, id, action, resource));
     match action {
+        _ if world.watch.copies.is_some() => {}
         "start" => {
             if !is_instance {
                 broken.extend(exclusive::broken_by_start(world, id, resource));
@@ -78,6 +83,7 @@ pub fn on_event(world: &mut World, id: NodeId, event: &Event) {
     let broken = cause::broken_by(id, event).into_iter().chain(quorum::broken_by(world, id, event));
     let broken: Vec<String> = broken.chain(fencing::broken_by(world, event)).collect();
     world.violations.extend(broken);
+    copies::learn(world, event);
     order::learn(world, event);
     whereabouts::learn(world, event);
 }

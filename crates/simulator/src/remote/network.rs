@@ -68,7 +68,9 @@ impl World {
     pub(crate) fn order_link(&mut self, node: NodeId, link: LinkId, order: LinkOrder) {
         let client = Client { node, run: self.hosts[&node].runs, link };
         if let LinkOrder::Open { host, .. } = order {
-            return self.open_link(client, &host);
+            let owner = self.remotes.iter().find(|(_, remote)| remote.address.as_ref() == Some(&host));
+            let name = owner.map_or(host, |(name, _)| name.clone());
+            return self.open_link(client, &name);
         }
         for host in self.remotes.values_mut() {
             if let Some((&link, _)) = host.network.clients.iter().find(|(_, known)| **known == client) {
@@ -105,6 +107,7 @@ impl World {
     pub(super) fn deliver_packet(&mut self, name: &str) {
         let Some(network) = self.remotes.get_mut(name).map(|host| &mut host.network) else { return };
         let Some(Packet { link, is_for_node, event, .. }) = network.packets.pop_front() else { return };
+        self.awaits_delivery = false;
         let (client, is_forgotten) = (network.clients.get(&link).copied(), link.0 <= network.forgotten);
         if matches!(event, LinkEvent::Closed(_)) {
             network.clients.remove(&link);

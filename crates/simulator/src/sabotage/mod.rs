@@ -5,6 +5,7 @@
 //! told of agents. So production code has no switch, and invariants know of none.
 
 mod plans;
+mod random_actions;
 mod results;
 mod rounds;
 
@@ -97,6 +98,8 @@ planted! {
     RecoveryEndsWithFencing = 85,
     /// What a failure stopped is not started again.
     StoppedForGood = 9,
+    /// Starts, promotions, migrations, stops and probes are ordered on random hosts.
+    RandomActions = 1,
     // join rounds
     /// Node attributes are lost in a round.
     AttributesAreLost = 1,
@@ -144,7 +147,10 @@ impl Sabotage {
     /// A planner that makes the mistake.
     #[must_use]
     pub fn planner(self, sound: Box<dyn Planner>) -> Box<dyn Planner> {
-        Box::new(plans::Saboteur { sound, planted: self })
+        match self {
+            Sabotage::RandomActions => Box::new(random_actions::RandomPlanner::new(sound)),
+            planted => Box::new(plans::Saboteur { sound, planted }),
+        }
     }
 
     /// What a node says.

@@ -4,7 +4,9 @@ use cluster::{AttributeUpdate, Request};
 use language::{Existing, Fault, Object, Place, Statement, Word, objects};
 
 use super::setup::Setup;
+use crate::bus::Loss;
 use crate::demo;
+use crate::world::Habit;
 
 /// No event takes longer to come than this, in milliseconds: 30 days.
 const LONGEST_WAIT: i64 = 30 * 24 * 3_600_000;
@@ -12,10 +14,20 @@ const LONGEST_WAIT: i64 = 30 * 24 * 3_600_000;
 /// What a line has happen.
 #[derive(Clone, Debug)]
 pub(super) struct Step {
-    /// Milliseconds after the step before; without them when the cluster is at rest.
-    pub after: Option<u64>,
+    pub when: When,
+    /// It is skipped if it is impossible at its moment.
+    pub is_optional: bool,
     pub deed: Deed,
     pub place: Place,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum When {
+    Idle,
+    /// Milliseconds after the step before.
+    After(u64),
+    /// After so many messages, views and packets have each reached one host.
+    Deliveries(u16),
 }
 
 #[derive(Clone, Debug)]
@@ -25,12 +37,18 @@ pub(super) enum Deed {
     PowerOff(Vec<String>),
     PowerOn(Vec<String>),
     Kill(Vec<String>),
+    Crash(Vec<String>),
+    Cut(Vec<String>),
     Hang(Vec<String>),
     Resume(Vec<String>),
     /// Groups that see only themselves; all others stay together.
     Split(Vec<Vec<String>>),
     Heal,
     Fail {
+        resource: String,
+        node: Option<String>,
+    },
+    Launch {
         resource: String,
         node: String,
     },
@@ -49,12 +67,18 @@ pub(super) enum Deed {
     },
     /// Milliseconds until a host that was fenced is back.
     Boot(u64),
+    /// The longest time that a message takes, in milliseconds.
+    Delay(u64),
+    Loss(Loss),
+    /// All faults end, except that these nodes are down.
+    Recover(Vec<String>),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Conduct {
     Takes(u64),
-    Fails,
+    Fails(u8),
+    Habit(Habit),
     /// A fence device says that it did its work, and did not.
     Lies,
     Works,
@@ -63,23 +87,28 @@ pub(super) enum Conduct {
 impl Deed {
     /// Whether it only says how things are from now on.
     pub fn is_setting(&self) -> bool {
-        matches!(self, Deed::Agent { .. } | Deed::Boot(_))
+        matches!(self, Deed::Agent { .. } | Deed::Boot(_) | Deed::Delay(_) | Deed::Loss(_))
     }
 }
 
 type Parsed<T> = Result<T, Fault>;
 
 /// Lines by their first word, with how they are written.
-const LINES: [(&str, &str, fn(&mut Line<'_>) -> Parsed<Deed>); 23] = [
+const LINES: [(&str, &str, fn(&mut Line<'_>) -> Parsed<Deed>); 28] = [
     ("start", "start [NODE...]", start),
     ("stop", "stop NODE...", |line| Ok(Deed::Stop(line.hosts()?))),
     ("power", "power off NODE..., or power on NODE...", power),
     ("kill", "kill NODE...", |line| Ok(Deed::Kill(line.hosts()?))),
+    ("crash", "crash NODE...", |line| Ok(Deed::Crash(line.nodes()?))),
+    ("cut", "cut NODE...", |line| Ok(Deed::Cut(line.all(Line::remote)?))),
     ("hang", "hang NODE...", |line| Ok(Deed::Hang(line.nodes()?))),
     ("resume", "resume NODE...", |line| Ok(Deed::Resume(line.nodes()?))),
     ("split", "split NODE... [| NODE...]", split),
     ("heal", "heal", |_| Ok(Deed::Heal)),
-    ("fail", "fail RESOURCE on NODE", fail),
+    ("fail", "fail RESOURCE [on NODE]", |line| {
+        Ok(Deed::Fail { resource: line.resource()?, node: line.place()? })
+    }),
+    ("launch", "launch RESOURCE on NODE", launch),
     ("standby", "standby NODE...", |line| standby(line, true)),
     ("unstandby", "unstandby NODE...", |line| standby(line, false)),
     ("fence", "fence NODE [off|reboot]", fence),
@@ -92,18 +121,36 @@ const LINES: [(&str, &str, fn(&mut Line<'_>) -> Parsed<Deed>); 23] = [
     ("delete", "delete ID...", delete),
     ("wait", "wait TIME", |line| Ok(Deed::Wait(line.time()?))),
     ("status", "status", |_| Ok(Deed::Status)),
-    ("agent", "agent RESOURCE ACTION takes TIME, or fails|works [on NODE], or lies", agent),
+    (
+        "agent",
+        "agent RESOURCE ACTION takes TIME, or fails [halfway|with CODE]|verifies|retries|works [on NODE], or lies",
+        agent,
+    ),
     ("boot", "boot takes TIME", boot),
+    ("messages", "messages take TIME, or messages get lost, or messages arrive", messages),
+    ("recover", "recover [without NODE...]", |line| {
+        Ok(Deed::Recover(if line.has("without") { line.nodes()? } else { Vec::new() }))
+    }),
 ];
+
+/// The fixed words of all events.
+#[cfg(test)]
+pub(crate) fn keywords() -> impl Iterator<Item = &'static str> {
+    let words = LINES.iter().flat_map(|(_, usage, _)| usage.split(|one: char| !one.is_ascii_lowercase()));
+    words.filter(|word| !matches!(*word, "" | "or"))
+}
 
 /// Whether a line with this first word is an event that only a started cluster can have.
 pub(super) fn is_event(word: &str) -> bool {
-    word == "after" || LINES.iter().any(|(name, ..)| *name == word)
+    matches!(word, "after" | "try") || LINES.iter().any(|(name, ..)| *name == word)
 }
 
 /// What a line has happen. What it changes in the configuration can be named by the lines below it.
 pub(super) fn read(statement: &Statement, setup: &mut Setup) -> Parsed<Step> {
-    let (after, statement) = split_time(statement)?;
+    let (when, statement) = split_time(statement)?;
+    let is_optional =
+        matches!(&statement.words[..], [first, _, ..] if first.text.eq_ignore_ascii_case("try"));
+    let statement = if is_optional { skip_words(&statement, 1) } else { statement };
     let Some(keyword) = statement.words.first() else {
         return Err(Fault::new(Place { line: 1, column: 1 }, "an empty line"));
     };
@@ -111,34 +158,43 @@ pub(super) fn read(statement: &Statement, setup: &mut Setup) -> Parsed<Step> {
     let word = keyword.text.to_lowercase();
     let Some((_, usage, parse)) = LINES.iter().find(|(name, ..)| *name == word) else {
         let object = setup.put(&statement).map_err(|fault| with_events(fault, &word))?;
-        return Ok(Step { after, deed: Deed::Configure(Box::new(object)), place });
+        return Ok(Step { when, is_optional, deed: Deed::Configure(Box::new(object)), place });
     };
     let mut line = Line { words: &statement.words, next: 1, usage, setup };
     let deed = parse(&mut line)?;
     match line.peek() {
         Some(word) => Err(line.unexpected(word)),
-        None => Ok(Step { after, deed, place }),
+        None => Ok(Step { when, is_optional, deed, place }),
     }
 }
 
-/// Takes `after TIME` off the beginning of a line.
-fn split_time(statement: &Statement) -> Parsed<(Option<u64>, Statement)> {
+/// Takes `after TIME` or `after COUNT deliveries` off the beginning of a line.
+fn split_time(statement: &Statement) -> Parsed<(When, Statement)> {
     let words = &statement.words;
     if !words.first().is_some_and(|word| word.text.eq_ignore_ascii_case("after")) {
-        return Ok((None, statement.clone()));
+        return Ok((When::Idle, statement.clone()));
     }
-    let [_, time, _, ..] = &words[..] else {
+    let [_, time, next, rest @ ..] = &words[..] else {
         return Err(Fault::new(words[0].place, "expected: after TIME EVENT"));
     };
-    let mut text = statement.text.as_str();
-    for _ in 0..2 {
-        text = text.split_once(' ').map_or("", |(_, rest)| rest.trim_start());
+    if !next.text.eq_ignore_ascii_case("deliveries") {
+        return Ok((When::After(milliseconds(time)?), skip_words(statement, 2)));
     }
-    let rest = Statement { comments: Vec::new(), words: words[2..].to_vec(), text: text.to_owned() };
-    Ok((Some(milliseconds(time)?), rest))
+    match time.text.parse() {
+        Ok(count) if !rest.is_empty() => Ok((When::Deliveries(count), skip_words(statement, 3))),
+        _ => Err(Fault::new(time.place, "expected: after COUNT deliveries EVENT, with a count up to 65535")),
+    }
 }
 
-fn milliseconds(word: &Word) -> Parsed<u64> {
+fn skip_words(statement: &Statement, count: usize) -> Statement {
+    let mut text = statement.text.as_str();
+    for _ in 0..count {
+        text = text.split_once(' ').map_or("", |(_, rest)| rest.trim_start());
+    }
+    Statement { comments: Vec::new(), words: statement.words[count..].to_vec(), text: text.to_owned() }
+}
+
+pub(super) fn milliseconds(word: &Word) -> Parsed<u64> {
     let time = cib::value::parse_with_unit(&word.text).filter(|time| (0..=LONGEST_WAIT).contains(time));
     let time = time.and_then(|time| u64::try_from(time).ok());
     time.ok_or_else(|| {
@@ -218,7 +274,12 @@ impl<'a> Line<'a> {
     /// A cluster node or a remote one.
     fn host(&mut self) -> Parsed<String> {
         let word = self.word()?;
-        known(word, "node", &[&self.setup.nodes[..], &self.setup.remotes].concat())
+        known(word, "node", &[&self.setup.nodes[..], &self.setup.non_members()].concat())
+    }
+
+    fn remote(&mut self) -> Parsed<String> {
+        let word = self.word()?;
+        known(word, "remote or guest node", &self.setup.non_members())
     }
 
     fn nodes(&mut self) -> Parsed<Vec<String>> {
@@ -289,10 +350,10 @@ fn split(line: &mut Line<'_>) -> Parsed<Deed> {
     Ok(Deed::Split(groups))
 }
 
-fn fail(line: &mut Line<'_>) -> Parsed<Deed> {
+fn launch(line: &mut Line<'_>) -> Parsed<Deed> {
     let resource = line.resource()?;
     line.expect("on")?;
-    Ok(Deed::Fail { resource, node: line.host()? })
+    Ok(Deed::Launch { resource, node: line.host()? })
 }
 
 fn standby(line: &mut Line<'_>, on: bool) -> Parsed<Deed> {
@@ -356,11 +417,36 @@ fn agent(line: &mut Line<'_>) -> Parsed<Deed> {
     if line.has("lies") {
         return Ok(Deed::Agent { resource, action, node: None, conduct: Conduct::Lies });
     }
-    let conduct = if line.has("works") { Conduct::Works } else { Conduct::Fails };
-    if conduct == Conduct::Fails {
-        line.expect("fails")?;
-    }
+    let word = line.word()?;
+    let conduct = match word.text.to_lowercase().as_str() {
+        "works" => Conduct::Works,
+        "verifies" if action == "promote" => Conduct::Habit(Habit::Verifies),
+        "retries" if action == "migrate_to" => Conduct::Habit(Habit::Retries),
+        "fails" if line.has("halfway") => Conduct::Habit(Habit::FailsHalfway),
+        "fails" if line.has("with") => {
+            let code = line.word()?;
+            let number = code.text.parse().ok().filter(|number| *number > 0);
+            Conduct::Fails(
+                number.ok_or_else(|| Fault::new(code.place, "expected an exit code from 1 to 255"))?,
+            )
+        }
+        "fails" => Conduct::Fails(1),
+        "verifies" | "retries" => {
+            return Err(Fault::new(word.place, "only promote verifies, and only migrate_to retries"));
+        }
+        _ => return Err(line.unexpected(word)),
+    };
     Ok(Deed::Agent { resource, action, node: line.place()?, conduct })
+}
+
+fn messages(line: &mut Line<'_>) -> Parsed<Deed> {
+    if line.has("take") {
+        return Ok(Deed::Delay(line.time()?));
+    }
+    if line.has("get") {
+        return line.expect("lost").map(|()| Deed::Loss(Loss::All));
+    }
+    line.expect("arrive").map(|()| Deed::Loss(Loss::Nothing))
 }
 
 fn boot(line: &mut Line<'_>) -> Parsed<Deed> {

@@ -4,20 +4,29 @@
 //! A scenario has no chance in it: the same text comes to the same trace on every machine. Agents take a second, messages
 //! no time, and the next event waits until the cluster is at rest unless it says when it happens.
 
+mod failure;
 mod line;
 mod lines;
 mod play;
+mod recover;
 mod setup;
+mod story;
 mod trace;
+mod watchdog;
 
 use cluster::{Planner, SchedulerPlanner};
 use language::{Fault, Place};
 
+use crate::sabotage::Sabotage;
+pub use failure::Failure;
 use line::Step;
+#[cfg(test)]
+pub(crate) use line::keywords;
 use lines::Lines;
 use play::Player;
 pub(crate) use setup::Beginning;
 use setup::Setup;
+pub use story::Story;
 pub(crate) use trace::Narrator;
 
 /// Most lines of a scenario that are not trace.
@@ -34,6 +43,31 @@ pub struct Played {
 
 /// Plays a scenario. `read`: the text of a file that it names.
 pub fn play(text: &str, read: &dyn Fn(&str) -> Result<String, String>) -> Result<Played, Fault> {
+    play_with(text, read, None)
+}
+
+/// The same with an injected bug.
+pub fn play_with(
+    text: &str,
+    read: &dyn Fn(&str) -> Result<String, String>,
+    bug: Option<Sabotage>,
+) -> Result<Played, Fault> {
+    let (beginning, steps) = parse(text, read)?;
+    let mut player = Player::new(&beginning, bug);
+    let traces = player.play(&steps)?;
+    let places: Vec<u32> = steps.iter().map(|step| step.place.line).collect();
+    Ok(Played {
+        text: Lines::of(text).with_traces(&places, &traces),
+        violations: player.violations().to_vec(),
+    })
+}
+
+/// The `read` for a scenario that must be complete in itself.
+pub fn no_files(_: &str) -> Result<String, String> {
+    Err("this scenario cannot include files".to_owned())
+}
+
+fn parse(text: &str, read: &dyn Fn(&str) -> Result<String, String>) -> Result<(Beginning, Vec<Step>), Fault> {
     let lines = Lines::of(text);
     let mut setup = Setup::default();
     let mut steps: Vec<Step> = Vec::new();
@@ -50,12 +84,7 @@ pub fn play(text: &str, read: &dyn Fn(&str) -> Result<String, String>) -> Result
         let end = Place { line: lines.count(), column: 1 };
         return Err(Fault::new(end, "nothing happens: 'start' starts the cluster, events come after it"));
     };
-    let mut player = Player::new(&setup.finish(first.place)?, planner);
-    let traces = player.play(&steps)?;
-    let places: Vec<u32> = steps.iter().map(|step| step.place.line).collect();
-    let played = lines.with_traces(&places, &traces);
-    let violations = player.violations().to_vec();
-    Ok(Played { text: played, violations })
+    Ok((setup.finish(first.place)?, steps))
 }
 
 impl Played {

@@ -5,10 +5,13 @@ use cluster::{CibChange, Edit, Input, Reply, Request, RequestId};
 use language::{Fault, Place, objects, put};
 use xml::Document;
 
-use super::line::{Conduct, Deed, EXISTING, Step};
+use super::line::{Conduct, Deed, EXISTING, Step, When};
 use super::setup::Beginning;
 use super::trace::Narrator;
-use crate::world::{MakePlanner, World};
+use super::watchdog::Watchdogs;
+use crate::invariants::copies;
+use crate::sabotage::Sabotage;
+use crate::world::World;
 
 /// Milliseconds until the members notice that a host is gone, as Corosync has it.
 const TOKEN: u64 = 1000;
@@ -21,37 +24,54 @@ const SLICE: u64 = 100;
 
 /// The cluster is at rest when it has nothing to do and nothing was heard of it for so long: most monitors look again
 /// within it.
-const QUIET: u64 = 60_000;
+pub(super) const QUIET: u64 = 60_000;
 
 /// So long nothing happens in a cluster that has something to do and cannot.
 const STUCK: u64 = 5 * QUIET;
 
 /// A cluster that never comes to rest is left alone after this time.
-const LONGEST: u64 = 15 * QUIET;
+pub(super) const LONGEST: u64 = 15 * QUIET;
 
 /// A trace: one line for each thing that happened.
 type Trace = Vec<String>;
 
+#[derive(Clone)]
 pub(super) struct Player {
-    world: World,
+    pub world: World,
+    watchdogs: Watchdogs,
     narrator: Narrator,
     /// Requests that were not answered yet.
     asked: Vec<RequestId>,
     /// When the last event was.
     begun: u64,
     /// Nothing has happened since the cluster came to rest.
-    is_at_rest: bool,
+    pub is_at_rest: bool,
     trace: Trace,
+    /// For each step so far, what followed it.
+    traces: Vec<Trace>,
+    /// The last step that was an event.
+    last_event: usize,
 }
 
 impl Player {
-    pub fn new(beginning: &Beginning, planner: MakePlanner) -> Player {
-        let mut world = beginning.world(planner);
+    pub fn new(beginning: &Beginning, bug: Option<Sabotage>) -> Player {
+        let mut world = beginning.world(super::planner);
+        world.planted = bug;
         world.reboot_after = Some(BOOT);
         world.losses_noticed_after = TOKEN;
         let narrator = Narrator::default();
         let begun = world.time;
-        Player { world, narrator, asked: Vec::new(), begun, is_at_rest: true, trace: Trace::new() }
+        Player {
+            world,
+            watchdogs: Watchdogs::default(),
+            narrator,
+            asked: Vec::new(),
+            begun,
+            is_at_rest: true,
+            trace: Trace::new(),
+            traces: Vec::new(),
+            last_event: 0,
+        }
     }
 
     /// What must never happen, and did.
@@ -61,40 +81,54 @@ impl Player {
 
     /// Plays all of it; for each step what followed. It ends where something happens that never must.
     pub fn play(&mut self, steps: &[Step]) -> Result<Vec<Trace>, Fault> {
-        let mut traces: Vec<Trace> = Vec::with_capacity(steps.len());
-        let mut last_event = 0;
-        for (number, step) in steps.iter().enumerate() {
-            match step.after {
-                Some(time) => self.run(time),
-                None => self.rest(),
+        self.play_events(steps)?;
+        self.rest();
+        self.close();
+        Ok(std::mem::take(&mut self.traces))
+    }
+
+    /// The same without waiting for what follows the last step.
+    pub fn play_events(&mut self, steps: &[Step]) -> Result<(), Fault> {
+        for step in steps {
+            match step.when {
+                When::Idle => self.rest(),
+                When::After(time) => self.run(time),
+                When::Deliveries(count) => _ = (0..count).all(|_| self.await_delivery()),
             }
             if !step.deed.is_setting() {
-                self.close(&mut traces, last_event);
-                (last_event, self.begun) = (number, self.world.time);
+                self.close();
+                (self.last_event, self.begun) = (self.traces.len(), self.world.time);
             }
-            traces.push(Trace::new());
-            if self.violations().is_empty() {
-                self.perform(&step.deed, step.place)?;
+            self.traces.push(Trace::new());
+            if self.violations().is_empty()
+                && let Err(fault) = self.perform(&step.deed, step.place)
+            {
+                if !step.is_optional {
+                    return Err(fault);
+                }
+                // it may have happened to some of its nodes
+                self.is_at_rest = false;
+                self.say(self.world.time, &format!("skipped: {}", fault.message));
             }
         }
-        self.rest();
-        self.close(&mut traces, last_event);
-        Ok(traces)
+        Ok(())
     }
 
-    /// What has happened belongs to this event.
-    fn close(&mut self, traces: &mut [Trace], event: usize) {
+    /// What has happened belongs to the last event.
+    fn close(&mut self) {
         let trace = std::mem::take(&mut self.trace);
-        traces.get_mut(event).into_iter().for_each(|of_event| of_event.extend(trace.iter().cloned()));
+        if let Some(of_event) = self.traces.get_mut(self.last_event) {
+            of_event.extend(trace);
+        }
     }
 
-    fn say(&mut self, at: u64, text: &str) {
+    pub fn say(&mut self, at: u64, text: &str) {
         let tenths = at.saturating_sub(self.begun) / 100;
         self.trace.push(format!("{:>5}.{} {text}", tenths / 10, tenths % 10));
     }
 
     /// Lets so many milliseconds pass.
-    fn run(&mut self, milliseconds: u64) {
+    pub fn run(&mut self, milliseconds: u64) {
         let end = self.world.time + milliseconds;
         while self.world.time < end && self.violations().is_empty() {
             self.advance(SLICE.min(end - self.world.time));
@@ -102,7 +136,7 @@ impl Player {
     }
 
     /// Lets time pass until the cluster is at rest.
-    fn rest(&mut self) {
+    pub fn rest(&mut self) {
         let begun = self.world.time;
         let mut news = begun;
         while !self.is_at_rest && self.violations().is_empty() {
@@ -123,11 +157,41 @@ impl Player {
         let before = self.trace.len();
         self.world.run(milliseconds);
         self.tell();
+        self.fire_watchdogs();
         self.trace.len() > before
     }
 
+    fn fire_watchdogs(&mut self) {
+        for name in self.watchdogs.fire(&mut self.world) {
+            self.say(self.world.time, &format!("the watchdog resets {name}"));
+        }
+    }
+
+    /// Lets time pass until the next delivery. False if none comes, or the cluster stays idle.
+    pub fn await_delivery(&mut self) -> bool {
+        let (begun, mut busy) = (self.world.time, self.world.time);
+        self.world.awaits_delivery = true;
+        while self.world.awaits_delivery
+            && self.world.time < (begun + STUCK).min(busy + QUIET)
+            && self.violations().is_empty()
+        {
+            self.world.run_while(SLICE, |world| !world.awaits_delivery);
+            self.tell();
+            self.fire_watchdogs();
+            if !self.world.is_settled() {
+                busy = self.world.time;
+            }
+        }
+        !std::mem::take(&mut self.world.awaits_delivery)
+    }
+
+    pub fn heal(&mut self) {
+        self.world.heal();
+        self.world.remotes.values_mut().for_each(|host| host.cut = false);
+    }
+
     /// Takes down what was heard since.
-    fn tell(&mut self) {
+    pub fn tell(&mut self) {
         for (at, text) in self.narrator.news(&self.world) {
             self.say(at, &text);
         }
@@ -156,6 +220,18 @@ impl Player {
             }
             Deed::Boot(time) => {
                 self.world.reboot_after = Some(*time);
+                return Ok(());
+            }
+            Deed::Delay(time) => {
+                self.world.bus.delay = *time;
+                return Ok(());
+            }
+            Deed::Loss(loss) => {
+                self.world.bus.loss = *loss;
+                return Ok(());
+            }
+            Deed::Recover(down) => {
+                self.recover(down);
                 return Ok(());
             }
             Deed::Status => {
@@ -189,8 +265,17 @@ impl Player {
                 let groups: Vec<&[&str]> = groups.iter().map(Vec::as_slice).collect();
                 self.world.split(&groups);
             }
-            Deed::Heal => self.world.heal(),
-            Deed::Fail { resource, node } => self.fail(resource, node, place)?,
+            Deed::Heal => self.heal(),
+            Deed::Cut(nodes) => nodes.iter().for_each(|node| self.world.cut_remote(node, true)),
+            Deed::Crash(nodes) => self.for_each(nodes, place, |player, node| {
+                player.must_run(node).map(|()| player.world.crash(node))
+            })?,
+            Deed::Launch { resource, node } => {
+                if !self.world.launch(resource, node) {
+                    return Err(Fault::new(place, format!("{node} has no power at this moment")));
+                }
+            }
+            Deed::Fail { resource, node } => self.fail(resource, node.as_deref(), place)?,
             Deed::Start(nodes) => self.for_each(nodes, place, Player::start)?,
             Deed::Stop(nodes) => self.for_each(nodes, place, Player::stop)?,
             Deed::PowerOff(nodes) => self.for_each(nodes, place, Player::power_off)?,
@@ -204,6 +289,7 @@ impl Player {
             })?,
         }
         self.is_at_rest = false;
+        copies::after_step(&mut self.world);
         self.tell();
         Ok(())
     }
@@ -271,14 +357,23 @@ impl Player {
         Ok(())
     }
 
-    fn fail(&mut self, resource: &str, node: &str, place: Place) -> Result<(), Fault> {
-        let is_active = self.world.active_anywhere(resource).iter().any(|one| one == node);
-        if !is_active {
+    /// Without a node, the copy on the first host that has one fails.
+    fn fail(&mut self, resource: &str, node: Option<&str>, place: Place) -> Result<(), Fault> {
+        let copy = self.world.services().filter(|(host, ..)| node.is_none_or(|node| node == *host)).find_map(
+            |(host, active, _)| {
+                Some((host.to_owned(), active.iter().find(|one| cib::base_name(one) == resource)?.clone()))
+            },
+        );
+        let Some((node, instance)) = copy else {
+            let node = node.unwrap_or("any node");
             return Err(Fault::new(place, format!("{resource} does not run on {node} at this moment")));
-        }
-        match self.world.remotes.get_mut(node) {
-            Some(host) => host.active.retain(|one| one != resource),
-            None => self.world.break_resource(node, resource),
+        };
+        match self.world.remotes.get_mut(&node) {
+            Some(host) => {
+                host.active.retain(|one| *one != instance);
+                host.promoted.retain(|one| *one != instance);
+            }
+            None => self.world.break_resource(&node, &instance),
         }
         Ok(())
     }
@@ -289,14 +384,17 @@ impl Player {
         let agents = &mut self.world.agents;
         match conduct {
             Conduct::Takes(time) => drop(agents.durations.insert(general, time)),
-            Conduct::Fails => drop(agents.codes.insert(key, 1)),
+            Conduct::Fails(code) => drop(agents.codes.insert(key, i32::from(code))),
+            Conduct::Habit(habit) => drop(agents.habits.insert(key, habit)),
             Conduct::Lies => agents.fence_lies = true,
             Conduct::Works => {
                 agents.fence_lies = false;
                 agents.durations.remove(&general);
-                agents.codes.retain(|known, _| {
+                let stays = |known: &String| {
                     *known != key && (node.is_some() || !known.starts_with(&format!("{general}:")))
-                });
+                };
+                agents.codes.retain(|known, _| stays(known));
+                agents.habits.retain(|known, _| stays(known));
             }
         }
     }
@@ -330,6 +428,15 @@ impl Player {
         let before = Document::parse(&text).map_err(|error| broken(error.to_string()))?;
         let mut document = before.clone();
         edit(&mut document)?;
+        // a `node` statement need not repeat the node's number
+        let entries = document.descendants(document.root()).filter(|it| document.name(*it) == "node");
+        for entry in entries.collect::<Vec<_>>() {
+            let id = self.world.id(document.attribute(entry, "uname").unwrap_or_default());
+            if self.world.hosts.contains_key(&id) {
+                document.set_attribute(entry, "id", &id.to_string());
+            }
+        }
+        copies::configure(&mut self.world, &document);
         let Some(changes) = Patchset::compare(&before, &document, Options::default()) else { return Ok(()) };
         let operation = Edit::Patch { xml: changes.to_document().to_string() };
         self.ask(Request::Change(CibChange { operation, dry_run: false }), place)

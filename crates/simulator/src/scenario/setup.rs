@@ -4,6 +4,7 @@ use language::{Agents, Existing, Fault, Place, Statement, Word, object, put, sta
 use xml::Document;
 
 use crate::bus::Loss;
+use crate::invariants::copies::{self, Copies};
 use crate::world::{AgentRules, MakePlanner, World};
 
 /// Milliseconds that every agent takes unless it is said otherwise.
@@ -21,10 +22,21 @@ pub(super) struct Setup {
     pub nodes: Vec<String>,
     /// Hosts that run services for the cluster and are no members.
     pub remotes: Vec<String>,
+    guests: Vec<Guest>,
+    watchdog: Option<u64>,
+    counts_copies: bool,
     /// As it is after the lines that were read so far.
     pub configuration: Document,
     /// As it was when the cluster was started.
     first: Option<Document>,
+}
+
+/// A host that has power while a resource runs.
+#[derive(Clone, Debug)]
+struct Guest {
+    name: String,
+    launcher: String,
+    address: Option<String>,
 }
 
 /// A cluster that was not started yet.
@@ -33,12 +45,24 @@ pub(crate) struct Beginning {
     pub nodes: Vec<String>,
     pub remotes: Vec<String>,
     pub cib: String,
+    guests: Vec<Guest>,
+    /// The timeout of each node's watchdog, in milliseconds.
+    watchdog: Option<u64>,
+    counts_copies: bool,
 }
 
 impl Default for Setup {
     fn default() -> Setup {
         let configuration = Document::parse(EMPTY).expect("it is well-formed");
-        Setup { nodes: Vec::new(), remotes: Vec::new(), configuration, first: None }
+        Setup {
+            nodes: Vec::new(),
+            remotes: Vec::new(),
+            guests: Vec::new(),
+            watchdog: None,
+            counts_copies: false,
+            configuration,
+            first: None,
+        }
     }
 }
 
@@ -57,7 +81,16 @@ impl Setup {
             "nodes" => self.nodes = names(keyword, rest, "nodes NAME...")?,
             "remotes" => self.remotes = names(keyword, rest, "remotes NAME...")?,
             "configuration" => self.load(keyword, rest, read)?,
-            "agent" | "boot" => return Ok(false),
+            "guest" => self.add_guest(keyword, rest)?,
+            "watchdog" => match rest {
+                [time] => self.watchdog = Some(super::line::milliseconds(time)?),
+                _ => return Err(Fault::new(keyword.place, "expected: watchdog TIME")),
+            },
+            "check" => match rest {
+                [what] if what.text == "copies" => self.counts_copies = true,
+                _ => return Err(Fault::new(keyword.place, "expected: check copies")),
+            },
+            "agent" | "boot" | "messages" => return Ok(false),
             "start" => {
                 self.name_nodes(keyword.place)?;
                 self.first = Some(self.configuration.clone());
@@ -73,6 +106,30 @@ impl Setup {
             }
         }
         Ok(true)
+    }
+
+    /// Remote and guest nodes.
+    pub fn non_members(&self) -> Vec<String> {
+        self.remotes.iter().chain(self.guests.iter().map(|guest| &guest.name)).cloned().collect()
+    }
+
+    fn add_guest(&mut self, keyword: &Word, rest: &[Word]) -> Result<(), Fault> {
+        let words: Vec<&str> = rest.iter().map(|word| word.text.as_str()).collect();
+        let (name, launcher, address) = match words[..] {
+            [name, "in", launcher] => (name.to_owned(), launcher.to_owned(), None),
+            [name, "in", launcher, "at", address] => {
+                (name.to_owned(), launcher.to_owned(), Some(address.to_owned()))
+            }
+            _ => return Err(Fault::new(keyword.place, "expected: guest NAME in RESOURCE [at ADDRESS]")),
+        };
+        if self.nodes.contains(&name) || self.non_members().contains(&name) {
+            return Err(Fault::new(rest[0].place, format!("{name} is there already")));
+        }
+        if self.guests.len() == MOST_HOSTS {
+            return Err(Fault::new(keyword.place, format!("a scenario has at most {MOST_HOSTS} guests")));
+        }
+        self.guests.push(Guest { name, launcher, address });
+        Ok(())
     }
 
     /// Puts what a statement of `crm configure` says into the configuration.
@@ -164,11 +221,15 @@ impl Setup {
                 "nothing happens: 'start' starts the cluster, events come after it",
             ));
         };
+        if self.watchdog.is_some() && self.nodes.len() < 3 {
+            return Err(Fault::new(place, "watchdog fencing needs three or more nodes"));
+        }
         let errors = cib::schema::validate(&first);
         if let Some(error) = errors.iter().find(|finding| finding.severity >= cib::Severity::Error) {
             return Err(Fault::new(place, format!("the cluster would refuse the configuration: {error}")));
         }
-        Ok(Beginning { nodes: self.nodes, remotes: self.remotes, cib: first.to_string() })
+        let Setup { nodes, remotes, guests, watchdog, counts_copies, .. } = self;
+        Ok(Beginning { nodes, remotes, cib: first.to_string(), guests, watchdog, counts_copies })
     }
 }
 
@@ -195,6 +256,18 @@ impl Beginning {
         }
         self.nodes.iter().for_each(|name| world.set_disk(name, &self.cib));
         self.remotes.iter().for_each(|name| world.add_remote(name));
+        for Guest { name, launcher, address } in &self.guests {
+            world.add_guest(name, launcher);
+            world.remotes.entry(name.clone()).or_default().address.clone_from(address);
+        }
+        world.watchdog_bound = self.watchdog;
+        if self.counts_copies {
+            world.watch.copies = Some(Copies::default());
+            copies::configure(
+                &mut world,
+                &Document::parse(&self.cib).expect("it was written from a document"),
+            );
+        }
         world.agents = AgentRules { shortest: AGENT, longest: AGENT, ..AgentRules::default() };
         world.rings_stand_still = true;
         world.bus.delay = 0;

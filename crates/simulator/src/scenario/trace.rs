@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use cluster::{Event, EventKind, FenceRecord, FenceState, NodeId, Severity};
 
-use crate::world::{Host, World};
+use crate::world::World;
 
 /// Operations that are told when they begin.
 const TOLD: [&str; 8] =
@@ -124,17 +124,11 @@ fn fence_end(record: &FenceRecord) -> String {
 /// What really runs where: a line for each service, by name.
 pub(super) fn status(world: &World) -> Vec<String> {
     let mut places: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-    let promoted = |host: &Host, resource: &String| match host.promoted.contains(resource) {
-        true => format!("{} (promoted)", host.name),
-        false => host.name.clone(),
-    };
-    for host in world.hosts.values() {
-        for resource in &host.active {
-            places.entry(resource).or_default().push(promoted(host, resource));
+    for (host, active, promoted) in world.services() {
+        for resource in active {
+            let role = if promoted.contains(resource) { " (promoted)" } else { "" };
+            places.entry(resource).or_default().push(format!("{host}{role}"));
         }
-    }
-    for (name, host) in &world.remotes {
-        host.active.iter().for_each(|resource| places.entry(resource).or_default().push(name.clone()));
     }
     if places.is_empty() {
         return vec!["nothing runs".to_owned()];

@@ -39,6 +39,39 @@ impl Process {
     }
 }
 
+/// How an agent carries out one action.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Habit {
+    /// The action takes effect and reports an error. A migration leaves a copy on both hosts.
+    FailsHalfway,
+    /// It reports "not running" if the service is dead.
+    Verifies,
+    /// A migration also reaches a target that has rebooted in the meantime.
+    Retries,
+}
+
+impl Habit {
+    /// The exit code that replaces the usual one.
+    pub(crate) fn code(self, is_active: bool) -> Option<i32> {
+        match self {
+            Habit::FailsHalfway => Some(1),
+            Habit::Verifies if !is_active => Some(7),
+            _ => None,
+        }
+    }
+}
+
+/// The rule for an action on a host, else for all hosts. A rule for a clone's primitive covers its numbered instances.
+fn rule<T: Copy>(rules: &BTreeMap<String, T>, resource: &str, action: &str, host: &str) -> Option<T> {
+    if rules.is_empty() {
+        return None;
+    }
+    let of = |id: &str| {
+        rules.get(&format!("{id}:{action}:{host}")).or_else(|| rules.get(&format!("{id}:{action}")))
+    };
+    of(resource).or_else(|| of(cib::base_name(resource))).copied()
+}
+
 /// How agents behave.
 #[derive(Clone, Debug, Default)]
 pub struct AgentRules {
@@ -62,6 +95,8 @@ pub struct AgentRules {
     pub durations: BTreeMap<String, u64>,
     /// Fixed exit codes by `resource:action` or `resource:action:node`.
     pub codes: BTreeMap<String, i32>,
+    /// With the same keys as `codes`.
+    pub habits: BTreeMap<String, Habit>,
     pub quirks: BTreeMap<NodeId, Quirk>,
 }
 
@@ -70,12 +105,16 @@ impl AgentRules {
         self.quirks.get(&host).copied().unwrap_or_default()
     }
 
-    fn fixed_code(&self, resource: &str, action: &str, host: &str) -> Option<i32> {
-        if self.codes.is_empty() {
-            return None;
-        }
-        let keys = [format!("{resource}:{action}:{host}"), format!("{resource}:{action}")];
-        keys.iter().find_map(|key| self.codes.get(key)).copied()
+    pub(crate) fn fixed_code(&self, resource: &str, action: &str, host: &str) -> Option<i32> {
+        rule(&self.codes, resource, action, host)
+    }
+
+    pub(crate) fn fixed_duration(&self, resource: &str, action: &str) -> Option<u64> {
+        rule(&self.durations, resource, action, "")
+    }
+
+    pub(crate) fn habit(&self, resource: &str, action: &str, host: &str) -> Option<Habit> {
+        rule(&self.habits, resource, action, host)
     }
 }
 
@@ -84,10 +123,8 @@ impl World {
         if let Some(duration) = self.agents.quirk(host).duration(action) {
             return duration;
         }
-        if !self.agents.durations.is_empty()
-            && let Some(fixed) = self.agents.durations.get(&format!("{resource}:{action}"))
-        {
-            return *fixed;
+        if let Some(fixed) = self.agents.fixed_duration(resource, action) {
+            return fixed;
         }
         if self.agents.hangs > 0 && self.random.chance(self.agents.hangs) {
             return FOR_EVER;
@@ -175,6 +212,7 @@ impl World {
         let completes = !process.timed_out || self.random.chance(50);
         let Some(host) = self.hosts.get_mut(&id) else { return };
         let is_active = host.active.contains(&process.resource);
+        let habit = self.agents.habit(&process.resource, process.action.as_str(), &host.name);
         let mut code = process.code;
         match process.action.as_str() {
             "start" if self.agents.quirk(id) == Quirk::StartsLie => {
@@ -197,6 +235,7 @@ impl World {
             "monitor" if code == 0 && host.promoted.contains(&process.resource) => code = 8,
             _ => {}
         }
+        let code = habit.and_then(|habit| habit.code(is_active)).unwrap_or(code);
         self.report(id, &process, code, String::new());
     }
 
@@ -205,7 +244,7 @@ impl World {
         let resource = &process.resource;
         let runs = self.hosts.get(&source).is_some_and(|host| host.active.contains(resource));
         let target = process.target.as_deref().unwrap_or_default();
-        if !runs || !self.receive(target, resource, process.began) {
+        if !runs || !self.send(resource, &self.hosts[&source].name.clone(), target, process.began) {
             return false;
         }
         self.hosts.get_mut(&source).into_iter().for_each(|host| host.active.retain(|one| one != resource));
@@ -213,7 +252,7 @@ impl World {
     }
 
     /// A service arrives on a host of any kind, if that has had power since the migration began.
-    pub(crate) fn receive(&mut self, target: &str, resource: &str, began: u64) -> bool {
+    pub(super) fn receive(&mut self, target: &str, resource: &str, began: u64) -> bool {
         let (powered, off_at, active) = match self.hosts.values_mut().find(|host| host.name == target) {
             Some(host) => (host.powered, host.off_at, &mut host.active),
             None => match self.remotes.get_mut(target) {

@@ -244,7 +244,7 @@ impl World {
     }
 
     /// The same for all that are gone.
-    pub(super) fn notice_losses(&mut self) {
+    pub(crate) fn notice_losses(&mut self) {
         let lost = self.hosts.values().filter(|host| host.lost_at.is_some());
         for name in lost.map(|host| host.name.clone()).collect::<Vec<_>>() {
             self.notice_loss(&name);

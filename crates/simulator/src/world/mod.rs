@@ -5,6 +5,7 @@ mod disk;
 mod host;
 mod quirk;
 mod ring;
+mod services;
 mod timeline;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,7 +15,7 @@ use cluster::{
     Request, RequestId,
 };
 
-pub use agents::AgentRules;
+pub use agents::{AgentRules, Habit};
 pub use disk::{Damage, Disk};
 pub use host::Host;
 pub use quirk::Quirk;
@@ -103,6 +104,10 @@ pub struct World {
     pub watch: Watch,
     /// A decision that is made wrongly on purpose.
     pub planted: Option<Sabotage>,
+    /// Hosts that do not come back after a reboot.
+    pub(crate) stay_off: BTreeSet<NodeId>,
+    /// Cleared by the next message, view or packet, which is delivered alone.
+    pub(crate) awaits_delivery: bool,
     planner: MakePlanner,
     next_request: u64,
     steps_at_once: usize,
@@ -147,6 +152,8 @@ impl World {
             dies_at: None,
             watch: Watch::default(),
             planted: None,
+            stay_off: BTreeSet::new(),
+            awaits_delivery: false,
             planner,
             next_request: 0,
             steps_at_once: 0,
@@ -299,6 +306,11 @@ impl World {
 
     /// Lets the next thing happen.
     fn advance(&mut self, next: u64) {
+        self.take_next(next);
+        invariants::copies::after_step(self);
+    }
+
+    fn take_next(&mut self, next: u64) {
         if next > self.time {
             self.time = next;
             self.steps_at_once = 0;
@@ -310,8 +322,9 @@ impl World {
             return;
         }
         // nodes that are busy take several deliveries in one step
-        let most = 1 + self.steps_at_once % MOST_AT_ONCE;
+        let most = if self.awaits_delivery { 1 } else { 1 + self.steps_at_once % MOST_AT_ONCE };
         if let Some((id, deliveries)) = self.bus.take_all_due(self.time, most) {
+            self.awaits_delivery = false;
             let inputs = deliveries.into_iter().map(|delivery| self.heard(id, delivery)).collect();
             self.step_all(id, inputs);
             return;
@@ -329,6 +342,9 @@ impl World {
     fn advance_host(&mut self, id: NodeId) -> bool {
         let now = self.time;
         let Some(host) = self.hosts.get_mut(&id) else { return false };
+        if self.stay_off.contains(&id) {
+            host.returns_at = None;
+        }
         if host.returns_at.is_some_and(|at| at <= now) {
             let name = host.name.clone();
             if self.boots_reveal_losses {

@@ -5,6 +5,7 @@
 mod alerts;
 mod attributes;
 mod clones;
+mod copies;
 mod deaths;
 mod early_fencing;
 mod fencing_aftermath;
@@ -25,6 +26,7 @@ mod repeats;
 mod requests;
 mod rights;
 mod unfencing;
+mod wide;
 
 use cluster::{CibChange, Edit, Planner, Reply, Request, SchedulerPlanner};
 use simulator::World;

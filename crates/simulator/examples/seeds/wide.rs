@@ -1,0 +1,184 @@
+//! `seeds wide`, `seeds stories` and `seeds play`: generated scenarios, with their failures grouped by kind.
+
+use std::collections::BTreeMap;
+use std::error::Error;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::time::{Duration, Instant};
+
+use simulator::sabotage::Sabotage;
+use simulator::scenario::{Failure, Story, no_files, play_with};
+use simulator::wide::{generate, shrink};
+
+use super::PAUSE;
+
+pub const USAGE: &str = "\
+seeds wide FIRST COUNT   play the scenarios of these seeds
+seeds wide SEED          print one with its trace
+seeds stories [NAME...]  try every fault at every delivery of the stories in tests/stories
+seeds play FILE...       print scenario files with their traces
+    --out FOLDER         shrink one scenario for each kind of failure, and write it there
+    --with LINE          add a line before the start, such as 'property batch-limit=1'
+    --bug NAME           inject a bug, such as RandomActions; recovery is not checked then
+    --every N            stories: only every Nth delivery";
+
+/// After this time a scenario is written as it is; `seeds play FILE --out FOLDER` shrinks it further.
+const SHRINK_TIMEOUT: Duration = Duration::from_secs(30);
+
+type Outcome<T> = Result<T, Box<dyn Error>>;
+
+#[derive(Default)]
+struct Search {
+    out: Option<PathBuf>,
+    extra_lines: String,
+    bug: Option<Sabotage>,
+    every: usize,
+    runs: usize,
+    reported: Option<Instant>,
+    /// By kind: the first scenario, and the names of all runs.
+    failures: BTreeMap<String, (String, Vec<String>)>,
+}
+
+pub fn main(arguments: &[&str]) -> ExitCode {
+    run(arguments).unwrap_or_else(|error| {
+        eprintln!("seeds: {error}");
+        ExitCode::from(2)
+    })
+}
+
+fn run(mut arguments: &[&str]) -> Outcome<ExitCode> {
+    let mut search = Search::default();
+    while let [rest @ .., option, value] = arguments
+        && option.starts_with("--")
+    {
+        match *option {
+            "--out" => search.out = Some(value.into()),
+            "--with" => search.extra_lines.insert_str(0, &format!("\n{value}")),
+            "--every" => search.every = number(value)?,
+            "--bug" => {
+                let bug = Sabotage::ALL.iter().find(|bug| format!("{bug:?}") == *value);
+                search.bug = Some(*bug.ok_or_else(|| format!("no bug '{value}' among {:?}", Sabotage::ALL))?);
+            }
+            _ => return Err(format!("unknown option {option}\n{USAGE}").into()),
+        }
+        arguments = rest;
+    }
+    match arguments {
+        ["wide", first, count] => search.seeds(number(first)?, number(count)?)?,
+        ["wide", seed] => search.show(seed, &generate(number(seed)?))?,
+        ["stories", names @ ..] => search.stories(names)?,
+        ["play", files @ ..] if !files.is_empty() => {
+            for file in files.iter().map(Path::new) {
+                search.show(&stem(file), &read(file)?)?;
+            }
+        }
+        _ => return Err(format!("usage:\n{USAGE}").into()),
+    }
+    search.report()?;
+    Ok(ExitCode::from(u8::from(!search.failures.is_empty())))
+}
+
+fn number<T: std::str::FromStr>(text: &str) -> Result<T, String> {
+    text.parse().map_err(|_| format!("'{text}' is not a number"))
+}
+
+fn read(file: &Path) -> Result<String, String> {
+    fs::read_to_string(file).map_err(|error| format!("{}: {error}", file.display()))
+}
+
+fn stem(file: &Path) -> String {
+    file.file_stem().unwrap_or_default().to_string_lossy().into_owned()
+}
+
+impl Search {
+    fn extended(&self, scenario: &str) -> String {
+        scenario.replacen("\nstart", &format!("{}\nstart", self.extra_lines), 1)
+    }
+
+    /// The scenario with its trace; without, if it panics or has a mistake.
+    fn traced(&self, scenario: &str) -> String {
+        let played = std::panic::catch_unwind(|| play_with(scenario, &no_files, self.bug));
+        played.ok().and_then(Result::ok).map_or_else(|| scenario.to_owned(), |played| played.text)
+    }
+
+    fn show(&mut self, name: &str, scenario: &str) -> Outcome<()> {
+        print!("{}", self.traced(&self.extended(scenario)));
+        self.play(name, scenario)
+    }
+
+    fn seeds(&mut self, first: u64, count: usize) -> Outcome<()> {
+        (first..).take(count).try_for_each(|seed| self.play(&seed.to_string(), &generate(seed)))
+    }
+
+    fn play(&mut self, name: &str, scenario: &str) -> Outcome<()> {
+        let scenario = self.extended(scenario);
+        let failure = Failure::of(&scenario, self.bug).map_err(|fault| format!("{name}: {fault}"))?;
+        self.count(name, scenario, failure);
+        Ok(())
+    }
+
+    fn stories(&mut self, names: &[&str]) -> Outcome<()> {
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stories");
+        let mut files: Vec<PathBuf> =
+            names.iter().map(|name| folder.join(format!("{name}.scenario"))).collect();
+        if files.is_empty() {
+            files = fs::read_dir(folder)?.map(|entry| Ok(entry?.path())).collect::<Outcome<_>>()?;
+            files.sort();
+        }
+        for file in files {
+            let name = stem(&file);
+            let text = self.extended(&read(&file)?);
+            let mut story = Story::begin(&text, self.bug).map_err(|fault| format!("{name}: {fault}"))?;
+            for delivery in (0..).step_by(self.every.max(1)) {
+                for (scenario, failure) in story.interruptions() {
+                    self.count(&format!("{name}-{delivery}"), scenario, failure);
+                }
+                if !(0..self.every.max(1)).all(|_| story.advance()) {
+                    break;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn count(&mut self, name: &str, scenario: String, failure: Option<Failure>) {
+        self.runs += 1;
+        if let Some(failure) = failure {
+            self.failures.entry(failure.kind()).or_insert((scenario, Vec::new())).1.push(name.to_owned());
+        }
+        if self.reported.get_or_insert_with(Instant::now).elapsed() >= PAUSE {
+            self.reported = None;
+            eprintln!("at {name}: {}", self.totals());
+        }
+    }
+
+    fn totals(&self) -> String {
+        let failed: usize = self.failures.values().map(|(_, names)| names.len()).sum();
+        format!("{failed} of {} runs failed", self.runs)
+    }
+
+    fn report(&self) -> Outcome<()> {
+        eprintln!("{}", self.totals());
+        for (kind, (_, names)) in &self.failures {
+            eprintln!("{:>5}  {kind}: {}", names.len(), names.join(" "));
+        }
+        let Some(folder) = &self.out else { return Ok(()) };
+        fs::create_dir_all(folder)?;
+        // shrinking repeats a panic many times
+        std::panic::set_hook(Box::new(|_| {}));
+        for (kind, (scenario, names)) in &self.failures {
+            let end = Instant::now() + SHRINK_TIMEOUT;
+            let fails = |text: &str| {
+                Instant::now() < end
+                    && matches!(Failure::of(text, self.bug), Ok(Some(it)) if it.kind() == *kind)
+            };
+            let words: Vec<&str> =
+                kind.split(|one: char| !one.is_alphabetic()).filter(|it| !it.is_empty()).take(8).collect();
+            let file = folder.join(format!("{}-{}.scenario", names[0], words.join("-")));
+            fs::write(&file, format!("# fails with: {kind}\n{}", self.traced(&shrink(scenario, fails))))?;
+            eprintln!("wrote {}", file.display());
+        }
+        Ok(())
+    }
+}

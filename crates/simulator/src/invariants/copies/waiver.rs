@@ -1,0 +1,166 @@
+//! The complete list of reasons for which a copy does not count. A waiver covers one copy, never a whole run.
+
+use std::collections::BTreeSet;
+
+use cluster::{NodeId, Phase};
+
+use super::{Copies, Instance, Place};
+use crate::world::{Host, World};
+
+/// A host is *absent* while some daemon has no contact with it. A copy is *unknown* while some partition has no daemon that
+/// can have heard of it. Unless stated otherwise, a waiver ends when its host is back and the cluster is idle.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Waiver {
+    /// `fencing-enabled=false`, on an absent host.
+    FencingOff,
+    /// `requires=quorum` or `nothing`, on an absent host.
+    FencingNotRequired,
+    /// `no-quorum-policy=ignore` with three or more nodes, on an absent host.
+    QuorumIgnored,
+    /// `startup-fencing=false`: an unknown copy on an absent host.
+    StartupFencingOff,
+    /// An unknown copy on an absent remote node that no fence device covers.
+    RemoteWithoutDevice,
+    /// Fencing has cut the host off from its storage, and left its processes running.
+    StorageFenced,
+    /// The copy is in a guest whose launcher has a waiver.
+    Launcher,
+    /// `resource-discovery` or `enable-startup-probes=false`: an unknown copy, until a monitor finds it.
+    NotProbed,
+    /// A person started the copy; until a monitor finds it.
+    StartedByHand,
+    /// Its stop, demotion or migration failed with `on-fail=ignore`; until a monitor finds it.
+    FailureIgnored,
+    /// A monitor has found a copy with one of the last three waivers, and the cluster has yet to react.
+    JustFound,
+}
+
+impl Waiver {
+    fn lasts_until_found(self) -> bool {
+        matches!(self, Waiver::NotProbed | Waiver::StartedByHand | Waiver::FailureIgnored)
+    }
+}
+
+/// The incarnations of daemons that can have heard of a copy.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Witnesses(BTreeSet<(NodeId, u32)>);
+
+fn members(world: &World) -> impl Iterator<Item = &Host> {
+    let has_joined = |node: &cluster::Node| matches!(node.phase(), Phase::Joined | Phase::ShuttingDown);
+    world.hosts.values().filter(move |host| host.node.as_ref().is_some_and(has_joined))
+}
+
+/// The cluster nodes through which a host takes orders.
+fn executors(world: &World, host: &str) -> Vec<NodeId> {
+    match world.remotes.contains_key(host) {
+        true => world.connected_to(host).iter().map(|name| world.id(name)).collect(),
+        false => vec![world.id(host)],
+    }
+}
+
+impl Witnesses {
+    /// Of a copy that is being started on this host.
+    pub fn of(world: &World, host: &str) -> Witnesses {
+        let parts: Vec<u32> = executors(world, host).into_iter().map(|id| world.bus.part(id)).collect();
+        let near = members(world).filter(|member| parts.contains(&world.bus.part(member.id)));
+        Witnesses(near.map(|member| (member.id, member.runs)).collect())
+    }
+
+    /// Members learn from the witnesses in their partition. False if one has nobody to learn from.
+    fn spread(&mut self, world: &World) -> bool {
+        let mut is_known = true;
+        for member in members(world) {
+            let informs = |other: &Host| {
+                other.node.is_some()
+                    && world.bus.part(other.id) == world.bus.part(member.id)
+                    && self.0.contains(&(other.id, other.runs))
+            };
+            if world.hosts.values().any(informs) {
+                self.0.insert((member.id, member.runs));
+            } else {
+                is_known = false;
+            }
+        }
+        is_known
+    }
+}
+
+fn is_absent(world: &World, host: &str) -> bool {
+    let is_in_contact = |id: NodeId| {
+        let mut daemons = world.hosts.values().filter(|other| other.node.is_some());
+        world.hosts[&id].node.is_some()
+            && !world.bus.frozen.contains(&id)
+            && daemons.all(|other| world.bus.part(other.id) == world.bus.part(id))
+    };
+    world.remotes.get(host).is_some_and(|remote| remote.cut)
+        || !executors(world, host).into_iter().any(is_in_contact)
+}
+
+impl Copies {
+    pub(super) fn update_waivers(&mut self, world: &World) {
+        let is_idle = world.is_settled();
+        if is_idle {
+            self.absent.clear();
+        }
+        let absent = world.services().map(|(host, ..)| host).filter(|host| is_absent(world, host));
+        self.absent.extend(absent.map(str::to_owned));
+        let mut instances = std::mem::take(&mut self.instances);
+        let waived = instances.iter().filter(|(_, it)| it.waiver.is_some());
+        let waived: Vec<String> = waived.map(|(at, _)| at.resource.clone()).collect();
+        for (place, instance) in &mut instances {
+            if !instance.waiver.is_some_and(Waiver::lasts_until_found) {
+                let kept = instance.waiver.filter(|_| !is_idle || self.absent.contains(&place.host));
+                instance.waiver = self.waiver(world, place, instance, &waived).or(kept);
+            }
+        }
+        self.instances = instances;
+    }
+
+    /// The waiver whose condition holds now. `waived`: resources of which a copy has one.
+    fn waiver(
+        &self,
+        world: &World,
+        place: &Place,
+        instance: &mut Instance,
+        waived: &[String],
+    ) -> Option<Waiver> {
+        let (policy, host) = (&self.policy, &place.host);
+        let resource = policy.of(&place.resource);
+        let is_absent = self.absent.contains(host);
+        if instance.waiver == Some(Waiver::JustFound) {
+            instance.witnesses = Witnesses::of(world, host);
+        }
+        let mut is_unknown = || !instance.witnesses.spread(world);
+        let is_unprobed = policy.probes_off || resource.is_some_and(|it| it.limits_discovery);
+        let launcher = world.remotes.get(host).and_then(|remote| remote.launcher.as_ref());
+        let port = world.ports_switched.iter().rfind(|(target, _)| target == host);
+        let conditions = [
+            (Waiver::NotProbed, is_unprobed && is_unknown()),
+            (Waiver::FencingOff, policy.fencing_off && is_absent),
+            (Waiver::FencingNotRequired, resource.is_some_and(|it| it.needs_no_fencing) && is_absent),
+            (Waiver::QuorumIgnored, policy.quorum_ignored && world.hosts.len() > 2 && is_absent),
+            (Waiver::StartupFencingOff, policy.startup_fencing_off && is_unknown() && is_absent),
+            (Waiver::RemoteWithoutDevice, policy.without_device.contains(host) && is_unknown() && is_absent),
+            (Waiver::StorageFenced, port.is_some_and(|(_, action)| !action.ends_with(" on"))),
+            (Waiver::Launcher, launcher.is_some_and(|launcher| waived.contains(launcher))),
+        ];
+        conditions.into_iter().find(|(_, holds)| *holds).map(|(waiver, _)| waiver)
+    }
+
+    pub(super) fn note_result(&mut self, resource: &str, host: &str, action: &str, failed: bool) {
+        let is_ignored =
+            failed && self.policy.of(resource).is_some_and(|it| it.ignored_failures.contains(action));
+        let here = self.instances.iter_mut().filter(|(at, _)| at.resource == resource && at.host == host);
+        for (_, instance) in here {
+            match action {
+                "stop" | "demote" | "migrate_to" | "migrate_from" if is_ignored => {
+                    instance.waiver = Some(Waiver::FailureIgnored);
+                }
+                "monitor" if instance.waiver.is_some_and(Waiver::lasts_until_found) => {
+                    instance.waiver = Some(Waiver::JustFound);
+                }
+                _ => {}
+            }
+        }
+    }
+}

@@ -1,0 +1,41 @@
+//! The verdict on a generated scenario.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use language::Fault;
+
+use super::{no_files, play_with};
+use crate::invariants::copies::TOO_MANY;
+use crate::sabotage::Sabotage;
+
+/// The first violation of a run, or its panic.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Failure(pub String);
+
+impl Failure {
+    /// Plays a scenario that names no files. The error is a mistake in its text.
+    pub fn of(scenario: &str, bug: Option<Sabotage>) -> Result<Option<Failure>, Fault> {
+        Failure::of_run(|| play_with(scenario, &no_files, bug).map(|played| played.violations))
+    }
+
+    pub(super) fn of_run(run: impl FnOnce() -> Result<Vec<String>, Fault>) -> Result<Option<Failure>, Fault> {
+        let violations = catch_unwind(AssertUnwindSafe(run)).unwrap_or_else(|panic| {
+            let text =
+                panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied());
+            Ok(vec![format!("panic, {}", text.unwrap_or_default().replace('\n', " "))])
+        })?;
+        Ok(violations.into_iter().next().map(Failure))
+    }
+
+    /// The message without details and numbers, so that the same failure on another node has the same kind.
+    #[must_use]
+    pub fn kind(&self) -> String {
+        self.0.chars().take_while(|one| *one != ':').filter(|one| !one.is_ascii_digit()).collect()
+    }
+
+    /// Whether a resource was started or promoted beyond its limit.
+    #[must_use]
+    pub fn is_double_start(&self) -> bool {
+        self.0.starts_with(TOO_MANY)
+    }
+}

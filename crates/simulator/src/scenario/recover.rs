@@ -1,0 +1,101 @@
+//! The event `recover`: all faults end, and the cluster must bring its services back.
+
+use cluster::{Node, Request};
+
+use super::play::{LONGEST, Player};
+use crate::invariants::recovery;
+use crate::world::AgentRules;
+
+/// How often hosts are started again: fencing and shutdowns that were pending still take them down.
+const MOST_RESTARTS: usize = 6;
+
+/// The default `cluster-recheck-interval`, in milliseconds.
+const RECHECK: u64 = 900_000;
+
+impl Player {
+    /// `down`: nodes that lose their power and stay off.
+    pub(super) fn recover(&mut self, down: &[String]) {
+        let AgentRules { shortest, longest, .. } = self.world.agents;
+        self.world.agents = AgentRules { shortest, longest, ..AgentRules::default() };
+        self.world.stay_off = down.iter().map(|name| self.world.id(name)).collect();
+        for name in down {
+            if self.world.host(name).powered {
+                self.world.power_off(name);
+            }
+        }
+        self.heal();
+        let outcome = self.check_recovery();
+        self.world.stay_off.clear();
+        // an injected bug may keep services down; only safety is checked then
+        if let Err(problem) = outcome
+            && self.violations().is_empty()
+            && self.world.planted.is_none()
+        {
+            self.world.violations.push(format!("no recovery, {problem}"));
+            self.tell();
+        }
+    }
+
+    fn check_recovery(&mut self) -> Result<(), String> {
+        self.keep_up()?;
+        if recovery::waits_for_fencing(&self.world) {
+            self.run(RECHECK);
+            self.keep_up()?;
+        }
+        let first = self
+            .world
+            .hosts
+            .values()
+            .find_map(|host| Some((host.name.clone(), host.node.as_ref().map(Node::cib)?)));
+        let Some((contact, cib)) = first else { return Ok(()) };
+        let only_failed = recovery::notices_failures(&cib);
+        if !only_failed || recovery::has_failures(&cib) {
+            self.say(self.world.time, if only_failed { "cleanup" } else { "refresh" });
+            let (resource, node, operation, interval) = (None, None, None, None);
+            self.world
+                .request(&contact, Request::Cleanup { resource, node, operation, interval, only_failed });
+            self.keep_up()?;
+        }
+        if recovery::waits_for_fencing(&self.world) {
+            return Err("fencing keeps failing".to_owned());
+        }
+        recovery::is_idle(&self.world)?;
+        recovery::services_run(&self.world)
+    }
+
+    /// Starts the hosts that are down until all stay up.
+    fn keep_up(&mut self) -> Result<(), String> {
+        self.start_hosts();
+        for _ in 0..MOST_RESTARTS {
+            self.is_at_rest = false;
+            let begun = self.world.time;
+            self.rest();
+            if self.world.time >= begun + LONGEST {
+                return Err("the cluster keeps acting".to_owned());
+            }
+            if !self.violations().is_empty() || !self.start_hosts() {
+                return Ok(());
+            }
+        }
+        Err("hosts keep going down".to_owned())
+    }
+
+    /// False if all were running.
+    fn start_hosts(&mut self) -> bool {
+        let world = &mut self.world;
+        let nodes = world.hosts.values().filter(|host| !world.stay_off.contains(&host.id));
+        let nodes = nodes.filter(|host| host.node.is_none() || world.bus.frozen.contains(&host.id));
+        let nodes: Vec<String> = nodes.map(|host| host.name.clone()).collect();
+        let remotes =
+            world.remotes.iter().filter(|(_, host)| !host.has_daemon() && (host.powered || !host.is_guest()));
+        let remotes: Vec<String> = remotes.map(|(name, _)| name.clone()).collect();
+        world.notice_losses();
+        for name in &nodes {
+            world.thaw(name);
+            world.power_on(name);
+            world.start(name);
+        }
+        remotes.iter().for_each(|name| world.power_on_remote(name));
+        !nodes.is_empty() || !remotes.is_empty()
+    }
+}

@@ -1,0 +1,41 @@
+//! Watchdogs reset a host whose daemon has died, hangs, or reports that it is not healthy.
+
+use std::collections::BTreeMap;
+
+use cluster::NodeId;
+
+use crate::world::World;
+
+/// For each armed watchdog: the incarnation that feeds it, and when it last did.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Watchdogs(BTreeMap<NodeId, (u32, u64)>);
+
+impl Watchdogs {
+    /// Resets the hosts whose time is up, and returns their names.
+    pub fn fire(&mut self, world: &mut World) -> Vec<String> {
+        let Some(timeout) = world.watchdog_bound else { return Vec::new() };
+        let mut expired = Vec::new();
+        for host in world.hosts.values() {
+            let was_reset = self.0.get(&host.id).is_some_and(|(_, fed)| host.off_at >= Some(*fed));
+            if was_reset || matches!(host.ended, Some((0, _))) {
+                self.0.remove(&host.id);
+            }
+            if let Some(node) = &host.node {
+                let (run, fed) = self.0.entry(host.id).or_insert((host.runs, world.time));
+                if *run == host.runs && node.is_healthy() && !world.bus.frozen.contains(&host.id) {
+                    *fed = world.time;
+                }
+            }
+            if self.0.get(&host.id).is_some_and(|(_, fed)| fed + timeout <= world.time) {
+                expired.push(host.name.clone());
+            }
+        }
+        for name in &expired {
+            world.power_off(name);
+            if let Some(boot) = world.reboot_after {
+                world.power_on_after(name, boot);
+            }
+        }
+        expired
+    }
+}

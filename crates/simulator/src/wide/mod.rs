@@ -1,0 +1,72 @@
+//! Swarm testing: a seed generates a scenario with a few kinds of resources, a few options from the full tables, and two to five
+//! kinds of faults. The scenario is plain text, so a failing one shrinks to a file that `systole simulate` plays.
+
+mod cluster;
+mod events;
+mod options;
+mod shrink;
+
+use random::Random;
+
+use self::cluster::Cluster;
+pub use shrink::shrink;
+
+/// The scenario of a seed.
+#[must_use]
+pub fn generate(seed: u64) -> String {
+    let mut random = Random::new(seed);
+    let mut cluster = Cluster::draw(&mut random);
+    let (late, early): (Vec<_>, Vec<_>) = options::draw(seed).into_iter().partition(|it| it.is_late);
+    for setting in early {
+        setting.apply(&mut cluster);
+    }
+    let mut lines = cluster.lines();
+    lines.push("check copies".to_owned());
+    lines.extend(events::draw(&mut cluster, late, &mut random));
+    lines.join("\n") + "\n"
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    /// Lines of the scenario language that no seed has, with the reason.
+    const EXEMPT_EVENTS: [(&str, &str); 3] = [
+        ("status", "changes nothing"),
+        ("wait", "the prefix 'after' does the same"),
+        ("lies", "no cluster is safe with a fence device that lies"),
+    ];
+
+    fn drawn_words() -> BTreeSet<String> {
+        let text: String = (0..4000).map(generate).collect();
+        let words: BTreeSet<&str> = text.split_whitespace().collect();
+        words.into_iter().map(str::to_owned).collect()
+    }
+
+    #[test]
+    fn every_option_is_drawn_with_each_of_its_choices_or_is_exempt() {
+        let words = drawn_words();
+        let mut wrong = Vec::new();
+        for (_, option) in options::all() {
+            let prefix = format!("{}=", option.name);
+            let is_exempt = options::is_exempt(option);
+            if words.iter().any(|word| word.starts_with(&prefix)) == is_exempt {
+                wrong.push(prefix.clone());
+            }
+            let choices = option.kind.words().iter().map(|choice| format!("{prefix}{choice}"));
+            wrong.extend(choices.filter(|choice| !is_exempt && !words.contains(choice)));
+        }
+        assert!(wrong.is_empty(), "never drawn, or drawn though exempt (see wide/options.rs): {wrong:?}");
+    }
+
+    #[test]
+    fn every_event_of_the_language_is_drawn_or_is_exempt() {
+        let words = drawn_words();
+        let is_exempt = |word: &str| EXEMPT_EVENTS.iter().any(|(exempt, _)| *exempt == word);
+        let wrong: Vec<_> =
+            crate::scenario::keywords().filter(|word| words.contains(*word) == is_exempt(word)).collect();
+        assert!(wrong.is_empty(), "never drawn, or drawn though exempt (see wide/events.rs): {wrong:?}");
+    }
+}

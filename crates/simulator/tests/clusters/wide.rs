@@ -1,0 +1,93 @@
+//! A small part of what `seeds wide` and `seeds stories` play, and the bugs that they have found.
+
+#![allow(clippy::disallowed_methods, reason = "scenarios are files")]
+
+use std::fs;
+use std::ops::Range;
+use std::path::Path;
+
+use simulator::sabotage::Sabotage;
+use simulator::scenario::{Failure, Story};
+use simulator::wide::generate;
+
+const SEEDS: Range<u64> = 1..21;
+
+/// Those of [`SEEDS`] that fail, each with its file in `known-failures`.
+const KNOWN: &[(u64, &str)] = &[(18, "watchdog-node-returns")];
+
+/// The names and texts of the scenarios in a folder of `tests`.
+fn scenarios(folder: &str) -> Vec<(String, String)> {
+    let entries =
+        fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests").join(folder)).expect("a folder");
+    let read = |path: &Path| Some((path.file_stem()?.to_str()?.to_owned(), fs::read_to_string(path).ok()?));
+    entries.flatten().map(|entry| read(&entry.path()).expect("a text file")).collect()
+}
+
+fn kind(scenario: &str) -> Option<String> {
+    Failure::of(scenario, None).unwrap_or_else(|fault| panic!("{fault}\n{scenario}")).map(|it| it.kind())
+}
+
+fn stated_kind(scenario: &str) -> String {
+    let stated = scenario.lines().next().and_then(|line| line.strip_prefix("# fails with: "));
+    stated.expect("the first line says how it fails").to_owned()
+}
+
+#[test]
+fn known_failures_still_fail_as_stated() {
+    let changed = |(name, text): (String, String)| {
+        let found = kind(&text);
+        (found != Some(stated_kind(&text))).then_some((name, found))
+    };
+    let changed: Vec<_> = scenarios("known-failures").into_iter().filter_map(changed).collect();
+    assert!(changed.is_empty(), "move those that are fixed to tests/scenarios: {changed:#?}");
+}
+
+#[test]
+fn only_the_known_seeds_fail() {
+    let files = scenarios("known-failures");
+    let stated = |name: &str| stated_kind(&files.iter().find(|(file, _)| file == name).expect(name).1);
+    let expected: Vec<_> = KNOWN.iter().map(|(seed, name)| (*seed, stated(name))).collect();
+    let found: Vec<_> = SEEDS.filter_map(|seed| Some((seed, kind(&generate(seed))?))).collect();
+    assert_eq!(found, expected, "`seeds wide SEED` shows one");
+}
+
+#[test]
+fn a_planner_that_orders_at_random_causes_double_starts_and_promotions() {
+    let failures =
+        || SEEDS.filter_map(|seed| Failure::of(&generate(seed), Some(Sabotage::RandomActions)).unwrap());
+    for is_promotion in [false, true] {
+        assert!(failures().any(|it| it.is_double_start() && it.kind().contains("promoted") == is_promotion));
+    }
+}
+
+#[test]
+fn every_story_ends_well_without_a_fault() {
+    let stories = scenarios("stories");
+    assert!(stories.len() >= 12);
+    for (name, text) in stories {
+        assert_eq!(kind(&format!("{text}recover\n")), None, "{name}");
+    }
+}
+
+fn interrupted_move(bug: Option<Sabotage>) -> Story {
+    let mut story = Story::begin(include_str!("../stories/move.scenario"), bug).expect("it plays");
+    assert!((0..5).all(|_| story.advance()));
+    story
+}
+
+#[test]
+fn a_move_survives_every_fault_at_one_delivery() {
+    let runs: Vec<_> = interrupted_move(None).interruptions().collect();
+    assert!(runs.len() >= 30, "{}", runs.len());
+    for (scenario, failure) in runs {
+        assert_eq!(failure, None, "{scenario}");
+    }
+}
+
+#[test]
+fn the_scenario_of_an_interruption_repeats_its_failure() {
+    let bug = Some(Sabotage::NobodyIsFenced);
+    let (scenario, failure) =
+        interrupted_move(bug).interruptions().find(|(_, it)| it.is_some()).expect("it is caught");
+    assert_eq!(Failure::of(&scenario, bug).unwrap(), failure);
+}
