@@ -136,7 +136,7 @@ pub struct SchedulerPlanner;
 
 impl Planner for SchedulerPlanner {
     fn plan(&mut self, cib: &cib::Cib, now: DateTime) -> Planned {
-        let options = scheduler::model::PlanOptions { is_executed: true, ..Default::default() };
+        let options = scheduler::model::PlanOptions::default();
         let plan = scheduler::plan(cib, now.into(), options);
         let violations = plan.violations();
         let changes = plan.graph.actions().filter(|action| !action.is_pseudo()).map(in_words);

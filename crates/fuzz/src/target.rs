@@ -9,7 +9,7 @@ use cluster::remote::connection::{Connection, Outcome};
 use cluster::remote::message::{Answer, Command};
 use cluster::remote::tools::{self, Server};
 use cluster::remote::{LinkEvent, LinkId, Records, calls, server};
-use scheduler::model::PlanOptions;
+use scheduler::model::{Mode, PlanOptions};
 use xml::Document;
 use xml::diff::AttributeOrder;
 
@@ -125,6 +125,8 @@ pub fn carry_out(input: &[u8]) -> Features {
     view::simulation::simulate(document, &options).errors.lines().map(template).collect()
 }
 
+const MODES: [Mode; 2] = [Mode::Cluster, Mode::Pacemaker];
+
 fn feed_plan(input: &[u8]) -> Features {
     let Ok(mut document) = Document::parse_bytes(input) else { return Features::new() };
     let mut features = Features::new();
@@ -132,17 +134,19 @@ fn feed_plan(input: &[u8]) -> Features {
         features.insert(template(&error.to_string()));
     }
     let (cib, _) = cib::Cib::from_document(&document);
-    let plan = scheduler::plan(
-        &cib,
-        Zone::UTC.at(NOW).into(),
-        PlanOptions { record_reasons: true, ..PlanOptions::default() },
-    );
-    assert_eq!(plan.violations(), [], "the checker refuses the graph");
-    features.extend(plan.model.notices.iter().map(|notice| template(&notice.text)));
-    features.extend(plan.graph.actions().map(|action| {
-        let reason = action.reason.as_deref().map(template).unwrap_or_default();
-        format!("{} {reason}", action.operation)
-    }));
+    for mode in MODES {
+        let plan = scheduler::plan(
+            &cib,
+            Zone::UTC.at(NOW).into(),
+            PlanOptions { mode, record_reasons: true, ..PlanOptions::default() },
+        );
+        assert_eq!(plan.violations(), [], "the checker refuses the graph in mode {mode:?}");
+        features.extend(plan.model.notices.iter().map(|notice| template(&notice.text)));
+        features.extend(plan.graph.actions().map(|action| {
+            let reason = action.reason.as_deref().map(template).unwrap_or_default();
+            format!("{} {reason}", action.operation)
+        }));
+    }
     let ids: Vec<&str> = cib.configuration.resources.iter().map(|resource| &*resource.id).take(3).collect();
     for id in ids {
         view::why::why(&cib, Zone::UTC.at(NOW).into(), id, None).map(|why| view::why::text(&why));
@@ -154,8 +158,11 @@ fn feed_plan(input: &[u8]) -> Features {
         clock: NOW,
         ..view::simulation::Options::default()
     };
-    let outcome = view::simulation::simulate(document, &options);
-    features.extend(outcome.errors.lines().map(template));
+    for cluster_plan in [true, false] {
+        let options = view::simulation::Options { cluster_plan, ..options.clone() };
+        let outcome = view::simulation::simulate(document.clone(), &options);
+        features.extend(outcome.errors.lines().map(template));
+    }
     features
 }
 
@@ -176,8 +183,10 @@ pub fn cuts_of_valid(input: &[u8]) -> Vec<String> {
         return Vec::new();
     }
     let (cib, _) = cib::Cib::from_document(&document);
-    let plan = scheduler::plan(&cib, Zone::UTC.at(NOW).into(), PlanOptions::default());
-    plan.cuts.iter().map(ToString::to_string).collect()
+    let plan = |mode| {
+        scheduler::plan(&cib, Zone::UTC.at(NOW).into(), PlanOptions { mode, ..PlanOptions::default() })
+    };
+    MODES.into_iter().flat_map(|mode| plan(mode).cuts).map(|cut| cut.to_string()).collect()
 }
 
 fn has_errors(document: &Document) -> bool {

@@ -28,6 +28,8 @@ Examples:
   crm_simulate -x cib.xml -S -G graph.xml -D graph.dot
   crm_simulate -x cib.xml -R --output-as=xml
   crm_simulate -x cib.xml -R --explain why each resource is where it is
+  crm_simulate -x pe-input-7.bz2 --cluster-plan
+                                       the plan that the DC made from this saved input
 
 Exit status: 0 done (whatever the plan is), 1 the plan could not be carried out, 64 wrong usage,
   65 unreadable input, 74 a file could not be written, 78 the configuration cannot be used";
@@ -51,6 +53,9 @@ struct Arguments {
     /// As --simulate, and write the result back to the file
     #[arg(short = 'X', long)]
     in_place: bool,
+    /// Show the plan that this cluster executes, not Pacemaker's (implies --run)
+    #[arg(long)]
+    cluster_plan: bool,
     /// Show scores
     #[arg(short = 's', long)]
     show_scores: bool,
@@ -306,7 +311,11 @@ fn options(arguments: &Arguments, words: &[String]) -> Options {
         tickets.extend(ids.iter().map(|id| (change, id.clone())));
     }
     Options {
-        plan: arguments.run || arguments.save_graph.is_some() || arguments.save_dotfile.is_some(),
+        cluster_plan: arguments.cluster_plan,
+        plan: arguments.run
+            || arguments.cluster_plan
+            || arguments.save_graph.is_some()
+            || arguments.save_dotfile.is_some(),
         execute: arguments.simulate || arguments.in_place,
         show_scores: arguments.show_scores,
         show_utilization: arguments.show_utilization,

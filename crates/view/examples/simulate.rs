@@ -25,6 +25,7 @@ fn main() {
     while let Some(argument) = arguments.next() {
         let mut value = || arguments.next().unwrap_or_default();
         match argument.as_str() {
+            "--cluster-plan" => options.cluster_plan = true,
             "-x" => files.input = Some(value()),
             "-G" => files.graph = Some(value()),
             "-D" => files.dot = Some(value()),

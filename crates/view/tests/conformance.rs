@@ -17,6 +17,7 @@ use test_data::scheduler::Input;
 use view::simulation::{Keep, Options, simulate};
 use xml::Document;
 
+mod modes;
 mod reasons;
 
 test_data::needs_shared!(
@@ -65,9 +66,6 @@ fn differences(corpus: &Path, Input { name, text }: &Input) -> Vec<&'static str>
     let document = Document::parse(text).unwrap();
     let clock = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs() as i64;
     let date = date_argument(corpus, name);
-    if !is_sound(&document, clock) {
-        return vec!["refused by the graph checker"];
-    }
     let common = Options { clock, date, ..Options::default() };
     let shown = simulate(document.clone(), &Options { execute: true, ..common.clone() });
     let quiet = Options { keep: Keep::EVERYTHING, execute: true, show_scores: true, quiet: true, ..common };
@@ -85,18 +83,6 @@ fn differences(corpus: &Path, Input { name, text }: &Input) -> Vec<&'static str>
         differences.push("exit");
     }
     differences
-}
-
-/// Whether the graph checker accepts the plan as it was made, with nothing cut: whatever the reference would do
-/// keeps the invariants.
-fn is_sound(document: &Document, clock: i64) -> bool {
-    let (cib, _) = cib::Cib::from_document(document);
-    let plan = scheduler::plan(
-        &cib,
-        cib::iso8601::Zone::UTC.at(moment(document, clock)).into(),
-        scheduler::model::PlanOptions::default(),
-    );
-    plan.cuts.is_empty() && plan.violations().is_empty()
 }
 
 /// The time of a recorded input.

@@ -118,6 +118,9 @@ impl PeerState {
     }
 }
 
+/// The attribute behind [`ResourceHistory::is_stopping`].
+pub const STOPPING: &str = "stop-pending";
+
 /// An `lrm_resource`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ResourceHistory {
@@ -128,7 +131,8 @@ pub struct ResourceHistory {
     pub container: Option<Text>,
     /// Nonzero `shutdown-lock`.
     pub shutdown_lock: Option<Timestamp>,
-    /// A stop is under way there: whoever plans has to reckon with the resource until that has ended. No document says so.
+    /// A stop is under way there: whoever plans has to reckon with the resource until that has ended. Only the input of a
+    /// plan has this attribute ([`STOPPING`]).
     pub is_stopping: bool,
     /// Other XML attributes in document order.
     pub other_attributes: Vec<(Text, Text)>,

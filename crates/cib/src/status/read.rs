@@ -78,6 +78,7 @@ impl<'a> Reader<'a> {
                 "provider" => history.provider = Some(self.text(value)),
                 "type" => history.agent_type = Some(self.text(value)),
                 "container" => history.container = Some(self.text(value)),
+                super::STOPPING => history.is_stopping = is_true(Some(value)),
                 "shutdown-lock" => history.shutdown_lock = parse_integer(value).filter(|time| *time != 0),
                 _ => history.other_attributes.push((self.text(name), self.text(value))),
             }

@@ -3,7 +3,7 @@
 
 use super::{notify, primitive};
 use crate::model::book::pseudo_of_resource;
-use crate::model::{ActionId, Model, ResourceId, ResourceKind, Task};
+use crate::model::{ActionId, Difference, Model, ResourceId, ResourceKind, Task};
 use cib::value::Score;
 
 /// Creates the actions of `resource` and everything inside.
@@ -15,7 +15,7 @@ pub(super) fn create(model: &mut Model<'_>, resource: ResourceId) {
         ResourceKind::Bundle(_) => create_bundle(model, resource),
     }
     // rule 3.8.7
-    if model.plan_options.is_executed && is_starting(model, resource) {
+    if model.applies(Difference::PendingStart) && is_starting(model, resource) {
         for action in model.resources[resource].actions.clone() {
             let action = &mut model.actions[action];
             action.force_graphed |= action.task == Task::Started;

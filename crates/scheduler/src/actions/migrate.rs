@@ -1,7 +1,7 @@
 //! Live migration instead of stop and start (rule 3.12).
 
 use crate::model::book::{self, request};
-use crate::model::{ActionId, Cause, Model, NodeId, Properties, ResourceId, Side, Task};
+use crate::model::{ActionId, Cause, Difference, Model, NodeId, Properties, ResourceId, Side, Task};
 
 /// Whether `resource` may leave `current` alive (rule 3.12.1).
 pub(super) fn is_allowed(model: &Model<'_>, resource: ResourceId, current: NodeId) -> bool {
@@ -14,7 +14,7 @@ pub(super) fn is_allowed(model: &Model<'_>, resource: ResourceId, current: NodeI
         && !model.book.amendments.forbids_migration(resource)
         && !model.nodes[current].unclean
         && !model.nodes[assigned].unclean
-        && !(model.plan_options.is_executed && has_failed_connection(model, assigned))
+        && !(model.applies(Difference::MigrationConnection) && has_failed_connection(model, assigned))
 }
 
 /// Such a node receives nothing before its connection is made again, and that waits for the migration (rule 1.14.10).

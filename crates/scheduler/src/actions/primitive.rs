@@ -2,7 +2,9 @@
 
 use super::{migrate, recurring, unfencing};
 use crate::model::book::{fence, find_all, relate, request, request_because, require};
-use crate::model::{ActionId, Cause, Model, MultipleActive, NodeId, Properties, Requires, ResourceId, Task};
+use crate::model::{
+    ActionId, Cause, Difference, Model, MultipleActive, NodeId, Properties, Requires, ResourceId, Task,
+};
 use crate::state;
 use cib::value::Role;
 
@@ -71,7 +73,7 @@ impl Demands {
                 demands.stop = true;
                 demands.may_migrate = false;
                 let it = &mut model.resources[resource];
-                if model.plan_options.is_executed && it.is_remote_connection {
+                if model.plan_options.mode.applies(Difference::ConnectionRouting) && it.is_remote_connection {
                     // the target never connected, so the source still speaks to the node (rule 3.43.8)
                     it.active_on.sort_by_key(|node| Some(*node) != source);
                 }

@@ -2,7 +2,9 @@
 
 use super::{recurring, unfencing};
 use crate::model::book::{NOT_RUNNING, fence_node, order, request_new};
-use crate::model::{Cause, Discovery, Model, NodeId, Properties, ResourceId, ResourceKind, Side, Task};
+use crate::model::{
+    Cause, Difference, Discovery, Model, NodeId, Properties, ResourceId, ResourceKind, Side, Task,
+};
 use crate::placement::connection::{ConnectionState, connection_state};
 use crate::state;
 use cib::value::Role;
@@ -14,7 +16,7 @@ pub(super) fn schedule(model: &mut Model<'_>) {
     }
     let only_on: Vec<_> = model.top.iter().map(|top| discovered_only_on(model, *top)).collect();
     for node in model.node_order.clone() {
-        if model.plan_options.is_executed {
+        if model.applies(Difference::UnknownGuest) {
             await_guest(model, node);
         }
         let it = &model.nodes[node];
@@ -39,7 +41,8 @@ fn stays_cut_off(model: &Model<'_>, node: NodeId) -> bool {
     let it = &model.nodes[node];
     let is_down = || model.cib.status.node(&it.id).is_none_or(|state| state.member.time(1) <= 0);
     let connection = it.connection.map(|connection| &model.resources[connection]);
-    model.plan_options.is_executed && connection.is_some_and(|it| !it.managed && (it.failed || is_down()))
+    model.applies(Difference::UnmanagedConnection)
+        && connection.is_some_and(|it| !it.managed && (it.failed || is_down()))
 }
 
 /// The nodes of a primitive or group with exclusive discovery. With hundreds of remote nodes it is looked at on no other.
@@ -319,7 +322,7 @@ fn create(model: &mut Model<'_>, resource: ResourceId, node: NodeId) {
         model.actions[probe].set_meta("op_target_rc", expected);
     }
     order_start_after(model, resource, probe, cause);
-    if model.plan_options.is_executed && !awaits_connection(model, node) {
+    if model.applies(Difference::ProbeBeforePromotion) && !awaits_connection(model, node) {
         // also where no instance is to start, one may be found promoted (rule 3.8.7)
         let top = model.top_of(resource);
         if model.resources[top].promotable || model.resources[top].is_bundle() {

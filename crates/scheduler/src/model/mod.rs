@@ -9,6 +9,7 @@ pub mod book;
 pub mod budget;
 pub mod constraint;
 pub mod ids;
+pub mod mode;
 pub mod node;
 pub mod origin;
 pub mod reason;
@@ -25,6 +26,7 @@ pub use action::{Action, OnFail, OrderingRule, Properties, Relation, Side, Task,
 pub use budget::Budget;
 pub use constraint::{Colocation, Location, LossPolicy, Tag, Ticket};
 pub use ids::{ActionId, Arena, ColocationId, Id, LocationId, NodeId, ResourceId, TicketId};
+pub use mode::{Difference, Mode};
 pub use node::{Node, NodeKind};
 pub use origin::Origin;
 pub use reason::{Cause, Change, Contribution, Reasons};
@@ -55,8 +57,7 @@ pub struct PlanOptions {
     pub record_reasons: bool,
     /// Input is a saved file, not the live cluster: rule 3.15.8 compares secure digests.
     pub sanitized_input: bool,
-    /// The graph will be carried out: it gets the further waits of rule 3.8.7.
-    pub is_executed: bool,
+    pub mode: Mode,
 }
 
 /// One scheduling run.
@@ -151,6 +152,11 @@ impl Severity {
 }
 
 impl Model<'_> {
+    /// Whether this run differs from Pacemaker in this way.
+    pub fn applies(&self, difference: Difference) -> bool {
+        self.plan_options.mode.applies(difference)
+    }
+
     /// Offers a future moment at which the result may change (rule 3.17).
     pub fn recheck_at(&mut self, at: Timestamp) {
         if at > self.now && self.recheck_by.is_none_or(|current| at < current) {

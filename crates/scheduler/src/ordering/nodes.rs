@@ -2,7 +2,7 @@
 
 use super::{fencing, summary};
 use crate::model::book::{self, relate};
-use crate::model::{ActionId, Cause, Model, NodeId, Properties, ResourceId, Task};
+use crate::model::{ActionId, Cause, Difference, Model, NodeId, Properties, ResourceId, Task};
 use crate::state;
 
 /// What happens to the nodes, in node-list order (S9; rules 3.14.5 to 3.14.7).
@@ -115,7 +115,7 @@ fn fence_guest(model: &mut Model<'_>, node: NodeId) {
     action.pseudo = true;
     action.runnable = true;
     order_guest_fencing(model, node, fence, stop);
-    if let Some(launcher) = launcher.filter(|_| model.plan_options.is_executed) {
+    if let Some(launcher) = launcher.filter(|_| model.applies(Difference::GuestFencing)) {
         await_launcher(model, node, launcher, fence);
     }
     fencing::order(model, fence);

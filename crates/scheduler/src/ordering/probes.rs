@@ -4,7 +4,7 @@ use fixedbitset::FixedBitSet;
 
 use super::{interleave, rules};
 use crate::model::book::{relate, side_resource};
-use crate::model::{ActionId, Id, Model, Properties, Relation, ResourceId, Side, Task};
+use crate::model::{ActionId, Difference, Id, Model, Properties, Relation, ResourceId, Side, Task};
 
 /// Orders probes before what would change the state they look at, then before what waits for stops.
 pub(super) fn order(model: &mut Model<'_>) {
@@ -178,7 +178,7 @@ fn before_followers_of_stops(model: &mut Model<'_>) {
         }
         let Some((first, properties)) = probe_properties(model, index) else { continue };
         let mut probes = probes_of(model, first);
-        if model.plan_options.is_executed && leads_out_of_collective(model, first, index) {
+        if model.applies(Difference::MemberProbes) && leads_out_of_collective(model, first, index) {
             probes_within(model, first, &mut probes);
         }
         if probes.is_empty() {

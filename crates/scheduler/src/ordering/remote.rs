@@ -1,7 +1,7 @@
 //! Orderings around connections of remote and guest nodes (rule 3.31).
 
 use crate::model::book::{fence_node, order};
-use crate::model::{ActionId, Cause, Model, NodeId, Properties, ResourceId, Side, Task};
+use crate::model::{ActionId, Cause, Difference, Model, NodeId, Properties, ResourceId, Side, Task};
 use crate::placement::connection::{ConnectionState, connection_state};
 use crate::state;
 use cib::value::Role;
@@ -21,7 +21,7 @@ pub fn create(model: &mut Model<'_>) {
             continue;
         }
         order_action(model, action, resource);
-        if model.plan_options.is_executed && model.actions[action].task == Task::MigrateTo {
+        if model.applies(Difference::MigrationConnection) && model.actions[action].task == Task::MigrateTo {
             await_target(model, action, resource);
         }
     }
@@ -152,7 +152,7 @@ fn on_guest(
         Task::Monitor if recurring => after_start(model, connection, action, Properties::FIRST_PULLS_THEN),
         _ if recurring => {}
         // rule 3.8.7
-        Task::Monitor if model.plan_options.is_executed && is_leaving(model, node, connection) => {
+        Task::Monitor if model.applies(Difference::UnknownGuest) && is_leaving(model, node, connection) => {
             before_stop(model, connection, action, Properties::NONE);
         }
         _ => after_start(model, connection, action, Properties::NONE),

@@ -36,7 +36,8 @@ pub use values::{
 };
 
 use crate::model::{
-    Attributes, Budget, Index, Model, Name, NodeId, PlanOptions, ResourceId, Severity, Tag, Ticket, TicketId,
+    Attributes, Budget, Difference, Index, Model, Name, NodeId, PlanOptions, ResourceId, Severity, Tag,
+    Ticket, TicketId,
 };
 use cib::iso8601::{Clock, DateTime};
 use cib::options::{EffectiveOptions, NoQuorumPolicy};
@@ -294,8 +295,9 @@ fn can_fence_within(model: &Model, node: NodeId, depth: u32) -> bool {
 
 /// The unclean cluster nodes that may run a guest whose launcher is active nowhere else (rule 3.8.7).
 pub fn unseen_hosts(model: &Model, guest: NodeId) -> Vec<NodeId> {
-    let is_missing =
-        |it: &ResourceId| model.plan_options.is_executed && model.resources[*it].active_on.is_empty();
+    let is_missing = |it: &ResourceId| {
+        model.applies(Difference::GuestFencing) && model.resources[*it].active_on.is_empty()
+    };
     let Some(launcher) = launcher_of_node(model, guest).filter(is_missing) else { return Vec::new() };
     let may_run_it = |node: &NodeId| {
         let it = &model.nodes[*node];

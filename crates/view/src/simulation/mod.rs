@@ -24,7 +24,7 @@ use cib::iso8601::{Clock, DateTime, Zone};
 use cib::upgrade;
 use cib::value::Timestamp;
 use scheduler::graph::dot::{DotOptions, dot};
-use scheduler::model::{PlanOptions, ScoreLine};
+use scheduler::model::{Mode, PlanOptions, ScoreLine};
 
 use crate::status::monitor::{self, Facts};
 use crate::status::xml::StatusInput;
@@ -43,6 +43,8 @@ pub struct Options {
     pub plan: bool,
     /// Carry it out on the copy (`-S`).
     pub execute: bool,
+    /// Plan as the DC does, not as Pacemaker would (`--cluster-plan`).
+    pub cluster_plan: bool,
     pub show_scores: bool,
     pub show_utilization: bool,
     /// Only scores and utilization, without headers (`-Q`).
@@ -299,8 +301,9 @@ impl Run<'_> {
             show_scores: self.options.show_scores,
             show_utilization: self.options.show_utilization,
             record_reasons: false,
-            is_executed: false,
-            sanitized_input: !self.options.live,
+            mode: if self.options.cluster_plan { Mode::Cluster } else { Mode::Pacemaker },
+            // the DC restarts a resource for a changed private parameter too
+            sanitized_input: !self.options.live && !self.options.cluster_plan,
         }
     }
 

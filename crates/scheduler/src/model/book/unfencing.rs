@@ -1,7 +1,7 @@
 //! What a node was unfenced with, as digests of the devices' parameters (rule 3.15.9).
 
 use super::digest;
-use crate::model::{ActionId, Model, NodeId, ResourceId, ScoreLine};
+use crate::model::{ActionId, Difference, Model, NodeId, ResourceId, ScoreLine};
 
 /// Writes the digests of all unfencing devices into a new fencing action. Returns whether one differs
 /// from what the node was unfenced with.
@@ -12,7 +12,7 @@ pub(super) fn add_digests(model: &mut Model<'_>, node: NodeId, action: ActionId)
         // nobody switches a disabled device on, so the node is unfenced again when it is enabled
         let role = model.resources[device].meta.get("target-role");
         let is_disabled = role.is_some_and(|role| role.eq_ignore_ascii_case("stopped"));
-        if is_disabled && model.plan_options.is_executed {
+        if is_disabled && model.applies(Difference::DisabledUnfencing) {
             continue;
         }
         let (full, private_left_out) = digest::of_device(model, device, node);

@@ -4,7 +4,7 @@ use super::entry::{Event, rc, status};
 use super::index::Moves;
 use super::{Replay, mark_failed, order};
 use crate::model::book;
-use crate::model::{Model, Name, NodeId, ResourceId, Task};
+use crate::model::{Difference, Model, Name, NodeId, ResourceId, Task};
 use crate::state::running;
 use cib::status::{HistoryEntry, ResourceHistory};
 use cib::value::Role;
@@ -140,7 +140,9 @@ impl<'a> Replay<'a> {
 
     /// The resource may be on another end that is out of sight: without quorum it is not started again (rule 1.14.10).
     fn doubt_this_end(&self, model: &mut Model, other: Option<NodeId>) {
-        if model.plan_options.is_executed && other.is_some_and(|node| !model.nodes[node].online) {
+        if model.applies(Difference::MigrationUnreachable)
+            && other.is_some_and(|node| !model.nodes[node].online)
+        {
             model.resources[self.resource].guessed_on.push(self.node);
         }
     }
@@ -150,7 +152,7 @@ impl<'a> Replay<'a> {
     fn suspect_target(&self, model: &mut Model<'a>, ends: &Ends) {
         let is_away = |node: &NodeId| model.nodes[*node].is_pacemaker_remote() && !model.nodes[*node].online;
         let Some(target) = ends.target_node.filter(is_away) else { return };
-        if model.plan_options.is_executed && !self.is_unknown(model, &ends.target) {
+        if model.applies(Difference::MigrationUnreachable) && !self.is_unknown(model, &ends.target) {
             super::outcome::fence_if_lost(model, self.resource, target);
             running::mark_active(model, self.resource, target, true);
         }
@@ -202,7 +204,7 @@ impl<'a> Replay<'a> {
         let from = event.entry;
         let to = self.to(model, &ends).filter(|to| has_result(to, rc::OK));
         // the source has done something else since, whatever two clocks say of that (rule 1.14.10)
-        let is_past = model.plan_options.is_executed && to.is_none();
+        let is_past = model.applies(Difference::MigrationSource) && to.is_none();
         let source_known = !is_past
             && !self.is_unknown(model, &ends.source)
             && !self.has_newer_state(model, &ends, End::Source, to, Some(from));

@@ -12,7 +12,7 @@ mod outcome;
 
 use super::{membership, remote, resources, running};
 use crate::model::book;
-use crate::model::{Model, Name, NodeId, OnFail, ResourceId};
+use crate::model::{Difference, Model, Name, NodeId, OnFail, ResourceId};
 use cib::status::{HistoryEntry, NodeState, ResourceHistory};
 use cib::value::{self, Role, Timestamp};
 
@@ -95,7 +95,7 @@ fn is_early(model: &Model, node: NodeId) -> bool {
 fn replay_node<'a>(model: &mut Model<'a>, node: NodeId, state: &'a NodeState, later: &mut Later<'a>) {
     let mut found_launched = false;
     for history in &state.history {
-        if model.plan_options.is_executed && migration::has_unread_end(model, history) {
+        if model.applies(Difference::MigrationUnreachable) && migration::has_unread_end(model, history) {
             later.push((node, history));
             continue;
         }
@@ -150,7 +150,7 @@ fn replay_resource<'a>(
     }
     outcome::register_recurring(model, resource, node, &entries);
     outcome::settle(model, &replay);
-    if history.is_stopping {
+    if history.is_stopping && model.applies(Difference::PendingStop) {
         outcome::finish_stop(model, resource, node);
     }
     apply_target_role(model, resource);

@@ -3,7 +3,7 @@
 use super::{Replay, mark_failed, set_next_role};
 use crate::model::book;
 use crate::model::book::fence_node;
-use crate::model::{ActionId, Model, NodeId, OnFail, ResourceId, Task};
+use crate::model::{ActionId, Difference, Model, NodeId, OnFail, ResourceId, Task};
 use crate::state::{self, running};
 use cib::status::HistoryEntry;
 use cib::value::Role;
@@ -107,7 +107,8 @@ pub(super) fn fence_if_lost(model: &mut Model, resource: ResourceId, node: NodeI
 /// No stop gets to what a migration left on a remote or guest node without a connection (rule 1.14.10).
 pub(super) fn fence_if_left_behind(model: &mut Model, resource: ResourceId, node: NodeId) {
     let is_remote = model.nodes[node].is_pacemaker_remote();
-    if model.plan_options.is_executed && is_remote && is_out_of_reach(model, resource, node) {
+    if model.applies(Difference::MigrationUnreachable) && is_remote && is_out_of_reach(model, resource, node)
+    {
         let reason = "a migration has yet to be cleaned up there";
         fence_unless_reconnected(model, node, reason, reason);
     }

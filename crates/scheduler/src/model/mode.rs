@@ -1,0 +1,68 @@
+//! The closed list of differences between the cluster's plans and Pacemaker's. `docs/plans.md` describes each.
+
+/// Whose plan the scheduler makes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Mode {
+    /// The plan that the DC executes, with every [`Difference`].
+    #[default]
+    Cluster,
+    /// Pacemaker's exact graph, which `crm_simulate` prints by default. No cluster executes it.
+    Pacemaker,
+    /// Pacemaker's graph with one difference: shows whether that one affects an input.
+    Only(Difference),
+}
+
+impl Mode {
+    pub fn applies(self, difference: Difference) -> bool {
+        self == Mode::Cluster || self == Mode::Only(difference)
+    }
+}
+
+/// Declares the enum together with its list and names, so that neither can miss a variant.
+macro_rules! differences {
+    ($($(#[$doc:meta])* $variant:ident = $name:literal,)*) => {
+        /// One way in which the cluster plans differently from Pacemaker.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub enum Difference {
+            $($(#[$doc])* $variant,)*
+        }
+
+        impl Difference {
+            pub const ALL: &[Difference] = &[$(Difference::$variant,)*];
+
+            /// The name in the manual.
+            pub fn name(self) -> &'static str {
+                match self {
+                    $(Difference::$variant => $name,)*
+                }
+            }
+        }
+    };
+}
+
+differences! {
+    /// A group, clone or bundle counts as running only after the pending starts in it (rule 3.8.7).
+    PendingStart = "pending-start",
+    /// A pending stop is part of every new plan.
+    PendingStop = "pending-stop",
+    /// A promotion waits for the probes of its clone or bundle (rule 3.8.7).
+    ProbeBeforePromotion = "probe-before-promotion",
+    /// An action that waits for a collective's stop also waits for its members' probes (rule 3.8.7).
+    MemberProbes = "member-probes",
+    /// A guest in an unknown state is probed or stopped before its possible resources start (rule 3.8.7).
+    UnknownGuest = "unknown-guest",
+    /// A guest counts as fenced only when its launcher is known to run nowhere (rule 3.8.7).
+    GuestFencing = "guest-fencing",
+    /// Nothing is probed through a broken, unmanaged connection (rule 3.8.7).
+    UnmanagedConnection = "unmanaged-connection",
+    /// After an abandoned migration of a connection, actions are routed through its source (rule 3.43.8).
+    ConnectionRouting = "connection-routing",
+    /// A migration needs a working connection to its target (rule 1.14.10).
+    MigrationConnection = "migration-connection",
+    /// A resource may be active on the unreachable end of its migration (rule 1.14.10).
+    MigrationUnreachable = "migration-unreachable",
+    /// The source's history, not a comparison of clocks, decides after a failed `migrate_from` (rule 1.14.10).
+    MigrationSource = "migration-source",
+    /// A disabled device is not recorded as having unfenced a node.
+    DisabledUnfencing = "disabled-unfencing",
+}
