@@ -65,4 +65,14 @@ differences! {
     MigrationSource = "migration-source",
     /// A disabled device is not recorded as having unfenced a node.
     DisabledUnfencing = "disabled-unfencing",
+    /// An instance with an unmanaged, promoted member counts towards `promoted-max` (rule 2.21.11).
+    UnmanagedPromoted = "unmanaged-promoted",
+    /// A group member that is not promoted does not block the demotion of its group (rule 3.22.3).
+    PartlyPromoted = "partly-promoted",
+    /// A promotion waits for the demotions that make room for it (rule 3.29.6).
+    PromotionLimit = "promotion-limit",
+    /// Some failures expire only after their recovery (rule 1.18.4).
+    UnrecoveredFailure = "unrecovered-failure",
+    /// `multiple-active=stop_only` lasts until a cleanup (rule 2.6.7).
+    StopOnly = "stop-only",
 }

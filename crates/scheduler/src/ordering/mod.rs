@@ -15,13 +15,14 @@ mod interleave;
 mod invalid;
 pub mod nodes;
 mod probes;
+mod promotions;
 mod propagate;
 pub mod remote;
 mod rules;
 pub(crate) mod summary;
 pub(crate) mod triggers;
 
-use crate::model::{ActionId, Index, Model, NodeId};
+use crate::model::{ActionId, Difference, Index, Model, NodeId};
 
 /// What only this stage keeps in the model.
 #[derive(Default)]
@@ -54,6 +55,9 @@ pub fn apply(model: &mut Model<'_>) {
     model.ordering.summaries = Some(Index::default());
     for action in newest_first {
         propagate::visit(model, action);
+    }
+    if model.applies(Difference::PromotionLimit) {
+        promotions::limit(model);
     }
     model.ordering.summaries = None;
     invalid::disable(model);

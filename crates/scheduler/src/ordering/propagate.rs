@@ -18,6 +18,12 @@ pub(super) fn visit(model: &mut Model<'_>, action: ActionId) {
     run(model, Frame::Visit(Visit::new(action)));
 }
 
+/// Visits the actions that wait for `action`, after a change of its state.
+pub(super) fn visit_followers(model: &mut Model<'_>, action: ActionId) {
+    let followers = Followers::of(model, action);
+    run(model, followers);
+}
+
 /// Blocks what depends by colocation on an unrunnable start or promote (rule 3.26.1).
 pub(super) fn block_colocated(model: &mut Model<'_>, action: ActionId) {
     if let Some(dependents) = Dependents::of(model, action) {

@@ -1,7 +1,7 @@
 //! From ordering rules to relations (rule 3.22).
 
 use crate::model::book::{self, Actions, relate_because, side_resource};
-use crate::model::{ActionId, Model, OrderingRule, Properties, ResourceId, Side, Task};
+use crate::model::{ActionId, Difference, Model, OrderingRule, Properties, ResourceId, Side, Task};
 use cib::value::Role;
 use smallvec::smallvec;
 
@@ -42,9 +42,19 @@ fn firsts(model: &mut Model<'_>, rule: &OrderingRule) -> Actions {
 fn is_done_already(model: &Model<'_>, resource: ResourceId, task: &Task) -> bool {
     match task {
         Task::Stop => crate::state::role(model, resource, true) == Role::Stopped,
+        Task::Demote if model.applies(Difference::PartlyPromoted) && lags_behind_group(model, resource) => {
+            true
+        }
         Task::Demote => crate::state::role(model, resource, true) == Role::Unpromoted,
         _ => false,
     }
+}
+
+/// Whether this member of a group is not promoted while another is.
+fn lags_behind_group(model: &Model<'_>, member: ResourceId) -> bool {
+    let is_promoted = |it| crate::state::role(model, it, true) == Role::Promoted;
+    let group = model.resources[member].parent.filter(|it| model.resources[*it].is_group());
+    !is_promoted(member) && group.is_some_and(is_promoted)
 }
 
 /// The end of a migration does not pull the start that it was for (rule 3.22.4).

@@ -4,7 +4,7 @@ use super::colocation::{self, dependent, has_influence, preferences, preferences
 use super::instances::Comparison;
 use super::sort::merge_sort_by;
 use super::{output, tables, ticket};
-use crate::model::{Cause, Model, NodeId, ResourceId};
+use crate::model::{Cause, Difference, Model, NodeId, ResourceId};
 use crate::state;
 use cib::options::NoQuorumPolicy;
 use cib::value::{Role, Score, parse_score};
@@ -143,7 +143,9 @@ pub fn choose_roles(model: &mut Model, clone: ResourceId) {
     }
     sort_for_promotion(model, clone);
     let mut chosen = 0;
-    for instance in model.resources[clone].children.clone() {
+    let mut instances = model.resources[clone].children.clone();
+    instances.sort_by_key(|instance| !stays_promoted(model, *instance));
+    for instance in instances {
         decide_role(model, clone, instance, &mut chosen);
     }
     if let Some(settings) = model.resources[clone].clone_settings_mut() {
@@ -271,16 +273,27 @@ fn decide_role(model: &mut Model, clone: ResourceId, instance: ResourceId, chose
         && !model.quorate
         && model.no_quorum_policy == NoQuorumPolicy::Freeze;
     let place = node.filter(|_| model.resources[instance].sort_index >= Score::ZERO && !full);
-    match place.filter(|_| can_be_promoted(model, clone, instance) && !waits_for_quorum) {
-        Some(node) => {
-            if let Some(entry) = model.resources[clone].allowed.get_mut(node) {
-                entry.count += 1;
-            }
-            *chosen += 1;
-            promote(model, instance);
+    let is_chosen = place.is_some() && can_be_promoted(model, clone, instance) && !waits_for_quorum;
+    if is_chosen || stays_promoted(model, instance) {
+        if let Some(entry) = node.and_then(|node| model.resources[clone].allowed.get_mut(node)) {
+            entry.count += 1;
         }
-        None => stay_unpromoted(model, instance),
+        *chosen += 1;
     }
+    if is_chosen {
+        promote(model, instance);
+    } else {
+        stay_unpromoted(model, instance);
+    }
+}
+
+/// Whether some part is promoted and unmanaged, so that the cluster cannot demote it.
+fn stays_promoted(model: &Model, resource: ResourceId) -> bool {
+    let it = &model.resources[resource];
+    if !it.is_primitive() {
+        return it.children.iter().any(|member| stays_promoted(model, *member));
+    }
+    model.applies(Difference::UnmanagedPromoted) && !it.managed && it.current_role == Role::Promoted
 }
 
 fn promote(model: &mut Model, resource: ResourceId) {
@@ -296,7 +309,7 @@ fn promote(model: &mut Model, resource: ResourceId) {
 fn stay_unpromoted(model: &mut Model, resource: ResourceId) {
     let placed = !state::nodes_of(model, resource, state::Place::Assigned).is_empty();
     let role = if placed { Role::Unpromoted } else { Role::Stopped };
-    model.resources[resource].next_role = role;
+    model.resources[resource].next_role = if stays_promoted(model, resource) { Role::Promoted } else { role };
     for child in model.resources[resource].children.clone() {
         stay_unpromoted(model, child);
     }

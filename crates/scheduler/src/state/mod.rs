@@ -14,6 +14,7 @@ mod on_fail;
 mod remote;
 mod resources;
 mod running;
+mod stop_only;
 mod values;
 
 pub use bundle::MOST_REPLICAS;
@@ -31,6 +32,7 @@ pub use resources::target_role;
 pub use running::{
     Place, current_node, fully_active, is_active, is_probed, launcher_of_node, location, nodes_of, role,
 };
+pub use stop_only::{FailureRecord, failure_records, found_multiply_active_on};
 pub use values::{
     Table, definition, operation, operation_meta, operation_parameters, operations, parameters,
 };
@@ -124,6 +126,9 @@ pub fn build(cib: &cib::Cib, clock: Clock, plan_options: PlanOptions) -> Model<'
     model.book.reserve(model.resources.len());
     membership::unpack(&mut model);
     history::replay(&mut model);
+    if model.applies(Difference::StopOnly) {
+        stop_only::keep_stopped(&mut model);
+    }
     model.have_nameless_nodes = model.nodes.values().any(|node| !node.has_name());
     model.budget = Budget::new(model.resources.len());
     model

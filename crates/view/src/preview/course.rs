@@ -126,6 +126,9 @@ impl Course {
                 self.endless = true;
                 break;
             }
+            for it in scheduler::state::failure_records(&plan.model) {
+                crate::simulation::set_transient(&mut current, &it.node, &it.name, &it.value);
+            }
             let names = crate::simulation::names(&plan.model);
             let graph = Arc::new(plan.graph);
             series.add(graph.clone());

@@ -76,6 +76,8 @@ pub enum Cause {
     Failed { resource: String, node: String, operation: String, result: String, blocked: bool },
     /// It is active on several nodes, and `multiple-active` says to leave it so.
     SeveralTimes { resource: String, nodes: Vec<String> },
+    /// It was found active on several nodes, and `multiple-active=stop_only` keeps it stopped.
+    WasMultiplyActive { resource: String, nodes: Vec<String> },
     /// It failed as often as `migration-threshold` allows.
     Threshold {
         resource: String,
@@ -193,6 +195,7 @@ impl Cause {
             Cause::Node { node, state } => Remedy::Node { node, state },
             Cause::FencingAwaited { node, .. } => Remedy::ConfirmFenced { node },
             Cause::Failed { resource, .. }
+            | Cause::WasMultiplyActive { resource, .. }
             | Cause::Threshold { resource, .. }
             | Cause::AgentMissing { resource, .. } => Remedy::Cleanup { resource, nodes: Vec::new() },
             Cause::SeveralTimes { resource, nodes } => Remedy::Cleanup { resource, nodes },

@@ -46,7 +46,7 @@ pub fn cause(model: &Model, cause: Reason) -> String {
         Reason::Maintenance(id) => format!("{} is in maintenance", node(id)),
         Reason::TargetRole(id) => format!("target-role of {}", resource(id)),
         Reason::Removed(id) => format!("{} is not configured any more", resource(id)),
-        Reason::MultiplyActive(id) => format!("{} is active on several nodes", resource(id)),
+        Reason::MultiplyActive(id) => format!("{} was found active on several nodes", resource(id)),
         Reason::PartOf(id) => format!("part of {}", resource(id)),
         Reason::Launcher(id) => format!("needs {}", resource(id)),
         Reason::NodeState(id) => {

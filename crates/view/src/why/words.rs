@@ -75,6 +75,7 @@ fn cause(it: &Cause) -> String {
         }
         Cause::Failed { .. }
         | Cause::SeveralTimes { .. }
+        | Cause::WasMultiplyActive { .. }
         | Cause::Threshold { .. }
         | Cause::AgentMissing { .. } => failure(it),
         Cause::Starting { resource } => format!("{resource} is only just being started"),
@@ -123,6 +124,10 @@ fn failure(it: &Cause) -> String {
             let end = if *blocked { ": the cluster leaves it alone until that is cleaned up" } else { "" };
             format!("{operation} of {resource} failed on {node}{result}{end}")
         }
+        Cause::WasMultiplyActive { resource, nodes } => format!(
+            "{resource} was found active more than once, on {}, and has multiple-active=stop_only",
+            list(nodes)
+        ),
         Cause::SeveralTimes { resource, nodes } => {
             format!("{resource} is active on {}: stop all but one by hand", list(nodes))
         }
@@ -223,6 +228,7 @@ fn short(it: &Cause) -> String {
         Cause::Node { node, state } => format!("{node} {}", node_word(*state)),
         Cause::FencingAwaited { node, .. } => format!("waits for fencing of {node}"),
         Cause::Failed { node, operation, .. } => format!("{operation} failed on {node}"),
+        Cause::WasMultiplyActive { .. } => "was active on several nodes".to_owned(),
         Cause::SeveralTimes { .. } => "active several times".to_owned(),
         Cause::Threshold { node, operation: Some(operation), failures, .. }
             if *failures >= cib::value::Score::INFINITY.value() =>

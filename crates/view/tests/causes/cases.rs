@@ -101,6 +101,15 @@ fn failures() -> Cases {
     let limits = meta("A", &[("migration-threshold", "3"), ("failure-timeout", "10min")]);
     vec![
         ("a failed stop", "A", Case { states: stop_failed, ..Case::default() }),
+        (
+            "stopped after it was active twice",
+            "A",
+            Case {
+                resources: dummy("A", &meta("A", &[("multiple-active", "stop_only")])),
+                states: ["1", "2"].map(|id| transient(id, &[("fail-count-A#multiple-active_0", "1")])),
+                ..Case::default()
+            },
+        ),
         ("the agent is missing", "A", Case { states: missing, ..Case::default() }),
         (
             "too many failures",

@@ -10,6 +10,8 @@ use transition::Graph;
 
 use super::input;
 
+mod promotions;
+
 test_data::needs_shared!(
     "needs ../shared: Pacemaker's scheduler cases",
     #[test]

@@ -11,6 +11,7 @@ pub(super) mod status {
     pub const PENDING: i64 = -1;
     pub const DONE: i64 = 0;
     pub const CANCELLED: i64 = 1;
+    pub const TIMED_OUT: i64 = 2;
     pub const NOT_SUPPORTED: i64 = 3;
     pub const ERROR: i64 = 4;
     pub const HARD_ERROR: i64 = 5;
@@ -54,7 +55,7 @@ pub(super) struct Event<'a> {
 
 impl<'a> Event<'a> {
     /// The entry as recorded; `None` if it does not matter (rules 1.12.1, 1.12.2).
-    fn read(entry: &'a HistoryEntry) -> Option<Event<'a>> {
+    pub fn read(entry: &'a HistoryEntry) -> Option<Event<'a>> {
         let task = entry.operation().filter(|task| OPERATIONS.contains(task))?;
         let id = entry.id()?;
         let status = entry.op_status.filter(|it| (-1..=11).contains(it) && *it != status::CANCELLED)?;
@@ -83,11 +84,18 @@ pub fn is_masked_probe_failure(entry: &HistoryEntry) -> bool {
             || entry.op_status == Some(status::NOT_INSTALLED))
 }
 
+/// Whether the agent's result says that the resource runs on the node.
+pub fn reports_running(entry: &HistoryEntry) -> bool {
+    entry.op_status == Some(status::DONE)
+        && matches!(entry.rc_code, Some(rc::OK | rc::PROMOTED | rc::DEGRADED | rc::DEGRADED_PROMOTED))
+        && !matches!(entry.operation(), Some("stop" | "migrate_to"))
+}
+
 impl<'a> Replay<'a> {
     /// Rule 1.12.5.
     pub(super) fn entry(&mut self, model: &mut Model<'a>, entry: &'a HistoryEntry) {
         let Some(mut event) = Event::read(entry) else { return };
-        event.expired = expiry::is_expired(model, self.resource, self.node, &event);
+        event.expired = expiry::is_expired(model, self, &event);
         self.remap(model, &mut event);
         if event.expired && self.is_over(model, &event) {
             return;

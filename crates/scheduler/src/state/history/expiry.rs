@@ -1,25 +1,24 @@
 //! Failures that are old enough to be forgotten (rule 1.18.4).
 
-use super::entry::{Event, rc, status};
+use super::Replay;
+use super::entry::{Event, rc, reports_running, status};
 use crate::model::book;
-use crate::model::{Cause, Model, NodeId, ResourceId};
+use crate::model::{Cause, Model, NodeId, OnFail, ResourceId};
 use crate::state::failcount::{Count, fail_count, failure_timeout_seconds};
+use cib::status::HistoryEntry;
 use cib::value::Score;
 
 /// Whether the entry's result has expired. May schedule the clearing of the fail count.
-pub(super) fn is_expired<'a>(
-    model: &mut Model<'a>,
-    resource: ResourceId,
-    node: NodeId,
-    event: &Event<'a>,
-) -> bool {
+pub(super) fn is_expired<'a>(model: &mut Model<'a>, replay: &Replay<'a>, event: &Event<'a>) -> bool {
+    let (resource, node) = (replay.resource, replay.node);
     if event.status == status::NOT_INSTALLED {
         return false;
     }
     let is_last_failure = event.id.ends_with("_last_failure_0");
     let mut unexpired = Score::ZERO;
     let mut expired = false;
-    if let (true, Some(changed)) = (model.resources[resource].failure_timeout > 0, event.entry.last_rc_change)
+    if let (true, Some(changed)) =
+        (replay.may_expire && model.resources[resource].failure_timeout > 0, event.entry.last_rc_change)
     {
         let timeout = failure_timeout_seconds(model, resource);
         expired = model.now >= changed.saturating_add(timeout) && !ignores_timeout(model, resource, event);
@@ -57,6 +56,32 @@ pub(super) fn is_expired<'a>(
     let keeps_its_meaning =
         matches!(event.rc, rc::OK | rc::NOT_RUNNING | rc::PROMOTED | rc::DEGRADED | rc::DEGRADED_PROMOTED);
     expired && !(event.is_probe() && keeps_its_meaning)
+}
+
+impl Replay<'_> {
+    /// Whether the latest result is a failure that must not expire before its recovery. An entry is dated by the start of its
+    /// operation, so without a fail count it can be expired on arrival. And a node that does not answer would only be probed
+    /// again and again.
+    pub(super) fn awaits_recovery(&self, model: &mut Model, entries: &[&HistoryEntry]) -> bool {
+        let it = &model.resources[self.resource];
+        if it.failure_timeout == 0 || !it.managed || model.nodes[self.node].maintenance {
+            return false;
+        }
+        let mut events = entries.iter().filter_map(|entry| Event::read(entry));
+        let Some(event) = events.rfind(|event| event.status != status::PENDING) else { return false };
+        let has_failed = match event.task {
+            // the DC recorded this timeout for the node
+            _ if event.status == status::TIMED_OUT && event.entry.call_id == Some(-1) => true,
+            "migrate_to" | "migrate_from" => event.rc != rc::OK,
+            _ => {
+                event.is_probe()
+                    && event.rc != rc::NOT_RUNNING
+                    && !reports_running(event.entry)
+                    && !event.is_masked_probe_failure()
+            }
+        };
+        has_failed && !matches!(self.configured_handling(model, &event), OnFail::Ignore | OnFail::Block)
+    }
 }
 
 /// A recurring monitor of a connection with reconnect interval waits for its node to be fenced.

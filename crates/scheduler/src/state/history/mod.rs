@@ -16,6 +16,7 @@ use crate::model::{Difference, Model, Name, NodeId, OnFail, ResourceId};
 use cib::status::{HistoryEntry, NodeState, ResourceHistory};
 use cib::value::{self, Role, Timestamp};
 
+pub(super) use entry::reports_running;
 pub use entry::{failed_probe, is_masked_probe_failure, resource_of_key};
 pub use outcome::ActiveRange;
 
@@ -35,6 +36,8 @@ struct Replay<'a> {
     handling: OnFail,
     /// The entry of the latest failure.
     last_failure: Option<&'a HistoryEntry>,
+    /// `failure-timeout` applies to these entries (rule 1.18.4).
+    may_expire: bool,
 }
 
 /// Reads the history of all nodes, each as soon as it can be trusted (rule 1.11.1).
@@ -144,7 +147,10 @@ fn replay_resource<'a>(
     }
     let previous = std::mem::replace(&mut model.resources[resource].current_role, Role::Unknown);
     let entries = order::sorted(&history.entries);
-    let mut replay = Replay { resource, node, handling: OnFail::Ignore, last_failure: None };
+    let mut replay =
+        Replay { resource, node, handling: OnFail::Ignore, last_failure: None, may_expire: true };
+    replay.may_expire =
+        !(model.applies(Difference::UnrecoveredFailure) && replay.awaits_recovery(model, &entries));
     for entry in &entries {
         replay.entry(model, entry);
     }

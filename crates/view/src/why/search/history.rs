@@ -37,6 +37,11 @@ impl Search<'_, '_> {
 
     pub(super) fn several_times(&self, resource: ResourceId) -> Cause {
         let it = &self.model.resources[resource];
+        let recorded = scheduler::state::found_multiply_active_on(self.model, resource);
+        if !recorded.is_empty() {
+            let nodes = recorded.into_iter().map(|node| self.node_name(node)).collect();
+            return Cause::WasMultiplyActive { resource: it.configured_id.to_string(), nodes };
+        }
         let nodes = it.active_on.iter().map(|node| self.node_name(*node)).collect();
         Cause::SeveralTimes { resource: it.configured_id.to_string(), nodes }
     }
