@@ -449,6 +449,12 @@ impl ResourceHistory {
         (pending.is_empty() || !history.entries.is_empty()).then_some(history)
     }
 
+    /// As a document shows it, confirmed entries only.
+    pub(crate) fn element<'a>(&'a self, resource: &'a str) -> HistoryElement<'a> {
+        let attributes = resource_attributes(resource, &self.agent, Some(self));
+        HistoryElement { attributes, entries: entries(resource, Some(self), &[]) }
+    }
+
     /// As the scheduler reads it, confirmed entries only.
     #[must_use]
     pub fn typed(&self, resource: &str) -> status::ResourceHistory {

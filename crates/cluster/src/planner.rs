@@ -3,7 +3,7 @@
 //! Plans are made while operations are still under way. The scheduler does not see those as pending: it
 //! decides on what is confirmed, and the runner finds in the new graph what is under way already. A stop under way
 //! is in every new plan, so that what the resource needs waits for it. What else the new plan does not want any more is
-//! planned around, as if it had ended well ([`view_for_planner`]), and nothing of that resource moves before its result
+//! planned around, as if it had ended well ([`InputEdits`]), and nothing of that resource moves before its result
 //! is there.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,6 +11,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use cib::iso8601::DateTime;
+use cib::live::HistoryChange;
 use cib::status;
 use transition::{Action, Graph, Work};
 
@@ -56,39 +57,83 @@ impl Clone for Box<dyn Planner> {
     }
 }
 
-/// Changes the status so that it shows confirmed results only, but for `assumed` operations, which are
-/// shown as if they had ended as expected; starts, and stops that are not assumed, as being under way.
-pub fn view_for_planner(cib: &mut cib::Cib, history: &History, assumed: &[InFlightKey]) {
-    let mut concerned: BTreeMap<(&AnyNode, &str), Vec<&InFlightKey>> = BTreeMap::new();
-    for key in history.in_flight.keys() {
-        concerned.entry((&key.node, key.resource.as_str())).or_default().push(key);
-    }
-    for ((node, resource), keys) in concerned {
-        let id = node.to_string();
-        let Some(state) = cib.status.nodes.iter_mut().find(|state| *state.id == *id) else { continue };
-        let mut confirmed = history.resource(node, resource).cloned();
-        let mut is_stopping = false;
-        for key in keys {
-            let Some(operation) = history.in_flight.get(key) else { continue };
+/// How the scheduler's input differs from the replica. The same edits go into the saved input, so that it reproduces the plan.
+#[derive(Debug)]
+pub struct InputEdits {
+    no_quorum_panic: bool,
+    /// By node and resource, wherever an operation is pending.
+    histories: BTreeMap<(AnyNode, String), EditedHistory>,
+}
+
+#[derive(Debug)]
+struct EditedHistory {
+    results: Option<ResourceHistory>,
+    is_stopping: bool,
+}
+
+impl InputEdits {
+    /// The status shows only confirmed results, and the `assumed` operations as if they had ended as expected. Assumed starts,
+    /// and stops that are not assumed, are shown as pending.
+    #[must_use]
+    pub fn new(history: &History, assumed: &[InFlightKey], no_quorum_panic: bool) -> InputEdits {
+        let mut histories = BTreeMap::new();
+        for (key, operation) in &history.in_flight {
+            let edited =
+                histories.entry((key.node.clone(), key.resource.clone())).or_insert_with(|| EditedHistory {
+                    results: history.resource(&key.node, &key.resource).cloned(),
+                    is_stopping: false,
+                });
             if assumed.contains(key) {
-                assume(operation, resource, &mut confirmed);
+                assume(operation, &key.resource, &mut edited.results);
             } else {
-                is_stopping |= operation.entry.operation == Op::Stop;
+                edited.is_stopping |= operation.entry.operation == Op::Stop;
             }
         }
-        let position = state.history.iter().position(|known| *known.id == *resource);
-        let typed =
-            confirmed.map(|confirmed| status::ResourceHistory { is_stopping, ..confirmed.typed(resource) });
-        match (position, typed) {
-            (Some(at), Some(typed)) => state.history[at] = typed,
-            (Some(at), None) => {
-                state.history.remove(at);
+        InputEdits { no_quorum_panic, histories }
+    }
+
+    /// Edits the typed CIB that the DC plans with.
+    pub fn apply(&self, cib: &mut cib::Cib) {
+        cib.root.no_quorum_panic = self.no_quorum_panic;
+        for ((node, resource), edited) in &self.histories {
+            let id = node.to_string();
+            let Some(state) = cib.status.nodes.iter_mut().find(|state| *state.id == *id) else { continue };
+            let position = state.history.iter().position(|known| *known.id == **resource);
+            let typed = edited.results.as_ref().map(|results| status::ResourceHistory {
+                is_stopping: edited.is_stopping,
+                ..results.typed(resource)
+            });
+            match (position, typed) {
+                (Some(at), Some(typed)) => state.history[at] = typed,
+                (Some(at), None) => {
+                    state.history.remove(at);
+                }
+                (None, Some(typed)) => state.history.push(typed),
+                (None, None) => {}
             }
-            (None, Some(typed)) => state.history.push(typed),
-            (None, None) => {}
         }
+    }
+
+    pub(crate) fn no_quorum_panic(&self) -> bool {
+        self.no_quorum_panic
+    }
+
+    /// The edits of histories as changes of a document.
+    pub(crate) fn history_changes(&self) -> Vec<HistoryChange<'_>> {
+        let mut changes = Vec::new();
+        for ((node, resource), edited) in &self.histories {
+            let mut element = edited.results.as_ref().map(|results| results.element(resource));
+            if let Some(element) = element.as_mut().filter(|_| edited.is_stopping) {
+                element.attributes.push((status::STOPPING, "true".into()));
+            }
+            changes.push(HistoryChange { node: node.to_string().into(), resource: resource.into(), element });
+        }
+        changes
     }
 }
+
+/// Later than every real call, with room for those that `crm_simulate` adds to a saved input.
+const ASSUMED_CALL: i64 = 2_000_000_000;
 
 /// Adds the expected result, unless it says nothing about where the resource is active.
 fn assume(operation: &InFlight, resource: &str, confirmed: &mut Option<ResourceHistory>) {
@@ -96,7 +141,7 @@ fn assume(operation: &InFlight, resource: &str, confirmed: &mut Option<ResourceH
         return;
     }
     let mut entry = operation.entry.clone();
-    entry.call_id = i64::MAX;
+    entry.call_id = ASSUMED_CALL;
     let history = confirmed.get_or_insert_with(|| ResourceHistory::new(operation.agent.clone()));
     if entry.operation == Op::Start {
         // it is in the plan again then, so that what needs the resource waits for it; earlier failures are answered by it

@@ -23,6 +23,7 @@ use crate::fencing::devices::Devices;
 use crate::history::History;
 use crate::join::{FEATURE_SET, Schema, schema_number};
 use crate::membership::AnyNode;
+use crate::planner::InputEdits;
 use crate::request::{AttributeValue, CibChange, CibQuery, Client, Edit, Refusal, RefusalCode, Request};
 use crate::rights::{Part, Right};
 
@@ -202,9 +203,15 @@ impl Replica {
 
     /// The whole document as the input of a plan made now. `now`: epoch seconds.
     #[must_use]
-    pub fn plan_input(&self, now: i64) -> PlanInput {
-        let mut document = self.shown().document().clone();
+    pub fn plan_input(&self, edits: &InputEdits, now: i64) -> PlanInput {
+        let mut document = self.shown().clone();
+        document.write_histories_late(&edits.history_changes());
+        let mut document = document.into_document();
         let root = document.root();
+        document.remove_attribute(root, "no-quorum-panic");
+        if edits.no_quorum_panic() {
+            document.set_attribute(root, "no-quorum-panic", "1");
+        }
         document.set_attribute(root, "execution-date", &now.to_string());
         PlanInput(document)
     }

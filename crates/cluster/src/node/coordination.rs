@@ -18,7 +18,7 @@ use crate::interface::{Outbox, Output};
 use crate::membership::{AnyNode, NodeId};
 use crate::message::{Body, Forget, ResultMessage};
 use crate::operation::{ExecutionStatus, ExitCode, FenceAction, Op, OperationKey};
-use crate::planner::{Planned, in_flight_key, view_for_planner};
+use crate::planner::{InputEdits, Planned, in_flight_key};
 use crate::remote::host::is_connection;
 use crate::replica::Version;
 use crate::request::{AttributeUpdate, TransitionStatus};
@@ -291,7 +291,7 @@ impl Node {
                 "the plan would break an invariant and is not carried out: {}. Please report this with the saved input.",
                 planned.violations.join("; ")
             );
-            self.save_plan_input(Severity::Error, out);
+            self.save_plan_input(&assumed, Severity::Error, out);
             self.notice(Severity::Error, text, out);
             if let Some(dc) = &mut self.dc {
                 dc.runner = None;
@@ -309,7 +309,7 @@ impl Node {
         self.last_transition += 1;
         let transition = self.last_transition;
         if !planned.graph.is_empty() {
-            self.save_plan_input(planned.severity.unwrap_or(Severity::Info), out);
+            self.save_plan_input(&assumed, planned.severity.unwrap_or(Severity::Info), out);
         }
         self.withdraw_fences(|target| fences(&planned, target), out);
         let adopted = self.operations_wanted(&planned);
@@ -319,18 +319,16 @@ impl Node {
         }
     }
 
-    fn cib_for_planner(&self) -> cib::Cib {
-        let mut cib = self.replica.with_histories_of(&|_| true);
-        cib.root.no_quorum_panic = self.quorum.all_had() && !self.view.quorate;
-        cib
+    fn input_edits(&self, assumed: &[InFlightKey]) -> InputEdits {
+        InputEdits::new(&self.history, assumed, self.quorum.all_had() && !self.view.quorate)
     }
 
     /// Plans as if operations under way had not begun; what the plan does not want is planned around.
     fn plan_around_operations(&mut self) -> (Planned, Vec<InFlightKey>) {
         let mut assumed: Vec<InFlightKey> = Vec::new();
         loop {
-            let mut cib = self.cib_for_planner();
-            view_for_planner(&mut cib, &self.history, &assumed);
+            let mut cib = self.replica.with_histories_of(&|_| true);
+            self.input_edits(&assumed).apply(&mut cib);
             let planned = self.planner.plan(&cib, self.now.local());
             let wanted = self.operations_wanted(&planned);
             let unwanted =
@@ -395,14 +393,15 @@ impl Node {
         }
     }
 
-    fn save_plan_input(&mut self, severity: Severity, out: &mut Outbox) {
+    fn save_plan_input(&mut self, assumed: &[InFlightKey], severity: Severity, out: &mut Outbox) {
         let options = self.options();
         let most = match severity {
             Severity::Info => options.pe_input_series_max,
             Severity::Warning => options.pe_warn_series_max,
             Severity::Error => options.pe_error_series_max,
         };
-        let input = (most != 0).then(|| self.replica.plan_input(self.now.epoch()));
+        let input =
+            (most != 0).then(|| self.replica.plan_input(&self.input_edits(assumed), self.now.epoch()));
         out.push(Output::SavePlanInput { transition: self.last_transition, severity, input, most });
     }
 

@@ -76,6 +76,8 @@ pub struct World {
     pub oldest_release: BTreeSet<NodeId>,
     /// All messages that are sent, if they are wanted.
     pub recorded: Option<Vec<Vec<u8>>>,
+    /// Called with each plan input that a DC saves.
+    pub on_plan_input: fn(&cluster::PlanInput),
     /// Hosts whose daemons send nothing but rubbish.
     pub garbled: BTreeSet<NodeId>,
     /// What happened beside the events of nodes: the moment, who, what, and how many events there had been.
@@ -138,6 +140,7 @@ impl World {
             oldest_release: BTreeSet::new(),
             ports_switched: Vec::new(),
             recorded: None,
+            on_plan_input: |_| {},
             garbled: BTreeSet::new(),
             notes: Vec::new(),
             events: Vec::new(),
@@ -449,7 +452,7 @@ impl World {
             Output::KeepSilences(_) => {}
             Output::HurryRing { without, .. } => self.hurry_ring(id, without),
             Output::Alert(run) => self.alerts.push((id, run)),
-            Output::SavePlanInput { .. } => {}
+            Output::SavePlanInput { input, .. } => input.iter().for_each(self.on_plan_input),
             Output::Leave { code, reason } => self.take_end(id, code, reason),
             Output::Panic { reason } => {
                 let name = self.hosts.get(&id).map_or_else(String::new, |host| host.name.clone());

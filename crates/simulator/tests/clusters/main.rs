@@ -25,6 +25,7 @@ mod remote;
 mod repeats;
 mod requests;
 mod rights;
+mod saved_inputs;
 mod unfencing;
 mod wide;
 
