@@ -34,6 +34,8 @@ pub struct Planned {
     pub remotes_in_reach: BTreeSet<String>,
     /// See [`scheduler::Plan::migratable`].
     pub migratable: Vec<String>,
+    /// Node attributes that are set before the plan is executed.
+    pub failure_records: Vec<scheduler::state::FailureRecord>,
 }
 
 /// Makes plans. Production and simulator use the scheduler; scenario tests may use a simple one.
@@ -193,6 +195,7 @@ impl Planner for SchedulerPlanner {
             violations: violations.iter().map(ToString::to_string).collect(),
             remotes_in_reach: plan.remotes_in_reach(),
             migratable: plan.migratable(),
+            failure_records: scheduler::state::failure_records(&plan.model),
             graph: Arc::new(plan.graph),
         }
     }

@@ -311,6 +311,11 @@ impl Node {
         if !planned.graph.is_empty() {
             self.save_plan_input(&assumed, planned.severity.unwrap_or(Severity::Info), out);
         }
+        if !planned.failure_records.is_empty() {
+            let records = planned.failure_records.iter();
+            let updates = records.map(|it| AttributeUpdate::set(&it.node, &it.name, &it.value)).collect();
+            self.send(Body::Attributes { updates }, out);
+        }
         self.withdraw_fences(|target| fences(&planned, target), out);
         let adopted = self.operations_wanted(&planned);
         if let Some(dc) = &mut self.dc {
