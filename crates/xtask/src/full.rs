@@ -13,11 +13,13 @@ use test_support::report::Report;
 use crate::{console, soak, system, test};
 
 /// Environment variables that change what a test checks.
-const SELECTORS: [&str; 9] = [
+const SELECTORS: [&str; 11] = [
     "LIVE_ONLY",
     "ONLY",
     "SEED",
     "CHANGES",
+    "REMOTES",
+    "MANUAL_AGENTS",
     "JOURNEYS",
     "UPDATE",
     "REFERENCE",

@@ -22,7 +22,7 @@ use test_support::{program, report, workspace_root};
 const HELP: &str = "\
 cargo xtask COMMAND
 
-  check                       the quick check: tidy, format, lint, and all tests that start no daemon
+  check                       the quick check: tidy, format, lint, and unit, golden and scenario tests
   test [--ci] [--only STEP]   run everything that must pass; --ci: a skip is a failure
                               steps: tidy, fmt, clippy, unit, state, seeds, demo, console, live
   test --full [--ci]          also what is too slow for CI: release build, packages, all system tests and

@@ -11,15 +11,21 @@ use test_support::{LIVE, NOT_LIVE, packages};
 
 use crate::{libtest, system};
 
-/// The test programs that the quick check leaves out, because they start daemons and wait. Any other is part of it.
-const SLOW: [&str; 7] = [
+/// The test programs that the quick check leaves out. Any other is part of it.
+const SLOW: &[&str] = &[
+    // they start daemons and wait
     "daemon/nodes",
     "messaging/engines",
     "system-tests/system",
     "systole/cluster",
-    "systole/fence_test",
-    "systole/manual",
     "systole/saved_state",
+    // they try hundreds of inputs or faults
+    "fuzz/replay",
+    "language/round_trip",
+    "simulator/clusters",
+    "systole/pcs_conformance",
+    "systole/pcs_options",
+    "view/conformance",
 ];
 
 /// The step `unit`.
