@@ -13,7 +13,7 @@ use std::sync::LazyLock;
 
 use system_tests::lab::cluster::{Cluster, Programs, Stack};
 use system_tests::lab::scenarios::{self, Scenario};
-use system_tests::live::{agents, clients, remote, setup, systemd, tools, tutorial};
+use system_tests::live::{agents, clients, remote, setup, systemd, tools, tutorial, vms};
 use test_support::harness::{self, Completion, Trial};
 use test_support::report::Report;
 use test_support::{program, workspace_root};
@@ -55,6 +55,9 @@ fn tests() -> Vec<Trial> {
         test(&format!("remote::{row}"), row == "remote", move |binary, report| {
             remote::run(row, binary, report)
         })
+    }));
+    tests.extend(vms::ROWS.map(|(row, count)| {
+        test(&format!("vms::{row}"), false, move |binary, report| vms::run(row, count, binary, report))
     }));
     tests.extend(scenarios::ALL.map(|scenario| {
         test(&format!("lab::{}", scenario.name), scenario.short, move |binary, report| {

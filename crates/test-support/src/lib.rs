@@ -4,6 +4,7 @@
 //! | --- | --- | --- |
 //! | [`hosts`] | namespaces around this machine's programs | Corosync, agents, network faults |
 //! | [`machines`] | a Debian [`container`] with systemd | packages and services |
+//! | [`vms`] | an emulated machine with its own kernel | disks, watchdogs, reboots |
 //!
 //! All need root. Their networks have no uplink, and they are removed however the test ends.
 
@@ -19,6 +20,7 @@ pub mod packages;
 pub mod program;
 pub mod report;
 pub mod trees;
+pub mod vms;
 
 use std::path::{Path, PathBuf};
 

@@ -9,7 +9,7 @@ use std::sync::{Mutex, PoisonError};
 use super::hosts::run;
 
 /// Where trees are kept. The number changes with what is in them.
-const CACHE: &str = "/var/cache/systole-tests";
+pub(crate) const CACHE: &str = "/var/cache/systole-tests";
 const EDITION: u32 = 2;
 
 /// What a machine has on which a cluster is to be set up.
@@ -125,7 +125,7 @@ fn make(kind: Kind, suite: &str, folder: &str) -> io::Result<()> {
     }
 }
 
-fn suite() -> io::Result<String> {
+pub(crate) fn suite() -> io::Result<String> {
     let release = fs::read_to_string("/etc/os-release")?;
     let suite = release.lines().find_map(|line| line.strip_prefix("VERSION_CODENAME=")).map(str::trim);
     suite.filter(|_| release.contains("ID=debian")).map(str::to_owned).ok_or_else(|| {

@@ -14,3 +14,4 @@ pub mod systemd;
 pub mod tools;
 pub mod tutorial;
 mod upkeep;
+pub mod vms;

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! ; a comment
-//! # a title begins a test
+//! # a title begins a step
 //! node1,node2$ a shell command, on both hosts
 //!   more lines of it
 //! > it succeeds and prints this     (or)  ! it fails and prints this     (or)  ~ it is repeated until it prints this
@@ -79,6 +79,16 @@ impl Typed<'_> {
     }
 }
 
+/// Does the same for several hosts in parallel.
+pub fn at_once<H: Sync>(hosts: &[H], work: impl Fn(&H) -> io::Result<()> + Sync) -> io::Result<()> {
+    std::thread::scope(|scope| {
+        let running: Vec<_> = hosts.iter().map(|host| scope.spawn(|| work(host))).collect();
+        running
+            .into_iter()
+            .try_for_each(|one| one.join().unwrap_or_else(|_| Err(io::Error::other("broke off"))))
+    })
+}
+
 /// Titles with their lines.
 pub fn parse(text: &str) -> io::Result<Vec<(&str, Vec<Line<'_>>)>> {
     let mut tests = Vec::new();
@@ -123,19 +133,30 @@ fn add<'t>(lines: &mut Vec<Line<'t>>, line: &'t str) -> Option<()> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{remote, setup};
+    use super::super::{remote, setup, vms};
     use super::*;
 
     #[test]
     fn every_row_has_a_script_whose_pages_exist() {
         let root = test_support::workspace_root();
         let machines = setup::ROWS.map(|row| format!("machines/{}.txt", row.0));
-        for file in machines.into_iter().chain(remote::ROWS.map(|row| format!("remote/{}.txt", row.1))) {
+        let remote = remote::ROWS.map(|row| format!("remote/{}.txt", row.1));
+        let vms = vms::ROWS.map(|row| format!("vms/{}.txt", row.0));
+        let files = [&machines[..], &remote, &vms].concat();
+        for folder in ["machines", "remote", "vms"] {
+            for entry in std::fs::read_dir(root.join("crates/system-tests").join(folder)).unwrap() {
+                let file = format!("{folder}/{}", entry.unwrap().file_name().display());
+                assert!(!file.ends_with(".txt") || files.contains(&file), "no row runs {file}");
+            }
+        }
+        for file in files {
             let text = std::fs::read_to_string(root.join("crates/system-tests").join(&file)).unwrap();
             for line in parse(&text).unwrap().iter().flat_map(|(_, lines)| lines) {
                 let Line::Directive(words) = line else { continue };
+                let has_network = file.starts_with("vms/") && ["cut", "heal"].contains(&words[0]);
                 assert!(
-                    words.len() == 2 && (words[0] != "page" || root.join(words[1]).exists()),
+                    words.len() == 2 + usize::from(has_network)
+                        && (words[0] != "page" || root.join(words[1]).exists()),
                     "{file}: {line:?}"
                 );
             }

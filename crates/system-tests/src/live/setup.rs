@@ -18,7 +18,7 @@ use super::{adopt, documents};
 const FOLDER: &str = "crates/system-tests/machines";
 
 /// Names, with the machines that each needs. Only the first is part of every test run.
-pub const ROWS: [(&str, Kind, usize); 14] = [
+pub const ROWS: [(&str, Kind, usize); 15] = [
     ("setup", Kind::Fresh, 3),
     ("documents", Kind::Fresh, 4),
     ("kills", Kind::Fresh, 3),
@@ -29,6 +29,7 @@ pub const ROWS: [(&str, Kind, usize); 14] = [
     ("mixed", Kind::Pacemaker, 3),
     ("pcsd", Kind::Pacemaker, 3),
     ("sbd", Kind::Pacemaker, 2),
+    ("sbd-settings", Kind::Fresh, 1),
     ("packages", Kind::Pacemaker, 1),
     ("apt", Kind::Pacemaker, 3),
     ("debian13", Kind::Debian13, 2),
@@ -128,18 +129,10 @@ impl Session<'_> {
                 ["start", "pacemaker"] => adopt::start(self.machines),
                 _ => Err(script::unknown(words)),
             },
-            Line::Typed(typed) => thread::scope(|scope| {
-                let hosts = if typed.hosts == ["all"] {
-                    self.machines.names()
-                } else {
-                    typed.hosts.iter().map(ToString::to_string).collect()
-                };
-                let typing: Vec<_> =
-                    hosts.into_iter().map(|host| scope.spawn(move || self.type_on(&host, typed))).collect();
-                typing
-                    .into_iter()
-                    .try_for_each(|one| one.join().unwrap_or_else(|_| Err(io::Error::other("broke off"))))
-            }),
+            Line::Typed(typed) if typed.hosts == ["all"] => {
+                script::at_once(&self.machines.names(), |host| self.type_on(host, typed))
+            }
+            Line::Typed(typed) => script::at_once(&typed.hosts, |host| self.type_on(host, typed)),
         }
     }
 

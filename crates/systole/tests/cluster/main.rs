@@ -14,7 +14,6 @@ mod masks;
 mod mistakes;
 mod replay;
 mod restore;
-mod sbd;
 mod secrets;
 mod ssh;
 mod writes;

@@ -1,0 +1,74 @@
+//! Clusters of virtual machines. Each test is a [`script`] in `crates/system-tests/vms`, and finds the built packages in
+//! `target/dist`. The directives are `off`, `wait` (for a boot), `on`, `freeze` and `thaw` with a host, and `cut` and `heal`
+//! with a host and a network.
+
+use std::path::Path;
+use std::time::Instant;
+use std::{fs, io};
+
+use test_support::report::Report;
+use test_support::vms::{self, Vms};
+
+use super::script::{self, Line};
+use super::setup;
+
+/// Scripts, with their numbers of machines.
+pub const ROWS: [(&str, usize); 1] = [("power-loss", 2)];
+
+pub fn run(row: &str, count: usize, binary: &Path, report: &mut Report) {
+    match vms::ready() {
+        Ok(()) => report.record(row, play(row, count, binary).map_err(|error| error.to_string())),
+        Err(why) => report.skip(row, why),
+    }
+}
+
+fn play(row: &str, count: usize, binary: &Path) -> io::Result<()> {
+    let root = test_support::workspace_root();
+    let text = fs::read_to_string(root.join(format!("crates/system-tests/vms/{row}.txt")))?;
+    let steps = script::parse(&text)?;
+    let packages = setup::build(&root, binary, false).map_err(io::Error::other)?;
+    let vms = Vms::boot(count)?;
+    for package in fs::read_dir(&packages)? {
+        let package = package?.path();
+        vms.all().iter().try_for_each(|vm| vm.copy(&package, "/root/target/dist"))?;
+    }
+    vms.with_switch(|| {
+        for (title, lines) in &steps {
+            let begun = Instant::now();
+            if let Err(error) = lines.iter().try_for_each(|line| obey(&vms, line)) {
+                println!("  FAILED: {title}: {error}");
+                show_state(&vms);
+                return Err(io::Error::other(*title));
+            }
+            println!("  ok: {title} ({:.0} s)", begun.elapsed().as_secs_f64());
+        }
+        Ok(())
+    })
+}
+
+fn obey(vms: &Vms, line: &Line) -> io::Result<()> {
+    match line {
+        Line::Typed(typed) => script::at_once(&typed.hosts, |host| {
+            let vm = vms.get(host)?;
+            typed.check(host, || vm.run(&typed.command))
+        }),
+        Line::Directive(words) => match words[..] {
+            ["off", host] => vms.get(host)?.power_off(),
+            ["on", host] => vms.get(host)?.power_on(),
+            ["wait", host] => vms.get(host)?.wait_until_up(),
+            ["freeze", host] => vms.get(host)?.freeze(true),
+            ["thaw", host] => vms.get(host)?.freeze(false),
+            ["cut", host, network] => vms.get(host)?.cut(network),
+            ["heal", host, network] => vms.get(host)?.heal(network),
+            _ => Err(script::unknown(words)),
+        },
+    }
+}
+
+fn show_state(vms: &Vms) {
+    for vm in vms.all().iter().filter(|vm| vm.is_on()) {
+        if let Ok(output) = vm.run("journalctl -b -o cat --no-pager -n 60; crm_mon -1") {
+            println!("--- {}\n{}", vm.name(), String::from_utf8_lossy(&output.stdout));
+        }
+    }
+}

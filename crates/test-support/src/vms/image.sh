@@ -1,0 +1,61 @@
+#!/bin/bash
+# Makes what virtual machines boot from: base.raw, vmlinux, initrd.img and root's ssh key.
+# Arguments: the Debian release, a new folder. Any change of this file makes a new image.
+set -eu
+suite=$1 out=$2 root=$2/root
+packages="linux-image-amd64 systemd-sysv udev dbus openssh-server iproute2 procps psmisc bzip2 corosync pacemaker-common resource-agents"
+
+echo "  installing Debian's base system"
+mkdir "$out"
+debootstrap --variant=minbase "$suite" "$root" >"$out/log" || { tail "$out/log"; exit 1; }
+
+echo "  installing the kernel and the cluster's packages"
+printf '#!/bin/sh\nexit 101\n' | install /dev/stdin "$root/usr/sbin/policy-rc.d"
+echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/tests"
+mkdir -p "$root/etc/initramfs-tools/conf.d"
+printf 'MODULES=list\nRESUME=none\n' >"$root/etc/initramfs-tools/conf.d/tests"
+printf '%s\n' virtio_pci virtio_blk ext4 crc32c_generic >"$root/etc/initramfs-tools/modules"
+# without /sys, so that the packages' scripts do not see this machine's disks
+DEBIAN_FRONTEND=noninteractive LC_ALL=C unshare -mpf --mount-proc="$root/proc" chroot "$root" sh -ec "
+    apt-get -y --no-install-recommends install $packages
+    apt-get clean
+    systemctl disable corosync" &>"$out/log" || { tail "$out/log"; exit 1; }
+rm "$root/usr/sbin/policy-rc.d" "$root/etc/hostname"
+: >"$root/etc/resolv.conf"
+: >"$root/etc/machine-id"
+
+# Emulated processes are expensive, so the boot is minimal. fstab and init scripts have no effect; drivers go into /etc/modules.
+etc=$root/etc/systemd
+mkdir -p "$etc/system-generators" "$etc/system/systemd-udev-trigger.service.d"
+for name in "$root"/lib/systemd/system-generators/*; do ln -sf /dev/null "$etc/system-generators/${name##*/}"; done
+for name in {getty,timers}.target modprobe@{drm,efi_pstore,fuse,loop}.service {dev-hugepages,dev-mqueue,sys-kernel-tracing}.mount \
+    {e2scrub_reap,logd,systemd-{binfmt,pstore,random-seed,sysusers,update-utmp,update-utmp-runlevel}}.service; do
+    ln -sf /dev/null "$etc/system/$name"
+done
+printf '[Service]\nExecStart=\nExecStart=udevadm trigger --action=add --subsystem-match=block\n' \
+    >"$etc/system/systemd-udev-trigger.service.d/tests.conf"
+printf '%s\n' i6300esb virtio_rng >"$root/etc/modules"
+printf '[Manager]\nDefaultTimeoutStartSec=300\n' >"$etc/system.conf"
+
+ssh-keygen -q -t ed25519 -N '' -C tests -f "$out/key"
+install -D -m 600 "$out/key.pub" "$root/root/.ssh/authorized_keys"
+echo 'UsePAM no' >"$root/etc/ssh/sshd_config.d/tests.conf"
+{ echo 127.0.0.1 localhost; for n in {1..9}; do echo "10.88.1.$n node$n"; done; } >"$root/etc/hosts"
+cat >"$etc/system/addresses.service" <<'END'
+[Unit]
+Wants=network.target
+Before=network.target network-online.target
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=/bin/sh -c 'modprobe virtio_net; n=%H; for i in 0 1 2; do ip address add 10.88.$$i.$${n#node}/24 dev eth$$i; ip link set eth$$i up; done'
+END
+ln -s ../addresses.service "$etc/system/multi-user.target.wants/"
+
+echo "  writing the disk"
+cp -L "$root/initrd.img" "$out/"
+# The kernel is unpacked once here, and not at each boot. One that is not compressed with xz boots as it is.
+offset=$(LC_ALL=C grep -abo $'\xfd7zXZ' "$root/vmlinuz" | head -n 1 | cut -d: -f1)
+tail -c "+$((offset + 1))" "$root/vmlinuz" | xz -dc --single-stream >"$out/vmlinux" || cp -L "$root/vmlinuz" "$out/vmlinux"
+mke2fs -q -t ext4 -d "$root" "$out/base.raw" 4G
+rm -rf --one-file-system "$root"

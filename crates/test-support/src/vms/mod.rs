@@ -1,0 +1,270 @@
+//! Virtual machines with Debian's own kernel. They are emulated by QEMU: a boot takes about 25 CPU seconds, so clusters need
+//! long timeouts.
+//!
+//! Machine `nodeK` is 10.88.0.K on the network `admin` (ssh and the power switch), 10.88.1.K on `ring` (its name), and
+//! 10.88.2.K on `data`. It has a watchdog, the empty disk `/dev/disk/by-id/virtio-local`, and `virtio-shared`, which all share.
+
+mod image;
+mod switch;
+
+use std::fs::{self, File};
+use std::io;
+use std::os::unix::fs::MetadataExt;
+use std::os::unix::process::CommandExt;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Output, Stdio};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use rustix::process::{Pid, Signal, kill_process};
+
+use crate::guard::Guard;
+use crate::hosts::run;
+
+const NETWORKS: [&str; 3] = ["admin", "ring", "data"];
+const DISK_BYTES: u64 = 512 << 20;
+const BOOT_TIMEOUT: Duration = Duration::from_secs(600);
+
+const KERNEL_OPTIONS: &str = "root=/dev/vda rw console=ttyS0 quiet net.ifnames=0 mitigations=off norandmaps no_timer_check cryptomgr.notests";
+
+/// Commands share one connection, because a login takes seconds.
+const SSH_OPTIONS: &str = "BatchMode=yes StrictHostKeyChecking=no UserKnownHostsFile=/dev/null LogLevel=error \
+    KexAlgorithms=curve25519-sha256 ConnectTimeout=60 ServerAliveInterval=20 ControlMaster=auto ControlPersist=600";
+
+/// Ends QEMU and ssh, which are in the machines' network namespace. Arguments: that namespace, their folder.
+const END: &str = r#"
+for pid in $(ip netns pids "$1"); do kill -KILL "$pid"; done
+ip netns del "$1"
+rm -rf --one-file-system -- "$2"
+"#;
+
+/// Installs what virtual machines need. The error says why this machine cannot have any.
+pub fn ready() -> Result<(), String> {
+    if std::env::consts::ARCH != "x86_64" {
+        return Err("needs an x86-64 machine".to_owned());
+    }
+    crate::trees::suite().map_err(|error| error.to_string())?;
+    crate::packages::ready(&["qemu-system-x86", "openssh-client", "e2fsprogs", "xz-utils"])
+}
+
+/// A set of machines; a process has one at a time. Everything ends when this is dropped, or this process.
+pub struct Vms {
+    vms: Vec<Vm>,
+    network: String,
+    folder: PathBuf,
+    _guard: Guard,
+}
+
+impl Vms {
+    /// Boots up to nine machines, and waits until they answer.
+    pub fn boot(count: usize) -> io::Result<Vms> {
+        let image = image::folder()?;
+        let network = format!("systole-vms-{}", std::process::id());
+        let folder = Path::new("/var/tmp").join(&network);
+        fs::create_dir(&folder)?;
+        let guard = Guard::new(END, [network.as_ref(), folder.as_os_str()])?;
+        File::create(folder.join("shared.raw"))?.set_len(DISK_BYTES)?;
+        run("ip", &["netns", "add", &network])?;
+        for (index, bridge) in NETWORKS.iter().enumerate() {
+            ip(&network, &format!("link add {bridge} address 52:54:00:88:0{index}:fe up type bridge"))?;
+            ip(&network, &format!("address add 10.88.{index}.254/24 dev {bridge}"))?;
+        }
+        let vms = (1..=count)
+            .map(|number| Vm::create(number, &image, &network, &folder))
+            .collect::<io::Result<Vec<_>>>()?;
+        println!("  booting {count} virtual machines");
+        vms.iter().try_for_each(Vm::power_on)?;
+        vms.iter().try_for_each(Vm::wait_until_up)?;
+        Ok(Vms { vms, network, folder, _guard: guard })
+    }
+
+    pub fn all(&self) -> &[Vm] {
+        &self.vms
+    }
+
+    pub fn get(&self, name: &str) -> io::Result<&Vm> {
+        self.vms
+            .iter()
+            .find(|vm| vm.name == name)
+            .ok_or_else(|| io::Error::other(format!("there is no machine {name:?}")))
+    }
+}
+
+pub struct Vm {
+    name: String,
+    number: usize,
+    image: PathBuf,
+    network: String,
+    folder: PathBuf,
+    qemu: Mutex<Option<Child>>,
+}
+
+impl Vm {
+    fn create(number: usize, image: &Path, network: &str, parent: &Path) -> io::Result<Vm> {
+        let name = format!("node{number}");
+        let folder = parent.join(&name);
+        fs::create_dir(&folder)?;
+        let (base, root) = (image.join("base.raw"), folder.join("root.raw"));
+        run("cp", &["--sparse=always", "--reflink=auto", &base.to_string_lossy(), &root.to_string_lossy()])?;
+        File::create(folder.join("local.raw"))?.set_len(DISK_BYTES)?;
+        for bridge in NETWORKS {
+            ip(network, &format!("tuntap add {bridge}{number} mode tap"))?;
+            ip(network, &format!("link set {bridge}{number} master {bridge} up"))?;
+        }
+        Ok(Vm {
+            name,
+            number,
+            image: image.to_owned(),
+            network: network.to_owned(),
+            folder,
+            qemu: Mutex::default(),
+        })
+    }
+
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    pub fn is_on(&self) -> bool {
+        self.qemu().is_some()
+    }
+
+    /// Starts it if it is off, and does not wait.
+    pub fn power_on(&self) -> io::Result<()> {
+        let mut qemu = self.qemu();
+        if qemu.is_none() {
+            let console = File::options().create(true).append(true).open(self.folder.join("console"))?;
+            *qemu = Some(self.qemu_command().stdout(console.try_clone()?).stderr(console).spawn()?);
+        }
+        Ok(())
+    }
+
+    pub fn wait_until_up(&self) -> io::Result<()> {
+        let begun = Instant::now();
+        while !self.run("true")?.status.success() {
+            if !self.is_on() || begun.elapsed() > BOOT_TIMEOUT {
+                return Err(io::Error::other(format!("{} did not boot:\n{}", self.name, self.console())));
+            }
+            std::thread::sleep(Duration::from_secs(2));
+        }
+        Ok(())
+    }
+
+    /// A power loss: writes that the machine has not synced are lost.
+    pub fn power_off(&self) -> io::Result<()> {
+        let mut qemu = self.qemu();
+        if let Some(mut child) = qemu.take() {
+            child.kill()?;
+            child.wait()?;
+        }
+        self.ssh().args(["-O", "exit"]).output().map(drop)
+    }
+
+    /// Stops the whole machine, including its watchdog, or lets it continue.
+    pub fn freeze(&self, is_frozen: bool) -> io::Result<()> {
+        let qemu = self.qemu();
+        let child = qemu.as_ref().ok_or_else(|| io::Error::other(format!("{} is off", self.name)))?;
+        Ok(kill_process(Pid::from_child(child), if is_frozen { Signal::STOP } else { Signal::CONT })?)
+    }
+
+    /// Disconnects it from one network. Its interface stays up.
+    pub fn cut(&self, network: &str) -> io::Result<()> {
+        ip(&self.network, &format!("link set {network}{} nomaster", self.number))
+    }
+
+    pub fn heal(&self, network: &str) -> io::Result<()> {
+        ip(&self.network, &format!("link set {network}{} master {network}", self.number))
+    }
+
+    /// Runs a bash script as root. It stops at the first command that fails.
+    pub fn run(&self, script: &str) -> io::Result<Output> {
+        self.ssh().arg(format!("set -e\n{script}")).output()
+    }
+
+    /// Copies a file of this machine into a folder there, with its permissions.
+    pub fn copy(&self, file: &Path, folder: &str) -> io::Result<()> {
+        let (name, mode) = (file.file_name().unwrap_or_default().display(), file.metadata()?.mode() & 0o777);
+        let script = format!("install -D -m {mode:o} /dev/stdin '{folder}/{name}'");
+        let output = self.ssh().arg(&script).stdin(File::open(file)?).output()?;
+        if output.status.success() {
+            return Ok(());
+        }
+        Err(io::Error::other(format!("{}: {script}: {}", self.name, String::from_utf8_lossy(&output.stderr))))
+    }
+
+    /// `None` while it is off, also if it has powered itself off.
+    fn qemu(&self) -> MutexGuard<'_, Option<Child>> {
+        let mut qemu = self.qemu.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(Ok(Some(status))) = qemu.as_mut().map(Child::try_wait) {
+            println!("  QEMU of {} has ended ({status}):\n{}", self.name, self.console());
+            *qemu = None;
+        }
+        qemu
+    }
+
+    /// The messages of its kernel and of QEMU.
+    fn console(&self) -> String {
+        String::from_utf8_lossy(&fs::read(self.folder.join("console")).unwrap_or_default()).into_owned()
+    }
+
+    fn qemu_command(&self) -> Command {
+        let number = self.number;
+        let mut qemu = self.in_network("qemu-system-x86_64");
+        // a process group with a stopped member gets SIGHUP when the shell that started it exits
+        qemu.process_group(0);
+        qemu.args("-accel tcg -m 1024 -nodefaults -display none -serial stdio".split(' '));
+        qemu.arg("-kernel").arg(self.image.join("vmlinux")).arg("-initrd").arg(self.image.join("initrd.img"));
+        qemu.args(["-append", &format!("{KERNEL_OPTIONS} systemd.hostname={}", self.name)]);
+        qemu.args(["-device", "i6300esb", "-device", "virtio-rng-pci"]);
+        for (folder, disk) in [(".", "root"), (".", "local"), ("..", "shared")] {
+            // this machine's page cache outlives QEMU, so nothing needs to be flushed
+            qemu.args([
+                "-drive",
+                &format!("file={folder}/{disk}.raw,format=raw,if=none,id={disk},cache=unsafe"),
+            ]);
+            qemu.args(["-device", &format!("virtio-blk-pci,drive={disk},serial={disk},share-rw=on")]);
+        }
+        for (index, bridge) in NETWORKS.iter().enumerate() {
+            qemu.args([
+                "-netdev",
+                &format!("tap,id={bridge},ifname={bridge}{number},script=no,downscript=no"),
+            ]);
+            qemu.args([
+                "-device",
+                &format!("virtio-net-pci,netdev={bridge},mac=52:54:00:88:0{index}:0{number},romfile="),
+            ]);
+        }
+        qemu
+    }
+
+    fn ssh(&self) -> Command {
+        let mut ssh = self.in_network("timeout");
+        ssh.args(["1200", "ssh", "-F", "none", "-i"])
+            .arg(self.image.join("key"))
+            .arg("-S")
+            .arg(self.folder.join("ssh"));
+        ssh.args(SSH_OPTIONS.split(' ').flat_map(|option| ["-o", option]))
+            .arg(format!("root@10.88.0.{}", self.number));
+        ssh
+    }
+
+    fn in_network(&self, program: &str) -> Command {
+        let mut command = Command::new("nsenter");
+        command
+            .arg(format!("--net=/run/netns/{}", self.network))
+            .arg(program)
+            .current_dir(&self.folder)
+            .stdin(Stdio::null());
+        command
+    }
+}
+
+impl Drop for Vm {
+    fn drop(&mut self) {
+        let _ = self.power_off();
+    }
+}
+
+fn ip(network: &str, words: &str) -> io::Result<()> {
+    run("ip", &["-n", network].into_iter().chain(words.split(' ')).collect::<Vec<_>>())
+}
