@@ -31,6 +31,10 @@ pub fn ready() -> Result<(), String> {
     if !is_there("npm") {
         return Err("npm is not installed: it comes with Node.js 20 or newer".to_owned());
     }
+    if !test_support::is_root() {
+        succeed(Command::new("unshare").args(["--map-root-user", "--mount", "--net", "true"]))
+            .map_err(|_| "needs root or user namespaces")?;
+    }
     install_browser()
 }
 

@@ -2,6 +2,8 @@
 
 use std::io::{self, BufRead, BufReader};
 use std::process::{Command, ExitStatus};
+use std::sync::mpsc::{RecvTimeoutError, channel};
+use std::time::Duration;
 
 use test_support::report::Report;
 
@@ -44,12 +46,23 @@ impl Reader {
         let mut child = command.stdout(input.try_clone()?).stderr(input).spawn()?;
         // it holds the pipe open
         drop(command);
-        for line in BufReader::new(output).split(b'\n').map_while(Result::ok) {
-            let line = String::from_utf8_lossy(&line);
-            println!("{line}");
-            self.read(&line);
+        let (sender, lines) = channel();
+        std::thread::spawn(move || {
+            BufReader::new(output).split(b'\n').map_while(Result::ok).try_for_each(|line| sender.send(line))
+        });
+        let mut has_ended = false;
+        loop {
+            match lines.recv_timeout(Duration::from_secs(5)) {
+                Ok(line) => {
+                    let line = String::from_utf8_lossy(&line);
+                    println!("{line}");
+                    self.read(&line);
+                }
+                // a daemon that a failed test has left behind may hold the pipe open for ever
+                Err(RecvTimeoutError::Timeout) if !has_ended => has_ended = child.try_wait()?.is_some(),
+                Err(_) => return child.wait(),
+            }
         }
-        child.wait()
     }
 
     fn read(&mut self, line: &str) {
