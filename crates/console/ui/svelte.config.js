@@ -1,3 +1,2 @@
-import { vitePreprocess } from '@sveltejs/vite-plugin-svelte';
-
-export default { preprocess: vitePreprocess() };
+// No imports: svelte-check reads this file on Node.js 18, where Vite does not load. Svelte compiles TypeScript by itself.
+export default {};

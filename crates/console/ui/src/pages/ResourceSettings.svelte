@@ -19,6 +19,8 @@
   const { id, kind, agent } = $derived(page);
   const CLONING = ['clone-max', 'clone-node-max', 'promotable', 'promoted-max', 'interleave', 'notify'];
   let operations = $state<Operation[]>([]);
+  // as they were when the form opened, so that the server applies only what was edited
+  let original: Operation[] = [];
   let promotable = $state(false);
   const clone = () => ({ title: `Clone ${id}`, wish: { do: 'write', text: `clone ${id}-clone ${id}${promotable ? ' meta promotable=true' : ''}` } });
   const leave = () => go('resources');
@@ -49,8 +51,11 @@
         label="Edit"
         configures
         title="Edit the operations of {id}"
-        prepare={() => (operations = structuredClone(page.operations))}
-        proposal={() => ({ title: `Change the operations of ${id}`, wish: { do: 'set-operations', resource: id, operations } })}
+        prepare={() => {
+          original = page.operations;
+          operations = structuredClone(original);
+        }}
+        proposal={() => ({ title: `Change the operations of ${id}`, wish: { do: 'set-operations', resource: id, operations, original } })}
       >
         <Operations bind:operations />
       </Form>
