@@ -19,10 +19,21 @@ fn inputs_are_typed(inputs: &[Input]) {
         }
     }
     let expected = ["fencing-action", "fencing-action", "<node_state> without id"];
-    for line in seen.lines() {
+    // the generator of the cases `seed-N` makes these mistakes on purpose
+    let mistakes =
+        ["Using default value for cluster option", "Treating date_expression", "Resetting no-quorum-policy"];
+    let is_intended =
+        |line: &str| line.starts_with("seed-") && mistakes.iter().any(|part| line.contains(part));
+    for line in seen.lines().filter(|line| !is_intended(line)) {
         assert!(expected.iter().any(|part| line.contains(part)), "unexpected notice: {line}");
     }
 }
+
+/// The cases whose ordering constraints form a cycle.
+const CYCLIC: [&str; 9] = [
+    "seed-015", "seed-047", "seed-058", "seed-178", "seed-230", "seed-246", "seed-293", "seed-341",
+    "seed-365",
+];
 
 test_data::test_scheduler_inputs!(verification_takes_any_input);
 
@@ -30,10 +41,10 @@ fn verification_takes_any_input(inputs: &[Input]) {
     for Input { name, text } in inputs {
         let (cib, _) = cib::Cib::from_document(&xml::Document::parse(text).expect("input is XML"));
         let now = cib::iso8601::DateTime::from_timestamp(cib.root.execution_date.unwrap_or(1_700_000_000), 0);
-        for notice in cib::verify::verify(&cib, now) {
-            assert!(!notice.text.contains("not a valid resource or tag"), "{name}: {notice}");
-            assert!(!notice.text.contains("in a circle"), "{name}: {notice}");
-        }
+        let notices = cib::verify::verify(&cib, now);
+        let says = |text: &str| notices.iter().any(|notice| notice.text.contains(text));
+        assert!(!says("not a valid resource or tag"), "{name}: {notices:?}");
+        assert_eq!(says("in a circle"), CYCLIC.contains(&name.as_str()), "{name}: {notices:?}");
     }
 }
 

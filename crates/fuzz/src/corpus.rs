@@ -1,5 +1,5 @@
 //! The inputs that runs begin with: small ones kept in the repository, each a shape or a former fault, and the
-//! recorded configurations of the scheduler, where they are beside the checkout.
+//! recorded configurations of the scheduler.
 
 use std::path::{Path, PathBuf};
 
@@ -20,7 +20,11 @@ pub fn kept() -> Vec<(PathBuf, Vec<u8>)> {
 
 /// All inputs that a long run can begin with here.
 pub fn parents() -> Vec<Vec<u8>> {
-    kept_and(&if test_data::HAS_SHARED { test_data::scheduler::upstream() } else { Vec::new() })
+    let mut inputs = test_data::scheduler::generated();
+    if test_data::HAS_SHARED {
+        inputs.extend(test_data::scheduler::upstream());
+    }
+    kept_and(&inputs)
 }
 
 /// The kept inputs, and the small ones among these.

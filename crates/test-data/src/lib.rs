@@ -3,6 +3,7 @@
 //! Some of it is in `../shared` beside the checkout, which a clone does not have. A test that reads it is declared with
 //! [`needs_shared!`]: it is reported as ignored if the folder is absent, and fails if the folder is there without its data.
 
+pub mod archive;
 pub mod scheduler;
 
 use std::fs;

@@ -14,6 +14,11 @@ pub struct Input {
 macro_rules! test_scheduler_inputs {
     ($check:ident) => {
         mod $check {
+            #[test]
+            fn generated() {
+                super::$check(&$crate::scheduler::generated());
+            }
+
             $crate::needs_shared!(
                 "needs ../shared: Pacemaker's scheduler cases",
                 #[test]
@@ -23,6 +28,16 @@ macro_rules! test_scheduler_inputs {
             );
         }
     };
+}
+
+/// The number of generated cases.
+pub const GENERATED_CASES: usize = 500;
+
+/// The project's own cases, which every checkout has; see `generated/README.md`.
+pub fn generated() -> Vec<Input> {
+    let files = crate::archive::read("inputs");
+    assert_eq!(files.len(), GENERATED_CASES, "record the cases again");
+    files.into_iter().map(|(name, text)| Input { name, text }).collect()
 }
 
 /// The folder of Pacemaker's regression cases in `../shared`, or the one that `SYSTOLE_CONFORMANCE` names.

@@ -8,13 +8,13 @@ use test_support::program::succeed;
 use test_support::report::Report;
 
 /// Where the pages' sources are.
-const SOURCES: &str = "crates/console/ui";
+pub const SOURCES: &str = "crates/console/ui";
 
 /// The script with all journeys.
 const JOURNEYS: &str = "tests/journeys.mjs";
 
 /// Where the build puts its files, and their names.
-const ASSETS: &str = "crates/console/assets";
+pub const ASSETS: &str = "crates/console/assets";
 const BUILT: [&str; 4] = ["index.html", "console.js", "console.css", "icon.svg"];
 
 /// Builds the pages into the program's sources.
@@ -28,8 +28,13 @@ pub fn build(root: &Path) -> Result<(), String> {
 
 /// Installs the browser. The error says why the console cannot be tested here.
 pub fn ready() -> Result<(), String> {
-    if !is_there("npm") {
-        return Err("npm is not installed: it comes with Node.js 20 or newer".to_owned());
+    // Debian 12's Node.js 18 is enough for the step `lint`, but not for Vite
+    let is_recent = Command::new("node")
+        .args(["-p", "parseInt(process.versions.node) >= 20"])
+        .output()
+        .is_ok_and(|output| String::from_utf8_lossy(&output.stdout).contains("true"));
+    if !is_recent || !is_there("npm") {
+        return Err("needs Node.js 20 or newer, with npm".to_owned());
     }
     if !test_support::is_root() {
         succeed(Command::new("unshare").args(["--map-root-user", "--mount", "--net", "true"]))
@@ -47,7 +52,7 @@ pub fn test(root: &Path, report: &mut Report) {
     let before = assets(root);
     let written = |path: PathBuf| Some((path.clone(), path.metadata().ok()?.modified().ok()?));
     let times: Vec<_> = BUILT.iter().filter_map(|name| written(root.join(ASSETS).join(name))).collect();
-    if let Err(why) = build(root).and_then(|()| npm(root, &["run", "check"])) {
+    if let Err(why) = build(root) {
         return report.fail(format!("pages of the web console: {why}"), 1);
     }
     match assets(root) == before {
@@ -121,15 +126,27 @@ fn install_browser() -> Result<(), String> {
         .map_err(|why| format!("chromium or iproute2 is missing: {why}"))
 }
 
-fn install_packages(root: &Path) -> Result<(), String> {
-    npm(root, &["ci", "--ignore-scripts", "--no-audit", "--no-fund"])
+/// Runs `npm ci`, unless it has already run for these packages and this Node.js.
+pub fn install_packages(root: &Path) -> Result<(), String> {
+    let folder = root.join(SOURCES);
+    let mut wanted =
+        Command::new("node").arg("--version").output().map_err(|error| format!("node: {error}"))?.stdout;
+    for name in ["package.json", "package-lock.json"] {
+        wanted.extend(std::fs::read(folder.join(name)).map_err(|error| format!("{name}: {error}"))?);
+    }
+    let stamp = folder.join("node_modules/.installed");
+    if std::fs::read(&stamp).is_ok_and(|installed| installed == wanted) {
+        return Ok(());
+    }
+    npm(root, &["ci", "--ignore-scripts", "--no-audit", "--no-fund"])?;
+    std::fs::write(&stamp, wanted).map_err(|error| format!("{}: {error}", stamp.display()))
 }
 
 fn assets(root: &Path) -> Vec<Option<Vec<u8>>> {
     BUILT.iter().map(|name| std::fs::read(root.join(ASSETS).join(name)).ok()).collect()
 }
 
-fn npm(root: &Path, words: &[&str]) -> Result<(), String> {
+pub fn npm(root: &Path, words: &[&str]) -> Result<(), String> {
     succeed(Command::new("npm").args(words).current_dir(root.join(SOURCES)))
 }
 

@@ -1,11 +1,11 @@
 //! Runs the project's tests, tools and packaging in the right order. Run as `cargo xtask COMMAND`.
 
 mod circles;
-mod compare;
 mod console;
 mod dist;
 mod full;
 mod libtest;
+mod lint;
 mod rules;
 mod soak;
 mod system;
@@ -24,7 +24,7 @@ cargo xtask COMMAND
 
   check                       the quick check: tidy, format, lint, and unit, golden and scenario tests
   test [--ci] [--only STEP]   run everything that must pass; --ci: a skip is a failure
-                              steps: tidy, fmt, clippy, unit, state, seeds, demo, console, live
+                              steps: tidy, fmt, lint, clippy, unit, seeds, demo, console, live
   test --full [--ci]          also what is too slow for CI: release build, packages, all system tests and
                               console journeys, more seeds; resumes while the sources are unchanged
   bench scheduler [--runs N] [--only TEXT] [--limit SECONDS]
@@ -38,6 +38,8 @@ cargo xtask COMMAND
                               --keep; --all: also what a known difference of versions may explain;
                               --reference: a newer crm_simulate than the installed one, whose every
                               difference counts
+  compare --record [--reference PROGRAM]
+                              record the generated scheduler cases again, with Pacemaker's answers
   fuzz TARGET [--seconds N] [--seed N] [--cuts]
                               mutated inputs for xml, cib, plan or crm; 'fuzz --help' says more
   soak [--minutes N] [--seeds N] [--first SEED]
@@ -108,7 +110,7 @@ fn run(words: &[&str]) -> Result<ExitCode, String> {
         ["console", pattern] => done(console::journeys(root, pattern)),
         ["bench", "console"] => done(console::bench(root)),
         ["bench", _, ..] => tool(root, "benchmarks", words),
-        ["compare", options @ ..] => compare::run(root, &compare::Options::parse(options)?),
+        ["compare", options @ ..] => tool(root, "compare", options),
         ["dist", options @ ..] => dist::run(root, options),
         ["pack", binary, folder, rpm @ ..] if matches!(rpm, [] | ["--rpm"]) => {
             done(dist::build(root, Path::new(binary), Path::new(folder), !rpm.is_empty()))

@@ -8,10 +8,10 @@ use test_support::packages;
 use test_support::program::{self, cargo, succeed};
 use test_support::report::{self, Report};
 
-use crate::{full, system, tidy, unit};
+use crate::{full, lint, system, tidy, unit};
 
 /// The steps, as `--only` names them.
-pub const STEPS: [&str; 9] = ["tidy", "fmt", "clippy", "unit", "state", "seeds", "demo", "console", "live"];
+pub const STEPS: [&str; 9] = ["tidy", "fmt", "lint", "clippy", "unit", "seeds", "demo", "console", "live"];
 
 pub struct Options {
     ci: bool,
@@ -60,7 +60,7 @@ pub fn run(root: &Path, options: &Options) -> ExitCode {
 pub fn check(root: &Path) -> ExitCode {
     let mut report = steps(root, &["tidy", "fmt"]);
     std::thread::scope(|scope| {
-        let lints = scope.spawn(|| steps(root, &["clippy"]));
+        let lints = scope.spawn(|| steps(root, &["lint", "clippy"]));
         report.add(steps(root, &["quick tests"]));
         lints.join().map(|lints| report.add(lints)).unwrap_or_else(|_| report.fail("clippy broke off", 1));
     });
@@ -81,7 +81,7 @@ fn everything(root: &Path) -> Report {
         });
         report.add(steps(root, &["unit"]));
         let _ = packages.join();
-        report.add(steps(root, &["state", "demo", "console", "live", "seeds"]));
+        report.add(steps(root, &["lint", "demo", "console", "live", "seeds"]));
         lints.join().map(|lints| report.add(lints)).unwrap_or_else(|_| report.fail("clippy broke off", 1));
     });
     if let Ok(slow) = system::list(root, "[full]") {
@@ -104,7 +104,7 @@ pub fn steps(root: &Path, steps: &[&str]) -> Report {
             "clippy" => report.record("clippy", succeed(&mut clippy(root))),
             "quick tests" => report.add(unit::quick(root)),
             "unit" => report.add(unit::all(root)),
-            "state" => report.add(unit::saved_states(root)),
+            "lint" => lint::check(root, &mut report),
             "seeds" => crate::soak::test(root, &mut report),
             "demo" => report.record("demo", demo(root)),
             "console" => crate::console::test(root, &mut report),
@@ -118,8 +118,7 @@ pub fn steps(root: &Path, steps: &[&str]) -> Report {
 
 /// With the lowest priority and a folder of its own, so that tests beside it keep their times and wait for no lock.
 fn clippy(root: &Path) -> Command {
-    let words =
-        "clippy --workspace --all-targets --test saved_state --target-dir target/clippy -- -D warnings";
+    let words = "clippy --workspace --all-targets --target-dir target/clippy -- -D warnings";
     let mut command = program::in_workspace(root, "nice");
     command.args(["-n", "19"]).arg(cargo(root, &[]).get_program()).args(words.split(' '));
     command

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::Command;
 
 use test_support::program::{cargo, succeed};
-use test_support::report::{NEEDS_SHARED, Report};
+use test_support::report::Report;
 use test_support::{LIVE, NOT_LIVE, packages};
 
 use crate::{libtest, system};
@@ -52,16 +52,6 @@ pub fn quick(root: &Path) -> Report {
         run_root_tests(root, &mut report);
     }
     report.notes.push(format!("left to 'cargo xtask test': doctests, {}", SLOW.join(", ")));
-    report
-}
-
-/// Starts clusters from what earlier releases stored.
-pub fn saved_states(root: &Path) -> Report {
-    if root.join("../shared").is_dir() {
-        return libtest::run(cargo_test(root, &["--test", "saved_state"]));
-    }
-    let mut report = Report::default();
-    report.skip("saved states of earlier releases", format!("{NEEDS_SHARED}: state"));
     report
 }
 

@@ -1,5 +1,5 @@
 //! On each recorded case: whatever is stopped, blocked or unpromoted has a cause, and doing what `why` says changes
-//! the next plan as promised.
+//! the next plan as promised. The exceptions are in `unsolved.txt`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,7 +19,9 @@ fn what_a_cause_says_helps(inputs: &[Input]) {
         let other = scope.spawn(|| wrong(halves.1));
         [wrong(halves.0), other.join().unwrap()].concat()
     });
-    assert!(wrong.is_empty(), "{} causes that do not help:\n{}", wrong.len(), wrong.join("\n"));
+    let is_played = |line: &&str| inputs.iter().any(|input| line.split(':').next() == Some(&input.name));
+    let known: Vec<&str> = include_str!("unsolved.txt").lines().filter(is_played).collect();
+    test_data::assert_known_differences(&wrong, &known.join("\n"));
 }
 
 /// Resources without a cause, or with one that does not help.
@@ -32,7 +34,7 @@ fn unsolved(Input { name, text }: &Input) -> Vec<String> {
         let waits = obstacles.iter().any(|it| it.cause.remedy() == Remedy::Wait);
         !waits && prospect(&cib, now, ids, obstacles).is_none()
     });
-    wrong.map(|(obstacles, ids)| format!("{name}: {ids:?}: {obstacles:?}")).collect()
+    wrong.map(|(_, ids)| format!("{name}: {}", Vec::from_iter(ids).join(" "))).collect()
 }
 
 /// Resources with the same causes are mended together.

@@ -40,56 +40,87 @@ impl Outcome {
     pub fn failed(&self) -> bool {
         self.aspects.get("exit").is_some_and(|lines| lines.iter().any(|line| line != "exit status: 0"))
     }
+
+    /// Splits an answer into aspects. `exact` keeps what an older version says otherwise about fencing.
+    pub fn read(answer: &Answer, exact: bool) -> Result<Outcome, String> {
+        let Answer { exit, text, errors, graph, drawing } = answer;
+        let mut outcome = Outcome::default();
+        let spares = |line: &str| line.contains("Left out of the plan") && line.contains("which is offline");
+        outcome.spares_offline = errors.lines().any(spares);
+        outcome.spares = errors.contains("Left out of the plan");
+        outcome.aspects.insert("exit", vec![exit.clone()]);
+        if graph.is_empty() {
+            outcome.unusable = Some(format!("{exit}: {}", errors.lines().last().unwrap_or_default()));
+            return Ok(outcome);
+        }
+        read_graph(graph, exact, &mut outcome.aspects)?;
+        let drawing: BTreeSet<String> = drawing.lines().map(squeeze).collect();
+        outcome.aspects.insert("drawing", drawing.into_iter().collect());
+        read_text(text, &mut outcome.aspects);
+        Ok(outcome)
+    }
 }
 
-/// Runs the tool on the input; `words` come before the options, `more` behind them. `exact` keeps what an older
-/// version says otherwise about fencing.
-pub fn run(
-    program: &Path,
-    words: &[&str],
-    input: &Path,
-    more: &[String],
-    folder: &Path,
-    exact: bool,
-) -> Result<Outcome, String> {
-    let (graph, drawing) = (folder.join("graph.xml"), folder.join("drawing.dot"));
-    let _ = fs::remove_file(&graph);
-    let _ = fs::remove_file(&drawing);
-    let output = Command::new("timeout")
-        .arg("60")
-        .arg(program)
-        .args(words)
-        .arg("-x")
-        .arg(input)
-        .args(["-S", "-s", "-U", "-G"])
-        .arg(&graph)
-        .arg("-D")
-        .arg(&drawing)
-        .args(more)
-        .env("CIB_shadow_dir", folder)
-        .env("LC_ALL", "C")
-        .env("TZ", "UTC")
-        .stdin(Stdio::null())
-        .output()
-        .map_err(|error| format!("{}: {error}", program.display()))?;
-    let mut outcome = Outcome::default();
-    let text = String::from_utf8_lossy(&output.stdout).into_owned();
-    let errors = String::from_utf8_lossy(&output.stderr);
-    let spares = |line: &str| line.contains("Left out of the plan") && line.contains("which is offline");
-    outcome.spares_offline = errors.lines().any(spares);
-    outcome.spares = errors.contains("Left out of the plan");
-    let Ok(graph) = fs::read_to_string(&graph) else {
-        let last = errors.lines().last().unwrap_or_default();
-        outcome.unusable = Some(format!("{}: {last}", output.status));
-        return Ok(outcome);
-    };
-    outcome.aspects.insert("exit", vec![output.status.to_string()]);
-    read_graph(&graph, exact, &mut outcome.aspects)?;
-    let drawing: BTreeSet<String> =
-        fs::read_to_string(&drawing).unwrap_or_default().lines().map(squeeze).collect();
-    outcome.aspects.insert("drawing", drawing.into_iter().collect());
-    read_text(&text, &mut outcome.aspects);
-    Ok(outcome)
+/// The unchanged output of one run. A file that was not written is empty.
+pub struct Answer {
+    pub exit: String,
+    pub text: String,
+    pub errors: String,
+    pub graph: String,
+    pub drawing: String,
+}
+
+impl Answer {
+    /// Runs the tool on the input; `words` come before the options, `more` behind them.
+    pub fn of(
+        program: &Path,
+        words: &[&str],
+        input: &Path,
+        more: &[String],
+        folder: &Path,
+    ) -> Result<Answer, String> {
+        let (graph, drawing) = (folder.join("graph.xml"), folder.join("drawing.dot"));
+        let _ = fs::remove_file(&graph);
+        let _ = fs::remove_file(&drawing);
+        let output = Command::new("timeout")
+            .arg("60")
+            .arg(program)
+            .args(words)
+            .arg("-x")
+            .arg(input)
+            .args(["-S", "-s", "-U", "-G"])
+            .arg(&graph)
+            .arg("-D")
+            .arg(&drawing)
+            .args(more)
+            .env("CIB_shadow_dir", folder)
+            .env("LC_ALL", "C")
+            .env("TZ", "UTC")
+            // or Systole reports the actions that it left out only on a terminal
+            .env("SYSTOLE_HINTS", "1")
+            .stdin(Stdio::null())
+            .output()
+            .map_err(|error| format!("{}: {error}", program.display()))?;
+        Ok(Answer {
+            exit: output.status.to_string(),
+            text: String::from_utf8_lossy(&output.stdout).into_owned(),
+            errors: String::from_utf8_lossy(&output.stderr).into_owned(),
+            graph: fs::read_to_string(&graph).unwrap_or_default(),
+            drawing: fs::read_to_string(&drawing).unwrap_or_default(),
+        })
+    }
+}
+
+/// All differing lines, each aspect below a heading.
+pub fn report(ours: &Outcome, reference: &Outcome) -> String {
+    let mut report = String::new();
+    for aspect in differing(ours, reference) {
+        report += &format!("{aspect} (- ours, + reference)\n");
+        for line in difference(aspect, ours, reference) {
+            report += &format!("  {line}\n");
+        }
+    }
+    report
 }
 
 /// The aspects in which the two differ.
@@ -98,7 +129,7 @@ pub fn differing(one: &Outcome, other: &Outcome) -> Vec<&'static str> {
 }
 
 /// Lines that only one side has, as `-ours` and `+reference`.
-pub fn difference(aspect: &str, ours: &Outcome, reference: &Outcome) -> Vec<String> {
+fn difference(aspect: &str, ours: &Outcome, reference: &Outcome) -> Vec<String> {
     let empty = Vec::new();
     let own = ours.aspects.get(aspect).unwrap_or(&empty);
     let other = reference.aspects.get(aspect).unwrap_or(&empty);

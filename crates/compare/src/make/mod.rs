@@ -2,6 +2,7 @@
 //! status that could have come about.
 
 mod constraints;
+pub mod failover;
 mod histories;
 mod injections;
 mod nodes;

@@ -8,14 +8,15 @@ mod known;
 mod make;
 mod minimise;
 mod mutate;
-mod outcome;
+pub mod outcome;
+mod record;
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use outcome::{Outcome, difference, differing};
+use outcome::{Answer, Outcome, differing};
 
 /// The reference's tool, from Debian's package pacemaker-cli-utils. `--reference PROGRAM` names a newer one, as
 /// from a later release of Debian unpacked beside this one; nothing is then explained by its age.
@@ -31,6 +32,8 @@ pub struct Options {
     /// Where differences are stored.
     keep: PathBuf,
     minimise: bool,
+    /// Record the cases of the tests instead of comparing.
+    record: bool,
     /// Only differences in this aspect.
     aspect: Option<String>,
     /// Report what a known cause may explain as well.
@@ -56,6 +59,7 @@ impl Options {
             only: None,
             keep: PathBuf::from("target/compare"),
             minimise: false,
+            record: false,
             aspect: None,
             all: false,
             no_colocations: false,
@@ -64,6 +68,11 @@ impl Options {
             files: Vec::new(),
             words: Vec::new(),
         };
+        if words.contains(&"--record")
+            && !matches!(words, [_] | [_, "--reference", _] | ["--reference", _, _])
+        {
+            return Err("--record takes no option other than --reference".to_owned());
+        }
         let mut words = words.iter();
         while let Some(word) = words.next() {
             let mut value = || words.next().ok_or_else(|| format!("{word} needs a value"));
@@ -76,6 +85,7 @@ impl Options {
                 "--binary" => options.binary = Some(PathBuf::from(value()?)),
                 "--reference" => options.reference = Some(PathBuf::from(value()?)),
                 "--aspect" => options.aspect = Some((*value()?).to_owned()),
+                "--record" => options.record = true,
                 "--all" => options.all = true,
                 "--no-colocations" => options.no_colocations = true,
                 "--minimise" => options.minimise = true,
@@ -91,7 +101,11 @@ impl Options {
 }
 
 pub fn run(root: &Path, options: &Options) -> ExitCode {
-    crate::report::exit(
+    if options.record {
+        let recorded = record::record(options.reference.as_deref().unwrap_or(Path::new(REFERENCE)));
+        return test_support::report::exit(recorded.map(|()| true).map_err(|error| error.to_string()));
+    }
+    test_support::report::exit(
         Comparison::new(root, options)
             .and_then(|mut comparison| comparison.all(options))
             .map(|different| different == 0),
@@ -125,7 +139,7 @@ impl Comparison {
         }
         let ours = match &options.binary {
             Some(path) => path.clone(),
-            None => crate::program::binary(root)?,
+            None => test_support::program::binary(root)?,
         };
         let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
         let exact = options.all || options.reference.is_some();
@@ -208,7 +222,7 @@ impl Comparison {
         let input = self.folder.path().join("input.xml");
         fs::write(&input, text).map_err(|error| error.to_string())?;
         let run = |program: &Path, words: &[&str]| {
-            outcome::run(program, words, &input, &self.given, self.folder.path(), self.exact)
+            Outcome::read(&Answer::of(program, words, &input, &self.given, self.folder.path())?, self.exact)
         };
         Ok((run(&self.ours, &["crm_simulate"])?, run(&self.reference, self.words)?))
     }
@@ -219,12 +233,7 @@ impl Comparison {
         if !self.given.is_empty() {
             report += &format!("options: {:?}\n", self.given);
         }
-        for aspect in differing(&ours, &reference) {
-            report += &format!("{aspect} (- ours, + reference)\n");
-            for line in difference(aspect, &ours, &reference) {
-                report += &format!("  {line}\n");
-            }
-        }
+        report += &outcome::report(&ours, &reference);
         let write = |ending: &str, text: &str| {
             fs::write(keep.join(format!("{name}.{ending}")), text).map_err(|error| error.to_string())
         };

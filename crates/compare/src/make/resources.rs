@@ -3,7 +3,7 @@
 use super::{Kind, Leaf, MOMENTS, Maker};
 
 /// Digest of an operation without parameters.
-const NO_PARAMETERS: &str = "f2317cad3d54cec5d7d7aa7d0bf35cf8";
+pub(super) const NO_PARAMETERS: &str = "f2317cad3d54cec5d7d7aa7d0bf35cf8";
 
 const META: &[(&str, &[&str], u64)] = &[
     ("priority", &["1", "10", "-3", "2.0"], 12),
