@@ -36,6 +36,7 @@ pub struct Planned {
     pub migratable: Vec<String>,
     /// Node attributes that are set before the plan is executed.
     pub failure_records: Vec<scheduler::state::FailureRecord>,
+    pub dependencies: Arc<scheduler::Dependencies>,
 }
 
 /// Makes plans. Production and simulator use the scheduler; scenario tests may use a simple one.
@@ -195,6 +196,7 @@ impl Planner for SchedulerPlanner {
             violations: violations.iter().map(ToString::to_string).collect(),
             remotes_in_reach: plan.remotes_in_reach(),
             migratable: plan.migratable(),
+            dependencies: Arc::new(scheduler::Dependencies::of(&plan.model)),
             failure_records: scheduler::state::failure_records(&plan.model),
             graph: Arc::new(plan.graph),
         }

@@ -15,6 +15,7 @@
 
 pub mod actions;
 pub mod constraints;
+mod dependencies;
 mod given_up;
 pub mod graph;
 mod mend;
@@ -26,6 +27,7 @@ pub mod state;
 use std::collections::BTreeSet;
 
 use cib::iso8601::Clock;
+pub use dependencies::Dependencies;
 use model::{Model, Notice, PlanOptions, Severity};
 
 /// The node attribute of a member that has not had quorum since its start, and of a remote node without quorum (rule 4.24.7).

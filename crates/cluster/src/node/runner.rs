@@ -61,6 +61,7 @@ pub struct Runner {
     /// This node's own leave, which comes last.
     leave: Option<u32>,
     remotes_in_reach: BTreeSet<String>,
+    dependencies: Arc<scheduler::Dependencies>,
     ended: bool,
 }
 
@@ -171,6 +172,7 @@ impl Runner {
             looked_at: None,
             leave: None,
             remotes_in_reach: planned.remotes_in_reach.clone(),
+            dependencies: planned.dependencies.clone(),
             ended: false,
         }
     }
@@ -630,14 +632,21 @@ impl Runner {
     }
 
     /// Whether the action may rely on a change of role that the plan takes for done and that is still under way. The plan
-    /// has no action for it, so it does not say what is ordered after it.
+    /// has no action for it, so every resource that is not independent of it waits.
     fn awaits_change_of_role(&self, action: &Action) -> bool {
         let awaited: &[Op] = match Op::of(action) {
             Op::Start | Op::Promote | Op::MigrateTo => &[Op::Promote, Op::Demote, Op::Stop],
             Op::Stop | Op::Demote => &[Op::Demote, Op::Stop],
             _ => &[],
         };
-        self.planned_around.iter().any(|key| awaited.iter().any(|op| key.key.subject_of(op).is_some()))
+        let is_independent = |key: &InFlightKey| {
+            action
+                .primitive
+                .as_ref()
+                .is_some_and(|it| self.dependencies.are_independent(&it.id, &key.resource))
+        };
+        let mut related = self.planned_around.iter().filter(|key| !is_independent(key));
+        related.any(|key| awaited.iter().any(|op| key.key.subject_of(op).is_some()))
     }
 
     /// Whether an operation that the plan does not want is under way on the action's node. A node that left meanwhile would
