@@ -187,7 +187,7 @@ impl Planner for SchedulerPlanner {
         let options = scheduler::model::PlanOptions::default();
         let plan = scheduler::plan(cib, now.into(), options);
         let violations = plan.violations();
-        let changes = plan.graph.actions().filter(|action| !action.is_pseudo()).map(in_words);
+        let changes = summary(&plan.graph);
         let warnings = plan.warnings();
         let told = warnings.iter().map(|notice| format!("warning: {notice}"));
         Planned {
@@ -215,6 +215,11 @@ fn severity(severity: scheduler::model::Severity) -> Severity {
         Found::Warning | Found::ConfigurationWarning => Severity::Warning,
         Found::Error | Found::ConfigurationError | Found::Limit => Severity::Error,
     }
+}
+
+/// A line for each real action.
+pub(crate) fn summary(graph: &Graph) -> impl Iterator<Item = String> {
+    graph.actions().filter(|action| !action.is_pseudo()).map(in_words)
 }
 
 /// An action with its reason, as one line for people.

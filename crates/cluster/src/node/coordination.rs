@@ -9,6 +9,7 @@ use transition::Series;
 
 use super::Node;
 use super::joining::modify;
+use super::notifying::Notifying;
 use super::runner::{Command, LOW_PRIORITY_WAIT, Resolution, Runner, Steps, Surroundings};
 use super::trigger::Trigger;
 use crate::NodeName;
@@ -48,6 +49,8 @@ pub struct Dc {
     #[serde(skip)]
     runner: Option<Runner>,
     #[serde(skip)]
+    notifying: Notifying,
+    #[serde(skip)]
     series: Series,
     /// Since when monitors and clean-up yield to starts and stops.
     low_priority_since: Option<u64>,
@@ -71,19 +74,31 @@ impl Dc {
         Dc { hold_until, ..Dc::default() }
     }
 
-    /// What may start now, with the number of the transition.
-    pub fn advance(&mut self, around: &Surroundings<'_>) -> Option<(u64, Steps)> {
+    /// The current plan, then the replaced ones that still notify.
+    fn runners(&self) -> impl Iterator<Item = &Runner> {
+        self.runner.iter().chain(self.notifying.runners())
+    }
+
+    fn runners_mut(&mut self) -> impl Iterator<Item = &mut Runner> {
+        self.runner.iter_mut().chain(self.notifying.runners_mut())
+    }
+
+    /// What may start now in this transition.
+    pub fn advance(&mut self, transition: u64, around: &Surroundings<'_>) -> Option<Steps> {
+        if let Some(runner) = self.notifying.runners_mut().find(|it| it.id() == transition) {
+            return Some(runner.advance(around, &mut None));
+        }
         let runner = self.runner.as_mut()?;
         if runner.is_done_with() {
             self.low_priority_since = None;
             return None;
         }
-        Some((runner.id(), runner.advance(around, &mut self.low_priority_since)))
+        Some(runner.advance(around, &mut self.low_priority_since))
     }
 
     /// When [`Node::coordinate`] has something to do without an input.
     pub fn next_deadline(&self) -> Option<u64> {
-        let runner = self.runner.as_ref().and_then(Runner::next_deadline);
+        let runner = self.runners().filter_map(Runner::next_deadline).min();
         // where a new plan is due, what may start is looked at anyway
         let own = match &self.runner {
             _ if !self.triggers.is_empty() => [self.hold_until, self.delay_until],
@@ -101,10 +116,18 @@ impl Dc {
         !self.triggers.is_empty() && self.runner.as_ref().is_some_and(Runner::owes_notifications)
     }
 
-    /// Takes the moments that have come. Returns actions that take too long, with their operations, and whether it is
+    /// Takes the moments that have come. Returns overdue actions with their transitions and operations, and whether it is
     /// time for a planned recheck.
-    fn take_due(&mut self, now: u64) -> (Vec<(Option<u32>, Option<InFlightKey>)>, bool) {
-        let overdue = self.runner.as_mut().map(|runner| runner.take_overdue(now)).unwrap_or_default();
+    fn take_due(&mut self, now: u64) -> (Vec<(u64, Option<u32>, Option<InFlightKey>)>, bool) {
+        let (mut overdue, mut keys) = (Vec::new(), BTreeSet::new());
+        for runner in self.runners_mut() {
+            for (action, key) in runner.take_overdue(now) {
+                // two plans can wait for the same operation
+                if key.clone().is_none_or(|key| keys.insert(key)) {
+                    overdue.push((runner.id(), action, key));
+                }
+            }
+        }
         let is_due = |at: &mut u64| *at <= now;
         self.hold_until.take_if(is_due);
         self.delay_until.take_if(is_due);
@@ -116,7 +139,7 @@ impl Dc {
 
     pub fn is_running_plan(&self) -> bool {
         let is_running = |runner: &Runner| !runner.is_done_with() || runner.owes_notifications();
-        self.runner.as_ref().is_some_and(is_running) || !self.series.is_empty()
+        self.runner.as_ref().is_some_and(is_running) || !self.notifying.is_empty() || !self.series.is_empty()
     }
 
     fn reasons(&self) -> Vec<String> {
@@ -139,8 +162,7 @@ impl Dc {
     }
 
     pub fn check(&self) {
-        let Some(runner) = &self.runner else { return };
-        runner.check();
+        self.runners().for_each(Runner::check);
     }
 }
 
@@ -150,9 +172,13 @@ impl Node {
         self.dc.as_mut()?.runner.as_mut()
     }
 
-    /// The same, if it is this transition's.
+    fn runners(&mut self) -> impl Iterator<Item = &mut Runner> {
+        self.dc.iter_mut().flat_map(Dc::runners_mut)
+    }
+
+    /// The plan of this transition, if it is still being executed.
     pub(super) fn runner_mut(&mut self, transition: u64) -> Option<&mut Runner> {
-        self.runner().filter(|runner| runner.id() == transition)
+        self.runners().find(|runner| runner.id() == transition)
     }
 
     /// Something happened that may change what should be done (rule 4.33.2). What is under way goes on (rule 4.33.1).
@@ -192,6 +218,7 @@ impl Node {
             return;
         }
         self.check_coordination_deadlines(out);
+        self.continue_notifying(out);
         if self.owes_notifications() {
             if let Some(runner) = self.dc.as_mut().and_then(|dc| dc.runner.as_mut()) {
                 runner.abort(|key| self.history.in_flight.contains_key(key));
@@ -202,7 +229,7 @@ impl Node {
         if dc.triggers.is_empty() {
             self.advance(out);
             self.announce_idle(out);
-        } else if self.may_plan() && !self.owes_notifications() && !self.end_maintenance(out) {
+        } else if self.may_plan() && self.may_replace_plan() && !self.end_maintenance(out) {
             // check again: the pending notifications may just have proved unnecessary, and then no other event would
             // trigger planning
             self.flush_history();
@@ -216,11 +243,44 @@ impl Node {
         self.dc.as_ref().is_some_and(Dc::owes_notifications)
     }
 
+    fn may_replace_plan(&mut self) -> bool {
+        self.runner().is_none_or(|runner| !runner.owes_notifications() || Notifying::accepts(runner))
+    }
+
+    fn advance(&mut self, out: &mut Outbox) {
+        if let Some(transition) = self.runner().map(|runner| runner.id()) {
+            self.advance_transition(transition, out);
+        }
+    }
+
+    /// Dispatches the notifications of replaced plans, and asks for a new plan when one has finished.
+    fn continue_notifying(&mut self, out: &mut Outbox) {
+        let mut transitions = Vec::new();
+        for runner in self.dc.iter_mut().flat_map(|dc| dc.notifying.runners_mut()) {
+            if runner.owes_notifications() {
+                runner.abort(|key| self.history.in_flight.contains_key(key));
+                transitions.push(runner.id());
+            }
+        }
+        for transition in transitions {
+            self.advance_transition(transition, out);
+        }
+        let Some(dc) = &mut self.dc else { return };
+        let Some((mut triggers, earlier)) = dc.notifying.take_finished() else { return };
+        if let Some(runner) = &mut dc.runner {
+            runner.inherit(earlier);
+        }
+        dc.series.clear();
+        dc.triggers.retain(|it| !triggers.contains(it));
+        triggers.append(&mut dc.triggers);
+        dc.triggers = triggers;
+    }
+
     fn check_coordination_deadlines(&mut self, out: &mut Outbox) {
         let now = self.now.monotonic;
         let Some((overdue, recheck)) = self.dc.as_mut().map(|dc| dc.take_due(now)) else { return };
-        for (action, key) in overdue {
-            self.on_action_overdue(action, key, out);
+        for (transition, action, key) in overdue {
+            self.on_action_overdue(transition, action, key, out);
         }
         if recheck {
             self.trigger(Trigger::Recheck, None);
@@ -228,7 +288,13 @@ impl Node {
     }
 
     /// An action took longer than it may: it failed, on the target's behalf (rule 4.31.4).
-    fn on_action_overdue(&mut self, action: Option<u32>, key: Option<InFlightKey>, out: &mut Outbox) {
+    fn on_action_overdue(
+        &mut self,
+        transition: u64,
+        action: Option<u32>,
+        key: Option<InFlightKey>,
+        out: &mut Outbox,
+    ) {
         let operation = key.as_ref().and_then(|key| self.history.in_flight.get(key));
         if let (Some(key), Some(operation)) = (&key, operation) {
             let entry = Entry {
@@ -251,7 +317,7 @@ impl Node {
             };
             self.send(Body::Results(vec![message]), out);
         } else if let Some(action) = action {
-            if let Some(runner) = self.runner() {
+            if let Some(runner) = self.runner_mut(transition) {
                 runner.finish(action, false);
             }
             self.trigger(Trigger::ActionTimedOut, None);
@@ -279,11 +345,18 @@ impl Node {
     }
 
     fn plan(&mut self, out: &mut Outbox) {
-        let (planned, assumed) = self.plan_around_operations();
+        let (mut planned, assumed) = self.plan_around_operations();
         self.doubts.note_plan(&planned.migratable, &self.history);
         let Some(dc) = &mut self.dc else { return };
         let because = dc.reasons();
-        let is_sequel = std::mem::take(&mut dc.triggers) == [Trigger::Sequel];
+        let triggers = std::mem::take(&mut dc.triggers);
+        let is_sequel = triggers == [Trigger::Sequel];
+        let earlier = dc.runners().flat_map(Runner::earlier).collect();
+        if let Some(runner) = dc.runner.take_if(|runner| runner.owes_notifications()) {
+            dc.notifying.add(runner);
+        }
+        let is_whole = dc.notifying.is_empty();
+        dc.notifying.reduce(&mut planned, &triggers);
         dc.recheck_at = None;
         let series = std::mem::take(&mut dc.series);
         if !planned.violations.is_empty() {
@@ -316,11 +389,13 @@ impl Node {
             let updates = records.map(|it| AttributeUpdate::set(&it.node, &it.name, &it.value)).collect();
             self.send(Body::Attributes { updates }, out);
         }
-        self.withdraw_fences(|target| fences(&planned, target), out);
+        if is_whole {
+            self.withdraw_fences(|target| fences(&planned, target), out);
+        }
         let adopted = self.operations_wanted(&planned);
         if let Some(dc) = &mut self.dc {
-            let earlier = dc.runner.take().map(Runner::into_earlier).unwrap_or_default();
-            dc.runner = Some(Runner::new(transition, &planned, because, adopted, assumed, earlier));
+            let pending = self.history.in_flight.keys().cloned().collect();
+            dc.runner = Some(Runner::new(transition, &planned, because, adopted, pending, earlier));
         }
     }
 
@@ -449,6 +524,7 @@ impl Node {
         let version = self.replica.version();
         let Some(dc) = &self.dc else { return };
         let busy = !dc.triggers.is_empty()
+            || !dc.notifying.is_empty()
             || dc.runner.as_ref().is_some_and(|runner| !runner.is_over())
             || !self.history.in_flight.is_empty()
             || self.outgoing.on_their_way().next().is_some()
@@ -533,10 +609,13 @@ impl Node {
         };
         self.journal.note_reason(&what, event);
         let Some(dc) = &mut self.dc else { return };
-        let resolution = match (&mut dc.runner, was_in_flight) {
-            (Some(runner), true) => runner.resolve(key, !failed),
-            _ => Resolution::Unknown,
-        };
+        let mut resolution = Resolution::Unknown;
+        for runner in dc.runners_mut().filter(|_| was_in_flight) {
+            let own = runner.resolve(key, !failed);
+            if resolution == Resolution::Unknown {
+                resolution = own;
+            }
+        }
         if known {
             return;
         }
@@ -600,7 +679,7 @@ impl Node {
     }
 
     pub(super) fn on_cancelled_as_dc(&mut self, key: &InFlightKey) {
-        if let Some(runner) = self.runner() {
+        for runner in self.runners() {
             runner.cancelled(key);
         }
     }
@@ -609,20 +688,23 @@ impl Node {
         if from != self.config.id || what.by_administrator {
             return;
         }
-        if let (Some(runner), Some(resource), Some(node)) = (self.runner(), &what.resource, &what.node) {
-            runner.command_done(Command::Forget, resource, node);
+        if let (Some(resource), Some(node)) = (&what.resource, &what.node) {
+            self.runners().for_each(|runner| runner.command_done(Command::Forget, resource, node));
         }
     }
 
     pub(super) fn on_failures_cleared_as_dc(&mut self, node: &str, resource: &str) {
-        if let Some(runner) = self.runner() {
+        for runner in self.runners() {
             runner.command_done(Command::ClearFailures, resource, node);
         }
     }
 
     pub(super) fn transition_status(&self) -> Option<TransitionStatus> {
         let dc = self.dc.as_ref()?;
-        let runner = dc.runner.as_ref().filter(|runner| !runner.is_over())?;
+        let runner = dc
+            .runners()
+            .find(|runner| !runner.is_over() && !runner.graph().is_empty())
+            .or(dc.runner.as_ref().filter(|runner| !runner.is_over()))?;
         let aborted = (!dc.triggers.is_empty()).then(|| dc.reasons().join("; "));
         Some(TransitionStatus { aborted, ..runner.status() })
     }

@@ -19,6 +19,7 @@ mod leaving;
 mod losses;
 mod lost_migrations;
 mod members;
+mod notifying;
 mod outgoing;
 mod pretended;
 mod quorum;

@@ -185,14 +185,24 @@ impl Runner {
     }
 
     /// What the next plan has to know of the time of operations under way.
-    pub fn into_earlier(self) -> Earlier {
-        let mut earlier = self.earlier;
-        for (action, (at, key)) in self.deadlines {
-            if let (Some(key), Some(begun)) = (key, self.begun.get(&action)) {
-                earlier.insert(key, (at, *begun));
+    pub fn earlier(&self) -> Earlier {
+        let mut earlier = self.earlier.clone();
+        for (action, (at, key)) in &self.deadlines {
+            if let (Some(key), Some(begun)) = (key, self.begun.get(action)) {
+                earlier.insert(key.clone(), (*at, *begun));
             }
         }
         earlier
+    }
+
+    /// Takes over the deadlines of an earlier plan that has gone on beside this one.
+    pub fn inherit(&mut self, earlier: Earlier) {
+        self.earlier.extend(earlier);
+    }
+
+    /// The actions that have no outcome yet.
+    pub fn unfinished(&self) -> impl Iterator<Item = &transition::Synapse> {
+        self.walker.graph().synapses.iter().filter(|it| self.walker.outcome(it.action.id).is_none())
     }
 
     /// Takes the result of an operation (rule 4.31.3).

@@ -12,8 +12,8 @@ use crate::message::{Body, Task, Work};
 use crate::request::FenceRequest;
 
 impl Node {
-    /// Hands out all that may start now.
-    pub(super) fn advance(&mut self, out: &mut Outbox) {
+    /// Hands out all that may start now in this transition.
+    pub(super) fn advance_transition(&mut self, transition: u64, out: &mut Outbox) {
         let options = self.options();
         let (cluster_delay, action_limit) = (options.cluster_delay, options.node_action_limit as usize);
         let is_doubted = |resource: &str| self.doubts.holds_back(resource, &self.history);
@@ -34,7 +34,7 @@ impl Node {
             cluster_delay,
             action_limit,
         };
-        let Some((transition, steps)) = self.dc.as_mut().and_then(|dc| dc.advance(&around)) else { return };
+        let Some(steps) = self.dc.as_mut().and_then(|dc| dc.advance(transition, &around)) else { return };
         let Steps { problems, guests_fenced, maintenance, work, effects, forgets, doubted } = steps;
         let at = self.now.epoch();
         for problem in problems {
