@@ -65,16 +65,8 @@ pub struct AgentMetadata {
     pub provides_unfencing: bool,
 }
 
-impl AgentMetadata {
-    /// Whether it can certainly not be promoted: older agents need not say what they can.
-    pub fn is_never_promoted(&self) -> bool {
-        let is_exact = !matches!(self.standard.as_str(), "" | "1.0");
-        is_exact && !self.actions.iter().any(|action| action.name == "promote")
-    }
-}
-
 /// `CLASS:PROVIDER:TYPE` or `CLASS:TYPE`.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct AgentName {
     pub class: String,
     pub provider: Option<String>,
@@ -82,6 +74,15 @@ pub struct AgentName {
 }
 
 impl AgentName {
+    pub fn is_fence_agent(&self) -> bool {
+        self.class == "stonith"
+    }
+
+    /// Whether it is the connection to a remote node, which is built into the cluster.
+    pub fn is_connection(&self) -> bool {
+        self.provider.as_deref() == Some("pacemaker") && self.kind == "remote"
+    }
+
     /// Reads a full name; `None` if it has no class.
     pub fn parse(text: &str) -> Option<AgentName> {
         let mut parts = text.splitn(3, ':');

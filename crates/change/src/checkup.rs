@@ -151,7 +151,7 @@ fn left_by_moves(configuration: &Configuration, is_over: impl Fn(NodeId) -> bool
             .descendants(*it)
             .iter()
             .any(|inner| configuration.name(*inner) == "date_expression");
-        (id.starts_with("cli-ban-") || id.starts_with("cli-prefer-")) && (!ends || is_over(*it))
+        crate::moves::Way::of(id).is_some() && (!ends || is_over(*it))
     };
     let advice = |it: NodeId| {
         let (id, resource) = (configuration.id(it), configuration.attribute(it, "rsc"));

@@ -4,6 +4,9 @@
 
 use xml::{Document, NodeId};
 
+use crate::catalog::AgentName;
+use crate::{Note, Refusal, Review};
+
 /// A CIB document that a command edits.
 #[derive(Clone)]
 pub struct Configuration {
@@ -61,6 +64,13 @@ impl Configuration {
         }
     }
 
+    /// Appends an element with these attributes.
+    pub fn append(&mut self, parent: NodeId, tag: &str, attributes: &[(&str, &str)]) -> NodeId {
+        let element = self.document.append_element(parent, tag);
+        attributes.iter().for_each(|(name, value)| self.document.set_attribute(element, name, value));
+        element
+    }
+
     /// The `configuration` element.
     pub fn configuration(&mut self) -> NodeId {
         let root = self.document.root();
@@ -91,28 +101,42 @@ impl Configuration {
 
     /// All elements below `element`, itself first, in document order.
     pub fn descendants(&self, element: NodeId) -> Vec<NodeId> {
-        let mut found = vec![element];
-        let mut next = 0;
-        while next < found.len() {
-            let children = self.children(found[next]);
-            let at = next + 1;
-            found.splice(at..at, children);
-            next += 1;
-        }
-        found
+        self.document.descendants(element).collect()
     }
 
     /// The element of the configuration with this id.
     pub fn by_id(&self, id: &str) -> Option<NodeId> {
         let configuration = self.child(self.document.root(), "configuration")?;
-        self.descendants(configuration)
-            .into_iter()
+        self.document
+            .descendants(configuration)
             .find(|element| self.document.attribute(*element, "id") == Some(id))
     }
 
     /// The resource (primitive, group, clone, bundle) with this id.
     pub fn resource(&self, id: &str) -> Option<NodeId> {
         self.resources().into_iter().find(|element| self.id(*element) == id)
+    }
+
+    /// The resource with this id and one of these tags.
+    pub(crate) fn resource_of_kind(
+        &self,
+        id: &str,
+        tags: &[&str],
+        review: &mut Review,
+    ) -> Result<NodeId, Refusal> {
+        let found = self.resource(id).filter(|it| tags.contains(&self.name(*it)));
+        found.ok_or_else(|| review.refuse(Note::NoSuchResource { id: id.to_owned() }))
+    }
+
+    /// A primitive itself, or those in a container.
+    pub fn primitives(&self, resource: NodeId) -> Vec<NodeId> {
+        self.document.descendants(resource).filter(|it| self.name(*it) == "primitive").collect()
+    }
+
+    /// The agent that a primitive or template names itself.
+    pub fn agent(&self, resource: NodeId) -> AgentName {
+        let [class, kind] = ["class", "type"].map(|name| self.attribute(resource, name).to_owned());
+        AgentName { class, provider: self.document.attribute(resource, "provider").map(str::to_owned), kind }
     }
 
     /// All resources, in document order, containers before what they contain.

@@ -3,8 +3,7 @@
 use xml::NodeId;
 
 use crate::configuration::sanitized;
-use crate::note::{Note, Refusal, Review};
-use crate::{Configuration, Pair};
+use crate::{Configuration, Note, Pair, Refusal, Review};
 
 /// A resource's score on one node.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -283,8 +282,5 @@ fn named<'o>(
 
 fn append(configuration: &mut Configuration, tag: &str, attributes: &[(&str, &str)]) {
     let section = configuration.section_or_new("constraints");
-    let element = configuration.document.append_element(section, tag);
-    for (name, value) in attributes {
-        configuration.document.set_attribute(element, name, value);
-    }
+    configuration.append(section, tag, attributes);
 }

@@ -1,109 +1,229 @@
-//! New resources: primitives, and the groups and clones that they stand in.
+//! New primitives (rule 5d.2).
+
+use std::collections::BTreeSet;
 
 use xml::NodeId;
 
-use crate::catalog::AgentName;
+use crate::catalog::{AgentMetadata, AgentName};
 use crate::configuration::check_id;
-use crate::note::{Note, Refusal, Review};
+use crate::groups::{self, Beside};
+use crate::note::IdKind;
+use crate::operations::{Defaults, Operation};
+use crate::resources::{META, pair};
 use crate::sets::Place;
-use crate::{Configuration, Pair};
+use crate::{Configuration, Finding, Note, Pair, Refusal, Review, checks, clones};
 
 /// One resource with its agent.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Primitive {
     pub id: String,
     pub agent: AgentName,
     pub parameters: Vec<Pair>,
     pub meta: Vec<Pair>,
     pub operations: Vec<Operation>,
+    pub defaults: Defaults,
+    pub parent: Option<Parent>,
+    /// It, or its new clone, gets `target-role=Stopped`.
+    pub disabled: bool,
+    pub layout: Layout,
 }
 
-/// An operation with its attributes, such as `interval` and `timeout`.
+/// The container of a new primitive.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Operation {
-    pub name: String,
-    pub values: Vec<Pair>,
+pub enum Parent {
+    /// A new clone.
+    Clone { id: Option<String>, meta: Vec<Pair> },
+    /// A group, which is created if necessary.
+    Group { id: String, beside: Option<Beside> },
+    /// An empty bundle.
+    Bundle(String),
 }
 
-/// A group of primitives that are there, or a clone of one resource that is.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Container {
-    pub id: String,
-    pub members: Vec<String>,
-    pub meta: Vec<Pair>,
+/// The conventions of a shell for ids, default intervals and the order of elements.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Layout {
+    #[default]
+    Crm,
+    Pcs,
 }
 
-/// An id that can be a new resource's.
-fn check_new_id(configuration: &Configuration, id: &str, review: &mut Review) {
-    if let Err(problem) = check_id(id, "resource id") {
-        review.object(Note::BadId { problem });
-    } else if configuration.by_id(id).is_some() {
-        review.object(Note::IdTaken { id: id.to_owned() });
+pub(crate) fn check_syntax(id: &str, kind: IdKind, review: &mut Review) {
+    if let Err(problem) = check_id(id, kind.name()) {
+        review.object(Note::BadId { id: id.to_owned(), kind, problem });
     }
 }
 
-fn new_element(configuration: &mut Configuration, tag: &str, id: &str) -> NodeId {
-    let section = configuration.section_or_new("resources");
-    let element = configuration.document.append_element(section, tag);
-    configuration.document.set_attribute(element, "id", id);
-    element
+pub(crate) fn check_new_id(
+    configuration: &Configuration,
+    id: &str,
+    kind: IdKind,
+    review: &mut Review,
+) -> Result<(), Refusal> {
+    check_syntax(id, kind, review);
+    review.passed()?;
+    configuration.by_id(id).map_or(Ok(()), |_| Err(review.refuse(Note::IdTaken { id: id.to_owned(), kind })))
 }
 
+/// The checks run in stages, in the order of pcs. The first stage with an error ends them.
 pub(crate) fn add_primitive(
     configuration: &mut Configuration,
     new: &Primitive,
     review: &mut Review,
 ) -> Result<(), Refusal> {
-    check_new_id(configuration, &new.id, review);
+    let (metadata, found) = checks::metadata(&new.agent, review);
+    review.report(&new.id, found);
     review.passed()?;
-    let element = new_element(configuration, "primitive", &new.id);
-    let AgentName { class, provider, kind } = &new.agent;
-    let names = [("class", Some(class)), ("provider", provider.as_ref()), ("type", Some(kind))];
-    for (name, value) in names {
-        if let Some(value) = value {
-            configuration.document.set_attribute(element, name, value);
+    new.check_parent(configuration, review)?;
+    new.check_ids(configuration, review)?;
+    let operations = new.checked_operations(configuration, metadata.as_deref(), review)?;
+    let empty = new.parameters.iter().filter(|(_, value)| value.is_empty());
+    review.report(&new.id, empty.map(|(name, _)| Finding::EmptyParameter { name: name.clone() }));
+    let is_device = new.agent.is_fence_agent();
+    if let Some(metadata) = &metadata {
+        let check = checks::parameters::Check { metadata, given: &new.parameters, before: None, is_device };
+        review.report(&new.id, check.all(configuration, &new.id, &new.agent));
+    }
+    review.passed()?;
+    let bundle = new.check_room(configuration, review)?;
+
+    let mut complete = Primitive { operations, ..new.clone() };
+    if is_device && metadata.is_some_and(|it| it.provides_unfencing) {
+        complete.meta.retain(|(name, _)| name != "provides");
+        complete.meta.extend(pair("provides", "unfencing"));
+    }
+    let parent = match &new.parent {
+        Some(Parent::Group { id, .. }) => groups::find_or_create(configuration, id),
+        _ => bundle.unwrap_or_else(|| configuration.section_or_new("resources")),
+    };
+    let mut element = complete.write(configuration, parent);
+    match &new.parent {
+        Some(Parent::Clone { id, meta }) => {
+            element = clones::wrap(configuration, element, id.as_deref(), meta)
         }
+        Some(Parent::Group { beside, .. }) => groups::insert(configuration, parent, element, beside.as_ref()),
+        Some(Parent::Bundle(_)) | None => {}
     }
-    configuration.put_values(element, "instance_attributes", Place::Last, &new.parameters);
-    if !new.operations.is_empty() {
-        let list = configuration.document.append_element(element, "operations");
-        new.operations.iter().for_each(|operation| add_operation(configuration, list, &new.id, operation));
+    if new.disabled {
+        configuration.put_values(element, META, Place::First, &pair("target-role", "Stopped"));
     }
-    configuration.put_values(element, "meta_attributes", Place::Last, &new.meta);
     Ok(())
 }
 
-fn add_operation(configuration: &mut Configuration, list: NodeId, owner: &str, new: &Operation) {
-    let interval = new.values.iter().find(|(name, _)| name == "interval").map_or("0s", |(_, value)| value);
-    let id = configuration.free_id(&format!("{owner}-{}-{interval}", new.name));
-    let element = configuration.document.append_element(list, "op");
-    let own = [("id", id.as_str()), ("name", &new.name), ("interval", interval)];
-    let others = new.values.iter().map(|(name, value)| (name.as_str(), value.as_str()));
-    for (name, value) in own.into_iter().chain(others) {
-        configuration.document.set_attribute(element, name, value);
-    }
-}
-
-/// `tag` is `group` or `clone`.
-pub(crate) fn add_container(
-    configuration: &mut Configuration,
-    tag: &str,
-    new: &Container,
-    review: &mut Review,
-) -> Result<(), Refusal> {
-    check_new_id(configuration, &new.id, review);
-    let mut members = Vec::new();
-    for id in &new.members {
-        match configuration.resource(id) {
-            Some(member) => members.push(member),
-            None => review.object(Note::NoSuchResource { id: id.clone() }),
+impl Primitive {
+    fn check_parent(&self, configuration: &Configuration, review: &mut Review) -> Result<(), Refusal> {
+        match &self.parent {
+            Some(Parent::Clone { id, meta }) => {
+                let found = clones::check_agent(&self.agent, meta, review);
+                review.report(&self.id, found);
+                review.passed()?;
+                id.iter().try_for_each(|id| check_new_id(configuration, id, IdKind::Clone, review))
+            }
+            Some(Parent::Group { id, beside }) => {
+                groups::check_names(configuration, id, beside.as_ref(), review)
+            }
+            Some(Parent::Bundle(_)) | None => Ok(()),
         }
     }
-    review.passed()?;
-    let element = new_element(configuration, tag, &new.id);
-    configuration.put_values(element, "meta_attributes", Place::First, &new.meta);
-    for member in members {
-        configuration.document.move_to(member, element, None);
+
+    fn ids(&self) -> impl Iterator<Item = &str> {
+        std::iter::once(&*self.id).chain(self.operations.iter().filter_map(|it| it.get("id")))
     }
-    Ok(())
+
+    /// The ids are free, and so are the name and address of a remote or guest node.
+    fn check_ids(&self, configuration: &Configuration, review: &mut Review) -> Result<(), Refusal> {
+        let guest = self.meta.iter().filter(|(name, _)| matches!(&**name, "remote-node" | "remote-addr"));
+        let remote =
+            self.parameters.iter().filter(|(name, _)| self.agent.is_connection() && name == "server");
+        for (_, name) in guest.chain(remote) {
+            if configuration.by_id(name).is_some() || configuration.remote_addresses().contains(name) {
+                review.object(Note::IdTaken { id: name.clone(), kind: IdKind::Node });
+            }
+        }
+        review.passed()?;
+        let kind = if self.agent.is_fence_agent() { IdKind::FenceDevice } else { IdKind::Resource };
+        let mut seen = BTreeSet::new();
+        if let Some(Parent::Group { id, .. }) = &self.parent {
+            seen.insert(id.as_str());
+        }
+        match self.ids().find(|id| configuration.by_id(id).is_some() || !seen.insert(id)) {
+            Some(id) => review.object(Note::IdTaken { id: id.to_owned(), kind }),
+            None => check_syntax(&self.id, kind, review),
+        }
+        review.passed()
+    }
+
+    /// The given operations and the default ones.
+    fn checked_operations(
+        &self,
+        configuration: &Configuration,
+        metadata: Option<&AgentMetadata>,
+        review: &mut Review,
+    ) -> Result<Vec<Operation>, Refusal> {
+        let check = checks::operations::Check::new(configuration, metadata, self.agent.is_fence_agent());
+        let mut all = Vec::new();
+        for mut operation in self.operations.iter().cloned() {
+            review.report(&self.id, check.one(&operation));
+            operation.get("id").into_iter().for_each(|id| check_syntax(id, IdKind::Operation, review));
+            operation.values.retain(|(_, value)| !value.is_empty());
+            all.push(operation.completed(self.layout));
+        }
+        review.report(&self.id, check.together(&all));
+        review.passed()?;
+        self.defaults.add(&mut all, metadata.filter(|_| !self.agent.is_fence_agent()), review);
+        Ok(all)
+    }
+
+    /// Checks that the parent can take the primitive. Returns the parent if it is a bundle.
+    fn check_room(
+        &self,
+        configuration: &Configuration,
+        review: &mut Review,
+    ) -> Result<Option<NodeId>, Refusal> {
+        match &self.parent {
+            Some(Parent::Bundle(id)) => return self.check_bundle(configuration, id, review).map(Some),
+            Some(Parent::Group { id, beside }) => {
+                let members = groups::members(configuration, id, review)?;
+                beside.iter().for_each(|it| groups::check_member(id, &members, &it.member, review));
+            }
+            Some(Parent::Clone { id: Some(id), .. }) if self.ids().any(|own| own == id) => {
+                review.object(Note::IdTaken { id: id.clone(), kind: IdKind::Resource });
+            }
+            Some(Parent::Clone { .. }) | None => {}
+        }
+        review.passed().map(|()| None)
+    }
+
+    fn check_bundle(
+        &self,
+        configuration: &Configuration,
+        id: &str,
+        review: &mut Review,
+    ) -> Result<NodeId, Refusal> {
+        let element = configuration.resource_of_kind(id, &["bundle"], review)?;
+        let (bundle, network) = (id.to_owned(), configuration.document.element(element).child("network"));
+        if let Some(inner) = configuration.child(element, "primitive") {
+            review.object(Note::BundleOccupied { bundle, id: configuration.id(inner).to_owned() });
+        } else if network.and_then(|it| it.attr("control-port").or(it.attr("ip-range-start"))).is_none() {
+            review.report(&self.id, [Finding::UnreachableInBundle { bundle }]);
+        }
+        review.passed().map(|()| element)
+    }
+
+    fn write(mut self, configuration: &mut Configuration, parent: NodeId) -> NodeId {
+        let mut attributes =
+            vec![("id", &*self.id), ("class", &self.agent.class), ("type", &self.agent.kind)];
+        attributes.extend(self.agent.provider.as_deref().map(|provider| ("provider", provider)));
+        let element = configuration.append(parent, "primitive", &attributes);
+        if self.layout == Layout::Pcs {
+            self.parameters.sort();
+            self.meta.sort();
+        }
+        configuration.put_values(element, "instance_attributes", Place::Last, &self.parameters);
+        if self.layout == Layout::Crm && !self.operations.is_empty() {
+            configuration.child_or_new(element, "operations");
+        }
+        configuration.put_values(element, META, Place::Last, &self.meta);
+        self.operations.into_iter().for_each(|it| _ = it.write(configuration, element, self.layout));
+        element
+    }
 }

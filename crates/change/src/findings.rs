@@ -3,7 +3,7 @@
 use cib::iso8601::DateTime;
 
 /// One thing found in a configuration.
-pub struct Finding {
+pub struct Diagnostic {
     pub is_error: bool,
     /// What is wrong, and where.
     pub text: String,
@@ -19,10 +19,10 @@ pub fn typos(document: &xml::Document, now: DateTime) -> cib::verify::Typos {
 }
 
 /// Everything found in a CIB: form (schema) first, then meaning.
-pub fn findings(document: &xml::Document, now: DateTime) -> Vec<Finding> {
-    let mut found: Vec<Finding> = cib::schema::validate(document)
+pub fn findings(document: &xml::Document, now: DateTime) -> Vec<Diagnostic> {
+    let mut found: Vec<Diagnostic> = cib::schema::validate(document)
         .iter()
-        .map(|finding| Finding {
+        .map(|finding| Diagnostic {
             is_error: finding.severity == cib::Severity::Error,
             text: finding.to_string(),
             plain: finding.to_string(),
@@ -34,7 +34,7 @@ pub fn findings(document: &xml::Document, now: DateTime) -> Vec<Finding> {
         let text = format!("{}: {}", notice.place, notice.text);
         if !found.iter().any(|known| known.text == text) {
             let is_error = notice.severity == cib::Severity::Error;
-            found.push(Finding { is_error, text, plain: notice.text.clone() });
+            found.push(Diagnostic { is_error, text, plain: notice.text.clone() });
         }
     }
     found

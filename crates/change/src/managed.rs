@@ -2,11 +2,10 @@
 
 use xml::NodeId;
 
-use crate::Configuration;
 use crate::configuration::RESOURCE_TAGS;
-use crate::note::{Note, Refusal, Review};
 use crate::resources::{META, pair, with_members_of_tags};
 use crate::sets::Place;
+use crate::{Configuration, Note, Refusal, Review};
 
 /// Every primitive inside the named elements, and bundles themselves.
 pub(crate) fn set(
@@ -21,7 +20,7 @@ pub(crate) fn set(
         for meant in meant(configuration, element, managed) {
             configuration.put_values(meant, META, Place::First, &value);
         }
-        for primitive in inside(configuration, element, &["primitive"]) {
+        for primitive in configuration.primitives(element) {
             if with_monitors {
                 set_monitors(configuration, primitive, managed);
             } else if managed && has_only_disabled_monitors(configuration, primitive) {
@@ -47,8 +46,7 @@ fn inside(configuration: &Configuration, element: NodeId, tags: &[&str]) -> Vec<
 }
 
 fn monitors(configuration: &Configuration, primitive: NodeId) -> Vec<NodeId> {
-    let operations = configuration.child(primitive, "operations").map(|it| configuration.children(it));
-    let all = operations.unwrap_or_default().into_iter();
+    let all = crate::operations::elements(configuration, primitive).into_iter();
     all.filter(|operation| configuration.attribute(*operation, "name") == "monitor").collect()
 }
 

@@ -2,7 +2,9 @@
 
 use xml::NodeId;
 
-use crate::Configuration;
+use crate::clones::{clone_around, is_promotable};
+use crate::configuration::RESOURCE_TAGS;
+use crate::{Configuration, Finding, Refusal, Review};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Way {
@@ -10,6 +12,23 @@ pub enum Way {
     Prefer,
     /// Away from this node.
     Ban,
+}
+
+impl Way {
+    /// The id of the constraint.
+    pub fn id(self, resource: &str, node: &str) -> String {
+        match self {
+            Way::Prefer => format!("cli-prefer-{resource}"),
+            Way::Ban => format!("cli-ban-{resource}-on-{node}"),
+        }
+    }
+
+    /// The kind of move that made a constraint with this id.
+    pub fn of(id: &str) -> Option<Way> {
+        id.starts_with("cli-ban-")
+            .then_some(Way::Ban)
+            .or(id.starts_with("cli-prefer-").then_some(Way::Prefer))
+    }
 }
 
 /// Where a person wants a resource.
@@ -26,10 +45,7 @@ pub struct Wish {
 
 impl Wish {
     pub fn id(&self) -> String {
-        match self.way {
-            Way::Prefer => format!("cli-prefer-{}", self.resource),
-            Way::Ban => format!("cli-ban-{}-on-{}", self.resource, self.node),
-        }
+        self.way.id(&self.resource, &self.node)
     }
 
     fn score(&self) -> &'static str {
@@ -52,10 +68,10 @@ impl Wish {
         match &self.until {
             None => {
                 let place = [("node", &*self.node), ("score", self.score())];
-                add(configuration, section, "rsc_location", &[&common[..], &place[..]].concat());
+                configuration.append(section, "rsc_location", &[&common[..], &place[..]].concat());
             }
             Some(until) => {
-                let location = add(configuration, section, "rsc_location", &common);
+                let location = configuration.append(section, "rsc_location", &common);
                 self.write_rule(configuration, location, until);
             }
         }
@@ -99,7 +115,7 @@ impl Wish {
             Way::Ban => ["rule", "expr", "lifetime"].map(|part| format!("{id}-{part}")),
         };
         let rule = [("id", &*rule_id), ("score", self.score()), ("boolean-op", "and")];
-        let rule = add(configuration, location, "rule", &rule);
+        let rule = configuration.append(location, "rule", &rule);
         let on_node = [
             ("id", &*node_id),
             ("attribute", "#uname"),
@@ -107,17 +123,57 @@ impl Wish {
             ("value", &self.node),
             ("type", "string"),
         ];
-        add(configuration, rule, "expression", &on_node);
-        add(configuration, rule, "date_expression", &[("id", &end_id), ("operation", "lt"), ("end", until)]);
+        configuration.append(rule, "expression", &on_node);
+        configuration.append(
+            rule,
+            "date_expression",
+            &[("id", &end_id), ("operation", "lt"), ("end", until)],
+        );
     }
 }
 
-fn add(configuration: &mut Configuration, parent: NodeId, tag: &str, attributes: &[(&str, &str)]) -> NodeId {
-    let new = configuration.document.append_element(parent, tag);
-    for (name, value) in attributes {
-        configuration.document.set_attribute(new, name, value);
+/// Checks that a move or ban can be about this resource.
+///
+/// # Errors
+/// There is no such resource, or the review refuses a finding.
+pub fn check(
+    configuration: &Configuration,
+    id: &str,
+    way: Way,
+    promoted: bool,
+    review: &mut Review,
+) -> Result<(), Refusal> {
+    let resource = configuration.resource_of_kind(id, &RESOURCE_TAGS, review)?;
+    if is_promotable(configuration, resource) {
+        return Ok(());
     }
-    new
+    let (around, id_of) = (clone_around(configuration, resource), |it| configuration.id(it).to_owned());
+    if promoted {
+        let clone = around.filter(|it| is_promotable(configuration, *it)).map(id_of);
+        review.report(id, [Finding::NotPromotable { clone }]);
+    } else if way == Way::Prefer {
+        review.report(id, around.map(|it| Finding::MoveOfInstances { container: id_of(it) }));
+    }
+    review.passed()
+}
+
+/// The constraints of moves and bans, temporary ones included. Each argument narrows the selection.
+pub fn select(
+    configuration: &Configuration,
+    resource: Option<&str>,
+    node: Option<&str>,
+    promoted: bool,
+) -> Vec<NodeId> {
+    let mut all =
+        configuration.section("constraints").map(|it| configuration.children(it)).unwrap_or_default();
+    all.retain(|it| {
+        let id = configuration.id(*it);
+        (Way::of(id).is_some() || id.starts_with(cib::temporary::PREFIX))
+            && resource.is_none_or(|resource| configuration.attribute(*it, "rsc") == resource)
+            && node.is_none_or(|node| nodes_of(configuration, id).iter().any(|it| it == node))
+            && (!promoted || matches!(configuration.attribute(*it, "role"), "Promoted" | "Master"))
+    });
+    all
 }
 
 fn constraint(configuration: &Configuration, id: &str) -> Option<NodeId> {
@@ -152,11 +208,8 @@ pub fn all(configuration: &Configuration) -> Vec<(NodeId, Wish)> {
     let read = |constraint: NodeId| {
         let it = configuration.document.element(constraint);
         let id = it.attr("id")?;
-        let (_, way) = [("cli-ban-", Way::Ban), ("cli-prefer-", Way::Prefer)]
-            .into_iter()
-            .find(|(start, _)| id.starts_with(start))?;
         let wish = Wish {
-            way,
+            way: Way::of(id)?,
             resource: it.attr("rsc")?.to_owned(),
             node: nodes_of(configuration, id).pop()?,
             promoted: matches!(it.attr("role"), Some("Promoted" | "Master")),

@@ -2,8 +2,7 @@
 
 use xml::NodeId;
 
-use crate::note::{Note, Refusal, Review};
-use crate::{Configuration, Pair, maintenance};
+use crate::{Configuration, Note, Pair, Refusal, Review, maintenance};
 
 impl Configuration {
     /// Names of the remote and guest nodes that resources make.
@@ -13,6 +12,17 @@ impl Configuration {
             _ => self.meta(resource, "remote-node"),
         };
         self.resources().into_iter().filter_map(name).collect()
+    }
+
+    /// The names and addresses of remote and guest nodes, which no other may have.
+    pub fn remote_addresses(&self) -> Vec<String> {
+        let names = |resource: NodeId| {
+            let is_remote = self.attribute(resource, "type") == "remote";
+            let server = self.parameter(resource, "server").filter(|_| is_remote);
+            let guest = ["remote-node", "remote-addr"].map(|name| self.meta(resource, name));
+            guest.into_iter().chain([server]).flatten()
+        };
+        self.resources().into_iter().flat_map(names).collect()
     }
 
     /// Names of the nodes of all kinds. Remote and guest nodes are listed in `nodes` only once they have a setting.
@@ -30,10 +40,7 @@ impl Configuration {
     pub fn node_or_new(&mut self, name: &str) -> Option<NodeId> {
         if self.node(name).is_none() && self.has_node(name) {
             let nodes = self.section_or_new("nodes");
-            let entry = self.document.append_element(nodes, "node");
-            for (attribute, value) in [("id", name), ("uname", name), ("type", "remote")] {
-                self.document.set_attribute(entry, attribute, value);
-            }
+            self.append(nodes, "node", &[("id", name), ("uname", name), ("type", "remote")]);
         }
         self.node(name)
     }

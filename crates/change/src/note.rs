@@ -1,108 +1,119 @@
 //! What is to be said about a change, as values. Each dialect puts them into its own words; the words here are for
 //! those that have none.
 
+use std::collections::BTreeSet;
 use std::fmt;
+
+use crate::{Configuration, Finding};
 
 /// One thing that whoever makes a change should know, or that speaks against it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Note {
     /// One change gives two names of one property different values.
-    ConflictingNames {
-        one: String,
-        other: String,
-    },
+    ConflictingNames { one: String, other: String },
     /// No node of this name is configured.
-    NoSuchNode {
-        node: String,
-    },
+    NoSuchNode { node: String },
     /// There is no resource with this id, or none of the kind that the change is about.
-    NoSuchResource {
-        id: String,
-    },
+    NoSuchResource { id: String },
     /// Something has this id already.
-    IdTaken {
-        id: String,
-    },
+    IdTaken { id: String, kind: IdKind },
     /// `problem` says what is wrong with an id.
-    BadId {
-        problem: String,
-    },
+    BadId { id: String, kind: IdKind, problem: String },
+    /// No element has this id.
+    NoSuchId { id: String },
+    /// The id belongs to another kind of element.
+    WrongKind { id: String, expected: &'static str },
     /// There is neither a resource nor a tag with this id.
-    NoSuchResourceOrTag {
-        id: String,
-    },
+    NoSuchResourceOrTag { id: String },
     /// There is neither a constraint nor a rule with any of these ids.
-    NoSuchConstraints {
-        ids: Vec<String>,
-    },
+    NoSuchConstraints { ids: Vec<String> },
     /// The cluster has no such option; `near` is one with a similar name.
-    UnknownProperty {
-        name: String,
-        near: Option<&'static str>,
-    },
+    UnknownProperty { name: String, near: Option<&'static str> },
     /// The cluster writes this option itself.
-    PropertyOfCluster {
-        name: String,
-    },
+    PropertyOfCluster { name: String },
     /// An option is to be removed that is not set.
-    PropertyNotSet {
-        name: String,
-    },
+    PropertyNotSet { name: String },
     /// Fencing is turned off.
     FencingOff,
     /// `expected` tells what a value looks like.
-    InvalidValue {
-        name: String,
-        value: String,
-        expected: String,
-    },
+    InvalidValue { name: String, value: String, expected: String },
     /// A meta attribute that the cluster does not know; `near` is one with a similar name.
-    UnknownMeta {
-        name: String,
-        near: Option<&'static str>,
-    },
+    UnknownMeta { name: String, near: Option<&'static str> },
     /// Utilization is counted in whole numbers.
-    NoWholeNumber {
-        name: String,
-        value: String,
-    },
+    NoWholeNumber { name: String, value: String },
     /// Utilization is set, but placement does not look at it.
     UtilizationIgnored,
     /// The cluster does not take care of a resource that was enabled or disabled.
-    Unmanaged {
-        id: String,
-    },
+    Unmanaged { id: String },
     /// The cluster takes care of a resource again, but nothing watches it.
-    Unmonitored {
-        id: String,
-    },
+    Unmonitored { id: String },
     /// A resource stays as long as tags name it.
-    Tagged {
-        id: String,
-        tags: Vec<String>,
-    },
+    Tagged { id: String, tags: Vec<String> },
     /// A constraint on one of the resources in a clone or bundle, where the whole is probably meant.
-    InsideContainer {
-        id: String,
-        kind: &'static str,
-        container: String,
-    },
+    InsideContainer { id: String, kind: &'static str, container: String },
     /// The members of a group are ordered already.
     SameGroup,
     /// The constraint with this id says the same.
-    DuplicateConstraint {
-        id: String,
-    },
+    DuplicateConstraint { id: String },
     /// Went together with what it was about.
-    ConstraintRemoved {
-        id: String,
-    },
-    ResourceRemoved {
-        id: String,
-    },
+    ConstraintRemoved { id: String },
+    /// A resource was deleted.
+    ResourceRemoved { id: String },
+    /// A bundle already holds the resource `id`.
+    BundleOccupied { bundle: String, id: String },
+    /// A resource in a clone or bundle can be neither grouped nor cloned. `kind` is the parent's.
+    HasParent { id: String, parent: String, kind: &'static str },
+    /// Only primitives can be grouped.
+    NotGroupable { id: String, kind: String },
+    /// No resource is to join the group.
+    NoMembers { group: String },
+    /// Resources are named more than once.
+    RepeatedMembers { ids: BTreeSet<String> },
+    /// Resources are to join the group that they are in.
+    AlreadyMembers { group: String, ids: BTreeSet<String> },
+    /// A resource is not in this group.
+    NotMember { group: String, id: String },
+    /// A resource is to be placed before or after itself.
+    BesideItself { id: String },
+    /// All members would leave a group that a constraint or tag names.
+    ReferencedGroupEmptied { group: String, ids: BTreeSet<String> },
+    /// A clone cannot hold several resources without their group.
+    ClonedGroupEmptied,
+    /// A default operation got another interval, because its own was taken.
+    IntervalChanged { action: String, from: String, to: String },
+    /// A probable mistake, whose severity depends on the dialect.
+    Finding { resource: String, finding: Finding },
+}
+
+/// What a new id is for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum IdKind {
+    Resource,
+    FenceDevice,
+    Group,
+    Clone,
+    Operation,
+    Node,
+}
+
+impl IdKind {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            IdKind::Resource => "resource name",
+            IdKind::FenceDevice => "stonith name",
+            IdKind::Group => "group name",
+            IdKind::Operation => "operation id",
+            IdKind::Clone | IdKind::Node => "id",
+        }
+    }
 }
 
 impl Note {
+    pub(crate) fn has_parent(configuration: &Configuration, id: &str, parent: xml::NodeId) -> Note {
+        let kind = if configuration.name(parent) == "bundle" { "bundle" } else { "clone" };
+        Note::HasParent { id: id.to_owned(), parent: configuration.id(parent).to_owned(), kind }
+    }
+
     /// Whether the change is made all the same for somebody who insists (`--force`).
     pub fn can_be_overridden(&self) -> bool {
         matches!(
@@ -127,8 +138,8 @@ impl fmt::Display for Note {
             }
             Note::NoSuchNode { node } => write!(f, "there is no node '{node}'"),
             Note::NoSuchResource { id } => write!(f, "there is no resource '{id}'"),
-            Note::IdTaken { id } => write!(f, "there is something with the id '{id}' already"),
-            Note::BadId { problem } => f.write_str(problem),
+            Note::IdTaken { id, .. } => write!(f, "there is something with the id '{id}' already"),
+            Note::BadId { problem, .. } => f.write_str(problem),
             Note::NoSuchResourceOrTag { id } => write!(f, "there is no resource or tag '{id}'"),
             Note::NoSuchConstraints { ids } => write!(f, "there is no constraint '{}'", ids.join("', '")),
             Note::UnknownProperty { name, near } => {
@@ -162,6 +173,29 @@ impl fmt::Display for Note {
             Note::DuplicateConstraint { id } => write!(f, "the constraint '{id}' says the same"),
             Note::ConstraintRemoved { id } => write!(f, "the constraint '{id}' went as well"),
             Note::ResourceRemoved { id } => write!(f, "the resource '{id}' is removed"),
+            Note::NoSuchId { id } => write!(f, "'{id}' does not exist"),
+            Note::WrongKind { id, expected } => write!(f, "'{id}' is not a {expected}"),
+            Note::BundleOccupied { bundle, id } => {
+                write!(f, "bundle '{bundle}' already contains resource '{id}'")
+            }
+            Note::HasParent { id, parent, kind } => write!(f, "'{id}' is already in the {kind} '{parent}'"),
+            Note::NotGroupable { id, kind } => {
+                write!(f, "'{id}' is a {kind} resource, {kind} resources cannot be put into a group")
+            }
+            Note::NoMembers { group } => write!(f, "there is no resource to add to the group '{group}'"),
+            Note::RepeatedMembers { ids } => write!(f, "named more than once: {}", quoted(ids)),
+            Note::AlreadyMembers { group, ids } => write!(f, "'{group}' already contains {}", quoted(ids)),
+            Note::NotMember { group, id } => write!(f, "'{id}' is not a member of the group '{group}'"),
+            Note::BesideItself { id } => write!(f, "Cannot put resource '{id}' next to itself"),
+            Note::ReferencedGroupEmptied { group, .. } => {
+                write!(f, "'{group}' would be empty: ungroup it first")
+            }
+            Note::ClonedGroupEmptied => f.write_str("Cannot remove all resources from a cloned group"),
+            Note::IntervalChanged { action, from, to } => write!(
+                f,
+                "changing a {action} operation interval from {from} to {to} to make the operation unique"
+            ),
+            Note::Finding { resource, finding } => write!(f, "{resource}: {finding}"),
         }
     }
 }
@@ -177,70 +211,7 @@ impl fmt::Display for Refusal {
     }
 }
 
-/// Gathers notes while a change is checked and made.
-#[derive(Debug, Default)]
-pub struct Review {
-    /// What can be overridden is only told.
-    force: bool,
-    notes: Vec<Note>,
-    objections: Vec<Note>,
-}
-
-impl Review {
-    pub fn new(force: bool) -> Review {
-        Review { force, ..Review::default() }
-    }
-
-    /// Something to know that keeps nobody from going on.
-    pub fn tell(&mut self, note: Note) {
-        self.notes.push(note);
-    }
-
-    /// Something that speaks against the change. The checks go on, so that everything is told at once.
-    pub fn object(&mut self, note: Note) {
-        if self.force && note.can_be_overridden() {
-            self.notes.push(note);
-        } else {
-            self.objections.push(note);
-        }
-    }
-
-    /// Something without which not even the checks can go on: all objections with this one.
-    pub fn refuse(&mut self, note: Note) -> Refusal {
-        self.objections.push(note);
-        Refusal(std::mem::take(&mut self.objections))
-    }
-
-    /// The end of the checks, before anything is changed.
-    ///
-    /// # Errors
-    /// All objections so far.
-    pub fn passed(&mut self) -> Result<(), Refusal> {
-        if self.objections.is_empty() { Ok(()) } else { Err(Refusal(std::mem::take(&mut self.objections))) }
-    }
-
-    /// What is to be said of a change that is made.
-    pub fn into_notes(self) -> Vec<Note> {
-        self.notes
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn force_overrides_only_what_can_be_overridden() {
-        let unset = || Note::PropertyNotSet { name: "a".to_owned() };
-        let missing = || Note::NoSuchNode { node: "b".to_owned() };
-        let mut review = Review::new(false);
-        review.object(unset());
-        review.object(missing());
-        assert_eq!(review.passed(), Err(Refusal(vec![unset(), missing()])));
-        let mut review = Review::new(true);
-        review.object(unset());
-        review.object(missing());
-        assert_eq!(review.passed(), Err(Refusal(vec![missing()])));
-        assert_eq!(review.into_notes(), [unset()]);
-    }
+/// `'a', 'b'`.
+pub fn quoted(names: impl IntoIterator<Item = impl std::fmt::Display>) -> String {
+    names.into_iter().map(|name| format!("'{name}'")).collect::<Vec<_>>().join(", ")
 }

@@ -2,8 +2,7 @@
 
 use cib::options::{CLUSTER_OPTIONS, did_you_mean, find};
 
-use crate::note::{Note, Refusal, Review};
-use crate::{Configuration, Pair};
+use crate::{Configuration, Note, Pair, Refusal, Review};
 
 /// Options that the cluster writes itself.
 const OF_THE_CLUSTER: [&str; 4] = ["cluster-infrastructure", "cluster-name", "dc-version", "have-watchdog"];
@@ -78,6 +77,6 @@ fn objection(name: &str, value: &str) -> Option<Note> {
     Some(Note::InvalidValue { name, value: value.to_owned(), expected })
 }
 
-fn turns_fencing_off(name: &str, value: &str) -> bool {
+pub(crate) fn turns_fencing_off(name: &str, value: &str) -> bool {
     matches!(name, "stonith-enabled" | "fencing-enabled") && cib::value::parse_boolean(value) == Some(false)
 }

@@ -1,6 +1,46 @@
 //! What refers to a resource elsewhere in the configuration, and goes with it.
 
-use crate::Configuration;
+use crate::{Configuration, Note, Review};
+
+/// The attributes by which constraints name resources.
+const ENDS: [&str; 4] = ["rsc", "with-rsc", "first", "then"];
+
+/// Whether a constraint or a tag names a resource.
+pub(crate) fn is_referenced(configuration: &Configuration, id: &str) -> bool {
+    let sections = ["constraints", "tags"].into_iter().filter_map(|name| configuration.section(name));
+    sections.flat_map(|it| configuration.document.element(it).descendants()).any(|it| match it.name() {
+        "resource_ref" | "obj_ref" => it.attr("id") == Some(id),
+        _ => ENDS.iter().any(|name| it.attr(name) == Some(id)),
+    })
+}
+
+/// Plain location, order and colocation constraints follow a resource into its clone.
+pub(crate) fn repoint_constraints(configuration: &mut Configuration, from: &str, to: &str) {
+    let Some(section) = configuration.section("constraints") else { return };
+    for constraint in configuration.children(section) {
+        if configuration.name(constraint) == "rsc_ticket" {
+            continue;
+        }
+        for name in ENDS {
+            if configuration.document.attribute(constraint, name) == Some(from) {
+                configuration.document.set_attribute(constraint, name, to);
+            }
+        }
+    }
+}
+
+/// Removes an empty container and the references to it.
+pub(crate) fn remove_with_references(
+    configuration: &mut Configuration,
+    element: xml::NodeId,
+    review: &mut Review,
+) {
+    let id = configuration.id(element).to_owned();
+    configuration.document.remove(element);
+    remove_references(configuration, &id)
+        .into_iter()
+        .for_each(|id| review.tell(Note::ConstraintRemoved { id }));
+}
 
 /// Takes out all that names an element that is gone; gives the constraints that went.
 pub fn remove_references(configuration: &mut Configuration, id: &str) -> Vec<String> {
@@ -23,8 +63,7 @@ fn remove_constraints_of(configuration: &mut Configuration, id: &str) -> Vec<Str
     let Some(section) = configuration.section("constraints") else { return Vec::new() };
     let mut removed = Vec::new();
     for constraint in configuration.children(section) {
-        let names = ["rsc", "with-rsc", "first", "then"];
-        let direct = names.iter().any(|name| configuration.document.attribute(constraint, name) == Some(id));
+        let direct = ENDS.iter().any(|name| configuration.document.attribute(constraint, name) == Some(id));
         let mut emptied = false;
         if !direct {
             for set in configuration.children(constraint) {

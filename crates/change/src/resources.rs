@@ -1,13 +1,14 @@
 //! Settings of resources, and their end (rule 5d.3).
 
+use std::collections::BTreeSet;
+
 use cib::options::{Meant, RESOURCE_META_ATTRIBUTES, did_you_mean, find};
 use xml::NodeId;
 
 use crate::configuration::RESOURCE_TAGS;
-use crate::note::{Note, Refusal, Review};
 use crate::references::{remove_references, tags_with};
 use crate::sets::Place;
-use crate::{Configuration, Pair};
+use crate::{Configuration, Note, Pair, Refusal, Review};
 
 pub(crate) const META: &str = "meta_attributes";
 
@@ -36,8 +37,7 @@ pub(crate) fn set_meta(
     values: &[Pair],
     review: &mut Review,
 ) -> Result<(), Refusal> {
-    let found = configuration.resource(id);
-    let resource = found.ok_or_else(|| review.refuse(Note::NoSuchResource { id: id.to_owned() }))?;
+    let resource = configuration.resource_of_kind(id, &RESOURCE_TAGS, review)?;
     check_meta(configuration, values, review);
     configuration.put_values(resource, META, Place::Last, values);
     Ok(())
@@ -124,27 +124,25 @@ pub(crate) fn delete(
         review.object(Note::NoSuchResource { id: id.clone() });
     }
     review.passed()?;
-    for id in ids {
-        // it may have gone with another one
-        let Some(element) = configuration.resource(id) else { continue };
-        for id in all_that_goes(configuration, element) {
+    let mut going = BTreeSet::new();
+    for element in ids.iter().filter_map(|id| configuration.resource(id)) {
+        let containers = std::iter::successors(Some(element), |inner| emptied(configuration, *inner, &going));
+        for id in inside(configuration, containers.last().unwrap_or(element)) {
             let tags = tags_with(configuration, &id);
-            if !tags.is_empty() {
+            if going.insert(id.clone()) && !tags.is_empty() {
                 review.object(Note::Tagged { id, tags });
             }
         }
-        review.passed()?;
+    }
+    review.passed()?;
+    for id in ids {
+        // it may have gone with another one
+        let Some(element) = configuration.resource(id) else { continue };
         let nodes = remote_nodes(configuration, element);
         delete_element(configuration, element, review);
         forget_nodes(configuration, &nodes, review);
     }
     Ok(())
-}
-
-/// The resource, what is in it, and the containers that nothing stays in.
-fn all_that_goes(configuration: &Configuration, element: NodeId) -> Vec<String> {
-    let containers = std::iter::successors(Some(element), |inner| emptied(configuration, *inner));
-    containers.last().map(|outermost| inside(configuration, outermost)).unwrap_or_default()
 }
 
 /// The ids of a resource and of all in it.
@@ -156,15 +154,18 @@ fn inside(configuration: &Configuration, element: NodeId) -> Vec<String> {
 }
 
 /// The container that goes with its last resource; a bundle can do without one.
-fn emptied(configuration: &Configuration, element: NodeId) -> Option<NodeId> {
+fn emptied(configuration: &Configuration, element: NodeId, going: &BTreeSet<String>) -> Option<NodeId> {
     let container = configuration.container(element).filter(|it| configuration.name(*it) != "bundle")?;
-    let mut others = configuration.document.children(container).filter(|child| *child != element);
+    let mut others = configuration
+        .document
+        .children(container)
+        .filter(|child| *child != element && !going.contains(configuration.id(*child)));
     (!others.any(|child| RESOURCE_TAGS.contains(&configuration.name(child)))).then_some(container)
 }
 
 fn delete_element(configuration: &mut Configuration, element: NodeId, review: &mut Review) {
     let inner = inside(configuration, element);
-    let container = emptied(configuration, element);
+    let container = emptied(configuration, element, &BTreeSet::new());
     configuration.document.remove(element);
     for id in &inner {
         for constraint in remove_references(configuration, id) {

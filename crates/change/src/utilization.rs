@@ -1,11 +1,8 @@
 //! What nodes have and resources need.
 
-use xml::NodeId;
-
 use crate::nodes::node;
-use crate::note::{Note, Refusal, Review};
 use crate::properties::configured;
-use crate::{Configuration, Pair};
+use crate::{Configuration, Note, Pair, Refusal, Review};
 
 pub(crate) fn set_of_node(
     configuration: &mut Configuration,
@@ -13,9 +10,14 @@ pub(crate) fn set_of_node(
     values: &[Pair],
     review: &mut Review,
 ) -> Result<(), Refusal> {
+    if configuration.has_node(name) {
+        // before a remote node gets its entry
+        check(configuration, values, review)?;
+    }
     let node = node(configuration, name, review)?;
     let id = format!("nodes-{}-utilization", configuration.id(node));
-    set(configuration, node, &id, values, review)
+    configuration.set_values(node, "utilization", &id, values);
+    Ok(())
 }
 
 pub(crate) fn set_of_resource(
@@ -24,19 +26,13 @@ pub(crate) fn set_of_resource(
     values: &[Pair],
     review: &mut Review,
 ) -> Result<(), Refusal> {
-    let found = configuration.resource(id).filter(|found| configuration.name(*found) == "primitive");
-    let resource = found.ok_or_else(|| review.refuse(Note::NoSuchResource { id: id.to_owned() }))?;
-    set(configuration, resource, &format!("{id}-utilization"), values, review)
+    let resource = configuration.resource_of_kind(id, &["primitive"], review)?;
+    check(configuration, values, review)?;
+    configuration.set_values(resource, "utilization", &format!("{id}-utilization"), values);
+    Ok(())
 }
 
-/// `owner` is the element, `id` that of its set.
-fn set(
-    configuration: &mut Configuration,
-    owner: NodeId,
-    id: &str,
-    values: &[Pair],
-    review: &mut Review,
-) -> Result<(), Refusal> {
+fn check(configuration: &Configuration, values: &[Pair], review: &mut Review) -> Result<(), Refusal> {
     for (name, value) in values {
         if !value.is_empty() && value.parse::<i64>().is_err() {
             review.object(Note::NoWholeNumber { name: name.clone(), value: value.clone() });
@@ -47,6 +43,5 @@ fn set(
     if strategy.is_none_or(|(_, value)| value == "default") {
         review.tell(Note::UtilizationIgnored);
     }
-    configuration.set_values(owner, "utilization", id, values);
     Ok(())
 }

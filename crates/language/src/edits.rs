@@ -1,8 +1,7 @@
-//! Removing, renaming and regrouping objects, with what refers to them.
+//! Removing and renaming objects, with what refers to them.
 
 use xml::{Document, NodeId};
 
-use super::put::resource;
 use super::show::{Listed, objects};
 use super::{Note, constraints};
 
@@ -97,56 +96,6 @@ pub fn rename(document: &mut Document, old: &str, new: &str) -> Result<Vec<Note>
         document.set_attribute(element, attribute, new);
     }
     Ok(notes)
-}
-
-/// Takes a resource out of its group.
-pub fn leave_group(document: &mut Document, group: &str, id: &str) -> Result<(), String> {
-    let (group_element, member) = (group_of(document, group)?, resource(document, id));
-    let member = member.filter(|member| document.parent(*member) == Some(group_element));
-    let Some(member) = member else { return Err(format!("{id} is not member of {group}")) };
-    if document.children(group_element).filter(|child| document.name(*child) == "primitive").count() == 1 {
-        return Err(format!("{id} is the only member of {group}: delete the group"));
-    }
-    let resources = document.ancestors(group_element).find(|one| document.name(*one) == "resources");
-    document.move_to(member, resources.unwrap_or(group_element), None);
-    Ok(())
-}
-
-/// Puts a resource into a group: at the end, or before or after another member.
-pub fn join_group(
-    document: &mut Document,
-    group: &str,
-    id: &str,
-    beside: Option<(bool, &str)>,
-) -> Result<(), String> {
-    let group_element = group_of(document, group)?;
-    let member = resource(document, id).filter(|member| document.name(*member) == "primitive");
-    let member = member.ok_or_else(|| format!("{group} refers to missing object {id}"))?;
-    let holder = document.parent(member).filter(|parent| MEMBERS.contains(&document.name(*parent)));
-    if let Some(holder) = holder {
-        let held = document.attribute(holder, "id").unwrap_or_default();
-        let held = format!("{}:{held}", document.name(holder));
-        return Err(format!("Cannot create group:{group}: Child primitive:{id} already in {held}"));
-    }
-    let index = match beside {
-        None => None,
-        Some((after, other)) => {
-            let other_element = resource(document, other);
-            let position = document.children(group_element).position(|child| Some(child) == other_element);
-            let position = position.ok_or_else(|| format!("{other} is not member of {group}"))?;
-            Some(position + usize::from(after))
-        }
-    };
-    document.move_to(member, group_element, index);
-    Ok(())
-}
-
-fn group_of(document: &Document, id: &str) -> Result<NodeId, String> {
-    match resource(document, id) {
-        None => Err(format!("group {id} does not exist")),
-        Some(found) if document.name(found) != "group" => Err(format!("element {id} is not a group")),
-        Some(found) => Ok(found),
-    }
 }
 
 /// Removes all objects but nodes.

@@ -16,7 +16,7 @@ mod yaml;
 
 use std::fmt;
 
-pub use edits::{delete, erase, erase_nodes, join_group, leave_group, rename};
+pub use edits::{delete, erase, erase_nodes, rename};
 pub use merge::merge;
 pub use parse::{Agents, Object, Target, object};
 pub use put::{Existing, Note, put, put_all, release, surroundings};

@@ -3,13 +3,13 @@
 use std::process::ExitCode;
 
 use change::Configuration;
+use change::clones::clone_around;
 use change::configuration::RESOURCE_TAGS;
 use commands::outlook::Outlook;
 use commands::{Problem, Session, own};
 use xml::NodeId;
 
 use super::Context;
-use super::moves::clone_around;
 use super::words::{Failure, Result};
 
 /// `restart R [NODE]`.

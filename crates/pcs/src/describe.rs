@@ -89,8 +89,9 @@ fn parameter(parameter: &Parameter) -> String {
 
 /// The operations that a new resource gets: always a monitor, and for a fence device nothing else.
 pub fn default_operations(metadata: &AgentMetadata, fence_device: bool) -> Vec<AdvertisedAction> {
-    let is_configured =
-        |name: &str| name == "monitor" || !(fence_device || resource::NEVER_CONFIGURED.contains(&name));
+    let is_configured = |name: &str| {
+        name == "monitor" || !(fence_device || change::operations::NEVER_CONFIGURED.contains(&name))
+    };
     let mut actions: Vec<AdvertisedAction> =
         metadata.actions.iter().filter(|it| is_configured(&it.name)).cloned().collect();
     if !actions.iter().any(|action| action.name == "monitor") {

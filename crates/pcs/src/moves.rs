@@ -3,16 +3,14 @@
 use std::process::ExitCode;
 
 use change::Configuration;
-use change::configuration::RESOURCE_TAGS;
-use change::moves::{Way, Wish, nodes_of, remove};
+use change::moves::{Way, Wish, remove, select};
 use commands::outlook::Outlook;
 use commands::{Session, lifetime};
 use view::preview::Trial;
-use xml::NodeId;
 
 use super::Context;
-use super::given::not_found;
 use super::live::{print_location, wait_until_settled};
+use super::resource::{Command, Edit};
 use super::wording::Told;
 use super::words::{Failure, Options, Result};
 
@@ -66,52 +64,20 @@ fn only_promoted(options: &Options) -> bool {
     options.flag("--promoted") || options.flag("--master")
 }
 
-/// The resource that is named, if a constraint of ours can be about it.
-fn subject(configuration: &Configuration, id: &str, promoted: bool, told: &mut Told) -> Result<NodeId> {
-    let Some(subject) = configuration.resource(id) else {
-        let kind = "bundle/clone/group/resource";
-        return Err(told.refuse(not_found(configuration, id, kind, &RESOURCE_TAGS, "resources")));
-    };
-    if configuration.name(subject) == "primitive" && configuration.is_fence_device(subject) {
+/// Checks that a move or ban can be about this resource.
+fn check(configuration: &Configuration, id: &str, way: Way, promoted: bool) -> Result<Told> {
+    let (mut edit, mut told) = (Edit::new(Command::Move, false), Told::default());
+    if configuration.resource(id).is_some_and(|it| configuration.is_fence_device(it)) {
         told.deprecate(
             "Ability of this command to accept stonith device is deprecated and will be removed in a future release.",
         );
     }
-    if promoted && !is_promotable(configuration, subject) {
-        let clone = clone_around(configuration, subject).filter(|clone| is_promotable(configuration, *clone));
-        let clone = clone.map(|clone| format!(" ({})", configuration.id(clone))).unwrap_or_default();
-        return Err(
-            told.refuse(format!("when specifying --promoted you must use the promotable clone id{clone}"))
-        );
-    }
-    Ok(subject)
+    _ = change::moves::check(configuration, id, way, promoted, &mut edit.review);
+    edit.report(configuration, &mut told).map(|()| told)
 }
 
-fn is_promotable(configuration: &Configuration, element: NodeId) -> bool {
-    let says_so = || configuration.meta(element, "promotable").and_then(|it| cib::value::parse_boolean(&it));
-    configuration.name(element) == "master"
-        || configuration.name(element) == "clone" && says_so() == Some(true)
-}
-
-/// The clone or bundle that it is, or that it is in.
-pub(crate) fn clone_around(configuration: &Configuration, subject: NodeId) -> Option<NodeId> {
-    let mut around = std::iter::successors(Some(subject), |inner| configuration.container(*inner));
-    around.find(|it| matches!(configuration.name(*it), "bundle" | "clone" | "master"))
-}
-
-/// Only what is in one place can be moved to another, and what is in a clone or bundle is not.
-fn refuse_clone(configuration: &Configuration, subject: NodeId, told: &mut Told) -> Result<()> {
-    let text = match clone_around(configuration, subject) {
-        None => return Ok(()),
-        Some(bundle) if configuration.name(bundle) == "bundle" => "cannot move bundle resources".to_owned(),
-        Some(clone) if !is_promotable(configuration, clone) => "cannot move cloned resources".to_owned(),
-        Some(clone) if clone != subject => format!(
-            "to move promotable clone resources you must use the promotable clone id ({})",
-            configuration.id(clone)
-        ),
-        Some(_) => return Ok(()),
-    };
-    Err(told.refuse(text))
+fn print(told: Told) {
+    told.stderr.iter().for_each(|line| eprintln!("{line}"));
 }
 
 /// A move to where it is already would only leave something behind.
@@ -190,27 +156,16 @@ fn write(session: &mut Session, wish: &Wish) -> Result<()> {
     Ok(())
 }
 
-/// Prints what is told of a resource before anything is done with it.
-fn told_first(look: impl FnOnce(&mut Told) -> Result<NodeId>) -> Result<NodeId> {
-    let mut told = Told::default();
-    let found = look(&mut told)?;
-    told.stderr.iter().for_each(|line| eprintln!("{line}"));
-    Ok(found)
-}
-
 /// `resource move-with-constraint R [N] [lifetime=L] [--promoted]`.
 pub(crate) fn move_with_constraint(context: &Context<'_>, words: &[&str]) -> Result<ExitCode> {
     let (id, words) = named(words, "move", 2)?;
     let (session, options) = (&mut context.session_for_change()?, context.options);
     let configuration = Configuration::new(session.cib()?);
     let promoted = only_promoted(options);
-    let subject = told_first(|told| {
-        let subject = subject(&configuration, id, promoted, told)?;
-        refuse_clone(&configuration, subject, told).map(|()| subject)
-    })?;
+    print(check(&configuration, id, Way::Prefer, promoted)?);
     let target = Target::read(words)?;
     refuse_move_to_itself(&configuration, id, target.node, promoted)?;
-    let wish = wish(&configuration, configuration.id(subject), &target, Way::Prefer, promoted)?;
+    let wish = wish(&configuration, id, &target, Way::Prefer, promoted)?;
     write(session, &wish)?;
     if wish.way == Way::Prefer && wish.until.is_none() {
         eprintln!(
@@ -237,24 +192,20 @@ pub(crate) fn move_resource(context: &Context<'_>, words: &[&str]) -> Result<Exi
     }
     let configuration = Configuration::new(session.cib()?);
     let promoted = only_promoted(options);
-    let subject = told_first(|told| {
-        let subject = subject(&configuration, id, promoted, told)?;
-        refuse_clone(&configuration, subject, told).map(|()| subject)
-    })?;
+    print(check(&configuration, id, Way::Prefer, promoted)?);
     let target = Target::read(words)?;
     if target.until.is_some() {
         return Err(
             "a move leaves nothing behind that could end; use 'pcs resource move-with-constraint'".into()
         );
     }
-    let subject = configuration.id(subject).to_owned();
-    refuse_move_to_itself(&configuration, &subject, target.node, promoted)?;
+    refuse_move_to_itself(&configuration, id, target.node, promoted)?;
     if Outlook::current(&configuration.document)?.active_on(id).is_empty() {
         return Err(
             format!("It is not possible to move resource '{id}' as it is not running at the moment").into()
         );
     }
-    let wish = wish(&configuration, &subject, &target, Way::Prefer, promoted)?;
+    let wish = wish(&configuration, id, &target, Way::Prefer, promoted)?;
     check_move(&configuration, &wish, options.flag("--strict"))?;
     let constraint = session.edit("pcs", |configuration: &mut Configuration| -> Result<String> {
         wish.remove_earlier(configuration);
@@ -266,7 +217,7 @@ pub(crate) fn move_resource(context: &Context<'_>, words: &[&str]) -> Result<Exi
     eprintln!("Location constraint created to move resource '{id}' has been removed");
     eprintln!("Waiting for the cluster to apply configuration changes...");
     wait_until_settled(session, options.wait.flatten())?;
-    print_location(session, id, &subject)?;
+    print_location(session, id, id)?;
     match is_fulfilled(&wish, &session.cib()?)? {
         true => Ok(ExitCode::SUCCESS),
         false => Err(format!("resource '{id}' did not move as asked; 'systole why {id}' says why").into()),
@@ -279,16 +230,12 @@ fn move_in_file(session: &mut Session, options: &Options, id: &str, words: &[&st
         return Err(format!("Cannot use '-f' together with '{option}'").into());
     }
     let (configuration, promoted) = (Configuration::new(session.cib()?), only_promoted(options));
-    told_first(|told| {
-        told.deprecate(
-            "Using 'pcs resource move' on a file is deprecated, and leaves its constraint in place. Please use 'pcs resource move-with-constraint' instead.",
-        );
-        let subject = subject(&configuration, id, promoted, told)?;
-        if configuration.container(subject).is_some() {
-            refuse_clone(&configuration, subject, told)?;
-        }
-        Ok(subject)
-    })?;
+    eprintln!(
+        "Deprecation Warning: Using 'pcs resource move' on a file is deprecated, and leaves its constraint in place. Please use 'pcs resource move-with-constraint' instead."
+    );
+    // a whole clone is accepted here, as it is for a ban
+    let is_inner = configuration.resource(id).and_then(|it| configuration.container(it)).is_some();
+    print(check(&configuration, id, if is_inner { Way::Prefer } else { Way::Ban }, promoted)?);
     let target = Target::read(words)?;
     refuse_move_to_itself(&configuration, id, target.node, promoted)?;
     write(session, &wish(&configuration, id, &target, Way::Prefer, promoted)?)?;
@@ -350,9 +297,9 @@ pub(crate) fn ban(context: &Context<'_>, words: &[&str]) -> Result<ExitCode> {
     let (session, options) = (&mut context.session_for_change()?, context.options);
     let configuration = Configuration::new(session.cib()?);
     let promoted = only_promoted(options);
-    let subject = told_first(|told| subject(&configuration, id, promoted, told))?;
+    print(check(&configuration, id, Way::Ban, promoted)?);
     let target = Target::read(words)?;
-    let wish = wish(&configuration, configuration.id(subject), &target, Way::Ban, promoted)?;
+    let wish = wish(&configuration, id, &target, Way::Ban, promoted)?;
     write(session, &wish)?;
     wait_and_tell(session, options, id, &wish.resource)
 }
@@ -363,10 +310,14 @@ pub(crate) fn clear(context: &Context<'_>, words: &[&str]) -> Result<ExitCode> {
     let (session, options) = (&mut context.session_for_change()?, context.options);
     let node = words.first().copied();
     let removed = session.edit("pcs", |configuration: &mut Configuration| -> Result<Vec<String>> {
-        let subject = subject(configuration, id, only_promoted(options), &mut Told::default())?;
+        check(configuration, id, Way::Ban, only_promoted(options))?;
         node.map(|node| check_node(configuration, node)).transpose()?;
-        let subject = configuration.id(subject).to_owned();
-        let ids = left_behind(configuration, &subject, node, options);
+        let mut found = select(configuration, Some(id), node, only_promoted(options));
+        found.retain(|it| {
+            !options.flag("--expired") || lifetime::is_over(configuration.document.element(*it))
+        });
+        let mut ids: Vec<String> = found.into_iter().map(|it| configuration.id(it).to_owned()).collect();
+        ids.sort();
         ids.iter().for_each(|id| _ = remove(configuration, id));
         Ok(ids)
     })?;
@@ -374,29 +325,4 @@ pub(crate) fn clear(context: &Context<'_>, words: &[&str]) -> Result<ExitCode> {
         eprintln!("Removing constraint: {constraint}");
     }
     wait_and_tell(session, options, id, id)
-}
-
-/// The constraints of ours that are meant.
-fn left_behind(
-    configuration: &Configuration,
-    subject: &str,
-    node: Option<&str>,
-    options: &Options,
-) -> Vec<String> {
-    let Some(section) = configuration.section("constraints") else { return Vec::new() };
-    let is_meant = |constraint: &NodeId| {
-        let id = configuration.id(*constraint);
-        let role = configuration.attribute(*constraint, "role");
-        (id.starts_with("cli-prefer-")
-            || id.starts_with("cli-ban-")
-            || id.starts_with(cib::temporary::PREFIX))
-            && configuration.attribute(*constraint, "rsc") == subject
-            && node.is_none_or(|node| nodes_of(configuration, id).iter().any(|it| it == node))
-            && (!only_promoted(options) || matches!(role, "Promoted" | "Master"))
-            && (!options.flag("--expired") || lifetime::is_over(configuration.document.element(*constraint)))
-    };
-    let all = configuration.children(section).into_iter().filter(is_meant);
-    let mut ids: Vec<String> = all.map(|constraint| configuration.id(constraint).to_owned()).collect();
-    ids.sort();
-    ids
 }

@@ -76,7 +76,8 @@ fn wishes(configuration: &Configuration, ids: &[String]) -> Result<Vec<Wish>> {
     let mut wishes = Vec::new();
     for service in without_stickiness(configuration, ids)?.services {
         let Some(element) = configuration.resource(&service.resource) else { continue };
-        let resource = configuration.id(moves::clone_around(configuration, element).unwrap_or(element));
+        let resource =
+            configuration.id(change::clones::clone_around(configuration, element).unwrap_or(element));
         for (node, role) in service.after {
             let promoted = role == Role::Promoted;
             let is_new = service.before.get(&node).is_none_or(|before| promoted && *before != role);

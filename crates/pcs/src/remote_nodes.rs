@@ -153,7 +153,7 @@ pub fn add_guest(
         }
         check_names(&given, &GUEST, "guest ", None, told);
         check_guest(&given, told);
-        let others = resource::names_of_remote_nodes(configuration);
+        let others = configuration.remote_addresses();
         if configuration.by_id(name).is_some()
             || others.contains(name)
             || (options.file.is_none() && configuration.node(name).is_some())

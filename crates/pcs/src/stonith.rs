@@ -5,33 +5,15 @@ use std::process::ExitCode;
 use change::Configuration;
 use commands::{Problem, Session};
 
+use super::resource::{Command, Edit, Family};
+use super::wording::Told;
 use super::words::Result;
 
 /// Refuses to take the last means to fence anything away, unless forced.
 pub fn leaves_means(configuration: &Configuration, going: &[String], force: bool) -> Result<()> {
-    let devices: Vec<String> = (configuration.resources().into_iter())
-        .filter(|element| configuration.is_fence_device(*element))
-        .filter(|element| {
-            configuration
-                .meta(*element, "target-role")
-                .is_none_or(|role| !role.eq_ignore_ascii_case("stopped"))
-        })
-        .map(|element| configuration.id(element).to_owned())
-        .collect();
-    let touches = devices.iter().any(|device| going.contains(device));
-    let nothing_stays = devices.iter().all(|device| going.contains(device));
-    let watchdog = change::properties::configured(configuration).into_iter().any(|(name, value)| {
-        matches!(name.as_str(), "stonith-watchdog-timeout" | "fencing-watchdog-timeout") && value != "0"
-    });
-    if !touches || !nothing_stays || watchdog {
-        return Ok(());
-    }
-    let text = "Requested action leaves the cluster with no enabled means to fence nodes, resulting in the \
-                cluster not being able to recover from certain failure conditions";
-    if !force {
-        return Err(format!("{text}, use --force to override").into());
-    }
-    eprintln!("Warning: {text}");
+    let mut edit = Edit::new(Command::Update(Family::Stonith), force);
+    change::checks::device_removal(configuration, going, &mut edit.review);
+    Told::of(|told| edit.report(configuration, told))?.stderr.iter().for_each(|line| eprintln!("{line}"));
     Ok(())
 }
 

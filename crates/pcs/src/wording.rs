@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+pub use change::note::quoted;
 use change::{Change, Configuration, Note, Refusal};
 use cib::options::RESOURCE_META_ATTRIBUTES;
 use commands::hint::meant;
@@ -244,9 +245,4 @@ pub fn unknown_names<'n>(
     allowed.dedup();
     let are = if allowed.len() == 1 { "option is" } else { "options are:" };
     Some(format!("invalid {kind}{options} {}{near}, allowed {are} {}", quoted(unknown), quoted(allowed)))
-}
-
-/// `'a', 'b'`.
-pub fn quoted(names: impl IntoIterator<Item = impl std::fmt::Display>) -> String {
-    names.into_iter().map(|name| format!("'{name}'")).collect::<Vec<_>>().join(", ")
 }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+pub use change::operations::modern_role;
+
 pub use super::told::{Failure, Result};
 
 /// The global options, taken out of the words wherever they stand.
@@ -335,15 +337,6 @@ pub fn keyword_groups<'w>(
         }
     }
     Ok((head, groups))
-}
-
-/// A role in the newer words.
-pub fn modern_role(role: &str) -> &str {
-    match role {
-        "Master" => "Promoted",
-        "Slave" => "Unpromoted",
-        other => other,
-    }
 }
 
 /// Booleans as digits, roles in the newer words.

@@ -3,11 +3,13 @@
 use std::path::Path;
 use std::process::ExitCode;
 
+use change::catalog::Catalog;
 use change::wanted::{BLANK, is_blank, reach};
-use change::{Configuration, findings};
+use change::{Configuration, Finding, Note, Review, Severity, findings};
 use cib::difference::{Difference, What, differences};
 use commands::colour::{self, Colour};
 use commands::files::read_file;
+use commands::local_agents::LocalAgents;
 use commands::{Problem, Session, clock, exit};
 use xml::Document;
 
@@ -59,21 +61,71 @@ pub fn run(arguments: &Arguments) -> ExitCode {
 /// What was different, and is not any more.
 fn apply(arguments: &Arguments) -> Result<Vec<Difference>, Problem> {
     let text = read_file(Path::new(&arguments.file))?;
-    Session::open(None)?.strict().edit("systole", |configuration: &mut Configuration| {
-        let before = configuration.document.clone();
-        let mut wanted = wanted(arguments, &text, &before)?;
-        if arguments.prune && is_blank(&wanted) {
-            return Err(arguments.unusable(format!("{BLANK}, so --prune would remove everything")));
-        }
-        cib::unmask::document(&before, &mut wanted).map_err(|refusal| arguments.unusable(refusal.message))?;
-        reach(configuration, &wanted, arguments.prune).map_err(|text| Problem::new(exit::DATA, text))?;
-        refuse_errors(&before, &configuration.document)?;
-        let changes = differences(&before, &configuration.document);
-        if changes.is_empty() {
-            configuration.document = before;
-        }
-        Ok::<_, Problem>(changes)
-    })
+    let (changes, before, after) =
+        Session::open(None)?.strict().edit("systole", |configuration: &mut Configuration| {
+            let before = configuration.document.clone();
+            let mut wanted = wanted(arguments, &text, &before)?;
+            if arguments.prune && is_blank(&wanted) {
+                return Err(arguments.unusable(format!("{BLANK}, so --prune would remove everything")));
+            }
+            cib::unmask::document(&before, &mut wanted)
+                .map_err(|refusal| arguments.unusable(refusal.message))?;
+            reach(configuration, &wanted, arguments.prune).map_err(|text| Problem::new(exit::DATA, text))?;
+            refuse_errors(&before, &configuration.document)?;
+            let changes = differences(&before, &configuration.document);
+            if changes.is_empty() {
+                configuration.document = before.clone();
+            }
+            Ok::<_, Problem>((changes, Configuration::new(before), configuration.clone()))
+        })?;
+    warnings(&before, &after).iter().for_each(|note| eprintln!("Warning: {note}"));
+    Ok(changes)
+}
+
+fn warnings(before: &Configuration, after: &Configuration) -> Vec<Note> {
+    let agents = LocalAgents::default();
+    let mut review = Review::with_policy(severity, false).with_agents(|agent| agents.metadata(agent));
+    change::checks::changes(before, after, &mut review);
+    review.into_notes()
+}
+
+/// No finding is an error: `apply` has no `--force`, and [`refuse_errors`] covers what the cluster cannot run.
+fn severity(finding: &Finding) -> Severity {
+    use Finding::*;
+    match finding {
+        AgentUnavailable { .. }
+        | UnknownParameter { is_generic: false, .. }
+        | MissingParameter { fallback: None, .. }
+        | DeprecatedParameter { .. }
+        | FixedFenceAction
+        | SharedValue { .. }
+        | UnknownOptions { .. }
+        | UnknownAction { is_built_in: false, .. }
+        | InvalidValue { .. }
+        | TwoDelays
+        | DuplicateOperation { .. }
+        | MonitorRunsOnce { .. }
+        | RecurringAction { .. }
+        | ShortTimeout { .. }
+        | NeedsOcf { .. }
+        | NoPromoteAction { .. }
+        | ClonedFenceDevice
+        | LastFenceDevice { .. }
+        | UnreachableInBundle { .. } => Severity::Warning,
+        EmptyParameter { .. }
+        | UnknownParameter { .. }
+        | MissingParameter { .. }
+        | NotUnique { .. }
+        | UnknownAction { .. }
+        | UnlistedValue { .. }
+        | DeprecatedRole { .. }
+        | SimilarOperation { .. }
+        | GroupedFenceDevice
+        | InOtherGroup { .. }
+        | GroupDissolved
+        | NotPromotable { .. }
+        | MoveOfInstances { .. } => Severity::Ignored,
+    }
 }
 
 fn wanted(arguments: &Arguments, text: &str, cluster: &Document) -> Result<Document, Problem> {

@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use change::findings::{Finding, findings, typos};
+use change::findings::{Diagnostic, findings, typos};
 use commands::files::{read_file, well_formed};
 use commands::options::{Given, Table, flag, old_flag, value};
 use commands::output::Output;
@@ -35,7 +35,7 @@ const PROTOCOL: u8 = 76;
 
 /// What asks for more than a bound allows; and nodes that must be fenced and cannot be, for whoever asks about a running
 /// cluster must know. A configuration without a status says nothing about its nodes.
-fn of_the_state(cib: &cib::Cib, has_status: bool) -> Vec<Finding> {
+fn of_the_state(cib: &cib::Cib, has_status: bool) -> Vec<Diagnostic> {
     let model = scheduler::state::build(cib, clock::now().into(), PlanOptions::default());
     let is_any_managed = model.resources.values().any(|resource| resource.managed);
     let lost = model.nodes.iter().filter(|(id, node)| {
@@ -47,11 +47,11 @@ fn of_the_state(cib: &cib::Cib, has_status: bool) -> Vec<Finding> {
     let lost = lost.map(|(_, node)| (false, format!("Node {} is unclean but cannot be fenced", node.name)));
     let limited = model.notices.iter().filter(|notice| notice.severity == Severity::Limit);
     let all = limited.map(|notice| (true, notice.to_string())).chain(lost);
-    all.map(|(is_error, text)| Finding { is_error, plain: text.clone(), text }).collect()
+    all.map(|(is_error, text)| Diagnostic { is_error, plain: text.clone(), text }).collect()
 }
 
 /// What only planning finds beside the findings; like typos it does not change the verdict.
-fn of_the_plan(cib: &cib::Cib, found: &[Finding]) -> Vec<String> {
+fn of_the_plan(cib: &cib::Cib, found: &[Diagnostic]) -> Vec<String> {
     let plan = scheduler::plan(cib, clock::now().into(), PlanOptions::default());
     let warnings = plan.warnings().into_iter();
     let new = warnings.filter(|notice| found.is_empty() || notice.severity < Severity::ConfigurationError);

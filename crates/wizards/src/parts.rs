@@ -1,7 +1,8 @@
 //! What several wizards are made of.
 
 use change::catalog::AgentName;
-use change::creation::{Container, Operation, Primitive};
+use change::creation::Primitive;
+use change::operations::Operation;
 use change::{Change, Colocation, Order, Pair};
 
 use crate::{Answers, Kind, Need, Parameter};
@@ -42,8 +43,7 @@ pub(crate) fn primitive(id: impl Into<String>, agent: &str) -> Draft {
         provider: None,
         kind: agent.to_owned(),
     });
-    let id = id.into();
-    Draft(Primitive { id, agent, parameters: Vec::new(), meta: Vec::new(), operations: Vec::new() })
+    Draft(Primitive { id: id.into(), agent, ..Primitive::default() })
 }
 
 fn pairs(values: &[(&str, &str)]) -> Vec<Pair> {
@@ -122,7 +122,7 @@ pub(crate) fn service(answers: &Answers, service: Draft) -> Vec<Change> {
     let members: Vec<String> = parts.iter().map(|(id, _)| id.clone()).collect();
     let mut changes: Vec<Change> = parts.into_iter().map(|(_, part)| part.change()).collect();
     if members.len() > 1 {
-        changes.push(Change::AddGroup(Container { id: format!("{id}-group"), members, meta: Vec::new() }));
+        changes.push(Change::AddGroup { id: format!("{id}-group"), members });
     }
     changes
 }
@@ -132,8 +132,8 @@ pub(crate) fn promotable(answers: &Answers, service: Draft, meta: &[(&str, &str)
     let id = answers.get("id");
     let clone = format!("{id}-clone");
     let meta = [&[("promotable", "true"), ("notify", "true")], meta].concat();
-    let container = Container { id: clone.clone(), members: vec![id.to_owned()], meta: pairs(&meta) };
-    let mut changes = vec![service.change(), Change::AddClone(container)];
+    let container = Change::Clone { resource: id.to_owned(), id: Some(clone.clone()), meta: pairs(&meta) };
+    let mut changes = vec![service.change(), container];
     if answers.has("ip") {
         let follower = format!("{id}-address");
         changes.push(address(&follower, answers).change());

@@ -42,12 +42,14 @@ pub fn edit(configuration: &mut Configuration, wish: &Wish, cluster: &Cluster) -
         }
         Wish::Move { resource, .. } | Wish::KeepOff { resource, .. } => {
             resources::known(configuration, resource)?;
-            moves::constraint(wish).iter().for_each(|place| place.write(configuration));
+            if let Some(place) = moves::constraint(wish) {
+                return apply(configuration, &Change::Move(place));
+            }
         }
-        Wish::SetOperations { resource, operations } => {
-            resources::set_operations(configuration, resource, operations)?
+        Wish::SetOperations { resource, operations, original } => {
+            return resources::set_operations(configuration, resource, operations, original.as_deref());
         }
-        Wish::SetMembers { group, members } => resources::set_members(configuration, group, members)?,
+        Wish::SetMembers { group, members } => return resources::set_members(configuration, group, members),
         Wish::SetLevels { node, levels } => resources::set_levels(configuration, node, levels)?,
         Wish::Chain(chain) => constraints::chain(configuration, chain)?,
         Wish::GiveRole { name, group, role } => {
@@ -70,7 +72,9 @@ pub fn edit(configuration: &mut Configuration, wish: &Wish, cluster: &Cluster) -
 }
 
 pub fn apply(configuration: &mut Configuration, change: &Change) -> Notes {
-    Ok(change::apply(configuration, change, false)?.iter().map(ToString::to_string).collect())
+    let mut review = change::Review::with_policy(super::checks::severity, false);
+    change::apply_with(configuration, change, &mut review)?;
+    Ok(review.into_notes().iter().map(ToString::to_string).collect())
 }
 
 fn set(configuration: &mut Configuration, of: Owner, id: &str, values: &[Pair]) -> Notes {

@@ -1,6 +1,7 @@
 //! Changes that users ask for. Each is tried on a copy of the cluster first and then carried out by the same code, and
 //! only if the preview that the user accepted is still true.
 
+mod checks;
 mod command;
 mod constraints;
 mod edit;
@@ -122,6 +123,10 @@ fn configure(
         notes.extend(edit::edit(&mut after, wish, cluster)?);
     }
     commands::cib_file::unmask(before, &mut after.document)?;
+    let is_undo = wishes.iter().all(|wish| matches!(wish, Wish::Undo { .. }));
+    let found = checks::result(cluster, &scene.configuration, &after, is_undo)?;
+    notes.retain(|note| !found.contains(note));
+    notes.extend(found);
     notes.extend(cib::fit::fit(before, &mut after.document));
     let expect = target.is_shared().then(|| scene.live.as_ref().map(|live| live.version)).flatten();
     notes.extend(target.patch(before, &after.document, expect)?);

@@ -1,8 +1,9 @@
 //! New resources, their operations, members of groups, fencing levels.
 
 use change::catalog::AgentName;
-use change::creation::{Container, Primitive};
-use change::{Change, Configuration};
+use change::creation::{Parent, Primitive};
+use change::groups::Beside;
+use change::{Change, Configuration, Review, operations};
 use commands::Problem;
 use xml::NodeId;
 
@@ -26,11 +27,11 @@ pub fn add(configuration: &mut Configuration, new: &New) -> Notes {
         refusal(format!("'{}' is neither a template nor an agent such as ocf:heartbeat:IPaddr2.", new.agent))
     })?;
     let (id, parameters, meta) = (new.id.clone(), new.parameters.clone(), new.meta.clone());
-    let notes = apply(
-        configuration,
-        &Change::AddPrimitive(Primitive { id, agent, parameters, meta, operations: Vec::new() }),
-    )?;
-    set_operations(configuration, &new.id, &new.operations)?;
+    let operations = new.operations.iter().map(|it| operation(it, None)).collect::<Result<_, _>>()?;
+    let parent = parent(configuration, new);
+    let first = new.after.as_ref().filter(|_| parent.is_none());
+    let primitive = Primitive { id, agent, parameters, meta, operations, parent, ..Primitive::default() };
+    let notes = apply(configuration, &Change::AddPrimitive(primitive))?;
     let element = known(configuration, &new.id)?;
     if let Some(template) = template {
         for name in ["class", "provider", "type"] {
@@ -38,108 +39,80 @@ pub fn add(configuration: &mut Configuration, new: &New) -> Notes {
         }
         configuration.document.set_attribute(element, "template", template);
     }
-    match new.shape {
-        Shape::Template => configuration.document.set_name(element, "template"),
-        _ => place(configuration, new)?,
+    if new.shape == Shape::Template {
+        configuration.document.set_name(element, "template");
+    } else if let Some(first) = first {
+        for (together, strength) in [(true, "INFINITY"), (false, "Mandatory")] {
+            let (stages, strength) = (vec![vec![first.clone()], vec![new.id.clone()]], strength.to_owned());
+            constraints::chain(
+                configuration,
+                &Chain { id: None, together, stages, strength, promoted: false },
+            )?;
+        }
     }
     Ok(notes)
 }
 
-/// Puts a new primitive into its group or clone, or ties it to another resource.
-fn place(configuration: &mut Configuration, new: &New) -> Result<(), Problem> {
-    let around = |id: String, meta| Container { id, members: vec![new.id.clone()], meta };
-    match (&new.group, &new.after) {
-        (Some(group), after) if configuration.resource(group).is_some() => {
-            let beside = after.as_deref().map(|member| (true, member));
-            language::join_group(&mut configuration.document, group, &new.id, beside).map_err(refusal)
+fn parent(configuration: &Configuration, new: &New) -> Option<Parent> {
+    let clone = |meta| Some(Parent::Clone { id: Some(format!("{}-clone", new.id)), meta });
+    match (new.shape, new.group.clone()) {
+        (Shape::Template, _) | (Shape::Single, None) => None,
+        (_, Some(id)) => {
+            let after = configuration.resource(&id).and(new.after.clone());
+            Some(Parent::Group { id, beside: after.map(|member| Beside { member, before: false }) })
         }
-        (Some(group), _) => {
-            apply(configuration, &Change::AddGroup(around(group.clone(), Vec::new()))).map(drop)
-        }
-        (None, _) if new.shape != Shape::Single => {
-            let promotable =
-                (new.shape == Shape::Promotable).then(|| ("promotable".to_owned(), "true".to_owned()));
-            let clone = around(format!("{}-clone", new.id), Vec::from_iter(promotable));
-            apply(configuration, &Change::AddClone(clone)).map(drop)
-        }
-        (None, Some(first)) => {
-            [(true, "INFINITY"), (false, "Mandatory")].into_iter().try_for_each(|(together, strength)| {
-                let stages = vec![vec![first.clone()], vec![new.id.clone()]];
-                constraints::chain(
-                    configuration,
-                    &Chain { id: None, together, stages, strength: strength.to_owned(), promoted: false },
-                )
-            })
-        }
-        (None, None) => Ok(()),
+        (Shape::Clone, None) => clone(Vec::new()),
+        (Shape::Promotable, None) => clone(vec![("promotable".to_owned(), "true".to_owned())]),
     }
+}
+
+/// A row of the form, as an update of the operation `id` or as a new one.
+fn operation(row: &Operation, id: Option<&String>) -> Result<operations::Operation, Problem> {
+    let mut values = row.values.clone();
+    values
+        .iter()
+        .try_for_each(|(name, _)| change::configuration::check_id(name, "setting").map_err(refusal))?;
+    values.retain(|(_, value)| id.is_some() || !value.is_empty());
+    values.extend(id.map(|id| ("id".to_owned(), id.clone())));
+    Ok(operations::Operation { name: row.name.clone(), values })
 }
 
 /// Operations that exist keep their ids, and the settings that are not named.
 pub fn set_operations(
     configuration: &mut Configuration,
     resource: &str,
-    operations: &[Operation],
-) -> Result<(), Problem> {
-    let primitive = known(configuration, resource)?;
-    let list = configuration.child_or_new(primitive, "operations");
-    let mut unlisted = configuration.children(list);
-    for operation in operations {
-        let interval = operation.values.iter().find(|(name, value)| name == "interval" && !value.is_empty());
-        let interval = interval.map_or("0s", |(_, value)| value);
-        let element =
-            match unlisted.iter().position(|it| operation.id.as_deref() == Some(configuration.id(*it))) {
-                Some(index) => unlisted.remove(index),
-                None => {
-                    let id = configuration.free_id(&format!("{resource}-{}-{interval}", operation.name));
-                    append(configuration, list, "op", &[("id", &id)])
-                }
-            };
-        configuration.document.set_attribute(element, "name", &operation.name);
-        for (name, value) in &operation.values {
-            check_setting(&operation.name, name, value)?;
-            match value.is_empty() {
-                true => _ = configuration.document.remove_attribute(element, name),
-                false => configuration.document.set_attribute(element, name, value),
-            }
-        }
-        configuration.document.set_attribute(element, "interval", interval);
+    rows: &[Operation],
+    original: Option<&[Operation]>,
+) -> Notes {
+    let present = operations::elements(configuration, known(configuration, resource)?);
+    let mut ids: Vec<String> = match original {
+        Some(original) => original.iter().filter_map(|it| it.id.clone()).collect(),
+        None => present.into_iter().map(|it| configuration.id(it).to_owned()).collect(),
+    };
+    let (original, mut set) = (original.unwrap_or_default(), Vec::new());
+    for mut row in rows.iter().filter(|row| !original.contains(row)).cloned() {
+        row.values.retain(|value| !original.iter().any(|old| old.id == row.id && old.values.contains(value)));
+        set.push(operation(&row, row.id.as_ref().filter(|id| ids.contains(id)))?);
     }
-    unlisted.into_iter().for_each(|element| configuration.document.remove(element));
-    if operations.is_empty() && configuration.attribute(list, "id-ref").is_empty() {
-        configuration.document.remove(list);
-    }
-    Ok(())
+    ids.retain(|id| rows.iter().all(|row| row.id.as_ref() != Some(id)));
+    apply(configuration, &Change::EditOperations { resource: resource.to_owned(), set, remove: ids })
 }
 
-fn check_setting(operation: &str, name: &str, value: &str) -> Result<(), Problem> {
-    change::configuration::check_id(name, "setting").map_err(refusal)?;
-    let option = cib::options::find(cib::options::OPERATION_ATTRIBUTES, name).filter(|_| !value.is_empty());
-    match option.and_then(|option| option.kind.expects(value)) {
-        Some(expected) => {
-            Err(refusal(format!("'{value}' is not valid as {name} of {operation}: use {expected}.")))
-        }
-        None => Ok(()),
-    }
-}
-
-pub fn set_members(
-    configuration: &mut Configuration,
-    group: &str,
-    members: &[String],
-) -> Result<(), Problem> {
+pub fn set_members(configuration: &mut Configuration, group: &str, members: &[String]) -> Notes {
     let element = known(configuration, group)?;
-    let primitives = configuration.document.element(element).children_named("primitive");
-    let former: Vec<String> = primitives.filter_map(|it| it.attr("id").map(str::to_owned)).collect();
-    for id in members {
-        if !former.contains(id) {
-            language::join_group(&mut configuration.document, group, id, None).map_err(refusal)?;
+    let former = change::groups::members(configuration, group, &mut Review::new(false))?;
+    let mut notes = Vec::new();
+    for member in members {
+        if !former.contains(member) {
+            let change = Change::Group { id: group.to_owned(), members: vec![member.clone()], beside: None };
+            notes.extend(apply(configuration, &change)?);
         }
-        let member = known(configuration, id)?;
-        configuration.document.move_to(member, element, None);
+        configuration.document.move_to(known(configuration, member)?, element, None);
     }
-    let mut leaving = former.iter().filter(|id| !members.contains(id));
-    leaving.try_for_each(|id| language::leave_group(&mut configuration.document, group, id).map_err(refusal))
+    for member in former.into_iter().filter(|id| !members.contains(id)) {
+        apply(configuration, &Change::Ungroup { id: group.to_owned(), members: vec![member] })?;
+    }
+    Ok(notes)
 }
 
 pub fn set_levels(

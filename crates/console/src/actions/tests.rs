@@ -145,6 +145,14 @@ fn templates_groups_operations_and_levels_are_edited() {
 }
 
 #[test]
+fn two_edits_of_the_same_form_both_stay() {
+    let rows = |interval: &str, on_fail: &str| json!([{ "id": "a-monitor-10s", "name": "monitor", "values": [["interval", interval], ["on-fail", on_fail]] }]);
+    let edit = |new| json!({ "do": "set-operations", "resource": "a", "operations": new, "original": rows("10s", "stop") });
+    let edited = after(&running(), json!([edit(rows("5s", "stop")), edit(rows("10s", "block"))]));
+    assert!(statement(&edited, "a").ends_with("op monitor interval=5s on-fail=block"));
+}
+
+#[test]
 fn what_ran_on_a_lost_node_is_not_shown_as_healthy() {
     let text = "property stonith-enabled=true\nprimitive pdu stonith:fence_apc";
     let before = after(&running(), json!([{ "do": "write", "text": text }]));

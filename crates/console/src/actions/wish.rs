@@ -62,6 +62,8 @@ pub enum Wish {
     SetOperations {
         resource: String,
         operations: Vec<Operation>,
+        /// The list when the form was opened. With it, only the difference is applied, and other edits stay.
+        original: Option<Vec<Operation>>,
     },
     /// The members of a group that exists, in order; former members stay as resources of their own.
     SetMembers {
@@ -177,7 +179,7 @@ pub enum Shape {
     Template,
 }
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Operation {
     /// Of one that exists.
     pub id: Option<String>,

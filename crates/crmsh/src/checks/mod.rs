@@ -1,21 +1,24 @@
 //! What is known of objects beyond their form: agents and their parameters, names that constraints refer to, names of
 //! settings (rule 5e.6.2).
 
-mod operations;
 mod primitives;
 mod references;
 mod settings;
 
 use std::collections::BTreeMap;
 
+use change::Configuration;
+use change::checks::Checker;
 use xml::{Document, NodeId};
 
 use crate::lookup::Installed;
 use language::Listed;
 
+pub use primitives::severity;
+
 /// One thing found.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Finding {
+pub struct Message {
     pub kind: Kind,
     pub text: String,
 }
@@ -29,12 +32,12 @@ pub enum Kind {
     Error,
 }
 
-fn advice(text: String) -> Finding {
-    Finding { kind: Kind::Advice, text }
+fn advice(text: String) -> Message {
+    Message { kind: Kind::Advice, text }
 }
 
-fn error(text: String) -> Finding {
-    Finding { kind: Kind::Error, text }
+fn error(text: String) -> Message {
+    Message { kind: Kind::Error, text }
 }
 
 /// The configuration as its checks look at it.
@@ -56,7 +59,7 @@ pub fn check(
     some: &[Listed],
     agents: &Installed,
     lenient: bool,
-) -> Vec<Finding> {
+) -> Vec<Message> {
     let by_id = all.iter().filter(|object| object.kind != "node").map(|object| {
         let id = document.attribute(object.element, "id").unwrap_or_default();
         (id, object.element)
@@ -64,18 +67,25 @@ pub fn check(
     let nodes = all.iter().filter(|object| object.kind == "node");
     let nodes = nodes.filter_map(|node| document.attribute(node.element, "uname"));
     let context = Context { document, agents, lenient, by_id: by_id.collect(), nodes: nodes.collect() };
-    let mut found = primitives::clashes(&context, some);
+    let configuration = Configuration::new(document.clone());
+    let checker = Checker::new(&configuration);
     let mut some: Vec<&Listed> = some.iter().collect();
     some.sort_by(|one, other| one.id.cmp(&other.id));
-    some.into_iter().for_each(|object| found.extend(context.object(object)));
-    found
+    let found = some.into_iter().flat_map(|object| context.object(&checker, object));
+    // clashes come first, each once
+    let (mut clashes, others): (Vec<_>, Vec<_>) = found.partition(|it| it.kind == Kind::Clash);
+    clashes.sort_by(|one, other| one.text.cmp(&other.text));
+    clashes.dedup();
+    [clashes, others].concat()
 }
 
 impl Context<'_> {
-    fn object(&self, object: &Listed) -> Vec<Finding> {
+    fn object(&self, checker: &Checker<'_>, object: &Listed) -> Vec<Message> {
         match object.kind.as_str() {
-            "primitive" | "rsc_template" => primitives::check(self, object),
-            "group" | "clone" | "ms" => settings::meta(self, object),
+            "primitive" | "rsc_template" | "clone" | "ms" => {
+                [settings::meta(self, object), primitives::check(self, checker, object)].concat()
+            }
+            "group" => settings::meta(self, object),
             "location" => references::location(self, object),
             "colocation" | "order" | "rsc_ticket" => references::resources(self, object),
             "fencing_topology" => references::topology(self, object),

@@ -1,130 +1,113 @@
-//! Primitives and templates: what their agents say of parameters and operations.
+//! The findings of `change::checks` as the crm shell reports them: the severity of each, and the wording.
 
-use std::collections::BTreeMap;
-
-use cib::options::{FENCING_PARAMETERS, find};
-use xml::NodeId;
-
-use change::catalog::{AgentMetadata, AgentName};
-
-use super::{Context, Finding, Kind, error, operations, settings};
+use change::checks::{Checker, Fallback};
+use change::{Finding, Note, Review, Severity};
 use language::Listed;
 
-/// Parameters that every agent takes for being traced.
-const TRACING: [&str; 3] = ["trace_ra", "trace_dir", "trace_file"];
+use super::{Context, Kind, Message, error};
 
-/// A primitive together with the template that it is made of.
-struct Whole {
-    agent: AgentName,
-    /// What holds parameters and operations: the template first.
-    elements: Vec<NodeId>,
-}
-
-fn whole(context: &Context<'_>, element: NodeId) -> Result<Whole, String> {
-    let template = match context.attribute(element, "template") {
-        Some(name) => {
-            Some(*context.by_id.get(name).ok_or_else(|| format!("{name}: no such resource template"))?)
+/// The crm shell's policy. `commit force` overrides the forceable findings.
+pub fn severity(finding: &Finding) -> Severity {
+    use Finding::*;
+    match finding {
+        MissingParameter { name, fallback: Some(Fallback::Cluster), .. } if name == "port" => {
+            Severity::Ignored
         }
-        None => None,
-    };
-    let described = template.unwrap_or(element);
-    let attribute = |name: &str| context.attribute(described, name).map(str::to_owned);
-    let agent = AgentName {
-        class: attribute("class").unwrap_or_default(),
-        provider: attribute("provider"),
-        kind: attribute("type").unwrap_or_default(),
-    };
-    Ok(Whole { agent, elements: template.into_iter().chain([element]).collect() })
-}
-
-pub(super) fn check(context: &Context<'_>, object: &Listed) -> Vec<Finding> {
-    let mut found = settings::meta(context, object);
-    let whole = match whole(context, object.element) {
-        Ok(whole) => whole,
-        Err(text) => return vec![error(text)],
-    };
-    match context.agents.metadata(&whole.agent) {
-        Ok(metadata) => {
-            found.extend(operations::check(context, &object.id, &whole.agent, &whole.elements, &metadata));
-            found.extend(parameters(context, object, &whole, &metadata));
-        }
-        Err(_) if context.lenient => {}
-        // in an asymmetric cluster it need not be installed here
-        Err(_) if context.setting("crm_config", "symmetric-cluster").is_some_and(|value| value != "true") => {
-        }
-        Err(_) => {
-            found.push(error(format!("{}: got no meta-data, does this RA exist?", whole.agent)));
-            found.push(error(format!("{}: no such resource agent", whole.agent)));
-        }
+        InOtherGroup { .. } | GroupDissolved => Severity::Error,
+        AgentUnavailable { .. }
+        | UnknownParameter { is_generic: false, .. }
+        | MissingParameter { .. }
+        | SharedValue { .. } => Severity::Forceable,
+        DeprecatedParameter { .. }
+        | FixedFenceAction
+        | UnknownAction { is_built_in: false, .. }
+        | InvalidValue { .. }
+        | TwoDelays
+        | DuplicateOperation { .. }
+        | MonitorRunsOnce { .. }
+        | RecurringAction { .. }
+        | ShortTimeout { .. }
+        | NeedsOcf { .. }
+        | NoPromoteAction { is_certain: true, .. }
+        | LastFenceDevice { .. }
+        | UnreachableInBundle { .. }
+        | NotPromotable { .. } => Severity::Warning,
+        EmptyParameter { .. }
+        | UnknownParameter { .. }
+        | NotUnique { .. }
+        | UnknownOptions { .. }
+        | UnknownAction { .. }
+        | UnlistedValue { .. }
+        | DeprecatedRole { .. }
+        | SimilarOperation { .. }
+        | NoPromoteAction { .. }
+        | ClonedFenceDevice
+        | GroupedFenceDevice
+        | MoveOfInstances { .. } => Severity::Ignored,
     }
-    found
 }
 
-/// Names and values of all parameters; a later set goes before an earlier one.
-fn given<'a>(context: &'a Context<'_>, elements: &[NodeId]) -> BTreeMap<&'a str, Option<&'a str>> {
-    let sets = elements.iter().flat_map(|element| context.children(*element, "instance_attributes"));
-    let pairs = sets.flat_map(|set| context.children(set, "nvpair"));
-    pairs
-        .filter_map(|pair| Some((context.attribute(pair, "name")?, context.attribute(pair, "value"))))
-        .collect()
-}
-
-fn parameters(
-    context: &Context<'_>,
-    object: &Listed,
-    whole: &Whole,
-    metadata: &AgentMetadata,
-) -> Vec<Finding> {
-    let given = given(context, &whole.elements);
-    let is_fence_agent = whole.agent.class == "stonith";
-    let sets = whole.elements.iter().flat_map(|element| context.children(*element, "instance_attributes"));
-    let refers = sets.into_iter().any(|set| context.attribute(set, "id-ref").is_some());
+/// Checks a primitive, template or clone.
+pub(super) fn check(context: &Context<'_>, checker: &Checker<'_>, object: &Listed) -> Vec<Message> {
+    if let Some(name) =
+        context.attribute(object.element, "template").filter(|it| !context.by_id.contains_key(it))
+    {
+        return vec![error(format!("{name}: no such resource template"))];
+    }
+    let mut review = Review::with_policy(severity, false).with_agents(|agent| context.agents.metadata(agent));
+    checker.check(object.element, &mut review);
+    // in an asymmetric cluster an agent need not be installed here
+    let is_lenient = || {
+        context.lenient || context.setting("crm_config", "symmetric-cluster").is_some_and(|it| it != "true")
+    };
     let mut found = Vec::new();
-    if object.kind == "primitive" && !refers {
-        let needed = metadata.parameters.iter().filter(|one| one.declared_required && !one.deprecated);
-        // the cluster gives these to fence agents
-        let needed = needed.filter(|one| !is_fence_agent || !matches!(one.name.as_str(), "action" | "port"));
-        let missing = needed.filter(|one| !given.contains_key(one.name.as_str()));
-        let text = |name: &str| format!("{}: required parameter \"{name}\" not defined", object.id);
-        found.extend(missing.map(|one| error(text(&one.name))));
-    }
-    let is_known = |name: &str| {
-        metadata.parameters.iter().any(|parameter| parameter.name == name)
-            || TRACING.contains(&name)
-            || (is_fence_agent && find(FENCING_PARAMETERS, name).is_some())
-    };
-    let unknown = given.keys().filter(|name| !is_known(name));
-    found.extend(unknown.map(|name| error(format!("{}: parameter \"{name}\" is not known", object.id))));
-    found
-}
-
-/// Resources of one agent that have the same value of a parameter which must be unique, one of `some` among them.
-pub(super) fn clashes(context: &Context<'_>, some: &[Listed]) -> Vec<Finding> {
-    if !some.iter().any(|object| object.kind == "primitive") {
-        return Vec::new();
-    }
-    let mut users: BTreeMap<(AgentName, &str, &str), Vec<&str>> = BTreeMap::new();
-    for (id, element) in &context.by_id {
-        let Ok(whole) = whole(context, *element) else { continue };
-        if context.document.name(*element) != "primitive" {
-            continue;
-        }
-        let Ok(metadata) = context.agents.metadata(&whole.agent) else { continue };
-        for (name, value) in given(context, &whole.elements) {
-            let is_unique = |name: &str| {
-                metadata.parameters.iter().any(|one| one.name == name && one.unique_group.is_some())
-            };
-            if let Some(value) = value.filter(|_| is_unique(name)) {
-                users.entry((whole.agent.clone(), name, value)).or_default().push(id);
+    for (severity, note) in review.notes() {
+        let Note::Finding { resource, finding } = note else { continue };
+        match finding {
+            Finding::AgentUnavailable { .. } if is_lenient() => {}
+            Finding::AgentUnavailable { agent, .. } => {
+                found.push(error(format!("{agent}: got no meta-data, does this RA exist?")));
+                found.push(error(format!("{agent}: no such resource agent")));
+            }
+            Finding::SharedValue { name, value, others } => {
+                let mut ids = [others, std::slice::from_ref(resource)].concat();
+                ids.sort();
+                let ids = ids.join(",");
+                let text =
+                    format!("Resources {ids} violate uniqueness for parameter \"{name}\": \"{value}\"");
+                found.push(Message { kind: Kind::Clash, text });
+            }
+            _ => {
+                let kind = if *severity == Severity::Warning { Kind::Advice } else { Kind::Error };
+                found.push(Message { kind, text: format!("{resource}: {}", text(finding)) });
             }
         }
     }
-    let is_new = |ids: &[&str]| some.iter().any(|object| ids.contains(&object.id.as_str()));
-    let clashing = users.into_iter().filter(|(_, ids)| ids.len() > 1 && is_new(ids));
-    let text = |name: &str, value: &str, ids: &[&str]| {
-        format!("Resources {} violate uniqueness for parameter \"{name}\": \"{value}\"", ids.join(","))
-    };
-    clashing
-        .map(|((_, name, value), ids)| Finding { kind: Kind::Clash, text: text(name, value, &ids) })
-        .collect()
+    found
+}
+
+fn text(finding: &Finding) -> String {
+    use Finding::*;
+    match finding {
+        MissingParameter { name, .. } => format!("required parameter \"{name}\" not defined"),
+        UnknownParameter { name, .. } => format!("parameter \"{name}\" is not known"),
+        UnknownAction { action, .. } => format!("action '{action}' not found in Resource Agent meta-data"),
+        MonitorRunsOnce { advised } => {
+            format!("interval in monitor should be larger than 0, advised is {advised}")
+        }
+        DuplicateOperation { action, advised, .. } if action == "monitor" => {
+            format!("interval in monitor must be unique, advised is {advised}")
+        }
+        RecurringAction { action, interval } => {
+            format!("Specified interval for {action} is {interval}, it must be 0")
+        }
+        ShortTimeout { action, timeout, advised, is_default } => {
+            let kind = if *is_default { "default" } else { "specified" };
+            format!("{kind} timeout {timeout} for {action} is smaller than the advised {advised}")
+        }
+        InvalidValue { action, name, value, .. } => {
+            format!("op '{action}' attribute '{name}' value '{value}' not recognized")
+        }
+        _ => finding.to_string(),
+    }
 }

@@ -2,10 +2,10 @@
 
 use xml::NodeId;
 
-use super::{Context, Finding, advice};
+use super::{Context, Message, advice};
 use language::Listed;
 
-pub(super) fn location(context: &Context<'_>, object: &Listed) -> Vec<Finding> {
+pub(super) fn location(context: &Context<'_>, object: &Listed) -> Vec<Message> {
     let element = object.element;
     let expressions = context.children(element, "rule").into_iter();
     let expressions = expressions.flat_map(|rule| context.children(rule, "expression"));
@@ -14,13 +14,13 @@ pub(super) fn location(context: &Context<'_>, object: &Listed) -> Vec<Finding> {
     let nodes = context.attribute(element, "node").into_iter().chain(nodes);
     let missing = nodes.filter(|node| !context.is_node(node));
     let text = |node: &str| format!("{}: referenced node {node} does not exist", object.id);
-    let mut found: Vec<Finding> = missing.map(|node| advice(text(node))).collect();
+    let mut found: Vec<Message> = missing.map(|node| advice(text(node))).collect();
     found.extend(resources(context, object));
     found
 }
 
 /// The resources that a constraint names: they exist, and nothing is said of what a container decides.
-pub(super) fn resources(context: &Context<'_>, object: &Listed) -> Vec<Finding> {
+pub(super) fn resources(context: &Context<'_>, object: &Listed) -> Vec<Message> {
     let names = ["rsc", "with-rsc", "first", "then"];
     let own = names.iter().filter_map(|name| context.attribute(object.element, name));
     let members = context.document.descendants(object.element);
@@ -29,7 +29,7 @@ pub(super) fn resources(context: &Context<'_>, object: &Listed) -> Vec<Finding> 
     all.filter_map(|id| resource(context, object, id)).collect()
 }
 
-fn resource(context: &Context<'_>, object: &Listed, id: &str) -> Option<Finding> {
+fn resource(context: &Context<'_>, object: &Listed, id: &str) -> Option<Message> {
     let Some(element) = context.by_id.get(id) else {
         return Some(advice(format!("{}: resource {id} does not exist", object.id)));
     };
@@ -42,11 +42,11 @@ fn resource(context: &Context<'_>, object: &Listed, id: &str) -> Option<Finding>
     Some(advice(format!("{}: resource {id} {text}", object.id)))
 }
 
-pub(super) fn topology(context: &Context<'_>, object: &Listed) -> Vec<Finding> {
+pub(super) fn topology(context: &Context<'_>, object: &Listed) -> Vec<Message> {
     let levels = context.children(object.element, "fencing-level");
     let targets = levels.iter().filter_map(|level| context.attribute(*level, "target"));
     let strangers = targets.filter(|target| !context.is_node(target));
-    let mut found: Vec<Finding> =
+    let mut found: Vec<Message> =
         strangers.map(|target| advice(format!("{}: target {target} not a node", object.id))).collect();
     let devices = levels.iter().filter_map(|level| context.attribute(*level, "devices"));
     for device in devices.flat_map(|devices| devices.split(',')) {

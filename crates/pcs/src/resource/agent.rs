@@ -4,7 +4,7 @@ use change::Configuration;
 use change::catalog::{AgentMetadata, AgentName, Catalog, Parameter};
 use xml::NodeId;
 
-use crate::wording::{Told, quoted};
+use crate::wording::Told;
 use crate::words::Result;
 
 /// A full name is looked up; a bare type is searched in all standards (rule 5d.2.2).
@@ -83,11 +83,7 @@ fn full_name(text: &str) -> Option<AgentName> {
 }
 
 pub fn agent_of(configuration: &Configuration, resource: NodeId) -> AgentName {
-    AgentName {
-        class: configuration.attribute(resource, "class").to_owned(),
-        provider: configuration.document.attribute(resource, "provider").map(str::to_owned),
-        kind: configuration.attribute(resource, "type").to_owned(),
-    }
+    configuration.agent(resource)
 }
 
 /// What pcs says of an agent that tells nothing of itself.
@@ -100,22 +96,6 @@ pub fn without_metadata(agent: &AgentName, why: &str) -> String {
         false => why.to_owned(),
     };
     format!("Agent '{agent}' is not installed or does not provide valid metadata: {why}")
-}
-
-/// What the agent says of itself; nothing, and an objection, if it cannot be asked.
-pub(super) fn agent_metadata(
-    catalog: &dyn Catalog,
-    agent: &AgentName,
-    force: bool,
-    told: &mut Told,
-) -> AgentMetadata {
-    match catalog.metadata(agent) {
-        Ok(metadata) => with_tracing(agent, metadata),
-        Err(why) => {
-            told.object_unless(force, without_metadata(agent, &why));
-            AgentMetadata::default()
-        }
-    }
 }
 
 /// What the shell functions of these agents read besides what the agents name.
@@ -143,68 +123,4 @@ pub fn with_tracing(agent: &AgentName, mut metadata: AgentMetadata) -> AgentMeta
         }
     }
     metadata
-}
-
-/// Addresses and the like that another resource of this agent has already. Parameters of one group are compared
-/// together.
-pub(super) fn check_unique(
-    configuration: &Configuration,
-    agent: &AgentName,
-    metadata: &AgentMetadata,
-    given: &[(String, String)],
-    own: Option<NodeId>,
-    force: bool,
-    told: &mut Told,
-) {
-    let is_same_agent = |resource: &NodeId| {
-        Some(*resource) != own
-            && configuration.attribute(*resource, "class") == agent.class
-            && configuration.document.attribute(*resource, "provider") == agent.provider.as_deref()
-            && configuration.attribute(*resource, "type") == agent.kind
-    };
-    let others: Vec<NodeId> = configuration.resources().into_iter().filter(is_same_agent).collect();
-    let mut groups: Vec<(&str, Vec<&str>)> = Vec::new();
-    for parameter in &metadata.parameters {
-        let Some(group) = parameter.unique_group.as_deref() else { continue };
-        match groups.iter_mut().find(|(known, _)| *known == group) {
-            Some((_, names)) => names.push(&parameter.name),
-            None => groups.push((group, vec![&parameter.name])),
-        }
-    }
-    for (group, mut names) in groups {
-        names.sort_unstable();
-        let value = |name: &&str| {
-            let found = given.iter().find(|(known, _)| known == name);
-            found.map(|(_, value)| value.clone()).unwrap_or_default()
-        };
-        let values: Vec<String> = names.iter().map(value).collect();
-        if values.iter().all(String::is_empty) {
-            continue;
-        }
-        let of = |other: &NodeId| -> Vec<String> {
-            names.iter().map(|name| configuration.parameter(*other, name).unwrap_or_default()).collect()
-        };
-        let mut same: Vec<&str> =
-            others.iter().filter(|other| of(other) == values).map(|other| configuration.id(*other)).collect();
-        same.sort_unstable();
-        if same.is_empty() {
-            continue;
-        }
-        let (is, attributes) = match names.as_slice() {
-            [name] => {
-                (format!("Value '{}' of option '{name}' is", values[0]), "value of the instance attribute")
-            }
-            _ => (
-                format!("Value {} of options {} (group '{group}') is", quoted(&values), quoted(&names)),
-                "values of the instance attributes",
-            ),
-        };
-        told.object_unless(
-            force,
-            format!(
-                "{is} not unique across '{agent}' resources. Following resources are configured with the same {attributes}: {}",
-                quoted(same)
-            ),
-        );
-    }
 }

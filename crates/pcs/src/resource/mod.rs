@@ -3,18 +3,17 @@
 mod agent;
 mod clones;
 mod create;
+mod edit;
 mod family;
 mod groups;
 mod op;
-mod operations;
-mod parameters;
 mod update;
 
 pub use agent::{agent_named, agent_of, with_tracing, without_metadata};
 pub use clones::{clone, unclone};
-pub use create::{Typed, create, create_connection, names_of_remote_nodes};
+pub use create::{Typed, create, create_connection};
+pub use edit::{Command, Edit};
 pub use family::{ACCEPTS_DEVICE, Family};
 pub use groups::{group_add, group_list, group_remove};
 pub use op::operation;
-pub use operations::NEVER_CONFIGURED;
 pub use update::{delete, meta, set_enabled, set_managed, update};

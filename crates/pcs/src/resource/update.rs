@@ -5,13 +5,10 @@ use change::sets::Place;
 use change::{Change, Configuration, Note};
 use xml::NodeId;
 
-use super::Family;
-use super::agent::{agent_metadata, agent_of, check_unique};
 use super::clones::modernize;
 use super::create::refuse_remote;
-use super::op;
-use super::parameters::check_parameters;
-use crate::wording::{Told, apply, apply_until_refused, first_refusal, tell};
+use super::{Command, Edit, Family, op};
+use crate::wording::{Told, apply, apply_until_refused, first_refusal};
 use crate::words::{Failure, Options, Result, pairs, pairs_as_given, sections};
 
 /// `resource update R n=v… [op …] [meta …]`; of a clone, group or bundle only its meta-attributes.
@@ -59,20 +56,17 @@ fn update_primitive(
 ) -> Result<()> {
     let (parameters, parts) = sections(words, &["op", "meta"]);
     let given = pairs_as_given(parameters)?;
-    let agent = agent_of(configuration, resource);
-    let metadata = agent_metadata(catalog, &agent, options.force, told);
-    told.passed_without_end()?;
-    if !given.is_empty() {
-        let family = if configuration.is_fence_device(resource) { Family::Stonith } else { family };
-        let before: Vec<(String, String)> = configuration
-            .child(resource, "instance_attributes")
-            .map(|set| configuration.pairs(set))
-            .unwrap_or_default();
-        check_parameters(&metadata, &given, Some(&before), family, options.force, told);
-        check_unique(configuration, &agent, &metadata, &given, Some(resource), options.force, told);
-        told.passed_without_end()?;
-        configuration.put_values(resource, "instance_attributes", Place::Last, &given);
-    }
+    let family = if configuration.is_fence_device(resource) { Family::Stonith } else { family };
+    let mut edit = Edit::new(Command::Update(family), options.force).with_agents(catalog);
+    change::checks::parameter_update(
+        configuration,
+        resource,
+        &given,
+        family == Family::Stonith,
+        &mut edit.review,
+    );
+    edit.report(configuration, told)?;
+    configuration.put_values(resource, "instance_attributes", Place::Last, &given);
     for (keyword, words) in parts {
         match keyword {
             "meta" => {
@@ -83,9 +77,7 @@ fn update_primitive(
             _ => op::replace(configuration, resource, words, told)?,
         }
     }
-    if configuration.child(resource, "operations").is_none() {
-        configuration.document.append_element(resource, "operations");
-    }
+    configuration.child_or_new(resource, "operations");
     Ok(())
 }
 
@@ -184,15 +176,10 @@ pub fn delete(configuration: &mut Configuration, ids: &[String], family: Family)
                 _ => None,
             })
         })?;
-        let (resources, mut others): (Vec<Note>, Vec<Note>) =
+        let (resources, others): (Vec<Note>, Vec<Note>) =
             notes.into_iter().partition(|note| matches!(note, Note::ResourceRemoved { .. }));
-        // constraints of one kind after the other
-        others.sort_by_key(|note| match note {
-            Note::ConstraintRemoved { id } => before.by_id(id).map(|it| before.name(it).to_owned()),
-            _ => None,
-        });
         told.stderr.extend(ids.iter().flat_map(|id| leaving_group(&before, id)));
-        tell(&others, told);
+        super::groups::report_removed(&before, others, told);
         for note in &resources {
             if let Note::ResourceRemoved { id } = note {
                 told.stderr.extend(left_sets(&before, configuration, id));

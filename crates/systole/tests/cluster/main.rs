@@ -7,6 +7,7 @@ mod agents;
 mod changes;
 mod demo;
 mod fencing;
+mod front_ends;
 mod host;
 mod kills;
 mod maintenance;

@@ -3,7 +3,7 @@
 
 use api::{CibChange, CibOperation};
 use change::Configuration;
-use change::moves::{Way, Wish, nodes_of};
+use change::moves::{Way, Wish, nodes_of, select};
 use cib::value::Role;
 use commands::output::Output;
 use commands::{Problem, lifetime, usage};
@@ -244,8 +244,7 @@ fn locations(document: &xml::Document) -> impl Iterator<Item = xml::Element<'_>>
 /// Takes out what `--move` made for a node, and with `bans` what `--ban` did. With `force` the node does not matter
 /// to a preference.
 fn clear_on(call: &mut Call<'_>, id: &str, node: &str, bans: bool, force: bool) -> Result<(), Problem> {
-    let prefer = format!("cli-prefer-{id}");
-    let ban = format!("cli-ban-{id}-on-{node}");
+    let [prefer, ban] = [Way::Prefer, Way::Ban].map(|way| way.id(id, node));
     // most nodes have none: nothing is asked for there
     let configuration = Configuration::new(call.session.cib()?);
     let ids = location_ids(&configuration.document);
@@ -270,18 +269,10 @@ fn remove(call: &mut Call<'_>, ids: &[&String]) -> Result<(), Problem> {
 fn clear_expired(call: &mut Call<'_>) -> Result<(), Problem> {
     let given = call.given;
     let configuration = Configuration::new(call.document.clone());
-    let is_meant = |constraint: &xml::Element<'_>| {
-        let id = constraint.attr("id").unwrap_or_default();
-        let role = constraint.attr("role").unwrap_or_default();
-        (id.starts_with("cli-ban-") || id.starts_with("cli-prefer-"))
-            && given.value("resource").is_none_or(|resource| constraint.attr("rsc") == Some(resource))
-            && given.value("node").is_none_or(|node| nodes_of(&configuration, id).iter().any(|it| it == node))
-            && (!given.has("promoted") || matches!(role, "Promoted" | "Master"))
-            && lifetime::is_over(*constraint)
-    };
-    let ids = locations(&call.document).filter(is_meant).filter_map(|it| it.attr("id").map(str::to_owned));
-    for id in ids.collect::<Vec<_>>() {
-        remove(call, &[&id])?;
+    for it in select(&configuration, given.value("resource"), given.value("node"), given.has("promoted")) {
+        if lifetime::is_over(configuration.document.element(it)) {
+            remove(call, &[&configuration.id(it).to_owned()])?;
+        }
     }
     Ok(())
 }

@@ -98,7 +98,6 @@ pub(super) const NFS: Wizard = Wizard {
 
 /// The address comes last: clients find all of the rest when it is there.
 fn nfs(answers: &crate::Answers) -> Vec<change::Change> {
-    use change::creation::Container;
     let (id, directory) = (answers.get("id"), answers.get("directory"));
     let files = primitive(format!("{id}-files"), "ocf:heartbeat:Filesystem")
         .answers(answers, &["device", "directory", "fstype"])
@@ -114,10 +113,6 @@ fn nfs(answers: &crate::Answers) -> Vec<change::Change> {
     let mut changes: Vec<change::Change> =
         [files, server, export, address].into_iter().map(|part| part.change()).collect();
     let members = vec![format!("{id}-files"), id.to_owned(), format!("{id}-export"), format!("{id}-address")];
-    changes.push(change::Change::AddGroup(Container {
-        id: format!("{id}-group"),
-        members,
-        meta: Vec::new(),
-    }));
+    changes.push(change::Change::AddGroup { id: format!("{id}-group"), members });
     changes
 }

@@ -1,9 +1,12 @@
 //! Removing, renaming and regrouping objects, and single values.
 
+use change::groups::Beside;
+use change::{Change, Configuration, Finding, Note, Review};
 use commands::Session;
 use xml::{Document, NodeId};
 
 use super::with_work;
+use crate::checks::severity;
 use crate::shell::{Done, Given, Shell, Trouble};
 use crate::work::Work;
 use language::Listed;
@@ -84,17 +87,51 @@ pub fn rename(shell: &mut Shell, given: &Given<'_>) -> Done {
 pub fn modgroup(shell: &mut Shell, given: &Given<'_>) -> Done {
     let words = given.texts();
     with_work(shell, |work, _| {
-        let (group, resource) = (words[0], words[2]);
-        match words[1..] {
-            ["remove", _] => language::leave_group(&mut work.edited, group, resource),
-            ["add", _] => language::join_group(&mut work.edited, group, resource, None),
+        let (group, member) = (words[0], words[2]);
+        let (id, members) = (group.to_owned(), vec![member.to_owned()]);
+        let change = match words[1..] {
+            ["remove", _] => Change::Ungroup { id, members },
+            ["add", _] => Change::Group { id, members, beside: None },
             ["add", _, side @ ("before" | "after"), other] => {
-                language::join_group(&mut work.edited, group, resource, Some((side == "after", other)))
+                let beside = Some(Beside { member: other.to_owned(), before: side == "before" });
+                Change::Group { id, members, beside }
             }
-            _ => Err("GROUP add RSC [before|after RSC] or GROUP remove RSC is expected".to_owned()),
+            _ => {
+                return Err(Trouble::new("GROUP add RSC [before|after RSC] or GROUP remove RSC is expected"));
+            }
+        };
+        let mut copy = Configuration::new(work.edited.clone());
+        match copy.resource(group).map(|it| copy.name(it)) {
+            Some("group") => {
+                change::apply_with(&mut copy, &change, &mut Review::with_policy(severity, false))
+                    .map_err(|refusal| regroup_error(group, member, &refusal.0[0]))
+            }
+            Some(_) => Err(format!("element {group} is not a group")),
+            None => Err(format!("group {group} does not exist")),
         }
-        .map_err(Trouble::new)
+        .map_err(Trouble::new)?;
+        work.edited = copy.document;
+        Ok(())
     })
+}
+
+fn regroup_error(group: &str, member: &str, note: &Note) -> String {
+    let held =
+        |kind, id| format!("Cannot create group:{group}: Child primitive:{member} already in {kind}:{id}");
+    match note {
+        Note::HasParent { parent, kind, .. } => held(*kind, parent),
+        Note::AlreadyMembers { group, .. }
+        | Note::Finding { finding: Finding::InOtherGroup { group }, .. } => held("group", group),
+        Note::Finding { finding: Finding::GroupDissolved, .. } => {
+            format!("{member} is the only member of {group}: delete the group")
+        }
+        Note::NotMember { id, .. } => format!("{id} is not member of {group}"),
+        Note::NoSuchId { id } if id != member => format!("{id} is not member of {group}"),
+        Note::NoSuchId { .. } | Note::NotGroupable { .. } | Note::WrongKind { .. } => {
+            format!("{group} refers to missing object {member}")
+        }
+        _ => note.to_string(),
+    }
 }
 
 /// `ID.NAME`, `ID.OPERATION.NAME` or `ID.OPERATION.INTERVAL.NAME`.

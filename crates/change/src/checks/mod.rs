@@ -1,0 +1,183 @@
+//! The checks of resources. A [`crate::Change`] runs them on its arguments. A front end that makes elements from text
+//! runs them on the result, with [`Checker`] or [`changes`].
+
+mod finding;
+pub(crate) mod operations;
+pub(crate) mod parameters;
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use xml::NodeId;
+
+pub use finding::{Fallback, Finding};
+
+use crate::catalog::{AgentMetadata, AgentName};
+use crate::operations::Operation;
+use crate::{Configuration, Pair, Review, clones, properties};
+
+/// A primitive merged with its template.
+#[derive(PartialEq)]
+struct Merged {
+    agent: AgentName,
+    /// Sorted. A later set overrides an earlier one.
+    parameters: Vec<Pair>,
+    /// Not so for a template, or if a set is a reference.
+    has_all_parameters: bool,
+    operations: Vec<Operation>,
+}
+
+/// A configuration, indexed so that the check of one resource does not search all others.
+pub struct Checker<'c> {
+    configuration: &'c Configuration,
+    /// Primitives and templates by id.
+    elements: BTreeMap<&'c str, NodeId>,
+    /// The same, without those whose template is missing.
+    primitives: BTreeMap<&'c str, Merged>,
+    /// The meta attributes of the clone around a primitive.
+    cloned: BTreeMap<&'c str, Vec<Pair>>,
+    /// The primitives that have a parameter with a value.
+    users: BTreeMap<Pair, Vec<&'c str>>,
+}
+
+impl<'c> Checker<'c> {
+    pub fn new(configuration: &'c Configuration) -> Self {
+        let all = configuration.section("resources").into_iter().flat_map(|it| configuration.descendants(it));
+        let all = all.filter(|it| matches!(configuration.name(*it), "primitive" | "template"));
+        let elements: BTreeMap<&str, NodeId> = all.map(|it| (configuration.id(it), it)).collect();
+        let (primitives, cloned, users) = Default::default();
+        let mut checker = Checker { configuration, elements: elements.clone(), primitives, cloned, users };
+        for (&id, &element) in &elements {
+            let template = configuration.document.attribute(element, "template").map(|id| elements.get(id));
+            if template == Some(None) {
+                continue;
+            }
+            let merged = merge(configuration, element, template.flatten().copied());
+            if configuration.name(element) == "primitive" {
+                merged.parameters.iter().for_each(|it| checker.users.entry(it.clone()).or_default().push(id));
+            }
+            checker.primitives.insert(id, merged);
+            checker.cloned.extend(clones::options_around(configuration, element).map(|meta| (id, meta)));
+        }
+        checker
+    }
+
+    /// Reports the findings of a primitive or template, or those of a clone.
+    pub fn check(&self, element: NodeId, review: &mut Review) {
+        let is_clone = matches!(self.configuration.name(element), "clone" | "master");
+        let parts = if is_clone { self.configuration.primitives(element) } else { vec![element] };
+        for id in parts.into_iter().map(|it| self.configuration.id(it)) {
+            let found = if is_clone { self.of_cloned(id, review) } else { self.of_primitive(id, review) };
+            review.report(id, found);
+        }
+    }
+
+    fn of_primitive(&self, id: &str, review: &mut Review) -> Vec<Finding> {
+        let Some(it) = self.primitives.get(id) else { return Vec::new() };
+        let (metadata, mut found) = metadata(&it.agent, review);
+        let is_device = it.agent.is_fence_agent();
+        let check = operations::Check::new(self.configuration, metadata.as_deref(), is_device);
+        found.extend(it.operations.iter().flat_map(|operation| check.one(operation)));
+        found.extend(check.together(&it.operations));
+        if let Some(metadata) = &metadata {
+            let check = parameters::Check { metadata, given: &it.parameters, before: None, is_device };
+            found.extend(check.missing().filter(|_| it.has_all_parameters));
+            found.extend(check.unknown().chain(check.deprecated()));
+            // a template's values count only in the primitives that use it
+            let is_user = |pair| self.users.get(pair).is_some_and(|ids| ids.binary_search(&id).is_ok());
+            if it.parameters.iter().any(is_user) {
+                found.extend(check.unique(self, id, &it.agent));
+            }
+        }
+        found
+    }
+
+    fn of_cloned(&self, id: &str, review: &mut Review) -> Vec<Finding> {
+        let Some((it, meta)) = self.primitives.get(id).zip(self.cloned.get(id)) else { return Vec::new() };
+        let device = it.agent.is_fence_agent().then_some(Finding::ClonedFenceDevice);
+        device.into_iter().chain(clones::check_agent(&it.agent, meta, review)).collect()
+    }
+}
+
+fn merge(configuration: &Configuration, element: NodeId, template: Option<NodeId>) -> Merged {
+    let owners = template.into_iter().chain([element]).map(|it| configuration.document.element(it));
+    let sets: Vec<_> = owners.flat_map(|it| it.children_named("instance_attributes")).collect();
+    let pairs = sets.iter().flat_map(|set| configuration.pairs(set.id()));
+    let parameters: BTreeMap<_, _> = pairs.filter(|(name, _)| !name.is_empty()).collect();
+    let own = Operation::all_of(configuration, element);
+    let mut operations = template.map(|it| Operation::all_of(configuration, it)).unwrap_or_default();
+    operations.retain(|inherited| !own.iter().any(|it| it.replaces(inherited)));
+    Merged {
+        agent: configuration.agent(template.unwrap_or(element)),
+        parameters: parameters.into_iter().collect(),
+        has_all_parameters: configuration.name(element) == "primitive"
+            && sets.iter().all(|set| set.attr("id-ref").is_none()),
+        operations: [operations, own].concat(),
+    }
+}
+
+/// An agent's metadata, or the finding that it has none.
+pub(crate) fn metadata(agent: &AgentName, review: &mut Review) -> (Option<Rc<AgentMetadata>>, Vec<Finding>) {
+    match review.metadata(agent).transpose() {
+        Ok(metadata) => (metadata, Vec::new()),
+        Err(reason) => (None, vec![Finding::AgentUnavailable { agent: agent.clone(), reason }]),
+    }
+}
+
+/// Reports the findings that an edit introduces. Only the agents of edited resources are asked.
+pub fn changes(before: &Configuration, after: &Configuration, review: &mut Review) {
+    let (old, new) = (Checker::new(before), Checker::new(after));
+    for (id, primitive) in &new.primitives {
+        if old.primitives.get(id) != Some(primitive) || old.cloned.get(id) != new.cloned.get(id) {
+            let [known, found] =
+                [&old, &new].map(|it| [it.of_primitive(id, review), it.of_cloned(id, review)].concat());
+            review.report(id, found.into_iter().filter(|it| !known.contains(it)));
+        }
+    }
+    if let (Some(last), []) = (enabled_devices(before).last(), &enabled_devices(after)[..]) {
+        review.report(last, without_devices(after));
+    }
+}
+
+/// Checks an update of a primitive's parameters, in which an empty value removes one.
+pub fn parameter_update(
+    configuration: &Configuration,
+    primitive: NodeId,
+    given: &[Pair],
+    is_device: bool,
+    review: &mut Review,
+) {
+    let (id, agent) = (configuration.id(primitive), configuration.agent(primitive));
+    let (metadata, found) = metadata(&agent, review);
+    review.report(id, found);
+    let set = configuration.child(primitive, "instance_attributes");
+    let before = set.map(|set| configuration.pairs(set)).unwrap_or_default();
+    if let Some(metadata) = &metadata {
+        let check = parameters::Check { metadata, given, before: Some(&before), is_device };
+        review.report(id, check.all(configuration, id, &agent));
+    }
+}
+
+/// Checks that the cluster can still fence when these resources are disabled or deleted.
+pub fn device_removal(configuration: &Configuration, ids: &[String], review: &mut Review) {
+    let devices = enabled_devices(configuration);
+    if let Some(last) = devices.last().filter(|_| devices.iter().all(|it| ids.contains(it))) {
+        review.report(last, without_devices(configuration));
+    }
+}
+
+fn enabled_devices(configuration: &Configuration) -> Vec<String> {
+    let is_enabled =
+        |it| configuration.meta(it, "target-role").is_none_or(|it| !it.eq_ignore_ascii_case("stopped"));
+    let devices = configuration.resources().into_iter().filter(|it| configuration.is_fence_device(*it));
+    devices.filter(|it| is_enabled(*it)).map(|it| configuration.id(it).to_owned()).collect()
+}
+
+fn without_devices(configuration: &Configuration) -> Option<Finding> {
+    let options = properties::configured(configuration);
+    let has_watchdog = options.iter().any(|(name, value)| {
+        matches!(name.as_str(), "stonith-watchdog-timeout" | "fencing-watchdog-timeout") && value != "0"
+    });
+    let is_fencing_enabled = !options.iter().any(|(name, value)| properties::turns_fencing_off(name, value));
+    (!has_watchdog).then_some(Finding::LastFenceDevice { is_fencing_enabled })
+}

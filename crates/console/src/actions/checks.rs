@@ -1,0 +1,68 @@
+//! The console's severity for each finding, and the check of a whole change set.
+
+use change::checks::Fallback;
+use change::{Configuration, Finding, Review, Severity};
+use commands::local_agents::read_metadata;
+
+use super::edit::Notes;
+use crate::cluster::Cluster;
+
+/// The console refuses what pcs refuses. It has no `--force`, so it accepts the cases that a working cluster may need.
+pub fn severity(finding: &Finding) -> Severity {
+    use Finding::*;
+    match finding {
+        UnknownParameter { allowed, .. } if allowed.is_empty() => Severity::Ignored,
+        UnknownParameter { is_generic: false, .. }
+        | MissingParameter { fallback: None, .. }
+        | FixedFenceAction
+        | NotUnique { .. }
+        | UnknownOptions { .. }
+        | UnknownAction { is_built_in: false, .. }
+        | UnlistedValue { .. }
+        | InvalidValue { .. }
+        | TwoDelays
+        | DuplicateOperation { .. }
+        | SimilarOperation { .. }
+        | NeedsOcf { .. }
+        | NoPromoteAction { is_certain: true, .. }
+        | ClonedFenceDevice
+        | LastFenceDevice { is_fencing_enabled: true }
+        | UnreachableInBundle { .. }
+        | InOtherGroup { .. }
+        | GroupDissolved
+        | NotPromotable { .. } => Severity::Error,
+        // the agent may be installed only where the resource runs
+        AgentUnavailable { .. }
+        | DeprecatedParameter { .. }
+        | SharedValue { .. }
+        | MonitorRunsOnce { .. }
+        | RecurringAction { .. }
+        | ShortTimeout { .. }
+        | NoPromoteAction { .. }
+        | GroupedFenceDevice
+        | LastFenceDevice { .. } => Severity::Warning,
+        // forms send empty fields, and the preview refuses a move that would not arrive
+        EmptyParameter { .. }
+        | UnknownParameter { .. }
+        | MissingParameter { fallback: Some(Fallback::Agent | Fallback::Cluster), .. }
+        | UnknownAction { .. }
+        | DeprecatedRole { .. }
+        | MoveOfInstances { .. } => Severity::Ignored,
+    }
+}
+
+/// Checks the result of all wishes, with the node's agents. An undo only gets warnings: it restores an earlier state.
+pub fn result(cluster: &Cluster, before: &Configuration, after: &Configuration, is_undo: bool) -> Notes {
+    let mut review = Review::with_policy(severity, false);
+    if let Ok(mut client) = cluster.client() {
+        review = review.with_agents(move |agent| {
+            let text = client.agent_metadata(&agent.to_string()).map_err(|error| error.to_string())?;
+            read_metadata(&text, agent.is_fence_agent())
+        });
+    }
+    change::checks::changes(before, after, &mut review);
+    if !is_undo {
+        review.passed()?;
+    }
+    Ok(review.notes().iter().map(|(_, note)| note.to_string()).collect())
+}

@@ -1,0 +1,215 @@
+//! The same edits through pcs, crm, `systole apply` and the console.
+
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpStream;
+use std::process::{Child, Stdio};
+
+use serde_json::{Value, json};
+
+use self::Verdict::{Accepted, Refused, Warned};
+use crate::changes::{CONFIGURATION, run, says};
+use crate::host::{Host, none_wrong};
+
+const AGENTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/inputs/agents");
+
+const BASE: &str = "property stonith-enabled=true enable-startup-probes=false
+primitive power stonith:fence_sample params ip=pdu port=1
+primitive ip ocf:sample:full params address=a op monitor interval=25s
+group g ip";
+
+#[derive(Debug, Clone, Copy, PartialEq)]
+enum Verdict {
+    Accepted,
+    Warned,
+    Refused,
+}
+
+struct Case {
+    pcs: &'static str,
+    /// For crm and apply.
+    text: &'static str,
+    wish: &'static str,
+    /// An XPath that matches once the edit is made.
+    result: &'static str,
+    /// Of pcs, crm, apply and the console.
+    verdicts: [Verdict; 4],
+}
+
+const CASES: &[Case] = &[
+    Case {
+        pcs: "resource create x ocf:sample:plain --group g",
+        text: "primitive x ocf:sample:plain\ngroup g ip x",
+        wish: r#"{"do":"add","id":"x","agent":"ocf:sample:plain","group":"g"}"#,
+        result: "//group/primitive[@id='x']",
+        verdicts: [Accepted, Accepted, Accepted, Accepted],
+    },
+    Case {
+        pcs: "resource create x ocf:sample:promo promotable",
+        text: "primitive x ocf:sample:promo\nclone x-clone x meta promotable=true",
+        wish: r#"{"do":"add","id":"x","agent":"ocf:sample:promo","shape":"promotable"}"#,
+        result: "//clone//nvpair[@name='promotable']",
+        verdicts: [Accepted, Accepted, Accepted, Accepted],
+    },
+    Case {
+        pcs: "resource create x ocf:sample:full address=b promotable",
+        text: "primitive x ocf:sample:full params address=b\nclone x-clone x meta promotable=true",
+        wish: r#"{"do":"add","id":"x","agent":"ocf:sample:full","shape":"promotable","parameters":[["address","b"]]}"#,
+        result: "//clone//nvpair[@name='promotable']",
+        verdicts: [Refused, Warned, Warned, Refused],
+    },
+    Case {
+        pcs: "resource create x ocf:sample:full",
+        text: "primitive x ocf:sample:full",
+        wish: r#"{"do":"add","id":"x","agent":"ocf:sample:full"}"#,
+        result: "//primitive[@id='x']",
+        verdicts: [Refused, Refused, Warned, Refused],
+    },
+    Case {
+        pcs: "resource create x ocf:sample:plain typo=1",
+        text: "primitive x ocf:sample:plain params typo=1",
+        wish: r#"{"do":"add","id":"x","agent":"ocf:sample:plain","parameters":[["typo","1"]]}"#,
+        result: "//primitive[@id='x']",
+        verdicts: [Refused, Refused, Warned, Refused],
+    },
+    Case {
+        pcs: "resource create x ocf:sample:full address=a",
+        text: "primitive x ocf:sample:full params address=a",
+        wish: r#"{"do":"add","id":"x","agent":"ocf:sample:full","parameters":[["address","a"]]}"#,
+        result: "//primitive[@id='x']",
+        verdicts: [Refused, Refused, Warned, Refused],
+    },
+    Case {
+        pcs: "resource create x ocf:sample:absent",
+        text: "primitive x ocf:sample:absent",
+        wish: r#"{"do":"add","id":"x","agent":"ocf:sample:absent"}"#,
+        result: "//primitive[@id='x']",
+        verdicts: [Refused, Refused, Warned, Warned],
+    },
+    Case {
+        pcs: "resource op add ip stop timeout=20ms",
+        text: "primitive ip ocf:sample:full params address=a op monitor interval=25s op stop timeout=20ms",
+        wish: r#"{"do":"set-operations","resource":"ip","original":[],"operations":[{"name":"stop","values":[["timeout","20ms"]]}]}"#,
+        result: "//op[@timeout='20ms']",
+        verdicts: [Accepted, Warned, Warned, Warned],
+    },
+    Case {
+        pcs: "resource op add ip monitor interval=25 role=Stopped",
+        text: "primitive ip ocf:sample:full params address=a op monitor interval=25s op monitor interval=25 role=Stopped",
+        wish: r#"{"do":"set-operations","resource":"ip","original":[],"operations":[{"name":"monitor","values":[["interval","25"],["role","Stopped"]]}]}"#,
+        result: "//op[@role='Stopped']",
+        verdicts: [Refused, Refused, Refused, Refused],
+    },
+    Case {
+        pcs: "resource group add g A",
+        text: "group g ip A",
+        wish: r#"{"do":"set-members","group":"g","members":["ip","A"]}"#,
+        result: "//group/primitive[@id='A']",
+        verdicts: [Accepted, Accepted, Accepted, Accepted],
+    },
+    Case {
+        pcs: "resource group add g x",
+        text: "group g ip x",
+        wish: r#"{"do":"set-members","group":"g","members":["ip","x"]}"#,
+        result: "//primitive[@id='x']",
+        verdicts: [Refused, Refused, Refused, Refused],
+    },
+    Case {
+        pcs: "resource ban A node1",
+        text: "location cli-ban-A-on-node1 A role=Started -inf: node1",
+        wish: r#"{"do":"keep-off","resource":"A","node":"node1"}"#,
+        result: "//rsc_location[@id='cli-ban-A-on-node1']",
+        verdicts: [Warned, Accepted, Accepted, Accepted],
+    },
+    Case {
+        pcs: "stonith disable power",
+        text: "primitive power stonith:fence_sample params ip=pdu port=1 meta target-role=Stopped",
+        wish: r#"{"do":"disable","resource":"power"}"#,
+        result: "//nvpair[@value='Stopped']",
+        verdicts: [Refused, Accepted, Warned, Refused],
+    },
+];
+
+/// A console on loopback, with a session.
+struct Console {
+    process: Child,
+    address: String,
+    headers: String,
+}
+
+impl Console {
+    fn start(host: &Host) -> Console {
+        let mut command =
+            host.tools.command(concat!("exec ", env!("CARGO_BIN_EXE_systole"), " console --port 0"));
+        let process = command.stdout(Stdio::piped()).spawn().unwrap();
+        let mut console = Console { process, address: String::new(), headers: String::new() };
+        let mut lines = BufReader::new(console.process.stdout.as_mut().unwrap()).lines().map(Result::unwrap);
+        let link = lines.find(|line| line.contains("http://")).unwrap();
+        console.address = link.split('/').nth(2).unwrap().to_owned();
+        let (head, body) = console.post("/session", &json!({ "key": link.rsplit(['=', '#']).next() }));
+        let cookie = head.split_once("set-cookie: ").unwrap().1.split(';').next().unwrap();
+        console.headers = format!("cookie: {cookie}\r\nx-systole-key: {}\r\n", body["key"].as_str().unwrap());
+        console
+    }
+
+    fn post(&self, path: &str, body: &Value) -> (String, Value) {
+        let (Console { address, headers, .. }, body) = (self, body.to_string());
+        let mut stream = TcpStream::connect(address).unwrap();
+        let content =
+            format!("content-type: application/json\r\ncontent-length: {}\r\n\r\n{body}", body.len());
+        write!(stream, "POST {path} HTTP/1.1\r\nhost: {address}\r\nconnection: close\r\n{headers}{content}")
+            .unwrap();
+        let mut answer = String::new();
+        stream.read_to_string(&mut answer).unwrap();
+        let (head, body) = answer.split_once("\r\n\r\n").unwrap();
+        (head.to_owned(), serde_json::from_str(body).unwrap())
+    }
+
+    fn edit(&self, wish: &str) -> (Verdict, String) {
+        let wishes = json!([wish.parse::<Value>().unwrap()]);
+        let (_, preview) = self.post("/data/preview", &wishes);
+        let Some(notes) = preview["notes"].as_array() else { return (Refused, preview.to_string()) };
+        let (_, done) = self.post("/data/apply", &json!({ "wishes": wishes, "promise": preview["promise"] }));
+        (if notes.is_empty() { Accepted } else { Warned }, format!("{notes:?} {done}"))
+    }
+}
+
+impl Drop for Console {
+    fn drop(&mut self) {
+        let _ = self.process.kill();
+        let _ = self.process.wait();
+    }
+}
+
+#[test]
+fn all_front_ends_make_and_check_the_same_edits() {
+    let host = Host::start(CONFIGURATION);
+    std::os::unix::fs::symlink(AGENTS, host.tools.path("agents")).unwrap();
+    host.tools.write("edit", BASE);
+    says(&run(&host, "systole apply edit"), 0, "");
+    let configuration = || host.run("cibadmin --query --scope configuration").out;
+    let (base, console, mut wrong) = (configuration(), Console::start(&host), Vec::new());
+    let command = |line: &str| {
+        let answer = run(&host, &format!("SYSTOLE_AGENTS=$HOME/agents {line}"));
+        let text = answer.out + &answer.err;
+        let accepted = if text.to_lowercase().contains("warning") { Warned } else { Accepted };
+        (if answer.code == 0 { accepted } else { Refused }, text)
+    };
+    for case in CASES {
+        host.tools.write("edit", case.text);
+        let pcs = format!("pcs {}", case.pcs);
+        let lines = [Some(&*pcs), Some("crm configure load update edit"), Some("systole apply edit"), None];
+        for (line, expected) in lines.into_iter().zip(case.verdicts) {
+            host.load(&base);
+            let (verdict, text) = line.map_or_else(|| console.edit(case.wish), command);
+            let has_effect = match verdict {
+                Refused => configuration() != base,
+                _ => host.run(&format!("cibadmin --query --xpath \"{}\"", case.result)).code == 0,
+            };
+            if verdict != expected || has_effect == (verdict == Refused) {
+                let name = line.unwrap_or("console");
+                wrong.push(format!("{pcs}, by {name}: {verdict:?}, effect: {has_effect}\n{text}"));
+            }
+        }
+    }
+    none_wrong(wrong);
+}
