@@ -23,9 +23,6 @@ use super::words::Result;
 
 /// Refuses resources that are not there, or that a constraint should name by their clone (rule 5d.5.1).
 fn check_resource(configuration: &Configuration, id: &str, force: bool) -> Result<()> {
-    if configuration.resource(id).is_none() {
-        return Err(format!("Resource '{id}' does not exist").into());
-    }
     let mut review = Review::new(force);
     change::constraints::check_resource(configuration, id, &mut review);
     review.passed().map_err(|refusal| first_refusal(configuration, &refusal, |_| None))

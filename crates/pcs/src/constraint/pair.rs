@@ -125,6 +125,8 @@ pub fn colocation(configuration: &mut Configuration, words: &[String], force: bo
         };
         let options = pairs_with_values(options)?;
         for id in [dependent, primary] {
+            // pcs takes no tag here
+            configuration.resource(id).ok_or_else(|| format!("Resource '{id}' does not exist"))?;
             super::check_resource(configuration, id, force)?;
         }
         if let Some(id) = option(&options, "id") {
