@@ -6,6 +6,7 @@ use std::process::ExitCode;
 
 use api::{CibChange, CibOperation};
 use change::Configuration;
+use cib::mask::MASKED;
 use commands::{Problem, Session};
 use host::wire::{File, Shared};
 use host::{Places, Secret};
@@ -105,7 +106,8 @@ fn checked(backup: &Backup) -> Result<Configuration, String> {
     host::secrets::check_names(&backup.secrets).map_err(|error| error.to_string())?;
     let mut document = commands::files::restorable(backup.cib.as_bytes())?;
     cib::upgrade::upgrade_to(&mut document, OLDEST_SCHEMA).map_err(|error| error.to_string())?;
-    let old = Configuration::new(document);
+    let mut old = Configuration::new(document);
+    replace_masks(&mut old);
     let mut new = Configuration::new(cib::CibDocument::empty(cib::upgrade::NEWEST, "3.0.0").into_document());
     let nodes = new.section_or_new("nodes");
     let node = new.document.append_element(nodes, "node");
@@ -116,6 +118,24 @@ fn checked(backup: &Backup) -> Result<Configuration, String> {
     commands::cib_file::apply(&mut new, &change)
         .map_err(|problem| format!("the configuration is not valid without its other nodes: {problem}"))?;
     Ok(old)
+}
+
+/// Release 0.1.0 could overwrite a password with its mask, and a new cluster refuses a mask. The stand-in is not empty,
+/// because an empty password may turn authentication off.
+fn replace_masks(old: &mut Configuration) {
+    const STAND_IN: &str = "value-lost";
+    let root = old.configuration();
+    for pair in old.descendants(root) {
+        if old.name(pair) == "nvpair" && old.attribute(pair, "value") == MASKED {
+            let owner = old.document.ancestors(pair).nth(1).unwrap_or(root);
+            let owner = old.document.attribute(owner, "id").unwrap_or(old.name(owner));
+            eprintln!(
+                "Warning: {} of {owner} is the mask {MASKED} in the backup and is restored as '{STAND_IN}': set the real value",
+                old.attribute(pair, "name")
+            );
+            old.document.set_attribute(pair, "value", STAND_IN);
+        }
+    }
 }
 
 /// The request that gives a new cluster the old configuration together with its schema.
@@ -230,6 +250,14 @@ mod tests {
             assert_eq!(new.schema(), schema);
             assert!(Configuration::new(new.into_document()).resource("a").is_some());
         }
+    }
+
+    #[test]
+    fn a_stored_mask_does_not_prevent_a_restore() {
+        let masked = "<primitive id='a' class='lsb' type='a'><instance_attributes id='s'>\
+                      <nvpair id='p' name='passwd' value='******'/></instance_attributes></primitive>";
+        let old = checked(&backup("pacemaker-3.9", masked)).expect("valid");
+        assert_eq!(old.parameter(old.resource("a").unwrap(), "passwd").as_deref(), Some("value-lost"));
     }
 
     #[test]
