@@ -31,6 +31,8 @@ struct Case {
     wish: &'static str,
     /// An XPath that matches once the edit is made.
     result: &'static str,
+    /// A word of every warning or error.
+    reason: &'static str,
     /// Of pcs, crm, apply and the console.
     verdicts: [Verdict; 4],
 }
@@ -41,6 +43,7 @@ const CASES: &[Case] = &[
         text: "primitive x ocf:sample:plain\ngroup g ip x",
         wish: r#"{"do":"add","id":"x","agent":"ocf:sample:plain","group":"g"}"#,
         result: "//group/primitive[@id='x']",
+        reason: "",
         verdicts: [Accepted, Accepted, Accepted, Accepted],
     },
     Case {
@@ -48,6 +51,7 @@ const CASES: &[Case] = &[
         text: "primitive x ocf:sample:promo\nclone x-clone x meta promotable=true",
         wish: r#"{"do":"add","id":"x","agent":"ocf:sample:promo","shape":"promotable"}"#,
         result: "//clone//nvpair[@name='promotable']",
+        reason: "",
         verdicts: [Accepted, Accepted, Accepted, Accepted],
     },
     Case {
@@ -55,6 +59,7 @@ const CASES: &[Case] = &[
         text: "primitive x ocf:sample:full params address=b\nclone x-clone x meta promotable=true",
         wish: r#"{"do":"add","id":"x","agent":"ocf:sample:full","shape":"promotable","parameters":[["address","b"]]}"#,
         result: "//clone//nvpair[@name='promotable']",
+        reason: "promot",
         verdicts: [Refused, Warned, Warned, Refused],
     },
     Case {
@@ -62,6 +67,7 @@ const CASES: &[Case] = &[
         text: "primitive x ocf:sample:full",
         wish: r#"{"do":"add","id":"x","agent":"ocf:sample:full"}"#,
         result: "//primitive[@id='x']",
+        reason: "address",
         verdicts: [Refused, Refused, Warned, Refused],
     },
     Case {
@@ -69,6 +75,7 @@ const CASES: &[Case] = &[
         text: "primitive x ocf:sample:plain params typo=1",
         wish: r#"{"do":"add","id":"x","agent":"ocf:sample:plain","parameters":[["typo","1"]]}"#,
         result: "//primitive[@id='x']",
+        reason: "typo",
         verdicts: [Refused, Refused, Warned, Refused],
     },
     Case {
@@ -76,6 +83,7 @@ const CASES: &[Case] = &[
         text: "primitive x ocf:sample:full params address=a",
         wish: r#"{"do":"add","id":"x","agent":"ocf:sample:full","parameters":[["address","a"]]}"#,
         result: "//primitive[@id='x']",
+        reason: "address",
         verdicts: [Refused, Refused, Warned, Refused],
     },
     Case {
@@ -83,6 +91,7 @@ const CASES: &[Case] = &[
         text: "primitive x ocf:sample:absent",
         wish: r#"{"do":"add","id":"x","agent":"ocf:sample:absent"}"#,
         result: "//primitive[@id='x']",
+        reason: "absent",
         verdicts: [Refused, Refused, Warned, Warned],
     },
     Case {
@@ -90,6 +99,7 @@ const CASES: &[Case] = &[
         text: "primitive ip ocf:sample:full params address=a op monitor interval=25s op stop timeout=20ms",
         wish: r#"{"do":"set-operations","resource":"ip","original":[],"operations":[{"name":"stop","values":[["timeout","20ms"]]}]}"#,
         result: "//op[@timeout='20ms']",
+        reason: "20ms",
         verdicts: [Accepted, Warned, Warned, Warned],
     },
     Case {
@@ -97,6 +107,7 @@ const CASES: &[Case] = &[
         text: "primitive ip ocf:sample:full params address=a op monitor interval=25s op monitor interval=25 role=Stopped",
         wish: r#"{"do":"set-operations","resource":"ip","original":[],"operations":[{"name":"monitor","values":[["interval","25"],["role","Stopped"]]}]}"#,
         result: "//op[@role='Stopped']",
+        reason: "interval",
         verdicts: [Refused, Refused, Refused, Refused],
     },
     Case {
@@ -104,13 +115,15 @@ const CASES: &[Case] = &[
         text: "group g ip A",
         wish: r#"{"do":"set-members","group":"g","members":["ip","A"]}"#,
         result: "//group/primitive[@id='A']",
+        reason: "",
         verdicts: [Accepted, Accepted, Accepted, Accepted],
     },
     Case {
-        pcs: "resource group add g x",
-        text: "group g ip x",
-        wish: r#"{"do":"set-members","group":"g","members":["ip","x"]}"#,
+        pcs: "resource group add g ghost",
+        text: "group g ip ghost",
+        wish: r#"{"do":"set-members","group":"g","members":["ip","ghost"]}"#,
         result: "//primitive[@id='x']",
+        reason: "ghost",
         verdicts: [Refused, Refused, Refused, Refused],
     },
     Case {
@@ -118,6 +131,7 @@ const CASES: &[Case] = &[
         text: "location cli-ban-A-on-node1 A role=Started -inf: node1",
         wish: r#"{"do":"keep-off","resource":"A","node":"node1"}"#,
         result: "//rsc_location[@id='cli-ban-A-on-node1']",
+        reason: "INFINITY",
         verdicts: [Warned, Accepted, Accepted, Accepted],
     },
     Case {
@@ -125,6 +139,7 @@ const CASES: &[Case] = &[
         text: "primitive power stonith:fence_sample params ip=pdu port=1 meta target-role=Stopped",
         wish: r#"{"do":"disable","resource":"power"}"#,
         result: "//nvpair[@value='Stopped']",
+        reason: "fence",
         verdicts: [Refused, Accepted, Warned, Refused],
     },
 ];
@@ -197,7 +212,8 @@ fn all_front_ends_make_and_check_the_same_edits() {
     for case in CASES {
         host.tools.write("edit", case.text);
         let pcs = format!("pcs {}", case.pcs);
-        let lines = [Some(&*pcs), Some("crm configure load update edit"), Some("systole apply edit"), None];
+        let lines =
+            [Some(&*pcs), Some("systole crm configure load update edit"), Some("systole apply edit"), None];
         for (line, expected) in lines.into_iter().zip(case.verdicts) {
             host.load(&base);
             let (verdict, text) = line.map_or_else(|| console.edit(case.wish), command);
@@ -205,7 +221,8 @@ fn all_front_ends_make_and_check_the_same_edits() {
                 Refused => configuration() != base,
                 _ => host.run(&format!("cibadmin --query --xpath \"{}\"", case.result)).code == 0,
             };
-            if verdict != expected || has_effect == (verdict == Refused) {
+            let is_explained = verdict == Accepted || text.contains(case.reason);
+            if verdict != expected || !is_explained || has_effect == (verdict == Refused) {
                 let name = line.unwrap_or("console");
                 wrong.push(format!("{pcs}, by {name}: {verdict:?}, effect: {has_effect}\n{text}"));
             }

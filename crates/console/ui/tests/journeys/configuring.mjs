@@ -16,7 +16,7 @@ async function accept({ cluster, screen }) {
 
 journey('from an empty cluster to a running address', async () => {
   const { cluster, screen } = await signedIn();
-  cluster.installAgent('heartbeat', 'IPaddr2');
+  cluster.installAgent('heartbeat', 'IPaddr2', (text) => text.replace('name="fake"', 'name="ip"'));
   await screen.check('empty');
   await screen.find('link', /^1\. Fencing/).click();
   await screen.fill({ Agent: 'stonith:fence_systole_demo', Name: 'power' });
