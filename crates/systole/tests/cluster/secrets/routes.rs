@@ -200,7 +200,7 @@ fn no_console_route_answers_with_a_secret() {
     let plan = plan(&host);
     let routes =
         include_str!("../../../../console/src/data.rs").split('"').filter(|it| it.starts_with("/data/"));
-    let wishes = json!([{ "do": "set", "of": "parameters", "id": "db", "values": [["passwd", "******"], ["x", "1"]] }]);
+    let wishes = json!([{ "do": "set", "of": "parameters", "id": "db", "values": [["passwd", "******"], ["fake", "1"]] }]);
     let mut wrong = Vec::new();
     for user in USERS.into_iter().chain(["root"]) {
         let mut console = Server::start(&host, &format!("CIB_user={user}"), "console --port 0");
