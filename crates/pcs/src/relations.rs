@@ -157,7 +157,7 @@ impl Objects<'_> {
         let id = configuration.id(object.element);
         let (title, more) = match object.kind {
             Kind::Resource if configuration.name(object.element) == "primitive" => {
-                (id, format!("resource: {}", super::resource::agent_of(configuration, object.element)))
+                (id, format!("resource: {}", configuration.agent(object.element)))
             }
             Kind::Resource => (id, format!("resource: {}", configuration.name(object.element))),
             Kind::Inner => ("inner resource(s)", id.to_owned()),

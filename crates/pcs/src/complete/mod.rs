@@ -10,7 +10,7 @@ use cib::options::{CLUSTER_OPTIONS, RESOURCE_META_ATTRIBUTES};
 use commands::Session;
 use commands::local_agents::LocalAgents;
 
-use super::{listing, resource, strs, table, words};
+use super::{listing, strs, table, words};
 use grammar::AGENT;
 
 /// What a placeholder mentions, and the elements whose ids can stand there.
@@ -98,7 +98,7 @@ fn parameters(words: &[&str], configuration: &Configuration) -> Option<Vec<Strin
     let agent = match words {
         ["stonith", "create", _, kind, ..] => AgentName::parse(&format!("stonith:{kind}"))?,
         [_, "create", _, name, ..] => AgentName::parse(name).or_else(|| catalog.find(name).pop())?,
-        [_, _, id, ..] => resource::agent_of(configuration, configuration.resource(id)?),
+        [_, _, id, ..] => configuration.agent(configuration.resource(id)?),
         _ => return None,
     };
     let parameters = catalog.metadata(&agent).ok()?.parameters.into_iter().filter(|it| !it.deprecated);

@@ -138,7 +138,7 @@ impl Context<'_> {
         let Some(resource) = tried.resource(id).filter(|found| tried.name(*found) == "primitive") else {
             return Ok(());
         };
-        let (catalog, agent) = (self.catalog(), resource::agent_of(tried, resource));
+        let (catalog, agent) = (self.catalog(), tried.agent(resource));
         let metadata = catalog.metadata(&agent).unwrap_or_default();
         if !metadata.actions.iter().any(|action| action.name == "validate-all") {
             return Ok(());

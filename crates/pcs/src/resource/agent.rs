@@ -1,8 +1,6 @@
 //! The agent of a new or changed resource, and what it says (rule 5d.2.2).
 
-use change::Configuration;
 use change::catalog::{AgentMetadata, AgentName, Catalog, Parameter};
-use xml::NodeId;
 
 use crate::wording::Told;
 use crate::words::Result;
@@ -80,10 +78,6 @@ fn full_name(text: &str) -> Option<AgentName> {
     let is_complete = !agent.kind.is_empty()
         && agent.provider.as_ref().is_none_or(|provider| !provider.is_empty() && !agent.kind.contains(':'));
     (known.contains(&agent.class.as_str()) && is_complete).then_some(agent)
-}
-
-pub fn agent_of(configuration: &Configuration, resource: NodeId) -> AgentName {
-    configuration.agent(resource)
 }
 
 /// What pcs says of an agent that tells nothing of itself.

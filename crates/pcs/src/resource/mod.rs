@@ -9,7 +9,7 @@ mod groups;
 mod op;
 mod update;
 
-pub use agent::{agent_named, agent_of, with_tracing, without_metadata};
+pub use agent::{agent_named, with_tracing, without_metadata};
 pub use clones::{clone, unclone};
 pub use create::{Typed, create, create_connection};
 pub use edit::{Command, Edit};
