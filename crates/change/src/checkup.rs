@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use cib::fencing::delay_for;
 use cib::value::parse_interval;
 use xml::NodeId;
 
@@ -104,7 +105,7 @@ fn fence_race(configuration: &Configuration) -> Option<Advice> {
         let text = |name| configuration.parameter(*device, name).unwrap_or_default();
         let time = |name| parse_interval(&text(name)).unwrap_or(0);
         let hosts = format!("{} {}", text("pcmk_host_list"), text("pcmk_host_map"));
-        let [one, other] = nodes.each_ref().map(|node| base_delay(&text("pcmk_delay_base"), node));
+        let [one, other] = nodes.each_ref().map(|node| delay_for(&text("pcmk_delay_base"), node));
         if one != other || time("pcmk_delay_max") > one {
             return None;
         }
@@ -121,13 +122,6 @@ fn fence_race(configuration: &Configuration) -> Option<Advice> {
             .to_owned(),
         command: format!("pcs stonith update {first} pcmk_delay_max={}s", longest / 1000 + 15),
     })
-}
-
-/// Milliseconds of a `pcmk_delay_base` for a node: one duration, or `NODE:DURATION;…`.
-fn base_delay(text: &str, node: &str) -> u64 {
-    let own =
-        text.split([';', ' ']).filter_map(|it| it.split_once([':', '='])).find(|(name, _)| *name == node);
-    parse_interval(own.map_or(text, |(_, delay)| delay)).unwrap_or(0)
 }
 
 fn split_brain(configuration: &Configuration) -> Option<Advice> {

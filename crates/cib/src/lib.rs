@@ -11,6 +11,7 @@ pub mod difference;
 pub mod digest;
 pub mod document;
 mod edit;
+pub mod fencing;
 pub mod fit;
 pub mod iso8601;
 pub mod live;

@@ -3,6 +3,7 @@
 use crate::NodeName;
 use std::collections::BTreeMap;
 
+use cib::fencing::{delay_for, parse_map};
 use cib::value::parse_interval;
 use serde::{Deserialize, Serialize};
 
@@ -229,17 +230,6 @@ fn longest_delay(text: &str) -> u64 {
     parse_map(text).values().filter_map(|value| parse_interval(value)).max().unwrap_or(0)
 }
 
-/// `node:port;node:port` (rule 4.8.1).
-fn parse_map(text: &str) -> BTreeMap<String, String> {
-    let entries = text.split([';', ' ', '\t', '\n']).filter(|entry| !entry.is_empty());
-    entries
-        .filter_map(|entry| {
-            let (node, port) = entry.split_once([':', '='])?;
-            (!node.is_empty() && !port.is_empty()).then(|| (node.to_owned(), port.to_owned()))
-        })
-        .collect()
-}
-
 /// Names from a host list or an agent's output (rule 4.8.4).
 #[must_use]
 pub fn parse_hosts(text: &str) -> Vec<NodeName> {
@@ -257,16 +247,6 @@ pub fn parse_hosts(text: &str) -> Vec<NodeName> {
         .filter(|name| !name.is_empty() && name != "on" && name != "off")
         .map(NodeName::from)
         .collect()
-}
-
-/// `pcmk_delay_base`: one value, or `node:value;...`; milliseconds.
-fn delay_for(text: &str, target: &str) -> u64 {
-    if !text.contains(':') {
-        return parse_interval(text.trim()).unwrap_or(0);
-    }
-    let map = parse_map(text);
-    let own = map.iter().find(|(node, _)| node.eq_ignore_ascii_case(target));
-    own.and_then(|(_, value)| parse_interval(value)).unwrap_or(0)
 }
 
 /// The lines a fence agent reads (rules 4.7.3, 4.7.5). `target`: node, and the parameter that carries the
