@@ -73,7 +73,10 @@ impl Player {
             if self.world.time >= begun + LONGEST {
                 return Err("the cluster keeps acting".to_owned());
             }
-            if !self.violations().is_empty() || !self.start_hosts() {
+            if let Some(violation) = self.violations().first() {
+                return Err(violation.clone());
+            }
+            if !self.start_hosts() {
                 return Ok(());
             }
         }
@@ -89,6 +92,12 @@ impl Player {
         let remotes =
             world.remotes.iter().filter(|(_, host)| !host.has_daemon() && (host.powered || !host.is_guest()));
         let remotes: Vec<String> = remotes.map(|(name, _)| name.clone()).collect();
+        // storage fencing leaves services running: such a host is rebooted before it rejoins
+        for name in &nodes {
+            if world.lacks_storage(name) {
+                world.power_off(name);
+            }
+        }
         world.notice_losses();
         for name in &nodes {
             world.thaw(name);

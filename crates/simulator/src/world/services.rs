@@ -20,6 +20,12 @@ impl World {
         local.chain(remote)
     }
 
+    /// Whether a storage switch has fenced the host, and not unfenced it since.
+    pub(crate) fn lacks_storage(&self, host: &str) -> bool {
+        let last = self.ports_switched.iter().rfind(|(target, _)| target == host);
+        last.is_some_and(|(_, action)| !action.ends_with(" on"))
+    }
+
     /// A person starts a service behind the cluster's back. False if the host has no power.
     pub(crate) fn launch(&mut self, resource: &str, host: &str) -> bool {
         let runs = self.receive(host, resource, u64::MAX);

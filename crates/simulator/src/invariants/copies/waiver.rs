@@ -133,7 +133,6 @@ impl Copies {
         let mut is_unknown = || !instance.witnesses.spread(world);
         let is_unprobed = policy.probes_off || resource.is_some_and(|it| it.limits_discovery);
         let launcher = world.remotes.get(host).and_then(|remote| remote.launcher.as_ref());
-        let port = world.ports_switched.iter().rfind(|(target, _)| target == host);
         let conditions = [
             (Waiver::NotProbed, is_unprobed && is_unknown()),
             (Waiver::FencingOff, policy.fencing_off && is_absent),
@@ -141,7 +140,7 @@ impl Copies {
             (Waiver::QuorumIgnored, policy.quorum_ignored && world.hosts.len() > 2 && is_absent),
             (Waiver::StartupFencingOff, policy.startup_fencing_off && is_unknown() && is_absent),
             (Waiver::RemoteWithoutDevice, policy.without_device.contains(host) && is_unknown() && is_absent),
-            (Waiver::StorageFenced, port.is_some_and(|(_, action)| !action.ends_with(" on"))),
+            (Waiver::StorageFenced, world.lacks_storage(host)),
             (Waiver::Launcher, launcher.is_some_and(|launcher| waived.contains(launcher))),
         ];
         conditions.into_iter().find(|(_, holds)| *holds).map(|(waiver, _)| waiver)
