@@ -11,16 +11,15 @@ use api::Problem;
 use http_body_util::{BodyExt, Full};
 use hyper::Request;
 use hyper::body::{Body, Bytes, Incoming};
-use hyper::client::conn::http1::{self, Builder, SendRequest};
+use hyper::client::conn::http1::{self, SendRequest};
+use hyper_util::rt::TokioIo;
+use tokio::net::UnixStream;
+use tokio::runtime::{Builder, Runtime};
 
-use crate::socket::Socket;
 use crate::{Error, Result};
 
 /// Largest answer that is read into memory, in bytes.
 const MAX_ANSWER: usize = 256 << 20;
-
-/// Bytes. A buffer that grew with the answer would be fresh memory each time, which costs a short command more than reading.
-const READ_AT_ONCE: usize = 32 << 10;
 
 /// What a node does to those who come when it has no place even for telling them so.
 const UNANSWERED: &str = "the node closed the connection without an answer: it is ending, or this user has too many \
@@ -28,9 +27,9 @@ const UNANSWERED: &str = "the node closed the connection without an answer: it i
 
 /// What moves the bytes of a connection while somebody waits.
 pub(crate) struct Driver {
-    socket: Socket,
     /// Nothing once the connection has ended.
-    http: Option<http1::Connection<Socket, Full<Bytes>>>,
+    http: Option<http1::Connection<TokioIo<UnixStream>, Full<Bytes>>>,
+    runtime: Runtime,
 }
 
 impl Driver {
@@ -41,10 +40,16 @@ impl Driver {
         future: impl Future<Output = T>,
     ) -> Option<T> {
         let mut future = pin!(future);
-        self.socket.block_on(deadline, |context| {
+        let work = std::future::poll_fn(|context| {
             // how it ended is told to whoever waits for an answer
             self.http.take_if(|http| Pin::new(http).poll(context).is_ready());
             future.as_mut().poll(context)
+        });
+        self.runtime.block_on(async {
+            match deadline {
+                Some(deadline) => tokio::time::timeout_at(deadline.into(), work).await.ok(),
+                None => Some(work.await),
+            }
         })
     }
 }
@@ -79,13 +84,12 @@ pub(crate) struct Connection {
 
 impl Connection {
     pub(crate) fn open(path: &Path) -> Result<Connection> {
-        let socket = Socket::connect(path).map_err(|error| refused(path, &error))?;
-        let handshake = Builder::new().read_buf_exact_size(Some(READ_AT_ONCE)).handshake(socket.clone());
-        let mut driver = Driver { socket, http: None };
-        // it sends nothing
-        let parts = Limit::from_now(Duration::ZERO).wait(&mut driver, path, handshake)?;
-        let (sender, http) = parts.map_err(|error| broken(path, error))?;
-        driver.http = Some(http);
+        let runtime =
+            Builder::new_current_thread().enable_all().build().map_err(|error| broken(path, error))?;
+        let socket = runtime.block_on(UnixStream::connect(path)).map_err(|error| refused(path, &error))?;
+        let handshake = runtime.block_on(http1::handshake(TokioIo::new(socket)));
+        let (sender, http) = handshake.map_err(|error| broken(path, error))?;
+        let driver = Driver { http: Some(http), runtime };
         Ok(Connection { driver, sender, path: path.to_path_buf(), session: None, command: None })
     }
 
@@ -123,6 +127,8 @@ impl Connection {
         body: Option<Vec<u8>>,
         limit: Limit,
     ) -> Result<hyper::Response<Incoming>> {
+        // lets the runtime notice if the node has closed the connection since the last request
+        self.driver.runtime.block_on(tokio::task::yield_now());
         if limit.wait(&mut self.driver, &self.path, self.sender.ready())?.is_err() {
             let anew = Connection::open(&self.path)?;
             *self = Connection { session: self.session.take(), command: self.command.take(), ..anew };

@@ -1,6 +1,6 @@
 //! Typed client of a node's HTTP interface on its Unix socket.
 //!
-//! Blocking, for commands that ask one thing and end: connecting and asking cost well under a millisecond.
+//! Blocking, with a runtime of its own: async code must use and drop a client inside `spawn_blocking`.
 //! The words are those of [`api`]. It never retries a change on its own: a lost answer does not tell
 //! whether the change was made.
 
@@ -8,7 +8,6 @@ mod command;
 mod connection;
 mod events;
 mod shell;
-mod socket;
 mod stand_in;
 
 use std::path::{Path, PathBuf};

@@ -89,3 +89,22 @@ fn a_quiet_journal_is_told_from_one_that_has_ended() {
         assert!(events.next_within(Duration::MAX).unwrap().is_none() && events.ended());
     });
 }
+
+#[test]
+fn a_connection_closed_between_requests_is_reopened() {
+    let step = std::sync::Barrier::new(2);
+    let node = |listener: &UnixListener| {
+        let (mut stream, _) = take_request(listener);
+        answer(&mut stream, "first");
+        step.wait();
+        drop(stream);
+        step.wait();
+        answer(&mut take_request(listener).0, "second");
+    };
+    with_node(node, |mut client| {
+        assert_eq!(client.get_text("/cib", &[]).unwrap(), "first");
+        step.wait();
+        step.wait();
+        assert_eq!(client.get_text("/cib", &[]).unwrap(), "second");
+    });
+}

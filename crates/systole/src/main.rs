@@ -188,11 +188,6 @@ enum BusCommand {
     Heal { directory: PathBuf, node: String },
 }
 
-// The unwinder is part of the program: loading libgcc_s takes a tenth of a short command.
-#[cfg(all(target_os = "linux", target_env = "gnu"))]
-#[link(name = "gcc_eh", kind = "static", modifiers = "-bundle")]
-unsafe extern "C" {}
-
 fn main() -> ExitCode {
     end_with_the_output();
     let words: Vec<String> = std::env::args_os().map(|word| word.to_string_lossy().into_owned()).collect();

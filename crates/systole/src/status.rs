@@ -111,9 +111,6 @@ fn show(sections: &Sections, as_json: bool) -> Result<Glance, Problem> {
     paragraphs.extend(fencing.warnings().iter().map(warning));
     let text = if colour::wanted() { colour::status(&text) } else { text };
     println!("{text}\n{}", paragraphs.join("\n\n"));
-    // the program ends: freeing all this would be a thirtieth of its time
-    std::mem::forget((fencing, cib, status));
-    std::mem::forget((configuration, session));
     Ok(glance)
 }
 

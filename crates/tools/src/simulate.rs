@@ -216,7 +216,7 @@ fn one(arguments: &Arguments, words: &[String]) -> Result<ExitCode, Problem> {
     let mut document = xml::Document::parse_owned(text).map_err(|error| unreadable(&error.to_string()))?;
     fits_schema(&mut document)?;
     let mut answer = if arguments.explain { explain(&document) } else { String::new() };
-    let mut outcome = simulate(document, &Options { last: true, ..options(arguments, words) });
+    let mut outcome = simulate(document, &options(arguments, words));
     let code = u8::try_from(outcome.exit).unwrap_or(exit::ERROR);
     for warning in told(arguments, &outcome) {
         eprintln!("warning: {warning}");
@@ -345,7 +345,6 @@ fn options(arguments: &Arguments, words: &[String]) -> Options {
         show_attributes: arguments.show_attrs,
         show_failures: arguments.show_failcounts,
         xml_request: is_xml(arguments).then(|| request("crm_simulate", words)),
-        last: false,
         local_time: Some(commands::clock::ctime),
     }
 }

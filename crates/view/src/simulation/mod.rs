@@ -73,9 +73,6 @@ pub struct Options {
     pub show_failures: bool,
     /// Write an XML document instead of text: the command line that asked.
     pub xml_request: Option<String>,
-    /// The process ends after this run: memory is left to the system, which takes it back at once, instead of
-    /// being freed piece by piece.
-    pub last: bool,
     /// Epoch seconds as local time; without it they are written in UTC.
     pub local_time: Option<fn(Timestamp) -> String>,
 }
@@ -196,8 +193,6 @@ impl Run<'_> {
         if let Some(mut document) = document {
             self.execute(&mut document, graph, &names);
             self.outcome.output = Some(document).filter(|_| keep.output);
-        } else if self.options.last {
-            std::mem::forget(graph);
         }
         Ok(())
     }
@@ -363,12 +358,7 @@ impl Run<'_> {
         self.outcome.dot = self.options.keep.drawing.then(|| dot(&plan.model, drawing));
         self.outcome.graph = self.options.keep.graph.then(|| plan.graph.to_string());
         if !self.options.executes() {
-            let graph = plan.graph;
-            if self.options.last {
-                std::mem::forget(plan.model);
-                std::mem::forget(cib);
-            }
-            return (graph, BTreeSet::new());
+            return (plan.graph, BTreeSet::new());
         }
         let names = names(&plan.model);
         (plan.graph, names)

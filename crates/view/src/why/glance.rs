@@ -1,7 +1,6 @@
 //! The cluster at a glance: whether all is well, what is not, and a few words for each resource that is not as wished.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::mem::ManuallyDrop;
 
 use cib::Cib;
 use cib::iso8601::Clock;
@@ -41,13 +40,12 @@ pub fn glance(cib: &Cib, now: Clock, facts: &Facts) -> Glance {
 }
 
 /// The same with the status, but for its bans, and the failure counts: the state of the cluster is read once for all.
-/// For a command that ends next: the plan's memory is not freed.
 pub fn glance_with_status(cib: &Cib, now: Clock, facts: &Facts) -> (Glance, Status, Vec<FailCount>) {
     let mut model = Run::state(cib, now);
     let mut status = Status::of(&model);
     status.pings = crate::status::pings(&mut model);
-    let mut run = ManuallyDrop::new(Run::from_state(model, now, facts));
-    (look_at(&run), status, std::mem::take(&mut run.fail_counts))
+    let run = Run::from_state(model, now, facts);
+    (look_at(&run), status, run.fail_counts)
 }
 
 fn look_at(run: &Run<'_>) -> Glance {
