@@ -1,4 +1,4 @@
-Requires: corosync >= 3, pacemaker-schemas, dbus, tar, bzip2, glibc >= %{libc}
+Requires: corosync >= 3, pacemaker-schemas, dbus, tar, glibc >= %{libc}
 Requires(post): pacemaker-libs
 Recommends: resource-agents, fence-agents-common
 Provides: pacemaker = 2.1.5, pacemaker-cli = 2.1.5, pcmk-cluster-manager = 2.1.5, pacemaker-ticket-support = 2.0

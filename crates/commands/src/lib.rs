@@ -1,6 +1,7 @@
 //! What the dialects (pcs, the classic tools) share: where a command's CIB is, options, output, files, the agents of
 //! this host. Nothing here has words of its own for users but where a file or the cluster cannot be reached.
 
+pub mod archive;
 pub mod authors;
 pub mod cib_file;
 pub mod clock;

@@ -1,11 +1,11 @@
 //! `pcs config backup` and `restore`: this host's configuration files in an archive, as pcs makes and reads them
 //! (rule 5d.8.6).
 
-use std::io::{Read, Write};
+use std::io::Write;
 use std::path::Path;
-use std::process::{Command, ExitCode, Stdio};
+use std::process::ExitCode;
 
-use commands::Session;
+use commands::{Session, archive};
 use host::wire::File;
 use host::{Places, Secret};
 
@@ -36,27 +36,13 @@ pub fn backup(options: &Options, file: Option<&str>) -> Result<ExitCode> {
     let cib = Session::open(None).and_then(|mut session| session.cib_text());
     let cib = cib.or_else(|_| Session::open(places.cib().join(CIB).to_str())?.cib_text());
     let cib = cib.map_err(|problem| failed(&problem.message))?;
-    let folder = tempfile::tempdir().map_err(|error| failed(&error))?;
-    let mut names = vec!["version.txt", CIB];
-    let put = |name: &str, content: &[u8]| std::fs::write(folder.path().join(name), content);
-    let mut written = put("version.txt", VERSION.as_bytes()).and_then(|()| put(CIB, cib.as_bytes()));
-    for (kind, name) in SHARED {
-        if let Some(content) = shared.get(&kind) {
-            written = written.and_then(|()| put(name, content.bytes()));
-            names.push(name);
-        }
-    }
-    written.map_err(|error| failed(&error))?;
-    let words = ["--create", "--bzip2", "--owner=root", "--group=root", "--file=-", "--directory"];
-    let output = Command::new("tar").args(words).arg(folder.path()).args(names).output();
-    let output = output.map_err(|error| failed(&format!("tar: {error}")))?;
-    if !output.status.success() {
-        return Err(failed(&String::from_utf8_lossy(&output.stderr).trim()).into());
-    }
+    let mut files = vec![("version.txt", VERSION.as_bytes()), (CIB, cib.as_bytes())];
+    files.extend(SHARED.iter().filter_map(|(kind, name)| Some((*name, shared.get(kind)?.bytes()))));
+    let packed = archive::bzip2_of(&files).map_err(|error| failed(&error))?;
     match file {
         // the cluster's keys are in it
-        Some(file) => commands::replace_private_file(Path::new(&file), &output.stdout)?,
-        None => std::io::stdout().write_all(&output.stdout).map_err(|error| failed(&error))?,
+        Some(file) => commands::replace_private_file(Path::new(&file), &packed)?,
+        None => std::io::stdout().write_all(&packed).map_err(|error| failed(&error))?,
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -64,15 +50,13 @@ pub fn backup(options: &Options, file: Option<&str>) -> Result<ExitCode> {
 /// `config restore [--local] [FILE]`: puts the files back on all nodes or on this one, while the cluster is stopped.
 pub fn restore(options: &Options, file: Option<&str>) -> Result<ExitCode> {
     let unreadable = |error: &dyn std::fmt::Display| format!("unable to read the tarball: {error}");
-    let content = match file {
-        Some(file) => std::fs::read(file).map_err(|error| unreadable(&format!("{file}: {error}")))?,
-        None => {
-            let mut content = Vec::new();
-            std::io::stdin().read_to_end(&mut content).map_err(|error| unreadable(&error))?;
-            content
-        }
+    let files = match file {
+        Some(file) => std::fs::File::open(file)
+            .and_then(archive::files)
+            .map_err(|error| unreadable(&format!("{file}: {error}")))?,
+        None => archive::files(std::io::stdin()).map_err(|error| unreadable(&error))?,
     };
-    let member = |name: &str| taken(&content, name);
+    let member = |name: &str| files.get(Path::new(name)).cloned().ok_or_else(|| format!("{name} is missing"));
     let version = member("version.txt").map_err(|error| unreadable(&error))?;
     if String::from_utf8_lossy(&version).trim() != VERSION {
         return Err("Unsupported version of the tarball, cannot restore the configuration".into());
@@ -121,26 +105,4 @@ fn put_back(path: &Path, content: &Secret, is_private: bool) -> Result<()> {
         false => commands::replace_file(path, content.bytes())?,
     }
     Ok(())
-}
-
-/// One member of an archive.
-fn taken(archive: &[u8], name: &str) -> std::result::Result<Vec<u8>, String> {
-    let words = ["--extract", "--to-stdout", "--file=-", name];
-    let mut child = Command::new("tar")
-        .arg("--bzip2")
-        .args(words)
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()
-        .map_err(|error| format!("tar: {error}"))?;
-    if let Some(mut input) = child.stdin.take() {
-        // it may end before it has read everything
-        let _ = input.write_all(archive);
-    }
-    let output = child.wait_with_output().map_err(|error| format!("tar: {error}"))?;
-    match output.status.success() {
-        true => Ok(output.stdout),
-        false => Err(String::from_utf8_lossy(&output.stderr).trim().to_owned()),
-    }
 }

@@ -46,19 +46,23 @@ impl Compression {
         }
     }
 
-    /// What was compressed, of at most `limit` bytes.
-    pub fn unpack(self, bytes: &[u8], limit: u64) -> io::Result<Vec<u8>> {
-        let reader: Box<dyn Read + '_> = match self {
-            Compression::Bzip2 => Box::new(bzip2::read::MultiBzDecoder::new(bytes)),
-            Compression::Gzip => Box::new(flate2::read::MultiGzDecoder::new(bytes)),
-            Compression::Xz => Box::new(lzma_rust2::XzReader::new_mem_limit(bytes, true, XZ_MEMORY)),
+    /// Decompresses `input` as it is read.
+    pub fn reader<'a>(self, input: impl Read + 'a) -> io::Result<Box<dyn Read + 'a>> {
+        Ok(match self {
+            Compression::Bzip2 => Box::new(bzip2::read::MultiBzDecoder::new(input)),
+            Compression::Gzip => Box::new(flate2::read::MultiGzDecoder::new(input)),
+            Compression::Xz => Box::new(lzma_rust2::XzReader::new_mem_limit(input, true, XZ_MEMORY)),
             Compression::Other(name) => {
                 let known = "bzip2, gzip and xz are read";
                 return Err(unusable(format!("it is compressed with {name}: unpack it first ({known})")));
             }
-        };
+        })
+    }
+
+    /// What was compressed, of at most `limit` bytes.
+    pub fn unpack(self, bytes: &[u8], limit: u64) -> io::Result<Vec<u8>> {
         let mut unpacked = Vec::new();
-        reader.take(limit + 1).read_to_end(&mut unpacked).map_err(|error| {
+        self.reader(bytes)?.take(limit + 1).read_to_end(&mut unpacked).map_err(|error| {
             unusable(format!("it is compressed with {}, and damaged or cut off: {error}", self.name()))
         })?;
         if unpacked.len() as u64 > limit {

@@ -1,7 +1,7 @@
 //! Files as people have them: compressed or not, in the encoding that they begin with or declare. Every command reads
 //! its files here; what parses them gets text.
 
-mod compression;
+pub(crate) mod compression;
 mod encoding;
 
 use std::io::{self, Read};

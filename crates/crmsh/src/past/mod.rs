@@ -4,7 +4,6 @@ mod inputs;
 mod log;
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::rc::Rc;
 
 pub use inputs::{Deed, Input, deeds, find, inputs, read};
@@ -65,10 +64,6 @@ impl Past {
 
 fn unpack(archive: &Path) -> std::io::Result<tempfile::TempDir> {
     let folder = tempfile::tempdir()?;
-    let options = ["--extract", "--no-same-owner", "--no-same-permissions", "--force-local", "--file"];
-    let ended = Command::new("tar").args(options).arg(archive).arg("-C").arg(folder.path()).output()?;
-    match ended.status.success() {
-        true => Ok(folder),
-        false => Err(std::io::Error::other(String::from_utf8_lossy(&ended.stderr).trim_end().to_owned())),
-    }
+    commands::archive::unpack(std::fs::File::open(archive)?, folder.path(), 0)?;
+    Ok(folder)
 }

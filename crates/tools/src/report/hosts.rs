@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::process::Command;
 
 use commands::options::Given;
 use host::Places;
@@ -33,9 +32,8 @@ pub fn fetch(
     };
     let unpacked = fleet.ask_all(&known, &request).into_iter().map(|(node, answer)| {
         let result = match answer {
-            Ok(Answer::Content(archive)) => {
-                unpack(archive.bytes(), &root.join(&node)).map_err(|error| error.to_string())
-            }
+            Ok(Answer::Content(archive)) => commands::archive::unpack(archive.bytes(), &root.join(&node), 2)
+                .map_err(|error| error.to_string()),
             Ok(_) => Err("unexpected answer".to_owned()),
             Err(trouble) => Err(trouble.to_string()),
         };
@@ -52,16 +50,4 @@ pub fn configured() -> Option<Vec<String>> {
 /// The report is about this host's cluster, and not about one like the demo's.
 fn is_of_this_host() -> bool {
     std::env::var_os(client::SOCKET_VARIABLE).is_none()
-}
-
-fn unpack(archive: &[u8], folder: &Path) -> std::io::Result<()> {
-    let file = tempfile::NamedTempFile::new()?;
-    std::fs::write(file.path(), archive)?;
-    std::fs::create_dir_all(folder)?;
-    let status = Command::new("tar")
-        .args(["--strip-components=2", "-xzf"])
-        .arg(file.path())
-        .current_dir(folder)
-        .status()?;
-    if status.success() { Ok(()) } else { Err(std::io::Error::other(format!("tar ended with {status}"))) }
 }

@@ -12,7 +12,7 @@ use std::process::{Command, ExitCode, Stdio};
 use client::Client;
 use commands::options::{Given, NO_SHORT, Table, flag, old_flag, old_value, value};
 use commands::output::Output;
-use commands::{Problem, tool, usage};
+use commands::{Problem, archive, tool, usage};
 
 use cib::mask::Mask;
 use window::Window;
@@ -167,24 +167,13 @@ fn fetch(node: &str, root: &Path, given: &Given, window: &Window) -> Result<(), 
         .stderr(Stdio::piped())
         .spawn()
         .map_err(|error| error.to_string())?;
-    let input = running.stdout.take().map_or_else(Stdio::null, Stdio::from);
-    let unpacked = Command::new("tar")
-        .arg("-C")
-        .arg(root)
-        .args(["-xf", "-"])
-        .stdin(input)
-        .stderr(Stdio::null())
-        .status();
+    let unpacked = archive::unpack(running.stdout.take().ok_or("its output cannot be read")?, root, 0);
     let done = running.wait_with_output().map_err(|error| error.to_string())?;
     if !done.status.success() {
         let text = String::from_utf8_lossy(&done.stderr);
         return Err(text.trim().lines().last().unwrap_or("its command failed").to_owned());
     }
-    match unpacked {
-        Ok(status) if status.success() => Ok(()),
-        Ok(status) => Err(format!("what it sent cannot be unpacked (tar ended with {status})")),
-        Err(error) => Err(format!("tar: {error}")),
-    }
+    unpacked.map_err(|error| format!("its report cannot be unpacked: {error}"))
 }
 
 /// A node of a cluster on one machine has its socket beside ours.
@@ -207,17 +196,9 @@ fn remote(node: &str, given: &Given, words: &[String]) -> Result<Command, String
 
 /// Sends what was collected here as an archive on standard output.
 fn stream(root: &Path, here: &str) -> Result<u8, Problem> {
-    pack(root, here, "-", "-cf")?;
+    archive::pack(root, &[here], std::io::stdout())
+        .map_err(|error| Problem::new(CANNOT_CREATE, format!("cannot send the report: {error}")))?;
     Ok(0)
-}
-
-fn pack(folder: &Path, name: &str, to: &str, how: &str) -> Result<(), Problem> {
-    let status = Command::new("tar").arg("-C").arg(folder).args([how, to, name]).status();
-    match status {
-        Ok(status) if status.success() => Ok(()),
-        Ok(status) => Err(Problem::new(CANNOT_CREATE, format!("tar ended with {status}"))),
-        Err(error) => Err(Problem::new(CANNOT_CREATE, format!("tar: {error} (please install tar)"))),
-    }
 }
 
 fn summarize(root: &Path, window: &Window, notes: &[String]) -> Result<(), Problem> {
@@ -251,8 +232,9 @@ fn finish(root: &Path, destination: &Path, as_directory: bool, out: &mut Output)
         destination.to_path_buf()
     } else {
         let archive = PathBuf::from(format!("{}.tar.gz", destination.display()));
-        let absolute = std::path::absolute(&archive).map_err(|error| fail(error.to_string()))?;
-        pack(folder, &name, &absolute.to_string_lossy(), "-czf")?;
+        fs::File::create(&archive)
+            .and_then(|file| archive::pack_gzip(folder, &[&name], file))
+            .map_err(|error| fail(format!("{}: {error}", archive.display())))?;
         archive
     };
     out.line(format!("Collected results are available in {}", result.display()));

@@ -1,6 +1,7 @@
 //! Copying secrets to the other nodes: through the host service, and with ssh to hosts that it does not know.
 //! A node that cannot be reached is a warning: it gets them later.
 
+use std::io::Write;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
@@ -133,21 +134,16 @@ fn report(peer: &str, done: Result<(), String>, out: &mut Output) {
 }
 
 fn copy(peer: &str, folder: &Path, names: &[&str]) -> Result<(), String> {
-    let mut pack = Command::new("tar")
-        .arg("-C")
-        .arg(folder)
-        .args(["-cf", "-"])
-        .args(names)
-        .stdout(Stdio::piped())
-        .spawn()
-        .map_err(|error| format!("tar: {error}"))?;
+    let mut archive = Vec::new();
+    commands::archive::pack(folder, names, &mut archive)
+        .map_err(|error| format!("{}: {error}", folder.display()))?;
+    let (input, mut pipe) = std::io::pipe().map_err(|error| error.to_string())?;
+    // a write fails only if ssh has exited, and that is reported
+    std::thread::spawn(move || pipe.write_all(&archive));
+    // the peer may still run Pacemaker, so it unpacks with its own tar
     let quoted = shell_word(&folder.to_string_lossy());
     let unpack = format!("umask 077 && mkdir -p {quoted} && tar -C {quoted} -xpf -");
-    let input = pack.stdout.take().map_or_else(Stdio::null, Stdio::from);
-    let done = remote(peer, &unpack, input);
-    let packed = pack.wait().map_err(|error| format!("tar: {error}"))?;
-    done?;
-    if packed.success() { Ok(()) } else { Err(format!("tar ended with {packed}")) }
+    remote(peer, &unpack, input.into())
 }
 
 fn delete(peer: &str, folder: &Path, names: &[String]) -> Result<(), String> {

@@ -15,7 +15,7 @@ const PACKAGES: [Package; 7] = [
         name: "systole",
         stands_in_for: None,
         summary: "high-availability cluster resource manager, in the place of Pacemaker",
-        control: "Depends: corosync (>= 3), pacemaker-common (>= 2.1), dbus, bzip2, libc6 (>= @LIBC@)\n\
+        control: "Depends: corosync (>= 3), pacemaker-common (>= 2.1), dbus, libc6 (>= @LIBC@)\n\
             Recommends: libgnutls30 | libgnutls30t64, pacemaker-resource-agents, resource-agents, fence-agents\n\
             Provides: pacemaker (= 2.1.5), pacemaker-cli-utils (= 2.1.5)\n\
             Conflicts: pacemaker (<< 1:0), pacemaker-cli-utils (<< 1:0), pacemaker-remote (<< 1:0)\n\

@@ -1,0 +1,149 @@
+//! Reads untrusted archives, within limits and without leaving the destination.
+
+use std::cell::Cell;
+use std::collections::BTreeMap;
+use std::fs;
+use std::io::{self, BufReader, ErrorKind, Read};
+use std::os::unix::fs::DirBuilderExt;
+use std::path::{Component, Path, PathBuf};
+
+use tar::{Archive, Entry, EntryType};
+
+use crate::text_file::compression::{Compression, LONGEST_MARK};
+
+/// Limits of the uncompressed size, in bytes.
+const MAX_IN_MEMORY: u64 = 256 << 20;
+const MAX_ON_DISK: u64 = 16 << 30;
+
+/// Limit of one entry's headers, which are held in memory, in bytes.
+const MAX_HEADERS: u64 = 1 << 20;
+
+const MAX_ENTRIES: usize = 500_000;
+
+/// The regular files of an archive, by their paths.
+pub fn files(input: impl Read) -> io::Result<BTreeMap<PathBuf, Vec<u8>>> {
+    let mut files = BTreeMap::new();
+    for_each(input, MAX_IN_MEMORY, |path, entry| {
+        if entry.header().entry_type().is_file() {
+            let mut content = Vec::new();
+            entry.read_to_end(&mut content)?;
+            files.insert(path, content);
+        }
+        Ok(())
+    })?;
+    Ok(files)
+}
+
+/// Extracts into `folder`, without the first `strip` components of each path. Files keep their times and permissions
+/// (except set-id bits) and belong to the caller. Special files and symbolic links to the outside are left out.
+///
+/// # Errors
+/// The archive is damaged, exceeds a limit, or would write outside `folder`. Earlier entries remain extracted.
+pub fn unpack(input: impl Read, folder: &Path, strip: usize) -> io::Result<()> {
+    let stripped = |path: PathBuf| path.iter().skip(strip).collect::<PathBuf>();
+    for_each(input, MAX_ON_DISK, |path, entry| {
+        let path = stripped(path);
+        let Some(parent) = path.parent() else { return Ok(()) };
+        fs::create_dir_all(below(folder, parent)?)?;
+        let link = entry.link_name()?.unwrap_or_default().into_owned();
+        let destination = folder.join(&path);
+        match entry.header().entry_type() {
+            EntryType::Directory => {
+                let mode = (entry.header().mode()? & 0o777) | 0o700;
+                fs::DirBuilder::new().recursive(true).mode(mode).create(destination)
+            }
+            EntryType::Link => fs::hard_link(below(folder, &stripped(relative(&link)?))?, destination),
+            EntryType::Symlink if !stays_inside(parent, &link) => Ok(()),
+            EntryType::Symlink | EntryType::Regular | EntryType::GNUSparse => {
+                entry.unpack(destination).map(drop)
+            }
+            _ => Ok(()),
+        }
+    })
+}
+
+fn for_each(
+    mut input: impl Read,
+    limit: u64,
+    mut visit: impl FnMut(PathBuf, &mut Entry<'_, Metered<'_>>) -> io::Result<()>,
+) -> io::Result<()> {
+    let mut mark = Vec::new();
+    input.by_ref().take(LONGEST_MARK).read_to_end(&mut mark)?;
+    if mark.is_empty() {
+        return Err(invalid("the archive is empty".to_owned()));
+    }
+    let input = BufReader::new(mark.as_slice().chain(input));
+    let allowed = Cell::new(MAX_HEADERS);
+    let input = match Compression::of(&mark) {
+        Some(compression) => compression.reader(input)?,
+        None => Box::new(input),
+    };
+    let mut archive = Archive::new(Metered { input, allowed: &allowed });
+    let mut total = 0_u64;
+    for (index, entry) in archive.entries()?.enumerate() {
+        let mut entry = entry.map_err(damaged)?;
+        // headers count, and so do the holes of sparse files
+        total = total.max(entry.raw_file_position()).saturating_add(entry.size());
+        if total > limit || index >= MAX_ENTRIES {
+            return Err(invalid(format!(
+                "the archive exceeds the limit of {} MiB or {MAX_ENTRIES} entries",
+                limit >> 20
+            )));
+        }
+        allowed.set(entry.size());
+        let path = relative(&entry.path()?)?;
+        visit(path, &mut entry)?;
+        io::copy(&mut entry, &mut io::sink())?;
+        allowed.set(MAX_HEADERS);
+    }
+    // the compression's checksum follows the last entry
+    io::copy(&mut archive.into_inner(), &mut io::sink()).map(drop).map_err(damaged)
+}
+
+/// Fails when more than the allowed number of bytes is read.
+struct Metered<'a> {
+    input: Box<dyn Read + 'a>,
+    allowed: &'a Cell<u64>,
+}
+
+impl Read for Metered<'_> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let length = self.input.read(buffer)?;
+        let left = self.allowed.get().checked_sub(length as u64);
+        self.allowed.set(left.ok_or_else(|| invalid("a header or trailer is too long".to_owned()))?);
+        Ok(length)
+    }
+}
+
+/// Drops a leading `/` or `./`, as tar does, and refuses `..`.
+fn relative(path: &Path) -> io::Result<PathBuf> {
+    if path.components().any(|part| part == Component::ParentDir) {
+        return Err(invalid(format!("the path {path:?} contains '..'")));
+    }
+    Ok(path.components().filter(|part| matches!(part, Component::Normal(_))).collect())
+}
+
+/// Joins the paths, unless that would follow a symbolic link.
+fn below(folder: &Path, path: &Path) -> io::Result<PathBuf> {
+    if path.ancestors().any(|part| part.parent().is_some() && folder.join(part).is_symlink()) {
+        return Err(invalid(format!("the path {path:?} leads through a symbolic link")));
+    }
+    Ok(folder.join(path))
+}
+
+/// `..` is accepted only at the start of a link's target: later it could follow another link.
+fn stays_inside(parent: &Path, target: &Path) -> bool {
+    let up = target.components().take_while(|part| *part == Component::ParentDir).count();
+    up <= parent.iter().count()
+        && target.components().skip(up).all(|part| matches!(part, Component::Normal(_) | Component::CurDir))
+}
+
+fn damaged(error: io::Error) -> io::Error {
+    // the library's message may quote the bytes that it took for a header
+    let reason: String = error.to_string().chars().take_while(|it| *it != ':' && !it.is_control()).collect();
+    invalid(format!("not a tar archive, or a damaged one ({reason})"))
+}
+
+fn invalid(message: String) -> io::Error {
+    io::Error::new(ErrorKind::InvalidData, message)
+}

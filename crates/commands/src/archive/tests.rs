@@ -1,0 +1,79 @@
+use std::process::Command;
+
+use EntryType::{Fifo, Link, Regular, Symlink};
+
+use super::*;
+
+fn shell(folder: &Path, script: &str) -> String {
+    let output = Command::new("sh").args(["-ec", script]).current_dir(folder).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+/// A header without the library's checks of the path.
+fn header(kind: EntryType, path: &str, link: &str, size: u64) -> Vec<u8> {
+    let mut header = Header::new_gnu();
+    header.as_old_mut().name[..path.len()].copy_from_slice(path.as_bytes());
+    header.set_link_name_literal(link).unwrap();
+    header.set_entry_type(kind);
+    header.set_mode(0o4755);
+    header.set_size(size);
+    header.set_cksum();
+    header.as_bytes().to_vec()
+}
+
+#[test]
+fn archives_are_exchanged_with_the_program_tar() {
+    let folder = tempfile::tempdir().unwrap();
+    let at = folder.path();
+    shell(at, "mkdir -p r/a back; cd r; chmod 750 a; echo text >a/f; chmod 640 a/f; touch -d @1000 a/f");
+    shell(at, &format!("ln -s ../a/f r/a/link; ln r/a/f r/{}", "long".repeat(40)));
+    let list = "find . -mindepth 1 -printf '%p %M %u %l\n' -type f -printf '%p %s %Ts\n' | sort";
+    let expected = shell(&at.join("r"), list);
+    for format in ["gnu", "pax"] {
+        shell(at, &format!("tar --format={format} -czf theirs r"));
+        unpack(File::open(at.join("theirs")).unwrap(), &at.join(format), 1).unwrap();
+        assert_eq!(shell(&at.join(format), list), expected);
+    }
+    pack_gzip(&at.join("r"), &["."], File::create(at.join("ours")).unwrap()).unwrap();
+    assert_eq!(shell(&at.join("back"), &format!("tar -xpf ../ours; {list}")), expected);
+}
+
+#[test]
+fn nothing_leads_out_of_the_destination() {
+    for (entries, refusal, extracted) in [
+        (&[(Regular, "../f", "")][..], Some("contains '..'"), ""),
+        (&[(Link, "f", "../f")], Some("contains '..'"), ""),
+        (&[(Symlink, "a", "."), (Symlink, "a/b", "..")], Some("symbolic link"), "./in/a 777\n"),
+        (&[(Symlink, "a/l", ".."), (Link, "b", "a/l")], Some("symbolic link"), "./in/a/l 777\n"),
+        (&[(Symlink, "a", ".."), (Regular, "a/f", "")], None, "./in/a/f 755\n"),
+        (&[(Symlink, "a", "/nonexistent"), (Symlink, "b", "c/.."), (Fifo, "p", "")], None, ""),
+    ] {
+        let folder = tempfile::tempdir().unwrap();
+        let bytes: Vec<u8> =
+            entries.iter().flat_map(|&(kind, path, link)| header(kind, path, link, 0)).collect();
+        let result = unpack(&bytes[..], &folder.path().join("in"), 0);
+        match refusal {
+            Some(text) => assert!(result.unwrap_err().to_string().contains(text), "{entries:?}"),
+            None => result.unwrap(),
+        }
+        assert_eq!(shell(folder.path(), "find . ! -type d -printf '%p %m\n'"), extracted);
+    }
+}
+
+#[test]
+fn damaged_and_oversized_archives_are_refused() {
+    let good = bzip2_of(&[("f", b"text")]).unwrap();
+    assert_eq!(files(&good[..]).unwrap()[Path::new("f")], b"text");
+    assert!(files(&good[..good.len() - 4]).is_err());
+    for (bytes, expected) in [
+        (Vec::new(), "empty"),
+        (vec![b'x'; 2000], "not a tar archive"),
+        (header(Regular, "cut-off", "", 512), "damaged"),
+        (header(Regular, "large", "", 1 << 40), "limit of 256 MiB"),
+        ([header(EntryType::GNULongName, "name", "", 1 << 40), vec![b'x'; 2 << 20]].concat(), "too long"),
+    ] {
+        let error = files(&bytes[..]).unwrap_err().to_string();
+        assert!(error.contains(expected), "{error}");
+    }
+}
