@@ -90,14 +90,24 @@ impl Place {
         self.node(name).join("api.sock")
     }
 
+    /// The `demo` command for this directory, with the program as it was called: it may not be in `PATH`.
+    pub fn command(&self) -> String {
+        let program = quoted(Path::new(&std::env::args_os().next().unwrap_or_else(|| "systole".into())));
+        match *self == Place::usual() {
+            true => format!("{program} demo"),
+            false => format!("{program} demo --dir {}", quoted(&self.directory)),
+        }
+    }
+
     /// Makes a fresh directory; refuses while another demonstration runs there.
     pub fn make_fresh(&self) -> Result<(), Problem> {
         if NODES.iter().any(|node| self.is_running(node)) {
             return Err(Problem::new(
                 1,
                 format!(
-                    "a demonstration is running in {}; 'systole demo stop' ends it",
-                    self.directory.display()
+                    "a demonstration is running in {}; '{} stop' ends it",
+                    self.directory.display(),
+                    self.command()
                 ),
             ));
         }

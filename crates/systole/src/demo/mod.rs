@@ -58,7 +58,7 @@ pub fn run(arguments: Arguments) -> ExitCode {
     let place = arguments.dir.as_deref().map(Place::at).or_else(current).unwrap_or_else(Place::usual);
     let outcome = match arguments.command {
         Some(_) if !place.exists() => {
-            Err(Problem::new(1, "no demonstration is running: 'systole demo' starts one"))
+            Err(Problem::new(1, format!("no demonstration is running: '{}' starts one", place.command())))
         }
         Some(Command::Kill { node }) => {
             faults::kill(&place, &node).map(|()| said(&format!("{node}: its daemon is killed")))
@@ -95,7 +95,7 @@ fn connected(place: &Place, node: &str) -> String {
     if place.is_running(node) {
         return "connected again".to_owned();
     }
-    format!("connected again, but it was fenced meanwhile: 'systole demo start {node}' brings it back")
+    format!("connected again, but it was fenced meanwhile: '{} start {node}' brings it back", place.command())
 }
 
 fn said(text: &str) -> ExitCode {
