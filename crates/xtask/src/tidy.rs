@@ -64,6 +64,11 @@ pub fn check(root: &Path, report: &mut Report) {
         "clients build without the daemon",
         server_in_clients(root).unwrap_or_else(|error| vec![error]),
     );
+    settle(
+        report,
+        "program and tests share one build",
+        differing_features(root).unwrap_or_else(|error| vec![error]),
+    );
     for name in LAYERED {
         settle(report, &format!("no circle of modules in {name}"), circles::find(&sources(root, name)));
     }
@@ -128,6 +133,19 @@ fn server_in_clients(root: &Path) -> Result<Vec<String>, String> {
             format!("a client depends on {name} ('cargo tree -i {name}'): move shared code to platform")
         })
         .collect())
+}
+
+/// A package with more features in the tests than in the program is compiled twice, and so is all that depends on it.
+fn differing_features(root: &Path) -> Result<Vec<String>, String> {
+    const FORMAT: &str = "--format={p} [{f}]";
+    let program = cargo_tree(root, &[FORMAT, "--edges=no-dev"])?;
+    let tests = cargo_tree(root, &[FORMAT, "--workspace"])?;
+    let problems = program.difference(&tests).map(|line| {
+        let package = line.split('[').next().unwrap_or_default();
+        let features: String = tests.iter().filter_map(|other| other.strip_prefix(package)).collect();
+        format!("{line} has {features} in tests: enable the same in crates/systole/Cargo.toml")
+    });
+    Ok(problems.collect())
 }
 
 /// A pure crate has the lints that forbid effects (`clippy-pure.toml`), and the one against the order of hash maps.
