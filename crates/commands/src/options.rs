@@ -62,6 +62,15 @@ pub struct Table {
     pub examples: &'static [&'static str],
 }
 
+impl Table {
+    /// The options for help, manual page and completion.
+    pub fn documented(&self) -> impl Iterator<Item = Opt> {
+        let dry_run = maybe(NO_SHORT, "dry-run", "text|json", "Show what would happen, and do nothing");
+        let options = self.options.iter().copied().chain(COMMON).filter(|option| !option.help.is_empty());
+        options.chain(self.effect.has_preview().then_some(dry_run))
+    }
+}
+
 /// What every tool understands.
 const COMMON: [Opt; 7] = [
     flag('V', "verbose", "Say more (may be given several times)"),
@@ -226,7 +235,7 @@ fn find(table: &Table, is: impl Fn(&Opt) -> bool) -> Option<&'static Opt> {
 fn help(table: &Table) -> String {
     let mut text =
         format!("{} - {}\n\nUsage:\n  {} [OPTION...]\n\nOptions:\n", table.tool, table.about, table.tool);
-    for option in table.options.iter().chain(COMMON.iter()).filter(|option| !option.help.is_empty()) {
+    for option in table.documented() {
         let mut names = match option.short {
             NO_SHORT => format!("      --{}", option.long),
             short => format!("  -{short}, --{}", option.long),
@@ -237,12 +246,6 @@ fn help(table: &Table) -> String {
             Takes::Maybe(name) => names.push_str(&format!("[={name}]")),
         }
         text.push_str(&format!("{names:<32} {}\n", option.help));
-    }
-    if table.effect.has_preview() {
-        text.push_str(&format!(
-            "{:<32} Show what would happen, and do nothing\n",
-            "      --dry-run[=text|json]"
-        ));
     }
     if !table.examples.is_empty() {
         text.push_str("\nExamples:\n");

@@ -44,7 +44,7 @@ pub mod syntax;
 mod table;
 mod tag;
 mod told;
-mod usage;
+pub mod usage;
 mod wording;
 mod words;
 

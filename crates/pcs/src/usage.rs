@@ -2,32 +2,38 @@
 
 use crate::table::{GROUPS, Group, Help};
 
-const INTRODUCTION: &str = "\
-Usage: pcs [-f file] [-h] [commands]...
-Control and configure a cluster in the words of pcs.
+pub const SYNTAX: &str = "[-f file] [-h] [commands]...";
 
-Options:
-    -h, --help         Display usage and exit; 'pcs COMMAND --help' says more.
-    -f file            Work on a file instead of the cluster.
-    --force            Do what is only warned of.
-    --wait[=n]         Wait until the cluster has done it, for at most n seconds.
-    --dry-run          Change nothing: show what would happen, and for how long.
-    --debug            Print each request to the cluster, and how it was answered.
-    --version          Print the version.
-";
+pub const ABOUT: &str = "Control and configure a cluster in the words of pcs.";
 
-const EXAMPLES: &str = "\
-Examples:
-    pcs cluster setup my_cluster node1 node2 --start --enable
-    pcs resource create VIP ocf:heartbeat:IPaddr2 ip=192.0.2.120 cidr_netmask=24 op monitor interval=30s
-    pcs constraint location VIP prefers node1=60
-    pcs -f /tmp/cib.xml resource create A ocf:pacemaker:Dummy
-";
+/// The general options, each with its description.
+pub const OPTIONS: &[(&str, &str)] = &[
+    ("-h, --help", "Display usage and exit; 'pcs COMMAND --help' says more."),
+    ("-f file", "Work on a file instead of the cluster."),
+    ("--force", "Do what is only warned of."),
+    ("--wait[=n]", "Wait until the cluster has done it, for at most n seconds."),
+    ("--dry-run", "Change nothing: show what would happen, and for how long."),
+    ("--debug", "Print each request to the cluster, and how it was answered."),
+    ("--version", "Print the version."),
+];
+
+pub const EXAMPLES: &[&str] = &[
+    "pcs cluster setup my_cluster node1 node2 --start --enable",
+    "pcs resource create VIP ocf:heartbeat:IPaddr2 ip=192.0.2.120 cidr_netmask=24 op monitor interval=30s",
+    "pcs constraint location VIP prefers node1=60",
+    "pcs -f /tmp/cib.xml resource create A ocf:pacemaker:Dummy",
+];
 
 /// `pcs --help`.
 pub fn main() -> String {
+    let options: Vec<_> = OPTIONS.iter().map(|(name, about)| format!("    {name:<19}{about}\n")).collect();
     let groups: Vec<_> = GROUPS.iter().map(|it| format!("    {:<12}{}\n", it.name, it.summary)).collect();
-    format!("\n{INTRODUCTION}\nCommands:\n{}\n{EXAMPLES}", groups.concat())
+    format!(
+        "\nUsage: pcs {SYNTAX}\n{ABOUT}\n\nOptions:\n{}\nCommands:\n{}\nExamples:\n    {}\n",
+        options.concat(),
+        groups.concat(),
+        EXAMPLES.join("\n    ")
+    )
 }
 
 /// All that can be typed.

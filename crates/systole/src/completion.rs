@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::process::ExitCode;
 
 use change::Configuration;
-use commands::{Session, own};
+use commands::Session;
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -56,17 +56,18 @@ fn candidates(typed: &[String], begun: &str, own: clap::Command, classic: &[&str
     }
 }
 
-/// The options that a classic tool's help lists, or values for the last one.
+/// The options of a classic tool, or values for the last one.
 fn of_tool(tool: &str, last: &str) -> Vec<String> {
-    let help = own::ask(tool, &["--help"]).stdout;
-    let lines = help.lines().map(str::trim_start).filter(|line| line.starts_with('-'));
+    let Some(mut command) = tools::describe(tool) else { return Vec::new() };
+    command.build();
     let mut options = Vec::new();
-    for head in lines.filter_map(|line| line.split("  ").next()) {
-        let mut names = head.split([' ', ',', '=', '[']);
-        if head.contains('=') && !last.is_empty() && names.clone().any(|name| name == last) {
-            return names_for(head);
+    for option in command.get_arguments().filter(|it| !it.is_hide_set()) {
+        let Some(long) = option.get_long().map(|long| format!("--{long}")) else { continue };
+        let is_last = last == long || option.get_short().is_some_and(|short| last == format!("-{short}"));
+        if is_last && option.get_action().takes_values() {
+            return names_for(&option.to_string());
         }
-        options.extend(names.find(|name| name.starts_with("--")).map(str::to_owned));
+        options.push(long);
     }
     options
 }

@@ -81,6 +81,18 @@ fn ask(name: &str, words: &[String]) -> ExitCode {
     }
 }
 
+/// For the help and the manual page.
+pub fn describe_pacemakerd() -> clap::Command {
+    let flag = |short, long, help| {
+        clap::Arg::new(long).short(short).long(long).help(help).action(clap::ArgAction::SetTrue)
+    };
+    clap::Command::new("pacemakerd")
+        .about("Run the node of this host, as 'systole daemon' does")
+        .arg(flag('$', "version", "Show the version and exit"))
+        .arg(flag('F', "features", "Show the supported features and exit"))
+        .after_help("Examples:\n  pacemakerd --version\n  pacemakerd --features")
+}
+
 /// The agents' shell library takes its version for the sign of a cluster that knows the names of nodes (rule 4.13.2).
 fn pacemakerd(words: &[String]) -> ExitCode {
     match words.first().map(String::as_str) {
@@ -89,12 +101,7 @@ fn pacemakerd(words: &[String]) -> ExitCode {
             println!("Pacemaker 2.1.5 (Build: systole-{})", env!("CARGO_PKG_VERSION"));
             println!(" Supporting v3.16.1: cibsecrets corosync-ge-2 lha monotonic remote systemd");
         }
-        Some("--help" | "-?" | "-h") => {
-            println!(
-                "pacemakerd [--version | --features]\n\nWithout options: runs the node of this host, as"
-            );
-            println!("'systole daemon' does.\n\nExamples:\n  pacemakerd --version\n  pacemakerd --features");
-        }
+        Some("--help" | "-?" | "-h") => print!("{}", describe_pacemakerd().render_help()),
         Some(other) => {
             eprintln!("pacemakerd: unknown option {other:?}; 'pacemakerd --help' lists what there is");
             return ExitCode::from(exit::USAGE);

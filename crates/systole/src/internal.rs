@@ -21,6 +21,8 @@ pub enum Command {
     Overwrite { file: PathBuf, length: u64 },
     /// Read a user's name, a zero byte and a password; print the user's groups if it is the password
     CheckPassword,
+    /// Write the manual pages for these names of the program
+    ManPages { directory: PathBuf, names: Vec<String> },
 }
 
 pub fn run(command: Command) -> ExitCode {
@@ -32,6 +34,7 @@ pub fn run(command: Command) -> ExitCode {
             commands::overwrite::take_and_write(&file, length, std::io::stdin().lock())
         }
         Command::CheckPassword => check_password(),
+        Command::ManPages { directory, names } => crate::man_pages::write(&directory, &names),
     };
     match outcome {
         Ok(()) => ExitCode::SUCCESS,

@@ -19,6 +19,7 @@ mod internal;
 mod links;
 mod live;
 mod maintenance;
+mod man_pages;
 mod metrics;
 mod node;
 mod rehearsal;

@@ -6,6 +6,7 @@ mod arguments;
 mod attrd_updater;
 mod attribute;
 mod cibadmin;
+mod describe;
 mod diff;
 mod dlm_stonith;
 mod error;
@@ -29,6 +30,8 @@ use std::process::ExitCode;
 
 use commands::Effect;
 use commands::options::Table;
+
+pub use describe::describe;
 
 /// A tool: takes the words after its name.
 pub type Run = fn(&[String]) -> ExitCode;
@@ -69,7 +72,7 @@ pub const TOOLS: &[Tool] = &[
     tool(&wrappers::FAILCOUNT, wrappers::failcount),
     tool(&wrappers::MASTER, wrappers::master),
     tool(&mon::TABLE, mon::run),
-    without_table("crm_mon.cgi", Effect::Reads, mon::run_cgi),
+    Tool { name: "crm_mon.cgi", ..tool(&mon::TABLE, mon::run_cgi) },
     tool(&node::TABLE, node::run),
     tool(&report::TABLE, report::run),
     tool(&resource::TABLE, resource::run),

@@ -43,7 +43,7 @@ Exit status: 0 done (whatever the plan is), 1 the plan could not be carried out,
     args_override_self = true,
     after_help = EXAMPLES
 )]
-struct Arguments {
+pub struct Arguments {
     /// Make a plan and show it
     #[arg(short = 'R', long)]
     run: bool,

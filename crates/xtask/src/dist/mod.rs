@@ -1,6 +1,5 @@
 //! `cargo xtask dist`: packages for Debian, and for RPM systems where `rpmbuild` is installed.
 
-mod manual;
 mod rpm;
 mod tree;
 
@@ -96,7 +95,8 @@ pub fn run(root: &Path, options: &[&str]) -> ExitCode {
 pub fn build(root: &Path, binary: &Path, folder: &Path, with_rpm: bool) -> Result<(), String> {
     std::fs::create_dir_all(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
     let mut sums = String::new();
-    for package in &PACKAGES {
+    for (number, package) in (1..).zip(&PACKAGES) {
+        eprintln!("   Packaging {} ({number}/{})", package.name, PACKAGES.len());
         let tree = Tree::new(root, binary)?;
         (package.fill)(&tree)?;
         let path = package.deb(&tree, folder)?;

@@ -4,7 +4,7 @@ use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 
-use super::{manual, run_program};
+use super::run_program;
 
 /// A package: what it says of itself, and what is in it.
 pub struct Package {
@@ -126,7 +126,21 @@ impl Tree {
             .into_iter()
             .chain(names.into_iter().filter(|name| !name.starts_with("pacemaker-")))
             .collect();
-        manual::write(self, &self.binary, &described)
+        self.manual(&described)
+    }
+
+    /// Manual pages and bash completion for these names of the program.
+    fn manual(&self, names: &[String]) -> Result<(), String> {
+        let binary = self.binary.to_string_lossy();
+        let pages = tempfile::tempdir().map_err(|error| error.to_string())?;
+        let folder = pages.path().to_string_lossy();
+        for name in names {
+            run_program(&binary, &["internal", "man-pages", &folder, name])?;
+            let script = run_program(&binary, &["completion", name])?;
+            self.write(&format!("usr/share/bash-completion/completions/{name}"), &script, 0o644)?;
+        }
+        run_program("gzip", &["-9nrq", &folder])?;
+        self.copy_all(pages.path(), "usr/share/man/man8")
     }
 
     /// The documents in the layout of the sources, so that their links work.
@@ -248,7 +262,7 @@ impl Tree {
         self.link("../bin/systole", &format!("{SBIN}/pcs"))?;
         self.write("lib/systemd/system/pcsd.service", &self.read("packaging/pcsd.service")?, 0o644)?;
         self.pin("systole-pcs", "pcs")?;
-        manual::write(self, &self.binary, &["pcs".to_owned()])
+        self.manual(&["pcs".to_owned()])
     }
 
     pub fn empty(&self) -> Result<(), String> {
