@@ -33,7 +33,14 @@ fn it_starves_without_a_young_word() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("watchdog");
     let watchdog = keeping(&path, 20);
-    wait(&path, |text| text.starts_with("fed "));
+    // on a busy machine one report may be stale before the feeding thread runs
+    let report_until_fed = |before: &str| {
+        wait(&path, |text| {
+            watchdog.well();
+            text.starts_with("fed ") && text != before
+        })
+    };
+    report_until_fed("");
     // no word: after a while the count stands still, however long one looks
     let last = loop {
         let before = std::fs::read_to_string(&path).unwrap();
@@ -42,8 +49,7 @@ fn it_starves_without_a_young_word() {
             break before;
         }
     };
-    watchdog.well();
-    wait(&path, |text| text != last);
+    report_until_fed(&last);
     watchdog.disarm();
 }
 
