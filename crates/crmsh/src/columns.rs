@@ -3,7 +3,7 @@
 const WIDTH: usize = 80;
 
 /// Line after line, as `ls` would with `-x`.
-pub fn lines<T: AsRef<str>>(names: &[T]) -> String {
+fn lines<T: AsRef<str>>(names: &[T]) -> String {
     let longest = names.iter().map(|name| name.as_ref().chars().count()).max().unwrap_or(0).max(8);
     let count = (WIDTH / (longest + 2)).max(1);
     let width = WIDTH / count;
