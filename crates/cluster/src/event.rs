@@ -136,6 +136,8 @@ pub enum EventKind {
         #[serde(flatten)]
         asker: Option<Asker>,
     },
+    /// An operation lacked a proof that its resource is absent elsewhere.
+    Interlock(crate::Unproven),
     /// The cluster has nothing more to do.
     Settled,
     /// Something an administrator should know of.

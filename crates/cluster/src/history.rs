@@ -110,6 +110,16 @@ impl Entry {
         self.is_probe() && self.status == ExecutionStatus::Done && self.exit_code.is_active()
     }
 
+    /// A probe that reports a missing agent, or software or parameters that this node lacks. It counts as "not running".
+    #[must_use]
+    pub fn cannot_run(&self) -> bool {
+        let is_local_problem =
+            matches!(self.exit_code, ExitCode::NOT_INSTALLED | ExitCode::INVALID_PARAMETER);
+        self.is_probe()
+            && (self.status == ExecutionStatus::NotInstalled
+                || self.status == ExecutionStatus::Done && is_local_problem)
+    }
+
     /// Whether a resource stays locked to its node after this: a stop that worked, or a probe that found it
     /// inactive (rule 4.35.5). A lock after a failed stop would have the scheduler forget the failure.
     #[must_use]
@@ -389,6 +399,15 @@ impl ResourceHistory {
                     (Op::Stop, ExitCode::OK) | (Op::Monitor, ExitCode::NOT_RUNNING)
                 )
         })
+    }
+
+    /// The highest role that the resource may have according to this history.
+    #[must_use]
+    pub fn highest_role(&self, resource: &str) -> Option<interlock::Role> {
+        let last = self.last(resource).filter(|last| !self.has_ended(resource) && !last.cannot_run())?;
+        let is_unpromoted =
+            self.works(resource) && last.operation != Op::Promote && last.exit_code.plain() == ExitCode::OK;
+        Some(if is_unpromoted { interlock::Role::Active } else { interlock::Role::Promoted })
     }
 
     /// Whether all that is known is that a probe found nothing.

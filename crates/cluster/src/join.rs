@@ -104,6 +104,12 @@ pub struct Hello {
     /// The version of its program; empty if it speaks only level 1.
     #[serde(default)]
     pub release: String,
+    /// What its interlock knows; none before level 3.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub proofs: Option<interlock::Summary>,
+    /// It comes from a cluster without the interlock.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_upgrading: bool,
 }
 
 /// Major and minor number of a schema; zeros for what has none.
@@ -159,6 +165,8 @@ impl Hello {
             schema: Schema::default(),
             newest_schema: schema_number(cib::upgrade::NEWEST),
             levels: Levels::OWN,
+            proofs: None,
+            is_upgrading: false,
             release: env!("CARGO_PKG_VERSION").to_owned(),
         }
     }

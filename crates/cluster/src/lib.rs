@@ -41,6 +41,7 @@ mod started;
 mod state_form;
 pub mod text;
 pub mod time;
+mod unproven;
 
 pub use alerts::AlertRun;
 pub use changes::{Changes, ConfigurationChange};
@@ -69,3 +70,4 @@ pub use request::{
 };
 pub use sight::Sight;
 pub use time::Now;
+pub use unproven::Unproven;

@@ -103,6 +103,17 @@ pub enum Body {
     RemoteDown { name: String, is_vacated: bool },
     /// Remote nodes are in maintenance from now on, or not any more.
     RemoteMaintenance { nodes: Vec<(String, bool)> },
+    /// From level 3 on.
+    Interlock(InterlockMessage),
+}
+
+/// None of these outlives its round.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub enum InterlockMessage {
+    /// The sender has quorum with so many members, and all other nodes are fenced or have left.
+    Whole { members: usize },
+    /// The sender was ordered to do something for which it has no proof.
+    Unproven(crate::Unproven),
 }
 
 /// A connection that stands.

@@ -58,6 +58,7 @@ fn parts(kind: &EventKind) -> Option<Vec<Part<'_>>> {
         EventKind::Requested { .. }
         | EventKind::JoinRefused { .. }
         | EventKind::FenceHistoryChanged { .. }
+        | EventKind::Interlock(_)
         | EventKind::Notice { .. }
         | EventKind::Ended { .. } => return None,
     })

@@ -319,6 +319,7 @@ fn class(kind: &EventKind) -> (Severity, &'static str) {
         EventKind::FenceDone(record) => {
             (if record.state == cluster::FenceState::Failed { Error } else { Notice }, "fence")
         }
+        EventKind::Interlock(report) => (if report.refused { Warning } else { Notice }, "interlock"),
         EventKind::FenceHistoryChanged { .. } => (Info, "fence"),
         EventKind::ShutdownRequested { .. } => (Notice, "membership"),
         EventKind::Settled => (Info, "settled"),
@@ -383,6 +384,7 @@ fn words(kind: &EventKind) -> String {
             format!("fencing: {} of {} asked by {user}{}", record.action, record.target, record.client)
         }
         EventKind::FenceDone(record) => fence_end(record),
+        EventKind::Interlock(report) => report.to_string(),
         EventKind::FenceHistoryChanged { how } => how.clone(),
         EventKind::ShutdownRequested { node, asker } => format!("{node} asks to leave{}", by(asker)),
         EventKind::Settled => "nothing left to do".to_owned(),

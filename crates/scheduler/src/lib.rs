@@ -18,6 +18,7 @@ pub mod constraints;
 mod dependencies;
 mod given_up;
 pub mod graph;
+pub mod limits;
 mod mend;
 pub mod model;
 pub mod ordering;

@@ -9,17 +9,21 @@ use crate::circles;
 
 /// Crates that decide: no IO, no clock, no randomness, no async. Clippy forbids the effects; these are the dependencies that
 /// each may have. `scheduler` sees typed values, so it has no `xml`.
-const PURE: [(&str, &[&str]); 12] = [
+const PURE: [(&str, &[&str]); 13] = [
     ("random", &[]),
     ("api", &["serde", "utoipa"]),
     ("xml", &["uppsala"]),
     ("cib", &["api", "xml", "md-5", "strsim", "thiserror", "serde", "regex-lite", "indexmap", "rustc-hash"]),
     ("transition", &[]),
+    ("interlock", &["serde"]),
     (
         "scheduler",
         &["cib", "transition", "smallvec", "fixedbitset", "rustc-hash", "indexmap", "regex-lite", "md-5"],
     ),
-    ("cluster", &["xml", "cib", "transition", "scheduler", "random", "md-5", "serde", "serde_json"]),
+    (
+        "cluster",
+        &["xml", "cib", "transition", "scheduler", "interlock", "random", "md-5", "serde", "serde_json"],
+    ),
     (
         "view",
         &["xml", "cib", "scheduler", "transition", "cluster", "serde", "serde_json", "indexmap", "strsim"],

@@ -87,6 +87,7 @@ impl Node {
             }
             Body::FenceWithdrawn { operations } => self.on_fence_withdrawn(&operations, out),
             Body::FenceDone(record) => self.on_fence_done(record, out),
+            Body::Interlock(message) => self.on_interlock(from, message, out),
             Body::PowerChecked(check) => self.on_power_checked(check, out),
             Body::Load(load) => {
                 self.members.set_load(from, load);
@@ -333,6 +334,7 @@ impl Node {
             };
             let event = self.event(kind, Some(plan.because.join("; ")), causes, out);
             self.journal.planned(event);
+            self.review_proofs(out);
         }
         if self.level() >= 2 {
             // its executor was fenced while this message was on its way; that has triggered a new plan
@@ -344,7 +346,9 @@ impl Node {
             self.journal_start(plan.transition, &item, out);
             if matches!(item.task, Task::Shutdown) {
                 self.note_leaving(&item.node);
+                self.note_departure(&item.node);
             }
+            self.admit(&item, out);
             let (transition, own) = (plan.transition, self.config.id);
             match self.receiver_of(&item) {
                 Some(receiver) if receiver == own => {
@@ -495,6 +499,7 @@ impl Node {
         } else if was_shown {
             self.show_history(&result.node, &result.resource);
         }
+        self.take_proof_of_result(&result);
         self.look_into_lost_migrations(out);
         let event = self.journal_result(&key, &result, out);
         // where it ran, and not for a probe that found what it should (rule 4.11.5)

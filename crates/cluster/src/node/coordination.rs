@@ -333,6 +333,7 @@ impl Node {
                 body,
                 Body::Idle { .. }
                     | Body::Load(_)
+                    | Body::Interlock(_)
                     | Body::MigrationExpected { .. }
                     | Body::FenceStarted { .. }
                     | Body::FenceOffer { .. }

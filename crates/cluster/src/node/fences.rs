@@ -93,6 +93,10 @@ impl Fencing {
         self.history.records()
     }
 
+    pub fn record(&self, id: &str) -> Option<&FenceRecord> {
+        self.history.get(id)
+    }
+
     /// Whether a node may still go down because of an operation, whoever owns it.
     pub fn is_under_way(&self) -> bool {
         self.history.is_under_way()
@@ -366,6 +370,7 @@ impl Node {
         if record.state == FenceState::Duplicate || !self.may_fence() {
             return;
         }
+        self.note_fencing_order(&record.id);
         let (fencing, around) = self.fencing_parts();
         let steps = fencing.begin(&record, request, around, out);
         self.take_steps(steps, out);
@@ -422,6 +427,9 @@ impl Node {
     pub(super) fn on_fence_execute(&mut self, order: FenceOrder, out: &mut Outbox) {
         let executor = self.name_of(order.executor);
         self.fencing.history.executing(&order, &executor);
+        if !order.has_begun && order.action.takes_down() {
+            self.note_fencing_order(&order.operation);
+        }
         if order.executor != self.config.id {
             return;
         }

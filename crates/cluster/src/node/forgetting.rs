@@ -211,6 +211,7 @@ impl Node {
         if let Some(all) = self.history.nodes.get_mut(node) {
             all.remove(resource);
         }
+        self.forget_proof_if_deleted(node, resource);
         // the executor ends them too; a plan that counted on them would not look for the resource
         let recurring = self.history.pending(node, resource).map(|(key, _)| key).filter(|key| key.recurs());
         for key in recurring.cloned().collect::<Vec<_>>() {

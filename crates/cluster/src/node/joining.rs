@@ -130,6 +130,7 @@ impl Node {
         }
         let number = self.quorum.change(self.view.quorate, gained);
         out.extend(number.map(Output::KeepQuorumRound));
+        self.review_proofs(out);
         self.on_quorum_as_dc(gained, lost, out);
         if hosts_changed && self.is_dc() {
             // a host without a manager came or went: what is known of its node is decided anew by all
@@ -156,7 +157,7 @@ impl Node {
         self.round.begin(number, now + self.options().join_integration_timeout);
         self.fenced_hosts.begin_round(&self.view.members, number == 0, now);
         self.incompatible.begin_round(self.view.id, &self.members, now);
-        let hello = Box::new(self.hello());
+        let hello = Box::new(self.hello_with_proofs());
         self.broadcast(Body::Hello(hello), out);
         // what of fencing has not been heard is said again in this round
         for body in self.outgoing.begin_round(!self.fresh) {
@@ -174,7 +175,7 @@ impl Node {
         self.send(body, out);
     }
 
-    fn hello(&self) -> Hello {
+    pub(super) fn hello(&self) -> Hello {
         Hello {
             started: self.started.unwrap_or(self.now.epoch_ms),
             fresh: self.fresh,
@@ -351,8 +352,10 @@ impl Node {
         self.after_own_change(before);
         let shown = self.join_histories(&decision);
         self.write_histories(shown.iter().map(|(node, resource)| (node, resource.as_str())));
+        self.take_proofs(&hellos);
         self.finish_round(&decision, dc, &hellos, out);
         self.take_found_off(dc, &hellos, out);
+        self.review_proofs(out);
         if dc.quorate {
             self.drop_stale_wishes(out);
         }

@@ -13,6 +13,7 @@ mod hearing;
 mod host_load;
 mod idle;
 mod incompatible;
+mod interlock;
 mod joining;
 mod journal;
 mod leaving;
@@ -60,6 +61,7 @@ use hearing::Hearing;
 use host_load::HostLoad;
 use idle::Idle;
 use incompatible::Incompatible;
+use interlock::Interlock;
 use journal::Journal;
 use leaving::Leaving;
 use losses::Losses;
@@ -108,6 +110,7 @@ pub struct Node {
     departures: Departures,
     #[serde(default)]
     doubts: Doubts,
+    interlock: Interlock,
 
     replica: Replica,
     changes: Changes,
@@ -165,6 +168,7 @@ impl Node {
             outgoing: Outgoing::default(),
             departures: Departures::default(),
             doubts: Doubts::default(),
+            interlock: Interlock::default(),
             replica,
             changes: restored.changes,
             cib_file: CibFile::default(),
@@ -653,6 +657,7 @@ impl Node {
     /// The configuration changed: what is kept of it in another form is made anew.
     fn use_configuration(&mut self) {
         self.alerts = self.replica.alerts(std::mem::take(&mut self.alerts), self.now.local());
+        self.interlock.configuration_changed();
         self.fencing.configure(self.replica.devices(self.now.local()));
     }
 }

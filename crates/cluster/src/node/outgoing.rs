@@ -46,7 +46,7 @@ impl Body {
                 | Body::ClearFailures { .. }
                 | Body::Idle { .. }
                 | Body::Differs { .. }
-                | Body::Rejoin { .. }
+                | Body::Interlock(_) | Body::Rejoin { .. }
                 | Body::Load(_)
                 | Body::FenceWithdrawn { .. }
                 | Body::Hello(_)

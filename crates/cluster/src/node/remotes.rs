@@ -511,6 +511,7 @@ impl Node {
     /// It is expected to be down only if nothing can run there that no history shows (rule 4.73.10).
     pub(super) fn on_remote_down(&mut self, name: &str, is_vacated: bool, out: &mut Outbox) {
         self.forget_remote_attributes(name);
+        self.note_departure(&AnyNode::Remote(name.to_owned()));
         let was_down =
             |state: NodeState| state.was_in_maintenance || state.expected.as_deref() == Some("down");
         let is_down =

@@ -8,7 +8,7 @@ mod history;
 mod migrate;
 pub mod notify;
 mod primitive;
-mod probe;
+pub(crate) mod probe;
 mod recurring;
 pub mod summary;
 mod unfencing;

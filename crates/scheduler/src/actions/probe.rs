@@ -143,6 +143,13 @@ fn probe(model: &mut Model<'_>, resource: ResourceId, node: NodeId) -> bool {
     true
 }
 
+/// Whether the configuration has this primitive probed on the node.
+pub(crate) fn is_probed_on(model: &Model<'_>, resource: ResourceId, node: NodeId) -> bool {
+    model.options.enable_startup_probes
+        && !cannot_be_behind_a_connection(model, resource, node)
+        && may_be_discovered(model, resource, node)
+}
+
 /// Fence devices, guests' launchers and connections do not run on such nodes.
 fn cannot_be_behind_a_connection(model: &Model<'_>, resource: ResourceId, node: NodeId) -> bool {
     let (it, node) = (&model.resources[resource], &model.nodes[node]);

@@ -157,7 +157,7 @@ fn play_planted(names: &[&str]) -> ExitCode {
     let mut found = 0;
     for planted in &meant {
         let breaks = |(edition, seed)| {
-            let plan = Plan::of_edition(edition, seed);
+            let plan = Plan::of_listed_seed(edition, seed);
             let problem = verdict(seed, &plan.clone().planting(*planted), planner).err()?;
             verdict(seed, &plan, planner).is_ok().then_some((seed, problem))
         };
@@ -179,7 +179,7 @@ fn play_mended() -> ExitCode {
     let mut code = ExitCode::SUCCESS;
     for (kind, edition, seeds) in mended::MENDED {
         for seed in *seeds {
-            if let Err(problem) = run(*seed, &Plan::of_edition(*edition, *seed), planner) {
+            if let Err(problem) = run(*seed, &Plan::of_listed_seed(*edition, *seed), planner) {
                 println!("once {kind}; now {problem}");
                 code = ExitCode::FAILURE;
             }

@@ -91,6 +91,7 @@ fn surround(world: &mut World, plan: &Plan) {
     world.agents.supplies = plan.configuration.supplies.iter().map(ToString::to_string).collect();
     world.watch = plan.configuration.watch();
     world.watch.replays = plan.is_replayed.then(Default::default);
+    world.level = plan.level;
     world.planted = plan.planted;
     for remote in &plan.configuration.remotes {
         match remote.launcher {

@@ -25,6 +25,8 @@ pub struct Plan {
     pub steps: Vec<Step>,
     /// A decision that is made wrongly on purpose.
     pub planted: Option<Sabotage>,
+    /// The only protocol level that the daemons speak, whatever their release.
+    pub level: Option<u16>,
     /// Each node is recorded and replayed beside itself.
     pub is_replayed: bool,
 }
@@ -97,6 +99,7 @@ impl Plan {
             starts: Vec::new(),
             steps: Vec::new(),
             planted: None,
+            level: None,
             is_replayed: false,
         }
     }
@@ -140,6 +143,13 @@ impl Plan {
     #[must_use]
     pub fn planting(self, planted: Sabotage) -> Plan {
         Plan { planted: Some(planted), is_replayed: false, ..self }
+    }
+
+    /// A seed from the lists of regressions and injected bugs. The interlock's messages would shift its random delays, and it
+    /// would no longer hit the same race, so it runs at the protocol level before them.
+    #[must_use]
+    pub fn of_listed_seed(edition: Edition, seed: u64) -> Plan {
+        Plan { level: Some(2), ..Plan::of_edition(edition, seed) }
     }
 
     /// The fewest faults with which it still fails, as far as leaving out some at a time can tell.

@@ -99,6 +99,7 @@ impl Narrator {
             EventKind::FenceStarted(record) => {
                 Some(format!("fence {} ({}), wanted by {}", record.target, record.action, record.client))
             }
+            EventKind::Interlock(report) => Some(report.to_string()),
             EventKind::FenceDone(record) => Some(fence_end(record)),
             EventKind::Notice { severity, text } if *severity >= Severity::Warning => {
                 Some(text.replace('\n', " "))

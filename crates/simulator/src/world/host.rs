@@ -163,7 +163,9 @@ impl World {
         }
         let (cib, changes, quorum_round) = (host.disk.cib.clone(), host.changes.clone(), host.quorum_round);
         let restored = Restored { cib, leftovers, changes, quorum_round, ..Restored::default() };
-        let levels = if self.next_release.contains(&id) {
+        let levels = if let Some(level) = self.level {
+            Levels { oldest: level, newest: level }
+        } else if self.next_release.contains(&id) {
             next_release::LEVELS
         } else if self.oldest_release.contains(&id) {
             Levels { newest: Levels::OWN.oldest, ..Levels::OWN }

@@ -106,6 +106,8 @@ pub struct World {
     pub watch: Watch,
     /// A decision that is made wrongly on purpose.
     pub planted: Option<Sabotage>,
+    /// The only protocol level that the daemons speak, whatever their release.
+    pub level: Option<u16>,
     /// Hosts that do not come back after a reboot.
     pub(crate) stay_off: BTreeSet<NodeId>,
     /// Cleared by the next message, view or packet, which is delivered alone.
@@ -155,6 +157,7 @@ impl World {
             dies_at: None,
             watch: Watch::default(),
             planted: None,
+            level: None,
             stay_off: BTreeSet::new(),
             awaits_delivery: false,
             planner,

@@ -107,7 +107,7 @@ fn rule_4_53_5_who_waits_for_an_equal_operation_waits_no_longer_than_it_takes() 
     let second = fence(&mut world, "node1", "node3", "off", 600_000);
     assert!(matches!(answer(&mut world, second), Reply::Refused(_)));
     assert!(world.time - begun < 7000, "{}", world.timeline_text());
-    assert_eq!(world.replies[&first], world.replies[&second]);
+    assert_eq!(answer(&mut world, first), world.replies[&second]);
 }
 
 #[test]

@@ -79,5 +79,5 @@ fn an_upgraded_node_without_quorum_does_not_raise_the_epoch() {
     world.agents.durations.insert("fence:reboot".to_owned(), 20_000);
     world.split(&[&["node1"], &["node2", "node3"]]);
     world.run(5000);
-    assert_eq!((world.node("node1").level(), epoch(&world)), (2, before));
+    assert_eq!((world.node("node1").level(), epoch(&world)), (cluster::Levels::OWN.newest, before));
 }

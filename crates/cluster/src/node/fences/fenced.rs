@@ -100,7 +100,12 @@ impl Node {
     /// (rule 4.57.3).
     pub(in crate::node) fn on_fence_done(&mut self, record: FenceRecord, out: &mut Outbox) {
         self.clear_idle();
+        // a manual confirmation and an early "off" have no order of their own
+        let is_unannounced = self.fencing.history.get(&record.id).is_none();
         let news = self.fencing.history.take(&record);
+        if is_unannounced {
+            self.note_fencing_order(&record.id);
+        }
         self.forget_devices_of(&record.id);
         self.end_merged(&record, out);
         let down = self.fencing_scene().proves_end(&record);
@@ -127,6 +132,8 @@ impl Node {
             self.members.remove(id);
             self.fenced_hosts.add(id);
         }
+        self.take_proof_of_fencing(&record.id, down);
+        self.review_proofs(out);
         self.tell_waiting(&record, out);
         if target.is_some() && target == self.members.dc() {
             self.replace_fenced_dc(out);

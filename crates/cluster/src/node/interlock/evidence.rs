@@ -1,0 +1,92 @@
+//! Passes results, fencings and departures to the gate (K4).
+
+use interlock::{Host, Outcome, Policy, Role, Waiver};
+
+use super::host;
+use crate::history::Entry;
+use crate::message::ResultMessage;
+use crate::node::Node;
+use crate::{AnyNode, ExecutionStatus, ExitCode, NodeId, Op};
+
+/// `None` if it is of no interest to the gate.
+fn outcome(entry: &Entry) -> Option<Outcome> {
+    let is_monitor = entry.operation == Op::Monitor;
+    Some(match (entry.status, entry.exit_code.plain()) {
+        _ if entry.interval > 0 && !entry.is_failure() => return None,
+        // the DC has stopped waiting; the executor's own result may still come
+        (ExecutionStatus::TimedOut, _) if entry.call_id < 0 => return None,
+        (ExecutionStatus::Refused, code) if code != ExitCode::PENDING => Outcome::NotRun,
+        _ if entry.cannot_run() => Outcome::NotInstalled,
+        (ExecutionStatus::Done, ExitCode::OK) if is_monitor => Outcome::Found(Role::Active),
+        (ExecutionStatus::Done, ExitCode::PROMOTED | ExitCode::FAILED_PROMOTED) if is_monitor => {
+            Outcome::Found(Role::Promoted)
+        }
+        (ExecutionStatus::Done, ExitCode::NOT_RUNNING) if is_monitor => Outcome::Succeeded,
+        (ExecutionStatus::Done, ExitCode::OK) => Outcome::Succeeded,
+        (ExecutionStatus::Done, _) => Outcome::Failed,
+        _ => Outcome::NoAnswer,
+    })
+}
+
+impl Node {
+    pub(in crate::node) fn take_proof_of_result(&mut self, result: &ResultMessage) {
+        let ResultMessage { node, resource, entry, .. } = result;
+        let Some(outcome) = outcome(entry) else { return };
+        let Some((gate, _)) = self.gate() else { return };
+        gate.finished(&entry.transition_key, resource, &host(node), outcome);
+        self.check_guests(Some(resource));
+    }
+
+    /// Those of one launcher, or all.
+    pub(super) fn check_guests(&mut self, only: Option<&str>) {
+        let Some((gate, policy)) = self.gate() else { return };
+        for (id, node) in &policy.limits.nodes {
+            if let Some(launcher) = node.launcher.as_deref().filter(|it| only.is_none_or(|only| only == *it))
+            {
+                gate.check_guest(&Host::from(id.clone()), launcher, &policy);
+            }
+        }
+    }
+
+    /// A fencing was announced, or its first device is ordered.
+    pub(in crate::node) fn note_fencing_order(&mut self, id: &str) {
+        let Some(record) = self.fencing.record(id) else { return };
+        let Some(owner) = self.members.ids().find(|it| self.members.run(*it) == Some(&record.owner)) else {
+            return;
+        };
+        if self.is_joined() {
+            self.await_proof_of_fencing(id, owner);
+        } else {
+            self.interlock.early_fencings.push((id.to_owned(), owner));
+        }
+    }
+
+    pub(super) fn await_proof_of_fencing(&mut self, id: &str, owner: NodeId) {
+        let record = self.fencing.record(id).filter(|record| record.takes_down());
+        let Some(target) = record.and_then(|record| self.any_node(&record.target)) else { return };
+        if let Some((gate, policy)) = self.gate() {
+            gate.fencing_ordered(id, owner.0, &host(&target), &policy);
+        }
+    }
+
+    pub(in crate::node) fn take_proof_of_fencing(&mut self, id: &str, is_down: bool) {
+        self.interlock.gate.fencing_finished(id, is_down);
+    }
+
+    /// A node is ordered to leave, or the connection to a remote node is stopped.
+    pub(in crate::node) fn note_departure(&mut self, node: &AnyNode) {
+        let Some((gate, policy)) = self.gate() else { return };
+        let host = host(node);
+        let configured = policy.limits.resources.keys().map(String::as_str);
+        gate.left(&host, configured.filter(|it| policy.waiver(Some(it), &host) == Waiver::None));
+    }
+
+    pub(in crate::node) fn forget_proof_if_deleted(&mut self, node: &AnyNode, resource: &str) {
+        if !self.replica.is_configured(resource)
+            && let Some((gate, policy)) = self.gate()
+            && !policy.limits.resources.contains_key(resource)
+        {
+            gate.forget(resource, &host(node));
+        }
+    }
+}

@@ -1,0 +1,138 @@
+//! Connects the node to its [`Gate`] (`docs/internals/interlock.md`). This file has the state, join rounds and trust;
+//! `evidence` passes on results and fencings, and `admission` has orders judged.
+
+mod admission;
+mod evidence;
+mod policy;
+mod upgrade;
+
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+
+use cib::options::NoQuorumPolicy;
+use interlock::{Gate, Host, Inventory};
+use scheduler::limits::Limits;
+use serde::{Deserialize, Serialize};
+
+use super::Node;
+use crate::join::Hello;
+use crate::message::InterlockMessage;
+use crate::{AnyNode, Body, NodeId, Outbox};
+use policy::Configured;
+
+/// The protocol level from which all members have a gate.
+const LEVEL: u16 = 3;
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Interlock {
+    gate: Gate,
+    #[serde(skip)]
+    limits: OnceCell<Limits>,
+    /// With how many members this node last confirmed the current round.
+    confirmed: Option<usize>,
+    /// This daemon was in a cluster without the interlock, and has not been trusted since.
+    is_upgrading: bool,
+    /// Fencings that were ordered during the join round, with their owners. The gate takes them at its end.
+    early_fencings: Vec<(String, NodeId)>,
+}
+
+impl Interlock {
+    pub fn configuration_changed(&mut self) {
+        self.limits.take();
+    }
+}
+
+fn host(node: &AnyNode) -> Host {
+    match node {
+        AnyNode::Cluster(id) => Host::Node(id.0),
+        AnyNode::Remote(name) => Host::Remote(name.as_str().into()),
+    }
+}
+
+fn any_node(host: &Host) -> AnyNode {
+    match host {
+        Host::Node(id) => AnyNode::Cluster(NodeId(*id)),
+        Host::Remote(name) => AnyNode::Remote(name.to_string()),
+    }
+}
+
+impl Node {
+    /// The gate and its policy; `None` while a member is of a release without the interlock.
+    fn gate(&mut self) -> Option<(&mut Gate, Configured<'_>)> {
+        if self.level() < LEVEL {
+            return None;
+        }
+        let (Interlock { gate, limits, .. }, now) = (&mut self.interlock, self.now);
+        if limits.get().and_then(|it| it.valid_until).is_some_and(|until| until <= now.epoch()) {
+            limits.take();
+        }
+        let policy = Configured {
+            limits: limits.get_or_init(|| Limits::read(self.replica.configured(), now.local().into())),
+            options: self.replica.options(now.local()),
+            members: &self.members,
+            history: &self.history,
+            fencing: &self.fencing,
+        };
+        Some((gate, policy))
+    }
+
+    /// Ends the gate's round. Returns this node's hello with the gate's part in it.
+    pub(super) fn hello_with_proofs(&mut self) -> Hello {
+        let proofs = self.interlock.gate.end_round(self.config.id.0, self.leaving.is_wanted());
+        self.interlock.confirmed = None;
+        self.interlock.early_fencings.clear();
+        Hello { proofs: Some(proofs), is_upgrading: self.interlock.is_upgrading, ..self.hello() }
+    }
+
+    /// The end of a join round, once the CIB has its nodes and histories.
+    pub(super) fn take_proofs(&mut self, hellos: &BTreeMap<NodeId, Hello>) {
+        let accepted: Vec<&Hello> = hellos.values().filter(|hello| self.members.contains(hello.id)).collect();
+        let Some((gate, policy)) = self.gate() else {
+            self.interlock = Interlock { is_upgrading: true, ..Interlock::default() };
+            return;
+        };
+        let summaries: BTreeMap<_, _> =
+            accepted.iter().filter_map(|it| Some((it.id.0, it.proofs.as_ref()?))).collect();
+        let migratable = policy.limits.resources.iter().filter(|(_, limits)| limits.migrates);
+        let inventory = Inventory {
+            hosts: policy.limits.nodes.keys().cloned().map(Host::from).collect(),
+            migratable: migratable.map(|(name, _)| name.clone()).collect(),
+        };
+        *gate = Gate::join(&summaries, &inventory, &policy);
+        if accepted.iter().any(|it| it.is_upgrading) && !summaries.values().any(|it| it.is_trusted()) {
+            self.import_status(&inventory);
+        }
+        for (id, owner) in std::mem::take(&mut self.interlock.early_fencings) {
+            if self.fencing.record(&id).is_some_and(|record| self.member_id(&record.target).is_none()) {
+                self.await_proof_of_fencing(&id, owner);
+            }
+        }
+    }
+
+    /// Draws what follows from a change of members, quorum or configuration: empty guests, and trust (K7).
+    pub(super) fn review_proofs(&mut self, out: &mut Outbox) {
+        self.check_guests(None);
+        let count = self.interlock.gate.members().len();
+        let is_due = self.gate().is_some_and(|(gate, policy)| gate.needs_confirmation(&policy));
+        if is_due && self.has_quorum_of(count) && self.interlock.confirmed.replace(count) != Some(count) {
+            self.send(Body::Interlock(InterlockMessage::Whole { members: count }), out);
+        }
+    }
+
+    /// The view's quorum may still count members that are fenced or have left.
+    fn has_quorum_of(&self, members: usize) -> bool {
+        let nodes = self.config.peers.len();
+        let is_current = members == self.view.members.len() || members * 2 > nodes || nodes <= 2;
+        self.view.quorate && is_current || self.options().no_quorum_policy == NoQuorumPolicy::Ignore
+    }
+
+    pub(super) fn on_interlock(&mut self, from: NodeId, message: InterlockMessage, out: &mut Outbox) {
+        match message {
+            InterlockMessage::Whole { members } => {
+                self.interlock.gate.confirm(from.0, members);
+                self.interlock.is_upgrading &= !self.interlock.gate.is_trusted(self.config.id.0);
+            }
+            InterlockMessage::Unproven(report) => self.on_unproven(report, out),
+        }
+    }
+}

@@ -1,0 +1,71 @@
+//! The configuration as the gate sees it. This is the closed list of waivers.
+
+use cib::options::ClusterOptions;
+use interlock::{Host, Policy, Role, Waiver};
+use scheduler::limits::{Limits, NodeFacts};
+
+use crate::history::History;
+use crate::node::fences::Fencing;
+use crate::node::members::Members;
+use crate::{ExecutionStatus, NodeId};
+
+pub(super) struct Configured<'a> {
+    pub limits: &'a Limits,
+    pub options: &'a ClusterOptions,
+    pub members: &'a Members,
+    pub history: &'a History,
+    pub fencing: &'a Fencing,
+}
+
+impl Configured<'_> {
+    pub fn is_reachable(&self, host: &Host) -> bool {
+        match host {
+            Host::Node(id) => self.members.contains(NodeId(*id)),
+            Host::Remote(name) => self.history.is_connected(name),
+        }
+    }
+
+    pub fn node(&self, host: &Host) -> Option<&NodeFacts> {
+        self.limits.nodes.get(&String::from(host.clone()))
+    }
+
+    /// A remote node that no device can fence must not block the whole cluster (rule 4.73.10).
+    fn has_no_device(&self, host: &Host, node: &NodeFacts) -> bool {
+        let (Host::Remote(name), None) = (host, &node.launcher) else { return false };
+        let last = self.fencing.records().iter().rfind(|it| it.target == *name && !it.state.is_pending());
+        last.is_some_and(|it| it.status == ExecutionStatus::NoFenceDevice.number())
+            || !self
+                .fencing
+                .devices()
+                .devices
+                .iter()
+                .any(|device| !device.is_watchdog() && device.may_fence(name))
+    }
+}
+
+impl Policy for Configured<'_> {
+    fn limit(&self, resource: &str, role: Role) -> Option<usize> {
+        let limits = self.limits.resources.get(resource)?;
+        if role == Role::Promoted { limits.promoted } else { limits.copies }
+    }
+
+    fn requires_fencing(&self, resource: &str) -> bool {
+        self.limits.resources.get(resource).is_some_and(|limits| limits.requires_fencing)
+    }
+
+    fn waiver(&self, resource: Option<&str>, host: &Host) -> Waiver {
+        // the administrator has removed it
+        let Some(node) = self.node(host) else { return Waiver::All };
+        let limits = resource.and_then(|resource| self.limits.resources.get(resource));
+        let requires_fencing = self.options.fencing_enabled && limits.is_none_or(|it| it.requires_fencing);
+        let is_absent = || !self.is_reachable(host);
+        if !requires_fencing && is_absent() {
+            return Waiver::All;
+        }
+        let is_assumed_empty = limits.is_some_and(|it| !it.is_probed_on(node))
+            || !requires_fencing && host.is_remote()
+            || is_absent()
+                && (!self.options.startup_fencing || node.is_disabled || self.has_no_device(host, node));
+        if is_assumed_empty { Waiver::Unknown } else { Waiver::None }
+    }
+}

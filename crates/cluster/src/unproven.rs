@@ -1,0 +1,35 @@
+//! The interlock's report of an operation for which a proof is missing.
+
+use std::fmt;
+
+use interlock::Gap;
+use serde::{Deserialize, Serialize};
+
+use crate::{NodeName, Op};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Unproven {
+    pub operation: Op,
+    pub resource: String,
+    pub node: NodeName,
+    pub missing: Vec<(NodeName, Gap)>,
+    /// False if the operation ran anyway.
+    pub refused: bool,
+}
+
+impl fmt::Display for Unproven {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Unproven { operation, resource, node, .. } = self;
+        let role = if *operation == Op::Promote { "promoted" } else { "active" };
+        let reason = |(host, gap): &(NodeName, Gap)| match gap {
+            Gap::NotFenced => format!("{host} is absent and has no fencing that counts"),
+            Gap::Claimed => format!("it may still be {role} on {host}"),
+            Gap::Unknown => format!("its state on {host} is not proven"),
+            Gap::Untrusted => format!("{host} has not yet had quorum with all nodes present or fenced"),
+            Gap::NotMember => format!("{host} is not a member"),
+        };
+        let reasons = self.missing.iter().map(reason).collect::<Vec<_>>().join("; ");
+        let verdict = if self.refused { "refused" } else { "would have delayed" };
+        write!(f, "the interlock {verdict} {operation} of {resource} on {node}: {reasons}")
+    }
+}

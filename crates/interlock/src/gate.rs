@@ -1,0 +1,285 @@
+//! One daemon's gate: join rounds and trust (K6, K7), and the verdict on an order (K2, K5).
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use crate::record::{Presence, Record, Standing, State};
+use crate::table::Table;
+use crate::{Action, Gap, Host, Order, Outcome, Policy, Role, Waiver};
+
+/// Begins with no knowledge.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Gate {
+    /// Those of the current round that are not closed; empty during a join round.
+    members: BTreeSet<u32>,
+    trusted: BTreeSet<u32>,
+    /// Members that have confirmed that the round is whole.
+    confirmed: BTreeSet<u32>,
+    table: Table,
+}
+
+/// What a member brings to a join round.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Summary {
+    is_trusted: bool,
+    table: Table,
+}
+
+impl Summary {
+    #[must_use]
+    pub fn is_trusted(&self) -> bool {
+        self.is_trusted
+    }
+}
+
+/// What the configuration has when the cluster starts.
+#[derive(Clone, Debug, Default)]
+pub struct Inventory {
+    pub hosts: Vec<Host>,
+    pub migratable: Vec<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Verdict {
+    Admitted,
+    /// K5: it takes effect on another host than the executor's, so all members must first acknowledge the order.
+    AfterAcknowledgement,
+    Refused(Vec<(Host, Gap)>),
+}
+
+impl Gate {
+    /// K6: the round is over for the member `own`. Other nodes may have obeyed orders that it did not hear.
+    ///
+    /// `is_leaving`: it has asked to leave, so the others may have closed it without its knowledge.
+    pub fn end_round(&mut self, own: u32, is_leaving: bool) -> Summary {
+        self.trusted.retain(|id| *id == own && !is_leaving);
+        self.members.clear();
+        self.confirmed.clear();
+        let is_trusted = self.is_trusted(own);
+        if !is_trusted {
+            let record = self.table.hosts.remove_entry(&Host::Node(own));
+            self.table = Table::default();
+            self.table.hosts.extend(record);
+        }
+        self.table.fencings.retain(|_, fencing| fencing.owner == own);
+        for (host, record) in &mut self.table.hosts {
+            record.keep_pending(|pending| pending.executor == own);
+            if !host.is_remote() && *host != Host::Node(own) && record.standing != Standing::Closed {
+                record.lose_proofs();
+            }
+        }
+        Summary { is_trusted, table: self.table.clone() }
+    }
+
+    /// K6: the gate that every member has after a join round.
+    #[must_use]
+    pub fn join(summaries: &BTreeMap<u32, &Summary>, inventory: &Inventory, policy: &impl Policy) -> Gate {
+        let trusted = || summaries.iter().filter(|(_, summary)| summary.is_trusted);
+        let mut table = match trusted().next() {
+            Some(_) => trusted().map(|(_, summary)| &summary.table).fold(Table::default(), Table::merge),
+            None => Table::unknown(inventory),
+        };
+        for (id, summary) in summaries {
+            let host = Host::Node(*id);
+            let own = summary.table.hosts.get(&host).cloned();
+            let mut own = own.unwrap_or_else(|| Record::new(Standing::Open, Presence::UNKNOWN));
+            for resource in table.arrivals(&host, policy) {
+                own.update(&resource, Presence::without_proofs);
+            }
+            table.fencings.retain(|_, fencing| fencing.target != host);
+            // each member speaks for its own host; the others may remember more than a restarted daemon
+            let record = table.record(&host);
+            record.standing = Standing::Open;
+            record.pending.clear();
+            record.merge(&own, |others, own| own.or(others.without_proofs()));
+        }
+        let (members, trusted) =
+            (summaries.keys().copied().collect(), trusted().map(|(id, _)| *id).collect());
+        Gate { members, trusted, confirmed: BTreeSet::new(), table }
+    }
+
+    #[must_use]
+    pub fn members(&self) -> &BTreeSet<u32> {
+        &self.members
+    }
+
+    #[must_use]
+    pub fn is_trusted(&self, member: u32) -> bool {
+        self.trusted.contains(&member)
+    }
+
+    /// The cluster nodes that are neither members nor closed. A round without any is *whole*.
+    pub fn unfenced(&self, policy: &impl Policy) -> impl Iterator<Item = &Host> {
+        let is_unfenced = move |(host, record): &(&Host, &Record)| {
+            let needed = if record.standing == Standing::Unseen { Waiver::Unknown } else { Waiver::All };
+            self.is_absent_node(host)
+                && record.standing != Standing::Closed
+                && policy.waiver(None, host) < needed
+        };
+        self.table.hosts.iter().filter(is_unfenced).map(|(host, _)| host)
+    }
+
+    fn is_absent_node(&self, host: &Host) -> bool {
+        matches!(host, Host::Node(id) if !self.members.contains(id))
+    }
+
+    /// K7: whether each member is to confirm the round now, provided that it has quorum.
+    #[must_use]
+    pub fn needs_confirmation(&self, policy: &impl Policy) -> bool {
+        !self.members.is_subset(&self.trusted) && self.unfenced(policy).next().is_none()
+    }
+
+    /// K7: a member found the round whole and quorate when it had `count` members.
+    pub fn confirm(&mut self, member: u32, count: usize) {
+        self.confirmed.extend((count == self.members.len()).then_some(member));
+        if self.members.is_subset(&self.confirmed) {
+            self.trusted.append(&mut self.confirmed);
+        }
+    }
+
+    /// K2. The executor asks before it passes the order to [`Gate::ordered`].
+    #[must_use]
+    pub fn judge(&self, order: &Order<'_>, policy: &impl Policy) -> Verdict {
+        let Some(role) = order.action.claims() else { return Verdict::Admitted };
+        let Some(limit) = policy.limit(order.resource, role) else { return Verdict::Admitted };
+        let is_source = |host: &Host, state| {
+            state == State::Sent && matches!(&order.action, Action::MigrateFrom(source) if source == host)
+        };
+        let mut others = Vec::new();
+        for resource in policy.counted_with(order.resource, role) {
+            for (host, state) in self.unproven(resource, role, policy) {
+                if resource != order.resource || *host != order.host && !is_source(host, state) {
+                    others.push((
+                        host.clone(),
+                        if state == State::Unknown { Gap::Unknown } else { Gap::Claimed },
+                    ));
+                }
+            }
+        }
+        let mut gaps = if others.len() < limit { BTreeMap::new() } else { BTreeMap::from_iter(others) };
+        if policy.requires_fencing(order.resource) {
+            gaps.extend(self.unfenced(policy).map(|host| (host.clone(), Gap::NotFenced)));
+            if gaps.is_empty() && !self.is_trusted(order.executor) {
+                gaps.insert(Host::Node(order.executor), Gap::Untrusted);
+            }
+        }
+        let target = if let Action::MigrateTo(target) = &order.action { target } else { &order.host };
+        if self.is_absent_node(target) {
+            gaps.insert(target.clone(), Gap::NotMember);
+        }
+        if !gaps.is_empty() {
+            Verdict::Refused(gaps.into_iter().collect())
+        } else if order.host.is_remote() || *target != order.host {
+            Verdict::AfterAcknowledgement
+        } else {
+            Verdict::Admitted
+        }
+    }
+
+    /// The hosts on which the resource may have this role.
+    fn unproven(
+        &self,
+        resource: &str,
+        role: Role,
+        policy: &impl Policy,
+    ) -> impl Iterator<Item = (&Host, State)> {
+        let states = self.table.hosts.iter().map(move |(host, record)| (host, record.get(resource).of(role)));
+        states.filter(move |(host, state)| match state {
+            State::Absent => false,
+            State::Unknown => policy.waiver(Some(resource), host) < Waiver::Unknown,
+            State::Sent | State::Claimed => policy.waiver(Some(resource), host) < Waiver::All,
+        })
+    }
+
+    /// K3. Every member calls this for every order, whatever the verdict: only the executor's result can restore a proof.
+    pub fn ordered(&mut self, order: &Order<'_>, policy: &impl Policy) {
+        let counts = self.can_prove(order.executor, &order.host, policy);
+        self.table.order(order, counts, policy);
+    }
+
+    /// K4: another partition may be using a remote host.
+    fn can_prove(&self, member: u32, host: &Host, policy: &impl Policy) -> bool {
+        self.members.contains(&member)
+            && (!host.is_remote() || self.is_trusted(member) || self.unfenced(policy).next().is_none())
+    }
+
+    /// K4: the result of the order `id`, or of a recurring monitor.
+    pub fn finished(&mut self, id: &str, resource: &str, host: &Host, outcome: Outcome) {
+        self.table.result(id, resource, host, outcome);
+    }
+
+    /// K4: a fencing is ordered, and no device has acted for it yet.
+    pub fn fencing_ordered(&mut self, id: &str, owner: u32, target: &Host, policy: &impl Policy) {
+        if self.can_prove(owner, target, policy) {
+            self.table.fencings.insert(id.to_owned(), self.table.fencing(owner, target, policy));
+        }
+    }
+
+    pub fn fencing_finished(&mut self, id: &str, succeeded: bool) {
+        if let Some(fencing) = self.table.fencings.remove(id).filter(|_| succeeded) {
+            self.table.fenced(&fencing);
+            self.remove_member(&fencing.target);
+        }
+    }
+
+    /// A guest is empty while the resource that launches it is proven absent everywhere.
+    pub fn check_guest(&mut self, guest: &Host, launcher: &str, policy: &impl Policy) {
+        let is_off = self.unproven(launcher, Role::Active, policy).all(|(host, _)| host == guest);
+        if let Some(member) =
+            self.members.first().filter(|_| is_off && self.unfenced(policy).next().is_none())
+        {
+            self.table.fenced(&self.table.fencing(*member, guest, policy));
+        }
+    }
+
+    /// K4: a host leaves cleanly. That proves nothing about the `configured` resources, only about those created later.
+    pub fn left<'a>(&mut self, host: &Host, configured: impl IntoIterator<Item = &'a str>) {
+        let record = self.table.record(host);
+        let mut kept = record.listed();
+        kept.extend(configured.into_iter().map(str::to_owned));
+        record.clear_except(kept.iter().map(String::as_str));
+        record.standing = Standing::Closed;
+        self.remove_member(host);
+    }
+
+    fn remove_member(&mut self, host: &Host) {
+        if let Host::Node(id) = host
+            && self.members.remove(id)
+        {
+            self.confirmed.clear();
+            for record in self.table.hosts.values_mut() {
+                record.keep_pending(|pending| pending.executor != *id);
+            }
+        }
+    }
+
+    /// Frees the memory of a deleted resource. A claim stays, in case the resource is created again.
+    pub fn forget(&mut self, resource: &str, host: &Host) {
+        self.table.record(host).forget(resource);
+    }
+
+    /// Takes a resource's state on trust, once, from a release without the interlock. `role`: `None` if it is stopped.
+    pub fn import(&mut self, resource: &str, host: &Host, role: Option<Role>) {
+        let presence = role.map_or(Presence::ABSENT, |role| Presence::ABSENT.claim(role));
+        self.table.record(host).update(resource, |_| presence);
+        self.table.end_migrations(resource, host);
+    }
+
+    /// The hosts on which a probe or fencing that is ordered now would help to prove the role absent: possible sources of
+    /// migrations first, and the others once nothing can arrive there. With each host: whether the role is claimed there.
+    #[must_use]
+    pub fn worth_checking(&self, resource: &str, role: Role, policy: &impl Policy) -> Vec<(&Host, bool)> {
+        let helps = |(host, _): &(&Host, State)| {
+            self.table.may_send(resource, host, policy) || !self.table.may_arrive(resource, host, policy)
+        };
+        let hosts = self.unproven(resource, role, policy).filter(helps);
+        hosts.map(|(host, state)| (host, state != State::Unknown)).collect()
+    }
+
+    /// Whether a migration from this host may still arrive somewhere.
+    #[must_use]
+    pub fn may_send(&self, resource: &str, host: &Host, policy: &impl Policy) -> bool {
+        self.table.may_send(resource, host, policy)
+    }
+}

@@ -1,0 +1,30 @@
+//! What the gate needs to know of the configuration.
+
+use crate::{Host, Role};
+
+/// How much proof the administrator has given up for a host.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Waiver {
+    None,
+    /// The host counts as empty unless the resource was started or found there.
+    Unknown,
+    /// The host is ignored.
+    All,
+}
+
+/// The answers must come from the configuration, never from a plan.
+pub trait Policy {
+    /// On how many hosts the resource may have this role; `None` is no limit.
+    fn limit(&self, resource: &str, role: Role) -> Option<usize>;
+
+    /// The resources whose copies count against that limit: it alone, or all instances of a unique clone.
+    fn counted_with<'a>(&'a self, resource: &'a str, _role: Role) -> Vec<&'a str> {
+        vec![resource]
+    }
+
+    /// Whether it may start only after all absent nodes are fenced.
+    fn requires_fencing(&self, resource: &str) -> bool;
+
+    /// The waiver for one resource, or the one that holds for all. The first is never less than the second.
+    fn waiver(&self, resource: Option<&str>, host: &Host) -> Waiver;
+}

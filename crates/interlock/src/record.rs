@@ -1,0 +1,176 @@
+//! What is known of one host.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::{Action, Outcome, Role};
+
+/// What is known of one role of a resource on a host. Where members disagree, the greater value holds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub(crate) enum State {
+    /// Proven: it is not there, and not on its way there.
+    Absent,
+    Unknown,
+    /// It has migrated away and is not stopped yet. That is enough only for the second half of the migration.
+    Sent,
+    /// It was started or found.
+    Claimed,
+}
+
+/// The states of both roles: active, then promoted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Presence(State, State);
+
+impl Presence {
+    pub const ABSENT: Presence = Presence(State::Absent, State::Absent);
+    pub const UNKNOWN: Presence = Presence(State::Unknown, State::Unknown);
+
+    pub fn of(self, role: Role) -> State {
+        match role {
+            Role::Active => self.0,
+            Role::Promoted => self.1,
+        }
+    }
+
+    pub fn claim(self, role: Role) -> Presence {
+        Presence(State::Claimed, if role == Role::Promoted { State::Claimed } else { self.1 })
+    }
+
+    pub fn without_proofs(self) -> Presence {
+        let lose = |state| if state <= State::Unknown { State::Unknown } else { State::Claimed };
+        Presence(lose(self.0), lose(self.1))
+    }
+
+    /// What two members know together.
+    pub fn weakest(self, other: Presence) -> Presence {
+        Presence(self.0.max(other.0), self.1.max(other.1))
+    }
+
+    /// Takes from `other` only what is unknown here.
+    pub fn or(self, other: Presence) -> Presence {
+        let or = |own, other| if own == State::Unknown { other } else { own };
+        Presence(or(self.0, other.0), or(self.1, other.1))
+    }
+
+    /// K4: what an operation proves, provided that nothing could arrive while it was pending.
+    pub fn after(self, action: &Action, outcome: Outcome) -> Presence {
+        match (action, outcome) {
+            (Action::Stop | Action::Probe, Outcome::Succeeded) => Presence::ABSENT,
+            (Action::Probe, Outcome::NotInstalled) if self.0 == State::Unknown => Presence::ABSENT,
+            (Action::Probe, Outcome::Found(Role::Active)) | (Action::Demote, Outcome::Succeeded) => {
+                Presence(self.0, State::Absent)
+            }
+            (Action::MigrateTo(_), Outcome::Succeeded) => Presence(State::Sent, self.1),
+            _ => self,
+        }
+    }
+}
+
+/// Whether a host's daemon may still act. Where members disagree, the greater value holds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub(crate) enum Standing {
+    /// It was fenced, has left cleanly, or was added to a running cluster and has not joined yet.
+    Closed,
+    /// It has not been a member since the cluster started.
+    Unseen,
+    Open,
+}
+
+/// An operation whose result will count. A later start on its host cancels that.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Pending {
+    pub id: String,
+    pub executor: u32,
+    pub action: Action,
+    /// No migration could lead to the host when it was ordered.
+    pub is_conclusive: bool,
+    /// What holds again if the executor refuses it.
+    pub before: Option<Presence>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) struct Record {
+    pub standing: Standing,
+    /// Of the resources that are not listed, including those that will be created.
+    others: Presence,
+    listed: BTreeMap<String, Presence>,
+    /// By resource, oldest first.
+    pub pending: BTreeMap<String, Vec<Pending>>,
+}
+
+impl Record {
+    pub fn new(standing: Standing, others: Presence) -> Record {
+        Record { standing, others, listed: BTreeMap::new(), pending: BTreeMap::new() }
+    }
+
+    pub fn empty() -> Record {
+        Record::new(Standing::Closed, Presence::ABSENT)
+    }
+
+    pub fn get(&self, resource: &str) -> Presence {
+        self.listed.get(resource).copied().unwrap_or(self.others)
+    }
+
+    pub fn update(&mut self, resource: &str, change: impl FnOnce(Presence) -> Presence) {
+        match change(self.get(resource)) {
+            presence if presence == self.others => self.listed.remove(resource),
+            presence => self.listed.insert(resource.to_owned(), presence),
+        };
+    }
+
+    /// Drops the entry of a deleted resource, unless that may still run.
+    pub fn forget(&mut self, resource: &str) {
+        if self.get(resource) == Presence::ABSENT {
+            self.listed.remove(resource);
+        }
+    }
+
+    /// Every resource but these is proven absent.
+    pub fn clear_except<'a>(&mut self, kept: impl IntoIterator<Item = &'a str>) {
+        self.listed = kept.into_iter().map(|resource| (resource.to_owned(), self.get(resource))).collect();
+        self.others = Presence::ABSENT;
+        self.listed.retain(|_, presence| *presence != Presence::ABSENT);
+    }
+
+    pub fn listed(&self) -> Vec<String> {
+        self.listed.keys().cloned().collect()
+    }
+
+    pub fn lose_proofs(&mut self) {
+        self.others = Presence::UNKNOWN;
+        self.listed.retain(|_, presence| {
+            *presence = presence.without_proofs();
+            *presence != Presence::UNKNOWN
+        });
+    }
+
+    /// Combines two members' records of one host, resource by resource.
+    pub fn merge(&mut self, other: &Record, combine: impl Fn(Presence, Presence) -> Presence) {
+        let others = combine(self.others, other.others);
+        let resources = self.listed.keys().chain(other.listed.keys());
+        let combined = resources.map(|name| (name.clone(), combine(self.get(name), other.get(name))));
+        self.listed = combined.filter(|(_, presence)| *presence != others).collect();
+        self.others = others;
+        self.standing = self.standing.max(other.standing);
+        for (resource, pending) in &other.pending {
+            self.pending.entry(resource.clone()).or_default().extend_from_slice(pending);
+        }
+    }
+
+    pub fn take_pending(&mut self, resource: &str, id: &str) -> Option<Pending> {
+        let all = self.pending.get_mut(resource)?;
+        let found = all.remove(all.iter().position(|pending| pending.id == id)?);
+        if all.is_empty() {
+            self.pending.remove(resource);
+        }
+        Some(found)
+    }
+
+    pub fn keep_pending(&mut self, is_kept: impl Fn(&Pending) -> bool) {
+        self.pending.retain(|_, all| {
+            all.retain(&is_kept);
+            !all.is_empty()
+        });
+    }
+}

@@ -1,0 +1,84 @@
+//! A model check of the production gate: no limit is ever exceeded, and a start is always possible again.
+
+mod gates;
+mod search;
+mod setup;
+mod world;
+
+use gates::{Job, Kind};
+use search::{Problem, exhaustive, random_runs};
+use setup::{Broken, SERVICE, Setup};
+use world::{State, Step, World};
+
+const TWO: Setup = Setup::TWO_NODES;
+const MIGRATING: Setup = Setup { migrate: true, ..TWO };
+
+/// Clusters with too many states to visit them all.
+const REMOTE: Setup = Setup { remotes: 1, pending: 3, ..TWO };
+const THREE: Setup = Setup { nodes: 3, pending: 3, ..TWO };
+const LARGE: [Setup; 8] = [
+    REMOTE,
+    THREE,
+    Setup { migrate: true, all_results: true, ..REMOTE },
+    Setup { guest: true, migrate: true, ..REMOTE },
+    Setup { remotes: 1, migrate: true, ..THREE },
+    Setup { roles: true, all_results: true, ..THREE },
+    Setup { limit: 2, migrate: true, all_results: true, ..THREE },
+    Setup { nodes: 5, ..THREE },
+];
+
+fn holds_in_all_states(setup: Setup) {
+    let states = exhaustive(setup).unwrap_or_else(|found| panic!("{setup:?}: {found:?}"));
+    assert!(states > 10_000, "{setup:?} has only {states} states");
+}
+
+#[test]
+#[allow(clippy::disallowed_methods, reason = "a longer search is asked for by hand")]
+fn larger_clusters_in_random_runs() {
+    let runs = std::env::var("RUNS").map_or(20, |text| text.parse().expect("RUNS is a number"));
+    for setup in LARGE {
+        let starts = random_runs(setup, runs).unwrap_or_else(|found| panic!("{setup:?}: {found:?}"));
+        assert!(starts as u64 > runs, "{setup:?} admitted only {starts} operations");
+    }
+}
+
+#[test]
+fn two_nodes_in_all_states() {
+    holds_in_all_states(TWO);
+}
+
+#[test]
+fn two_nodes_with_migration_in_all_states() {
+    holds_in_all_states(MIGRATING);
+}
+
+#[test]
+fn each_assumption_is_needed() {
+    let found = [
+        exhaustive(Setup { broken: Broken::ProbeOvertakes, ..TWO }),
+        exhaustive(Setup { broken: Broken::FencingSparesDaemon, ..TWO }),
+        exhaustive(Setup { broken: Broken::NoAcknowledgements, ..MIGRATING }),
+        exhaustive(Setup { broken: Broken::MigratableNotListed, ..MIGRATING }),
+        random_runs(Setup { broken: Broken::QuorumIgnored, ..THREE }, 3000),
+    ];
+    let problems = found.map(|finding| finding.map_err(|(problem, _)| problem));
+    assert!(problems.iter().all(|it| *it == Err(Problem::DoubleStart)), "{problems:?}");
+}
+
+/// Node 1 misses the order to leave. Node 0 starts the service on the remote host, restarts, and meets node 1 again.
+#[test]
+fn a_node_that_asked_to_leave_brings_no_proofs() {
+    let order = |by, on, kind| Step::Order(Job { by, on, resource: SERVICE, kind });
+    let probe = |by, on| vec![order(by, on, Kind::Probe), Step::Happens(0), Step::Reported(0)];
+    let start = |on| vec![order(0, on, Kind::Start), Step::Agent { resource: SERVICE, on, works: true }];
+    let join =
+        || vec![Step::Round { members: 3, complete: 3 }, Step::HearsAllConfirm(0), Step::HearsAllConfirm(1)];
+    let before = [join(), probe(0, 0), probe(1, 1), probe(0, 2), vec![Step::Leaves(1)]].concat();
+    let steps = [before, start(2), vec![Step::DaemonRestarts(0)], join(), start(0)].concat();
+    for broken in [Broken::Nothing, Broken::LeaverStaysTrusted] {
+        let mut world = World::new(Setup { broken, ..REMOTE });
+        let end =
+            steps.iter().fold(State::default(), |state, step| world.next(&state, *step).unwrap_or(state));
+        assert_eq!(world.is_safe(&end), broken == Broken::Nothing);
+    }
+}

@@ -1,0 +1,101 @@
+//! Explores a world: all of its states, or random runs where there are too many.
+
+use std::collections::VecDeque;
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+
+use random::Random;
+use rustc_hash::FxHashSet;
+
+use crate::gates::Kind;
+use crate::setup::Setup;
+use crate::world::{State, Step, World};
+
+/// A search needs less than 2 GB up to here.
+const MAX_STATES: usize = 20_000_000;
+
+#[derive(Debug, PartialEq)]
+pub enum Problem {
+    DoubleStart,
+    Stuck,
+    TooManyStates,
+}
+
+/// A count, or the problem with the steps that lead to it.
+pub type Finding = Result<usize, (Problem, Vec<Step>)>;
+
+/// Breadth first, so the path to a problem is a shortest one. Returns the number of states, which are remembered by 64-bit
+/// fingerprints.
+pub fn exhaustive(setup: Setup) -> Finding {
+    let mut world = World::new(setup);
+    let (steps, hasher) = (world.steps(), BuildHasherDefault::<DefaultHasher>::default());
+    let (mut queue, mut seen) = (VecDeque::from([(State::default(), 0)]), FxHashSet::default());
+    let mut came_by = vec![(0, steps[0])];
+    while let Some((state, at)) = queue.pop_front() {
+        let problems = [
+            (!world.is_safe(&state), Problem::DoubleStart),
+            (!world.recovers(&state), Problem::Stuck),
+            (seen.len() > MAX_STATES, Problem::TooManyStates),
+        ];
+        if let Some((_, problem)) = problems.into_iter().find(|(holds, _)| *holds) {
+            let back = std::iter::successors(Some(came_by[at]), |(at, _)| (*at > 0).then(|| came_by[*at]));
+            let back: Vec<Step> = back.map(|(_, step)| step).collect();
+            return Err((problem, back.into_iter().rev().collect()));
+        }
+        // only to save time: members can stop hearing their old round in steps of their own
+        let is_needed =
+            |step: &&Step| !matches!(step, Step::Round { members, .. } if members & state.hearing() != 0);
+        for step in steps.iter().filter(is_needed) {
+            let is_new = |next: &State| *next != state && seen.insert(hasher.hash_one(next));
+            if let Some(next) = world.next(&state, *step).filter(is_new) {
+                queue.push_back((next, came_by.len()));
+                came_by.push((at, *step));
+            }
+        }
+    }
+    Ok(seen.len())
+}
+
+/// Each run has its own rates of faults. Returns how many admitted starts, promotions and migrations took effect.
+pub fn random_runs(setup: Setup, runs: u64) -> Finding {
+    let mut effective = 0;
+    for seed in 0..runs {
+        let (mut world, mut random) = (World::new(setup), Random::new(seed));
+        let mut groups = vec![Vec::new(); 11];
+        world.steps().into_iter().for_each(|step| groups[group(step)].push(step));
+        let rare = [3, 2, 2, 3, 20, 6].map(|bound| random.below(bound));
+        let weights = rare.into_iter().chain([30, 30, 40, 15, 120]);
+        let urn: Vec<usize> =
+            weights.enumerate().flat_map(|(group, weight)| vec![group; weight]).chain([0]).collect();
+        let (mut state, mut path) = (State::default(), Vec::new());
+        for _ in 0..10_000 {
+            let steps = &groups[urn[random.below(urn.len())]];
+            let step = steps[random.below(steps.len())];
+            let Some(next) = world.next(&state, step).filter(|next| *next != state) else { continue };
+            effective += usize::from(matches!(step, Step::Agent { works: true, .. }));
+            state = next;
+            path.push(step);
+            if !world.is_safe(&state) {
+                return Err((Problem::DoubleStart, path));
+            }
+        }
+        if !world.recovers(&state) {
+            return Err((Problem::Stuck, path));
+        }
+    }
+    Ok(effective)
+}
+
+fn group(step: Step) -> usize {
+    match step {
+        Step::Round { members, complete } => usize::from(members != complete),
+        Step::PowerCycle(_) | Step::DaemonRestarts(_) | Step::Leaves(_) => 2,
+        Step::StopsHearing(_) => 3,
+        Step::Order(job) if job.kind == Kind::Fence => 4,
+        Step::Ends { .. } | Step::Agent { works: false, .. } => 5,
+        Step::Agent { .. } => 6,
+        Step::Order(job) if job.kind.is_gated() => 7,
+        Step::Order(_) => 8,
+        Step::HearsAllConfirm(_) => 9,
+        Step::Happens(_) | Step::Reported(_) => 10,
+    }
+}

@@ -1,0 +1,101 @@
+//! How many copies of each resource the configuration allows, and where they are probed: what the interlock checks plans
+//! against. No status and no placement goes into it.
+
+use std::collections::BTreeMap;
+
+use cib::iso8601::Clock;
+use cib::value::Role;
+
+use crate::actions::probe::is_probed_on;
+use crate::model::{Model, NodeId, PlanOptions, ResourceId};
+use crate::{constraints, placement, state};
+
+#[derive(Clone, Debug, Default)]
+pub struct Limits {
+    /// By the name that executors use. Resources that may run everywhere at once are not listed.
+    pub resources: BTreeMap<String, ResourceLimits>,
+    /// By id.
+    pub nodes: BTreeMap<String, NodeFacts>,
+    /// Epoch seconds at which a rule may change these values.
+    pub valid_until: Option<i64>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct ResourceLimits {
+    pub copies: Option<usize>,
+    pub promoted: Option<usize>,
+    pub requires_fencing: bool,
+    pub migrates: bool,
+    /// By [`NodeFacts::index`].
+    probed: Vec<bool>,
+}
+
+#[derive(Clone, Debug)]
+pub struct NodeFacts {
+    index: usize,
+    /// For a guest or bundle node: the resource that runs it.
+    pub launcher: Option<String>,
+    /// A remote node whose connection is disabled.
+    pub is_disabled: bool,
+}
+
+impl ResourceLimits {
+    pub fn is_probed_on(&self, node: &NodeFacts) -> bool {
+        self.probed[node.index]
+    }
+}
+
+impl Limits {
+    /// `cib` must have no status.
+    pub fn read(cib: &cib::Cib, clock: Clock) -> Limits {
+        let mut model = state::build(cib, clock, PlanOptions::default());
+        constraints::unpack(&mut model);
+        placement::apply_node_criteria(&mut model);
+        let mut limits = Limits { valid_until: model.recheck_by, ..Limits::default() };
+        for (index, node) in model.node_order.iter().enumerate() {
+            limits.nodes.insert(model.nodes[*node].id.to_string(), node_facts(&model, *node, index));
+        }
+        for id in model.resources.ids() {
+            let Some(new) = resource_limits(&model, id) else { continue };
+            // the instances of an anonymous clone share one entry
+            let entry = limits.resources.entry(model.resources[id].printable_id().to_string()).or_insert(new);
+            for (probed, node) in entry.probed.iter_mut().zip(&model.node_order) {
+                *probed = *probed || is_probed_on(&model, id, *node);
+            }
+        }
+        limits
+    }
+}
+
+fn node_facts(model: &Model<'_>, node: NodeId, index: usize) -> NodeFacts {
+    let launcher =
+        state::launcher_of_node(model, node).map(|it| model.resources[it].printable_id().to_string());
+    let connection = model.nodes[node].connection.filter(|_| launcher.is_none());
+    let is_disabled = connection.is_some_and(|it| model.resources[it].next_role == Role::Stopped);
+    NodeFacts { index, launcher, is_disabled }
+}
+
+fn resource_limits(model: &Model<'_>, id: ResourceId) -> Option<ResourceLimits> {
+    let it = &model.resources[id];
+    if !it.is_primitive() || it.is_fence_device || it.is_remote_connection || it.launcher.is_some() {
+        return None;
+    }
+    let ancestors = std::iter::successors(it.parent, |parent| model.resources[*parent].parent);
+    let clone = ancestors.map(|one| &model.resources[one]).find_map(|one| Some((one, one.clone_settings()?)));
+    let count = |number: i32| usize::try_from(number).unwrap_or(0);
+    let (copies, promoted) = match clone.filter(|_| !it.unique) {
+        None => (Some(1), None),
+        Some((clone, settings)) => (
+            // a bundle's containers limit the copies inside them
+            Some(count(settings.max)).filter(|max| *max < model.nodes.len() && clone.parent.is_none()),
+            clone.promotable.then(|| count(settings.promoted_max)),
+        ),
+    };
+    copies.or(promoted).map(|_| ResourceLimits {
+        copies,
+        promoted,
+        requires_fencing: it.needs_fencing(),
+        migrates: it.allow_migrate,
+        probed: vec![false; model.node_order.len()],
+    })
+}
