@@ -67,6 +67,16 @@ struct Awaited {
     device: String,
     /// Monotonic millisecond at which waiting ends.
     until: u64,
+    /// The target was outside the membership at some time during the wait.
+    was_absent: bool,
+    /// Since then it may have had quorum, and fed its watchdog again.
+    may_have_recovered: bool,
+}
+
+impl Awaited {
+    fn new(attempt: u32, executor: Option<NodeId>, device: String, until: u64) -> Awaited {
+        Awaited { attempt, executor, device, until, was_absent: false, may_have_recovered: false }
+    }
 }
 
 /// What the owner does next.
@@ -229,12 +239,8 @@ impl FenceOperation {
             has_begun: !self.record.devices.is_empty(),
         };
         let limit = 6 * (self.time_of(device, action, context) + delay.unwrap_or(0)) / 5;
-        self.awaiting = Some(Awaited {
-            attempt: self.attempts,
-            executor: Some(executor),
-            device: device.to_owned(),
-            until: context.now + limit,
-        });
+        self.awaiting =
+            Some(Awaited::new(self.attempts, Some(executor), device.to_owned(), context.now + limit));
         Next::Order(order)
     }
 
@@ -280,7 +286,7 @@ impl FenceOperation {
         // it began when fencing was decided, not when the node was lost (rule 4.59.6)
         let until = context.now + wait;
         self.deadline = self.deadline.max(until + 6 * self.request.timeout / 5);
-        self.awaiting = Some(Awaited { attempt: self.attempts, executor: None, device, until });
+        self.awaiting = Some(Awaited::new(self.attempts, None, device, until));
         Next::Watchdog(self.attempts)
     }
 
@@ -323,6 +329,15 @@ impl FenceOperation {
         self.last_failure.clone().unwrap_or((ExecutionStatus::Error, "it failed".to_owned()))
     }
 
+    /// Follows the target while its watchdog is waited for (rule 4.59.8). `has_restarted`: it has joined as a new incarnation,
+    /// for which this fencing does not count anyway.
+    pub fn watch_target(&mut self, is_present: bool, has_quorum: bool, has_restarted: bool) {
+        let Some(awaited) = &mut self.awaiting else { return };
+        awaited.was_absent |= !is_present;
+        awaited.may_have_recovered |= awaited.was_absent && (is_present || !has_quorum);
+        awaited.may_have_recovered &= !has_restarted;
+    }
+
     /// Ends the awaited attempt if its executor is lost or its time is over; a watchdog whose time is over
     /// has fired.
     pub fn expire(&mut self, context: &Context<'_>) -> Option<Verdict> {
@@ -330,6 +345,10 @@ impl FenceOperation {
         let is_over = awaited.until <= context.now;
         let attempt = awaited.attempt;
         match awaited.executor {
+            None if is_over && awaited.may_have_recovered => {
+                let reason = "the node may have regained quorum before its watchdog fired";
+                self.result(attempt, false, ExecutionStatus::Error, reason)
+            }
             None if is_over => self.result(attempt, true, ExecutionStatus::Done, ""),
             Some(node) if !context.members.contains(&node) => {
                 self.result(attempt, false, ExecutionStatus::Error, "the node that used the device is lost")

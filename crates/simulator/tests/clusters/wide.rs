@@ -10,13 +10,13 @@ use simulator::sabotage::Sabotage;
 use simulator::scenario::{Failure, Story};
 use simulator::wide::generate;
 
-const SEEDS: Range<u64> = 1..21;
+pub const SEEDS: Range<u64> = 1..21;
 
 /// Those of [`SEEDS`] that fail, each with its file in `known-failures`.
-const KNOWN: &[(u64, &str)] = &[(18, "watchdog-node-returns")];
+const KNOWN: &[(u64, &str)] = &[];
 
 /// The names and texts of the scenarios in a folder of `tests`.
-fn scenarios(folder: &str) -> Vec<(String, String)> {
+pub fn scenarios(folder: &str) -> Vec<(String, String)> {
     let entries =
         fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests").join(folder)).expect("a folder");
     let read = |path: &Path| Some((path.file_stem()?.to_str()?.to_owned(), fs::read_to_string(path).ok()?));

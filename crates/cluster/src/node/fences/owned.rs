@@ -10,7 +10,7 @@ use crate::fencing::devices::Devices;
 use crate::fencing::owner::{Context, FenceOperation, Next};
 use crate::fencing::walk::Verdict;
 use crate::fencing::{FenceHistory, FenceOrder, FenceRecord, FenceState, Offer, WATCHDOG_DEVICE};
-use crate::membership::NodeId;
+use crate::membership::{AnyNode, NodeId};
 use crate::message::Body;
 use crate::operation::ExecutionStatus;
 use crate::request::FenceRequest;
@@ -143,6 +143,10 @@ impl Owned {
             let Some(operation) = self.operations.get_mut(&id) else { continue };
             operation.keep_waiting(|id| history.get(id).is_some_and(|record| record.state.is_pending()));
             operation.has_lost_target = scene.unfences_absent_node(&operation.record, history);
+            if let AnyNode::Cluster(target) = scene.node(&operation.record.target) {
+                let has_restarted = !scene.is_about_latest_run(&operation.record);
+                operation.watch_target(scene.view.hosts.contains(&target), scene.view.quorate, has_restarted);
+            }
             if operation.deadline <= now {
                 let failure = (ExecutionStatus::TimedOut, "it took too long".to_owned());
                 let failure = Some(failure).filter(|_| !operation.only_optional_left());
