@@ -256,6 +256,21 @@ pub struct Status {
     /// Open problems of this daemon: a damaged configuration file that was replaced, a full disk, …
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<String>,
+    /// Operations that the interlock refuses until it has a proof. They are among the problems too.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub refusals: Vec<InterlockRefusal>,
+}
+
+/// An operation that waits for a proof that its resource is absent elsewhere.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct InterlockRefusal {
+    /// With the instance number, for a unique clone.
+    pub resource: String,
+    /// The hosts whose proofs are missing.
+    pub hosts: Vec<String>,
+    /// The reason, and what to do.
+    pub text: String,
 }
 
 /// Plans with actions, each timed until the cluster was settled or another plan took over.

@@ -111,7 +111,17 @@ pub enum Body {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum InterlockMessage {
     /// The sender has quorum with so many members, and all other nodes are fenced or have left.
-    Whole { members: usize },
+    Whole {
+        members: usize,
+    },
+    /// Every member is to acknowledge that it has received all orders up to here.
+    Ask {
+        number: u64,
+    },
+    Acknowledge {
+        asker: NodeId,
+        number: u64,
+    },
     /// The sender was ordered to do something for which it has no proof.
     Unproven(crate::Unproven),
 }

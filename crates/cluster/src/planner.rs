@@ -66,6 +66,8 @@ pub struct InputEdits {
     no_quorum_panic: bool,
     /// By node and resource, wherever an operation is pending.
     histories: BTreeMap<(AnyNode, String), EditedHistory>,
+    /// The resources to probe for the interlock.
+    probes: BTreeMap<AnyNode, Vec<String>>,
 }
 
 #[derive(Debug)]
@@ -92,12 +94,24 @@ impl InputEdits {
                 edited.is_stopping |= operation.entry.operation == Op::Stop;
             }
         }
-        InputEdits { no_quorum_panic, histories }
+        InputEdits { no_quorum_panic, histories, probes: BTreeMap::new() }
+    }
+
+    pub(crate) fn with_probes(self, probes: BTreeMap<AnyNode, Vec<String>>) -> InputEdits {
+        InputEdits { probes, ..self }
+    }
+
+    /// The value of [`status::REPROBE`] for the node with this id.
+    pub(crate) fn reprobe(&self, id: &str) -> Option<String> {
+        self.probes.get(&AnyNode::from_id(id)).map(|resources| resources.join(" "))
     }
 
     /// Edits the typed CIB that the DC plans with.
     pub fn apply(&self, cib: &mut cib::Cib) {
         cib.root.no_quorum_panic = self.no_quorum_panic;
+        for state in &mut cib.status.nodes {
+            state.reprobe = self.reprobe(&state.id).as_deref().map(Into::into);
+        }
         for ((node, resource), edited) in &self.histories {
             let id = node.to_string();
             let Some(state) = cib.status.nodes.iter_mut().find(|state| *state.id == *id) else { continue };

@@ -212,6 +212,13 @@ impl Replica {
         if edits.no_quorum_panic() {
             document.set_attribute(root, "no-quorum-panic", "1");
         }
+        let states: Vec<_> =
+            document.child(root, "status").into_iter().flat_map(|it| document.children(it)).collect();
+        for state in states {
+            if let Some(resources) = document.element(state).attr("id").and_then(|id| edits.reprobe(id)) {
+                document.set_attribute(state, cib::status::REPROBE, &resources);
+            }
+        }
         document.set_attribute(root, "execution-date", &now.to_string());
         PlanInput(document)
     }

@@ -364,6 +364,9 @@ pub struct NodeStatus {
     pub recurring: usize,
     /// What goes wrong in the cluster all the time, a sentence each.
     pub problems: Vec<String>,
+    /// Operations that the interlock refuses.
+    #[serde(default)]
+    pub refusals: Vec<crate::Unproven>,
 }
 
 /// A node as another sees it.

@@ -12,9 +12,25 @@ pub struct Unproven {
     pub operation: Op,
     pub resource: String,
     pub node: NodeName,
+    /// The target or source of a migration.
+    pub other_end: Option<NodeName>,
     pub missing: Vec<(NodeName, Gap)>,
     /// False if the operation ran anyway.
     pub refused: bool,
+}
+
+impl Unproven {
+    /// The report, and what an administrator can do.
+    #[must_use]
+    pub fn with_advice(&self) -> String {
+        let advice = match self.missing.first() {
+            Some((host, Gap::NotFenced | Gap::Claimed | Gap::Unknown)) => format!(
+                "bring {host} back into the cluster, or fence it with 'pcs stonith fence {host}', which stops all its services"
+            ),
+            _ => "bring the absent nodes back".to_owned(),
+        };
+        format!("{self}. If this persists, {advice}")
+    }
 }
 
 impl fmt::Display for Unproven {

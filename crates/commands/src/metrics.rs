@@ -219,6 +219,11 @@ fn of_run(page: &mut Page, name: &str, (node, resource, task, interval): Run<'_>
 fn of_node(page: &mut Page, live: &api::Status) {
     page.single("up", "Whether the cluster's manager answers on this node.", 1);
     page.single("quorate", "Whether this node is in the part that has quorum.", u8::from(live.quorate));
+    page.single(
+        "interlock_refusals",
+        "Number of operations that the interlock refuses.",
+        live.refusals.len(),
+    );
     if let Some(quorum) = &live.quorum {
         page.metric("votes", "Votes of the cluster, of this part, and how many quorum needs.");
         let votes = [

@@ -26,6 +26,8 @@ pub struct ResourceLimits {
     pub promoted: Option<usize>,
     pub requires_fencing: bool,
     pub migrates: bool,
+    /// It runs only inside the containers of its bundle.
+    pub is_bundled: bool,
     /// By [`NodeFacts::index`].
     probed: Vec<bool>,
 }
@@ -82,20 +84,20 @@ fn resource_limits(model: &Model<'_>, id: ResourceId) -> Option<ResourceLimits> 
     }
     let ancestors = std::iter::successors(it.parent, |parent| model.resources[*parent].parent);
     let clone = ancestors.map(|one| &model.resources[one]).find_map(|one| Some((one, one.clone_settings()?)));
+    let is_bundled = clone.is_some_and(|(clone, _)| clone.parent.is_some());
     let count = |number: i32| usize::try_from(number).unwrap_or(0);
-    let (copies, promoted) = match clone.filter(|_| !it.unique) {
-        None => (Some(1), None),
-        Some((clone, settings)) => (
-            // a bundle's containers limit the copies inside them
-            Some(count(settings.max)).filter(|max| *max < model.nodes.len() && clone.parent.is_none()),
-            clone.promotable.then(|| count(settings.promoted_max)),
-        ),
+    let copies = match clone.filter(|_| !it.unique) {
+        None => Some(1),
+        Some((_, settings)) => Some(count(settings.max)).filter(|max| *max < model.nodes.len()),
     };
+    let promoted =
+        clone.filter(|(clone, _)| clone.promotable).map(|(_, settings)| count(settings.promoted_max));
     copies.or(promoted).map(|_| ResourceLimits {
         copies,
         promoted,
         requires_fencing: it.needs_fencing(),
         migrates: it.allow_migrate,
+        is_bundled,
         probed: vec![false; model.node_order.len()],
     })
 }

@@ -35,6 +35,7 @@ const CONTROLD: [&str; 18] = [
     "fencing-max-attempts",
     "early-fencing",
     "early-fencing-hurry",
+    "interlock",
     "load-threshold",
     "node-action-limit",
 ];

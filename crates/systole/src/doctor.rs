@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use change::checkup::advice;
 use change::{Configuration, findings};
 use commands::colour::{self, Colour};
-use commands::fencing::record;
+use commands::fencing::{record, waivers};
 use commands::{Problem, Session, clock, lifetime};
 use serde_json::{Value, json};
 use view::status::monitor::FailCount;
@@ -96,6 +96,24 @@ fn examine() -> Result<Vec<Finding>, Problem> {
         what: it.what,
         why: it.topic.why().to_owned(),
         command: it.command,
+    }));
+    found.extend(waivers::remotes_without_device(&cib).map(|nodes| {
+        Finding {
+            number: 24,
+            severity: Severity::Warning,
+            what: format!("no fence device covers these remote nodes: {nodes}"),
+            why:
+                "one that cannot be reached at a cluster start counts as empty, so its services can run twice"
+                    .to_owned(),
+            command: "add a fence device for each (docs/remote.md)".to_owned(),
+        }
+    }));
+    found.extend(waivers::in_force(&configuration.document).into_iter().map(|waiver| Finding {
+        number: 23,
+        severity: Severity::Note,
+        what: format!("the interlock has a waiver: {waiver}"),
+        why: "its guarantee against double starts does not fully cover this setting".to_owned(),
+        command: "check that this is intended (docs/interlock.md)".to_owned(),
     }));
     found.extend(mistakes(&configuration));
     Ok(found)

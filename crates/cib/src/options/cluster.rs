@@ -104,6 +104,8 @@ pub struct ClusterOptions {
     /// `early-fencing=if-off`.
     pub early_fencing: bool,
     pub early_fencing_hurry: bool,
+    /// `interlock=enforce`.
+    pub interlock_enforced: bool,
     /// Percent of a processor.
     pub load_threshold: u32,
     pub node_action_limit: u32,
@@ -155,6 +157,7 @@ impl Default for ClusterOptions {
             fencing_max_attempts: 10,
             early_fencing: false,
             early_fencing_hurry: false,
+            interlock_enforced: false,
             load_threshold: 80,
             node_action_limit: 0,
         }

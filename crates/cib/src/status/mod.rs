@@ -37,6 +37,8 @@ pub struct NodeState {
     pub member: MemberState,
     /// [`MEMBER_SINCE`], if it is a time and `in_ccm` is `true`.
     pub member_since: Option<Timestamp>,
+    /// [`REPROBE`].
+    pub reprobe: Option<Text>,
     /// `crmd`.
     pub peer: PeerState,
     pub join: Option<Text>,
@@ -58,6 +60,10 @@ pub struct NodeState {
 
 /// The attribute of `node_state` with the epoch second at which the node became a member (rule 4.24.1).
 pub const MEMBER_SINCE: &str = "member_since";
+
+/// An attribute of `node_state` that only the input of a plan has: the resources, separated by spaces, that the interlock needs
+/// probed on that node.
+pub const REPROBE: &str = "reprobe";
 
 impl NodeState {
     /// The membership with its time, whichever attribute holds that.

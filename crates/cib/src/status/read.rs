@@ -32,6 +32,7 @@ impl<'a> Reader<'a> {
             id,
             uname: self.attr(element, "uname"),
             member: member_state(element.attr("in_ccm")),
+            reprobe: self.attr(element, super::REPROBE),
             member_since: (element.attr(super::MEMBER_SINCE).and_then(parse_integer))
                 .filter(|time| *time > 1 && element.attr("in_ccm") == Some("true")),
             peer: peer_state(element.attr("crmd")),

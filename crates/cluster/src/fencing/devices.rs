@@ -87,6 +87,12 @@ impl Devices {
         }
     }
 
+    /// Whether a device other than the watchdog may be able to fence the node.
+    #[must_use]
+    pub fn has_device_for(&self, target: &str) -> bool {
+        self.devices.iter().any(|device| !device.is_watchdog() && device.may_fence(target))
+    }
+
     /// A permanent attribute of a node.
     pub(super) fn node_attribute(&self, node: &str, name: &str) -> Option<&str> {
         let all = self.node_attributes.get(&node.into())?;

@@ -261,6 +261,7 @@ impl Node {
             feature_set: self.members.get(id).map(Member::feature_set).map(str::to_owned),
         });
         let mut problems = self.repeats.problems(self.now.monotonic, |key| self.name_of_any(&key.node));
+        problems.extend(self.interlock.refusals().iter().map(crate::Unproven::with_advice));
         problems.extend(self.cib_file.problem().map(str::to_owned));
         problems.extend(self.members.ids().filter_map(|id| self.refutation(id)));
         NodeStatus {
@@ -280,6 +281,7 @@ impl Node {
             running: self.executor.running(self.now),
             recurring: self.executor.recurring(),
             problems,
+            refusals: self.interlock.refusals().to_vec(),
         }
     }
 }

@@ -348,7 +348,9 @@ impl Node {
                 self.note_leaving(&item.node);
                 self.note_departure(&item.node);
             }
-            self.admit(&item, out);
+            if !self.admit(&item, out) {
+                continue;
+            }
             let (transition, own) = (plan.transition, self.config.id);
             match self.receiver_of(&item) {
                 Some(receiver) if receiver == own => {
@@ -356,16 +358,17 @@ impl Node {
                 }
                 _ if item.executor != own => {}
                 Some(_) => self.departures.hold(transition, item),
-                None => self.begin_work(item, out),
+                None => self.begin_task(item.node, item.task, out),
             }
         }
+        self.ask_for_acknowledgements(out);
     }
 
     /// Begins work of which this node is the executor.
-    pub(super) fn begin_work(&mut self, item: Work, out: &mut Outbox) {
-        match item.node {
-            AnyNode::Cluster(_) => self.perform(item.task, out),
-            AnyNode::Remote(name) => self.perform_remotely(&name, item.task, out),
+    pub(super) fn begin_task(&mut self, node: AnyNode, task: Task, out: &mut Outbox) {
+        match node {
+            AnyNode::Cluster(_) => self.perform(task, out),
+            AnyNode::Remote(name) => self.perform_remotely(&name, task, out),
         }
     }
 
@@ -746,6 +749,7 @@ impl Node {
 
     /// There is nothing more to do for now: answers the clients that wait for that.
     pub(super) fn on_idle(&mut self, out: &mut Outbox) {
+        self.interlock.clear_refusals();
         for id in self.idle.set() {
             self.reply(id, Reply::Done, out);
         }

@@ -400,8 +400,9 @@ impl Node {
         }
     }
 
-    fn input_edits(&self, assumed: &[InFlightKey]) -> InputEdits {
+    fn input_edits(&mut self, assumed: &[InFlightKey]) -> InputEdits {
         InputEdits::new(&self.history, assumed, self.quorum.all_had() && !self.view.quorate)
+            .with_probes(self.probes_for_proofs())
     }
 
     /// Plans as if operations under way had not begun; what the plan does not want is planned around.
@@ -481,8 +482,8 @@ impl Node {
             Severity::Warning => options.pe_warn_series_max,
             Severity::Error => options.pe_error_series_max,
         };
-        let input =
-            (most != 0).then(|| self.replica.plan_input(&self.input_edits(assumed), self.now.epoch()));
+        let edits = (most != 0).then(|| self.input_edits(assumed));
+        let input = edits.map(|edits| self.replica.plan_input(&edits, self.now.epoch()));
         out.push(Output::SavePlanInput { transition: self.last_transition, severity, input, most });
     }
 

@@ -160,7 +160,7 @@ impl Node {
     pub(super) fn on_migration_expected(&mut self, transition: u64, action: u32, out: &mut Outbox) {
         let Some((key, item)) = self.departures.take(transition, action) else { return };
         if self.history.in_flight.contains_key(&key) {
-            self.begin_work(item, out);
+            self.begin_task(item.node, item.task, out);
         }
     }
 

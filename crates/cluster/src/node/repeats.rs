@@ -74,7 +74,10 @@ impl Repeats {
             *repeat = Repeat::default();
         }
         *repeat = Repeat { times: repeat.times + 1, failed, ended: now, told: repeat.told };
-        let news = !repeat.told && repeat.pause() >= WORTH_TELLING;
+        // the interlock reports its own refusals
+        let news = entry.status != crate::ExecutionStatus::Refused
+            && !repeat.told
+            && repeat.pause() >= WORTH_TELLING;
         repeat.told |= news;
         news
     }

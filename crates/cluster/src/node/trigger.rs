@@ -49,6 +49,9 @@ pub(super) enum Trigger {
     MayHaveMigrated {
         resource: String,
     },
+    ProofObtained {
+        resource: String,
+    },
     FoundRunning {
         resource: String,
         node: NodeName,
@@ -102,6 +105,7 @@ impl fmt::Display for Trigger {
                 write!(f, "{resource} has migrated to {node}, which is absent")
             }
             Trigger::MayHaveMigrated { resource } => write!(f, "{resource} may have migrated"),
+            Trigger::ProofObtained { resource } => write!(f, "the interlock no longer refuses {resource}"),
             Trigger::FoundRunning { resource, node } => write!(f, "{resource} was found running on {node}"),
             Trigger::OperationFailed { operation, resource, node } => {
                 write!(f, "{operation} of {resource} failed on {node}")

@@ -404,6 +404,7 @@ pub fn status(name: String, membership: &Document, history: Option<&Document>) -
         recurring: 0,
         failover: None,
         problems: Vec::new(),
+        refusals: Vec::new(),
     }
 }
 

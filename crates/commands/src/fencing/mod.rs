@@ -4,6 +4,7 @@
 pub mod history;
 pub mod observer;
 pub mod record;
+pub mod waivers;
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
@@ -44,7 +45,9 @@ pub fn facts(devices: BTreeMap<String, Vec<String>>, live: Option<&api::Status>)
         let of_members = status.members.iter().filter_map(|member| member.problem.clone());
         of_members.chain(status.problems.iter().cloned())
     });
-    Facts { votes, devices, complaints: complaints.collect(), ..Facts::default() }
+    let refusals = live.iter().flat_map(|status| &status.refusals);
+    let refusals = refusals.map(|it| (it.resource.clone(), it.text.clone())).collect();
+    Facts { votes, devices, refusals, complaints: complaints.collect(), ..Facts::default() }
 }
 
 /// Fences a node at once, for whoever `asked_by` names. The cluster keeps the operation's limit.

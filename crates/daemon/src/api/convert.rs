@@ -161,7 +161,13 @@ pub(super) fn status(status: NodeStatus, frame: Frame) -> api::Status {
         last_event: frame.last_event,
         plans: frame.plans,
         problems: frame.problems.into_iter().chain(status.problems).collect(),
+        refusals: status.refusals.iter().map(interlock_refusal).collect(),
     }
+}
+
+fn interlock_refusal(report: &cluster::Unproven) -> api::InterlockRefusal {
+    let hosts = report.missing.iter().map(|(host, _)| host.to_string()).collect();
+    api::InterlockRefusal { resource: report.resource.clone(), hosts, text: report.with_advice() }
 }
 
 fn registered(device: RegisteredDevice) -> api::FenceDevice {

@@ -11,6 +11,39 @@ use cib::value::Role;
 
 /// Probes what is not known yet, node by node (rule 3.8.1).
 pub(super) fn schedule(model: &mut Model<'_>) {
+    probe_unknown(model);
+    probe_requested(model);
+}
+
+/// Adds the probes that the interlock needs, whatever the history and the discovery settings say.
+fn probe_requested(model: &mut Model<'_>) {
+    for status in &model.cib.status.nodes {
+        let Some(names) = &status.reprobe else { continue };
+        let is_reached = |node: &NodeId| model.nodes[*node].online && !model.nodes[*node].unclean;
+        let Some(node) = state::find_node_by_id(model, &status.id).filter(is_reached) else { continue };
+        for name in names.split(' ') {
+            let Some(resource) = primitive_to_probe(model, name, node) else { continue };
+            let mut actions = model.resources[resource].actions.iter().map(|action| &model.actions[*action]);
+            if !actions.any(|it| it.is_probe() && it.node == Some(node))
+                && !follows_from_guest(model, resource, node)
+            {
+                create(model, resource, node);
+            }
+        }
+    }
+}
+
+/// The primitive, or the instance of an anonymous clone, that the node's executor knows by this name.
+fn primitive_to_probe(model: &Model<'_>, name: &str, node: NodeId) -> Option<ResourceId> {
+    state::resource_by_id(model, name).or_else(|| {
+        let first = state::resource_by_id(model, &format!("{name}:0"))?;
+        let mut ancestors = std::iter::successors(Some(first), |it| model.resources[*it].parent);
+        let instance = instance_to_probe(model, ancestors.find(|it| model.resources[*it].is_clone())?, node)?;
+        state::resource_by_id(model, &format!("{name}:{}", model.resources[instance].instance?))
+    })
+}
+
+fn probe_unknown(model: &mut Model<'_>) {
     if !model.options.enable_startup_probes {
         return;
     }
@@ -104,7 +137,11 @@ fn may_be_found(model: &Model<'_>, resource: ResourceId) -> bool {
         let it = &model.nodes[*node];
         it.online && !it.is_pacemaker_remote() && !state::is_probed(model, resource, *node)
     };
-    model.resources[resource].current_role == Role::Stopped && model.node_order.iter().any(is_unknown)
+    let mut requested =
+        model.cib.status.nodes.iter().flat_map(|it| &it.reprobe).flat_map(|names| names.split(' '));
+    let it = &model.resources[resource];
+    it.current_role == Role::Stopped
+        && (model.node_order.iter().any(is_unknown) || requested.any(|name| *name == *it.id))
 }
 
 /// Whether a remote node that is offline may run resources, and no connection will find out (rule 4.73.10).

@@ -9,7 +9,8 @@ use random::Random;
 use super::cluster::{Cluster, Kind, Resource, pairs};
 
 /// Options that no seed sets, with the reason. Those that the cluster writes itself are exempt too.
-const EXEMPT: [(&[&str], &str); 4] = [
+const EXEMPT: [(&[&str], &str); 5] = [
+    (&["interlock"], "the same seeds are run with each of its values"),
     (&["name", "id", "description"], "they only label an operation"),
     (&["container", "internal_rsc"], "the scheduler sets them for guests and bundles"),
     (

@@ -12,6 +12,7 @@ mod fencing_aftermath;
 mod fencing_rules;
 mod histories;
 mod incompatible;
+mod interlock;
 mod joins;
 mod lifecycle;
 mod limits;

@@ -127,6 +127,8 @@ pub struct Facts {
     pub authors: BTreeMap<(String, String), String>,
     /// What the nodes say is wrong: `ff_start_0 on node1 failed 8 times in a row: …`.
     pub complaints: Vec<String>,
+    /// Why the interlock refuses an operation, by resource.
+    pub refusals: BTreeMap<String, String>,
 }
 
 impl Facts {
@@ -154,6 +156,7 @@ pub fn why_live(cib: &Cib, now: Clock, id: &str, node: Option<&str>, facts: &Fac
     let mut tried = prospect::Tried::default();
     for part in &mut parts {
         part.nodes.retain(|other| node.is_none_or(|node| node.eq_ignore_ascii_case(&other.name)));
+        part.remarks.extend(facts.refusals.get(&part.name).cloned());
         part.prospect = tried.of(&run, part);
         let authors =
             part.obstacles.iter().filter_map(|it| Some((it.cause.short(), facts.author(&it.cause)?)));

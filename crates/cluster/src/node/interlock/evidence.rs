@@ -32,9 +32,16 @@ impl Node {
     pub(in crate::node) fn take_proof_of_result(&mut self, result: &ResultMessage) {
         let ResultMessage { node, resource, entry, .. } = result;
         let Some(outcome) = outcome(entry) else { return };
-        let Some((gate, _)) = self.gate() else { return };
+        let Some((gate, policy)) = self.gate() else { return };
+        let was_source = gate.may_send(resource, &host(node), &policy);
         gate.finished(&entry.transition_key, resource, &host(node), outcome);
         self.check_guests(Some(resource));
+        if outcome != Outcome::NotRun {
+            self.retry_refused();
+        }
+        if was_source && self.is_dc() {
+            self.plan_second_probes(resource);
+        }
     }
 
     /// Those of one launcher, or all.
@@ -66,6 +73,10 @@ impl Node {
         let Some(target) = record.and_then(|record| self.any_node(&record.target)) else { return };
         if let Some((gate, policy)) = self.gate() {
             gate.fencing_ordered(id, owner.0, &host(&target), &policy);
+        }
+        // the fencing would count for these too, though they could begin after it
+        for (node, job) in self.interlock.waiting.take(|_, node| *node == target) {
+            self.refuse(&node, job, "the node is being fenced");
         }
     }
 

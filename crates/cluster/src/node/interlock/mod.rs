@@ -1,24 +1,28 @@
 //! Connects the node to its [`Gate`] (`docs/internals/interlock.md`). This file has the state, join rounds and trust;
-//! `evidence` passes on results and fencings, and `admission` has orders judged.
+//! `evidence` passes on results and fencings, `admission` has orders judged, and `repair` obtains missing proofs.
 
 mod admission;
 mod evidence;
 mod policy;
+mod repair;
 mod upgrade;
+mod waiting;
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
 use cib::options::NoQuorumPolicy;
-use interlock::{Gate, Host, Inventory};
+use interlock::{Gate, Host, Inventory, Outcome};
 use scheduler::limits::Limits;
 use serde::{Deserialize, Serialize};
 
 use super::Node;
+use super::commands::in_flight_key;
 use crate::join::Hello;
 use crate::message::InterlockMessage;
-use crate::{AnyNode, Body, NodeId, Outbox};
+use crate::{AnyNode, Body, NodeId, Outbox, Unproven};
 use policy::Configured;
+use waiting::Waiting;
 
 /// The protocol level from which all members have a gate.
 const LEVEL: u16 = 3;
@@ -34,9 +38,21 @@ pub(super) struct Interlock {
     is_upgrading: bool,
     /// Fencings that were ordered during the join round, with their owners. The gate takes them at its end.
     early_fencings: Vec<(String, NodeId)>,
+    waiting: Waiting,
+    /// The operations that wait for a proof.
+    refusals: Vec<Unproven>,
 }
 
 impl Interlock {
+    pub fn refusals(&self) -> &[Unproven] {
+        &self.refusals
+    }
+
+    /// No plan wants the refused operations any more.
+    pub fn clear_refusals(&mut self) {
+        self.refusals.clear();
+    }
+
     pub fn configuration_changed(&mut self) {
         self.limits.take();
     }
@@ -76,8 +92,17 @@ impl Node {
         Some((gate, policy))
     }
 
+    fn enforced_gate(&mut self) -> Option<(&mut Gate, Configured<'_>)> {
+        if self.options().interlock_enforced { self.gate() } else { None }
+    }
+
     /// Ends the gate's round. Returns this node's hello with the gate's part in it.
     pub(super) fn hello_with_proofs(&mut self) -> Hello {
+        // what has not begun is not pending: the next plan orders it again
+        for (node, job) in std::mem::take(&mut self.interlock.waiting).take(|_, _| true) {
+            self.history.in_flight.remove(&in_flight_key(&node, &job));
+            self.interlock.gate.finished(&job.transition_key, &job.resource, &host(&node), Outcome::NotRun);
+        }
         let proofs = self.interlock.gate.end_round(self.config.id.0, self.leaving.is_wanted());
         self.interlock.confirmed = None;
         self.interlock.early_fencings.clear();
@@ -117,6 +142,8 @@ impl Node {
         if is_due && self.has_quorum_of(count) && self.interlock.confirmed.replace(count) != Some(count) {
             self.send(Body::Interlock(InterlockMessage::Whole { members: count }), out);
         }
+        self.begin_acknowledged(out);
+        self.retry_refused();
     }
 
     /// The view's quorum may still count members that are fenced or have left.
@@ -131,7 +158,16 @@ impl Node {
             InterlockMessage::Whole { members } => {
                 self.interlock.gate.confirm(from.0, members);
                 self.interlock.is_upgrading &= !self.interlock.gate.is_trusted(self.config.id.0);
+                self.retry_refused();
             }
+            InterlockMessage::Ask { number } => {
+                self.send(Body::Interlock(InterlockMessage::Acknowledge { asker: from, number }), out)
+            }
+            InterlockMessage::Acknowledge { asker, number } if asker == self.config.id => {
+                self.interlock.waiting.answer(from.0, number);
+                self.begin_acknowledged(out);
+            }
+            InterlockMessage::Acknowledge { .. } => {}
             InterlockMessage::Unproven(report) => self.on_unproven(report, out),
         }
     }

@@ -25,6 +25,10 @@ impl Configured<'_> {
         }
     }
 
+    pub fn limited_roles(&self, resource: &str) -> impl Iterator<Item = Role> {
+        [Role::Active, Role::Promoted].into_iter().filter(move |role| self.limit(resource, *role).is_some())
+    }
+
     pub fn node(&self, host: &Host) -> Option<&NodeFacts> {
         self.limits.nodes.get(&String::from(host.clone()))
     }
@@ -34,12 +38,7 @@ impl Configured<'_> {
         let (Host::Remote(name), None) = (host, &node.launcher) else { return false };
         let last = self.fencing.records().iter().rfind(|it| it.target == *name && !it.state.is_pending());
         last.is_some_and(|it| it.status == ExecutionStatus::NoFenceDevice.number())
-            || !self
-                .fencing
-                .devices()
-                .devices
-                .iter()
-                .any(|device| !device.is_watchdog() && device.may_fence(name))
+            || !self.fencing.devices().has_device_for(name)
     }
 }
 
@@ -47,6 +46,15 @@ impl Policy for Configured<'_> {
     fn limit(&self, resource: &str, role: Role) -> Option<usize> {
         let limits = self.limits.resources.get(resource)?;
         if role == Role::Promoted { limits.promoted } else { limits.copies }
+    }
+
+    fn counted_with<'a>(&'a self, resource: &'a str, role: Role) -> Vec<&'a str> {
+        let base = cib::base_name(resource);
+        if role == Role::Active || base == resource {
+            return vec![resource];
+        }
+        let names = self.limits.resources.range(format!("{base}:")..).map(|(name, _)| name.as_str());
+        names.take_while(|name| cib::base_name(name) == base).collect()
     }
 
     fn requires_fencing(&self, resource: &str) -> bool {
