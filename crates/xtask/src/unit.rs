@@ -21,6 +21,7 @@ const SLOW: &[&str] = &[
     "systole/saved_state",
     // they try hundreds of inputs or faults
     "fuzz/replay",
+    "interlock/model",
     "language/round_trip",
     "simulator/clusters",
     "systole/pcs_conformance",

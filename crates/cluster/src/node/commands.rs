@@ -69,7 +69,10 @@ impl Node {
                 self.on_migration_expected(transition, action, out)
             }
             Body::Results(results) => results.into_iter().for_each(|result| self.on_result(result, out)),
-            Body::Cancelled { key } => self.on_cancelled(&key),
+            Body::Cancelled { key } => {
+                self.plan_after_late_cancel(&key);
+                self.on_cancelled(&key);
+            }
             Body::Forget { what, at } => self.on_forget(from, &what, at, out),
             Body::ClearFailures { node, resource, operation, interval } => {
                 self.on_clear_failures(&node, &resource, operation.as_deref(), interval, out);

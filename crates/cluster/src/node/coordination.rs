@@ -680,6 +680,15 @@ impl Node {
         self.send(Body::Attributes { updates }, out);
     }
 
+    /// An earlier plan cancelled this monitor, and the current one may count on it.
+    pub(super) fn plan_after_late_cancel(&mut self, key: &InFlightKey) {
+        let history = self.history.resource(&key.node, &key.resource);
+        let is_recorded = history.is_some_and(|it| it.entries.contains_key(key.key.as_str()));
+        if is_recorded && !self.runners().any(|runner| runner.awaits(key)) {
+            self.trigger(Trigger::MonitorCancelled, None);
+        }
+    }
+
     pub(super) fn on_cancelled_as_dc(&mut self, key: &InFlightKey) {
         for runner in self.runners() {
             runner.cancelled(key);

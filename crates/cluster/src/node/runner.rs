@@ -237,6 +237,10 @@ impl Runner {
         delays.max().unwrap_or(0)
     }
 
+    pub fn awaits(&self, key: &InFlightKey) -> bool {
+        self.awaited.contains_key(key)
+    }
+
     /// A recurring operation was ended.
     pub fn cancelled(&mut self, key: &InFlightKey) {
         if let Some(action) = self.awaited.remove(key) {

@@ -33,6 +33,14 @@ fn a_planner_that_orders_at_random_starts_nothing_twice() {
 }
 
 #[test]
+fn every_known_double_start_is_prevented() {
+    for (name, text) in scenarios("known-failures") {
+        let failure = Failure::of(&enforced(&text), None).unwrap();
+        assert!(failure.as_ref().is_none_or(|it| !it.is_double_start()), "{name}: {failure:?}");
+    }
+}
+
+#[test]
 fn the_stories_need_no_refusal_and_no_extra_fencing() {
     for (name, text) in scenarios("stories") {
         let [without, with] =
