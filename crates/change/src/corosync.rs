@@ -3,8 +3,10 @@
 
 mod links;
 mod setup;
+mod syntax;
 
 pub use setup::{Crypto, Setup, Transport};
+pub use syntax::{parse, set_in_text};
 
 use std::fmt::{self, Display, Write};
 
@@ -33,39 +35,6 @@ pub struct Member {
 
 /// Most links that Corosync takes.
 pub const MAX_LINKS: usize = 8;
-
-/// Reads a file; the error names the line.
-pub fn parse(text: &str) -> Result<Section, String> {
-    let mut open = vec![Section::default()];
-    for (number, line) in (1..).zip(text.lines().map(str::trim)) {
-        if line.is_empty() {
-            continue;
-        }
-        if line == "}" {
-            let closed = open.pop().unwrap_or_default();
-            let outer = open.last_mut().ok_or_else(|| format!("line {number}: no section is open"))?;
-            outer.items.push(Item::Section(closed));
-            continue;
-        }
-        let item = if line.starts_with('#') {
-            Item::Comment(line.to_owned())
-        } else if let Some(name) = line.strip_suffix('{') {
-            open.push(Section { name: name.trim().to_owned(), items: Vec::new() });
-            continue;
-        } else if let Some((name, value)) = line.split_once(':') {
-            Item::Setting { name: name.trim().to_owned(), value: value.trim().to_owned() }
-        } else {
-            return Err(format!("line {number}: neither 'name: value' nor a section: {line}"));
-        };
-        if let Some(section) = open.last_mut() {
-            section.items.push(item);
-        }
-    }
-    match (open.pop(), open.is_empty()) {
-        (Some(whole), true) => Ok(whole),
-        (section, _) => Err(format!("section '{}' is not closed", section.unwrap_or_default().name)),
-    }
-}
 
 /// Refuses an empty value, and one that would end a line or a section of the file.
 pub fn check_value(value: &str) -> Result<(), String> {
@@ -97,6 +66,18 @@ impl Section {
     /// Of several settings or sections of one name the last counts.
     pub fn get(&self, name: &str) -> Option<&str> {
         self.settings().filter(|(known, _)| *known == name).last().map(|(_, value)| value)
+    }
+
+    /// All values at a path such as `nodelist.node.name`, in the order of the file.
+    pub fn values(&self, path: &str) -> Vec<&str> {
+        let found = self.items.iter().filter_map(|item| match item {
+            Item::Setting { name, value } if name == path => Some(vec![value.as_str()]),
+            Item::Section(section) => {
+                Some(section.values(path.strip_prefix(&section.name)?.strip_prefix('.')?))
+            }
+            _ => None,
+        });
+        found.flatten().collect()
     }
 
     pub fn section(&self, name: &str) -> Option<&Section> {

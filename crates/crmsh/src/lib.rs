@@ -7,7 +7,6 @@ mod checks;
 mod columns;
 mod complete;
 mod compose;
-mod corosync_conf;
 mod hosts;
 pub use language;
 mod levels;

@@ -162,13 +162,12 @@ fn digests(places: &Places) -> Digests {
 
 /// What the files say; the manager's own configuration alone makes a member, too.
 fn cluster(places: &Places) -> Option<Cluster> {
-    let text = std::fs::read_to_string(places.corosync_conf()).ok();
     let cib = std::fs::read_to_string(places.cib().join("cib.xml")).unwrap_or_default();
     let has_resources = ["<primitive ", "<bundle "].iter().any(|element| cib.contains(element));
-    if text.is_none() && !has_resources {
+    if !places.corosync_conf().exists() && !has_resources {
         return None;
     }
-    let whole = corosync::parse(&text.unwrap_or_default()).unwrap_or_default();
+    let whole = places.read_corosync_conf().unwrap_or_default();
     Some(Cluster {
         name: whole.cluster_name().unwrap_or_default().to_owned(),
         uuid: whole.cluster_uuid().map(str::to_owned),

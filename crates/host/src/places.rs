@@ -1,6 +1,11 @@
 //! Every file that the service and its commands touch.
 
+use std::io;
 use std::path::{Path, PathBuf};
+
+use change::corosync::{self, Section};
+
+use crate::files::named;
 
 /// The files of a host.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -61,6 +66,17 @@ impl Places {
 
     pub fn corosync_conf(&self) -> PathBuf {
         self.at("etc/corosync/corosync.conf")
+    }
+
+    /// This host's `corosync.conf`, whose comments may be in any encoding.
+    ///
+    /// # Errors
+    /// It cannot be read, or is invalid (`InvalidData`).
+    pub fn read_corosync_conf(&self) -> io::Result<Section> {
+        let path = self.corosync_conf();
+        let bytes = std::fs::read(&path).map_err(named(&path))?;
+        let parsed = corosync::parse(&String::from_utf8_lossy(&bytes));
+        parsed.map_err(|why| named(&path)(io::Error::new(io::ErrorKind::InvalidData, why)))
     }
 
     pub fn corosync_key(&self) -> PathBuf {

@@ -100,9 +100,7 @@ fn kill() -> Result<()> {
 }
 
 fn uses_device(places: &Places) -> bool {
-    let text = std::fs::read_to_string(places.corosync_conf()).unwrap_or_default();
-    let whole = change::corosync::parse(&text).unwrap_or_default();
-    whole.quorum_device().is_some()
+    places.read_corosync_conf().is_ok_and(|whole| whole.quorum_device().is_some())
 }
 
 fn start(places: &Places, units: &[&str]) -> Result<()> {

@@ -204,9 +204,7 @@ fn end_maintenance(configuration: &mut Configuration) {
 
 /// Nodes with a member of one of Pacemaker's process groups, as Corosync lists them.
 fn pacemaker_nodes() -> Result<BTreeSet<String>, String> {
-    let conf = std::fs::read_to_string("/etc/corosync/corosync.conf")
-        .map_err(|error| format!("/etc/corosync/corosync.conf: {error}: is this a node of a cluster?"))?;
-    let members = change::corosync::parse(&conf)?.members();
+    let members = host::Places::system().read_corosync_conf().map_err(|error| error.to_string())?.members();
     let ids = daemon::pacemaker::nodes()?;
     Ok(members.into_iter().filter(|member| ids.contains(&member.id)).map(|member| member.name).collect())
 }

@@ -74,11 +74,8 @@ pub fn begin(cib: &str, hosts: &Hosts) -> Result<(Rehearsal, Vec<String>), Strin
 /// Milliseconds until Corosync has a membership without a host that was lost (`docs/corosync.md`), and where the token is from.
 fn noticed_after(nodes: usize, token: Option<u64>) -> (u64, String) {
     const FOR_EACH_FURTHER_NODE: u64 = 650;
-    let text = std::fs::read_to_string("/etc/corosync/corosync.conf").unwrap_or_default();
-    let configured = || {
-        let mut lines = text.lines().filter_map(|line| line.split_once(':'));
-        lines.find(|(name, _)| name.trim() == "token").and_then(|(_, value)| value.trim().parse::<u64>().ok())
-    };
+    let conf = host::Places::system().read_corosync_conf().unwrap_or_default();
+    let configured = || conf.section("totem")?.get("token")?.parse::<u64>().ok();
     let (token, source) = match (token, configured()) {
         (Some(token), _) => (token, format!("Corosync's token is {token} ms")),
         (None, Some(token)) => {

@@ -163,8 +163,7 @@ fn health(_: &mut Shell, _: &Given<'_>) -> Done {
 }
 
 fn status(_: &mut Shell, _: &Given<'_>) -> Done {
-    let conf = super::corosync::text().unwrap_or_default();
-    if let Some(name) = crate::corosync_conf::get(&conf, "totem.cluster_name").last() {
+    if let Some(name) = super::corosync::get("totem.cluster_name").unwrap_or_default().last() {
         println!("Name: {name}\n");
     }
     println!("Services:");

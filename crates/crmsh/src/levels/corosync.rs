@@ -11,7 +11,6 @@ use commands::Effect::{ChangesHost, ChangesHostByPlan, ReadsHost};
 use super::{Command, command, refused};
 pub(super) use nodes::compare;
 
-use crate::corosync_conf::{get, set as changed};
 use crate::shell::{Done, Given, Shell, Trouble};
 
 pub const COMMANDS: &[Command] = &[
@@ -52,9 +51,16 @@ fn path() -> PathBuf {
 
 pub fn text() -> Result<String, Trouble> {
     let path = path();
-    std::fs::read_to_string(&path).map_err(|error| {
+    commands::text_file::read_with_comments(&path).map_err(|error| {
         Trouble::new(format!("no corosync configuration on this host: {}: {error}", path.display()))
     })
+}
+
+/// All values of a setting such as `totem.cluster_name`.
+pub fn get(setting: &str) -> Result<Vec<String>, Trouble> {
+    let invalid = |why| Trouble::new(format!("{}: {why}", path().display()));
+    let whole = change::corosync::parse(&text()?).map_err(invalid)?;
+    Ok(whole.values(setting).into_iter().map(str::to_owned).collect())
 }
 
 /// Runs one of its tools, whose answer is ours.
@@ -83,7 +89,7 @@ fn show(_: &mut Shell, _: &Given<'_>) -> Done {
 }
 
 fn read(_: &mut Shell, given: &Given<'_>) -> Done {
-    let values = get(&text()?, &given.words[0].text);
+    let values = get(&given.words[0].text)?;
     values.iter().for_each(|value| println!("{value}"));
     if values.is_empty() { Err(Trouble::told()) } else { Ok(()) }
 }
@@ -92,7 +98,10 @@ fn set(_: &mut Shell, given: &Given<'_>) -> Done {
     let words = given.texts();
     let index =
         words.get(2).map(|word| word.parse().map_err(|_| Trouble::new(format!("'{word}' is no index"))));
-    replace(&changed(&text()?, words[0], words[1], index.transpose()?).map_err(Trouble::new)?)
+    replace(
+        &change::corosync::set_in_text(&text()?, words[0], words[1], index.transpose()?)
+            .map_err(Trouble::new)?,
+    )
 }
 
 fn edit(shell: &mut Shell, _: &Given<'_>) -> Done {
@@ -137,7 +146,7 @@ fn reload(_: &mut Shell, _: &Given<'_>) -> Done {
 }
 
 fn log(_: &mut Shell, _: &Given<'_>) -> Done {
-    let file = get(&text()?, "logging.logfile").into_iter().next_back();
+    let file = get("logging.logfile")?.into_iter().next_back();
     let file = file.ok_or_else(|| Trouble::new("No corosync log file configured"))?;
     let text = std::fs::read_to_string(&file).map_err(|error| Trouble::new(format!("{file}: {error}")))?;
     print!("{text}");

@@ -3,7 +3,7 @@
 use std::io;
 use std::time::Duration;
 
-use change::corosync::{self, Section};
+use change::corosync::Section;
 
 use crate::{Places, program};
 
@@ -12,8 +12,7 @@ const ATTEMPTS: usize = 20;
 
 /// A warning if it has not.
 pub fn check(places: &Places) -> io::Result<Option<String>> {
-    let conf =
-        corosync::parse(&std::fs::read_to_string(places.corosync_conf())?).map_err(io::Error::other)?;
+    let conf = places.read_corosync_conf()?;
     let mut keys = Vec::new();
     for _ in 0..ATTEMPTS {
         keys = differing(&conf, &program::output(&["corosync-cmapctl", "totem.", "nodelist."])?);
@@ -48,9 +47,10 @@ mod tests {
 
     #[test]
     fn rule_6_4_3_settings_that_were_not_loaded_are_named() {
-        let conf =
-            corosync::parse("totem {\ntoken: 5000\n}\nnodelist {\nnode {\nname: a\nring1_addr: x\n}\n}")
-                .unwrap();
+        let conf = change::corosync::parse(
+            "totem {\ntoken: 5000\n}\nnodelist {\nnode {\nname: a\nring1_addr: x\n}\n}",
+        )
+        .unwrap();
         let loaded =
             "totem.token_warning (u32) = 5000\ntotem.token (u32) = 3000\nnodelist.node.0.name (str) = a\n";
         assert_eq!(differing(&conf, loaded), ["nodelist.node.0.ring1_addr", "totem.token"]);

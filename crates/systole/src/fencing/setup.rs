@@ -72,8 +72,8 @@ fn list() {
 }
 
 fn has_majority() -> bool {
-    let text = std::fs::read_to_string(Places::system().corosync_conf()).unwrap_or_default();
-    change::corosync::parse(&text)
+    Places::system()
+        .read_corosync_conf()
         .is_ok_and(|conf| conf.members().len() + usize::from(conf.quorum_device().is_some()) >= 3)
 }
 
