@@ -8,6 +8,7 @@
 
 mod change;
 mod failover;
+mod legacy;
 mod secret;
 mod session;
 
@@ -41,6 +42,9 @@ pub const MAX_BODY: usize = 32 << 20;
 pub struct Problem {
     /// Stable machine word, such as `permission-denied`, `no-such-object`, `invalid-xml`, `schema`, `old-version`.
     pub code: String,
+    /// A stable word that refines `code`, if there is one: `masked-value`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
     /// Exit code of the classic tools for this refusal (rule 5a.2.1: 4 permission, 105 no such object, …).
     pub exit_code: u8,
     /// One sentence for people: what is wrong.
@@ -64,9 +68,24 @@ pub struct Place {
 }
 
 impl Problem {
+    /// The `reason` when the input has a mask for which no single value is stored.
+    pub const MASKED_VALUE: &str = "masked-value";
+
+    /// Whether the reason is [`Problem::MASKED_VALUE`].
+    pub fn is_masked_value(&self) -> bool {
+        self.reason.as_deref().map_or_else(|| legacy::is_masked_value(self), |it| it == Self::MASKED_VALUE)
+    }
+
     /// A problem without details.
     pub fn new(code: impl Into<String>, exit_code: u8, message: impl Into<String>) -> Self {
-        Problem { code: code.into(), exit_code, message: message.into(), details: Vec::new(), place: None }
+        Problem {
+            code: code.into(),
+            reason: None,
+            exit_code,
+            message: message.into(),
+            details: Vec::new(),
+            place: None,
+        }
     }
 }
 
@@ -460,6 +479,13 @@ pub struct Event {
     /// The same as data; names depend on the kind.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub fields: BTreeMap<String, String>,
+}
+
+impl Event {
+    /// Whether this is the notice with the timeline of a finished failover.
+    pub fn is_failover_summary(&self) -> bool {
+        self.fields.get("topic").map_or_else(|| legacy::is_failover_summary(self), |it| it == "failover")
+    }
 }
 
 /// Query of `GET /v1/events`.

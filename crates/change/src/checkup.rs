@@ -17,6 +17,8 @@ pub struct Advice {
     pub what: String,
     /// What mends it.
     pub command: String,
+    /// If the fix is a colocation: the dependent resource and its primary.
+    pub colocation: Option<(String, String)>,
 }
 
 /// What kind of trouble it makes. The numbers stay what they are, so that monitoring can leave one out.
@@ -118,6 +120,7 @@ fn fence_race(configuration: &Configuration) -> Option<Advice> {
     let first = configuration.id(*devices.first().filter(|_| of_single_nodes.len() < 2)?);
     Some(Advice {
         topic: Topic::FenceRace,
+        colocation: None,
         what: "two nodes can fence each other at the same moment: neither is delayed more than the other"
             .to_owned(),
         command: format!("pcs stonith update {first} pcmk_delay_max={}s", longest / 1000 + 15),
@@ -128,6 +131,7 @@ fn split_brain(configuration: &Configuration) -> Option<Advice> {
     let ignores = option(configuration, &["no-quorum-policy"]).as_deref() == Some("ignore");
     (ignores && configuration.node_names().len() > 2).then(|| Advice {
         topic: Topic::SplitBrain,
+        colocation: None,
         what: "no-quorum-policy is 'ignore' in a cluster of more than two nodes".to_owned(),
         command: "pcs property set no-quorum-policy=stop".to_owned(),
     })
@@ -157,6 +161,7 @@ fn left_by_moves(configuration: &Configuration, is_over: impl Fn(NodeId) -> bool
         };
         Advice {
             topic: Topic::LeftByMove,
+            colocation: None,
             what: format!("the constraint {id} is left from a move or ban of {resource}"),
             command: format!("{caution}pcs resource clear {resource}"),
         }
@@ -186,7 +191,12 @@ fn unwatched(configuration: &Configuration) -> Vec<Advice> {
     let advice = |it: NodeId| {
         let id = configuration.id(it);
         let command = format!("pcs resource op add {id} monitor interval=30s");
-        Advice { topic: Topic::Unwatched, what: format!("{id} has no recurring monitor"), command }
+        Advice {
+            topic: Topic::Unwatched,
+            colocation: None,
+            what: format!("{id} has no recurring monitor"),
+            command,
+        }
     };
     primitives(configuration).filter(is_unwatched).map(advice).collect()
 }
@@ -245,6 +255,7 @@ fn short_timeouts(configuration: &Configuration) -> Vec<Advice> {
         // half of it taken once is too much for a bad day
         (time * 2 > limit).then(|| Advice {
             topic: Topic::ShortTimeout,
+            colocation: None,
             what: format!(
                 "{operation} of {id} has taken {} s, and may take {} s",
                 time.div_ceil(1000),
@@ -280,6 +291,7 @@ fn moves_back(configuration: &Configuration) -> Option<Advice> {
     let resource = configuration.attribute(*all.iter().find(prefers)?, "rsc");
     Some(Advice {
         topic: Topic::MovesBack,
+        colocation: None,
         what: format!("{resource} prefers a node, and nothing holds it where it runs (resource-stickiness)"),
         command: "pcs resource defaults update resource-stickiness=100".to_owned(),
     })
@@ -313,6 +325,7 @@ fn apart_though_ordered(configuration: &Configuration) -> Vec<Advice> {
         let (first, then) = (configuration.id(first?), configuration.id(then?));
         is_apart.then(|| Advice {
             topic: Topic::ApartThoughOrdered,
+            colocation: Some((then.to_owned(), first.to_owned())),
             what: format!("{then} starts after {first}, and need not run where that runs"),
             command: format!("pcs constraint colocation add {then} with {first}"),
         })

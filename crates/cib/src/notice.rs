@@ -47,10 +47,23 @@ impl Severity {
     }
 }
 
+/// The kinds of notices that commands treat differently.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NoticeKind {
+    /// An unknown name that is close to a known one.
+    Misspelt,
+    /// A value that its option does not accept.
+    InvalidValue,
+    /// A valid value that does nothing.
+    NoEffect,
+    Other,
+}
+
 /// One finding about the document. The rest of the configuration stays in force.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Notice {
     pub severity: Severity,
+    pub kind: NoticeKind,
     pub place: Place,
     /// The finding as a sentence without severity and place (rule 5c.6.4 where tools match the text).
     pub text: String,
@@ -59,7 +72,15 @@ pub struct Notice {
 impl Notice {
     /// A notice at `place`.
     pub fn new(severity: Severity, place: Place, text: impl Into<String>) -> Notice {
-        Notice { severity, place, text: text.into() }
+        Notice { severity, kind: NoticeKind::Other, place, text: text.into() }
+    }
+
+    /// Adds the name that was probably meant, if there is one.
+    pub(crate) fn suggest(&mut self, name: Option<&str>) {
+        if let Some(name) = name {
+            self.kind = NoticeKind::Misspelt;
+            self.text.push_str(&format!(" (did you mean '{name}'?)"));
+        }
     }
 }
 

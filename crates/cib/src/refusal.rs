@@ -31,15 +31,52 @@ pub enum RefusalCode {
     Failed,
     /// It took too long.
     TimedOut,
+    /// `Invalid`, because the input has a mask for which no single value is stored. Other nodes know only `Invalid`.
+    #[serde(rename(serialize = "Invalid"))]
+    MaskedValue,
 }
 
+/// The values of [`api::Problem::code`].
+const API_CODES: [(RefusalCode, &str); 13] = [
+    (RefusalCode::NotFound, "no-such-object"),
+    (RefusalCode::Exists, "exists"),
+    (RefusalCode::Invalid, "invalid"),
+    (RefusalCode::Unparsable, "unparsable"),
+    (RefusalCode::PatchFailed, "patch-failed"),
+    (RefusalCode::DigestMismatch, "digest-mismatch"),
+    (RefusalCode::Schema, "schema"),
+    (RefusalCode::OldVersion, "old-version"),
+    (RefusalCode::Denied, "permission-denied"),
+    (RefusalCode::Busy, "busy"),
+    (RefusalCode::Failed, "failed"),
+    (RefusalCode::TimedOut, "timeout"),
+    (RefusalCode::MaskedValue, "invalid"),
+];
+
 impl RefusalCode {
+    /// The refusal as the API sends it.
+    pub fn to_api(self, message: &str) -> api::Problem {
+        let code = API_CODES.iter().find(|(code, _)| *code == self).map_or("failed", |(_, word)| word);
+        let reason = (self == RefusalCode::MaskedValue).then(|| api::Problem::MASKED_VALUE.to_owned());
+        api::Problem { reason, ..api::Problem::new(code, self.exit_status(), message) }
+    }
+
+    /// The reverse; `None` for the API's own problems, such as an expired session.
+    pub fn from_api(problem: &api::Problem) -> Option<RefusalCode> {
+        let (code, _) = API_CODES.into_iter().find(|(_, word)| *word == problem.code)?;
+        Some(if code == RefusalCode::Invalid && problem.is_masked_value() {
+            RefusalCode::MaskedValue
+        } else {
+            code
+        })
+    }
+
     /// Exit status of the command-line tools.
     pub fn exit_status(self) -> u8 {
         match self {
             RefusalCode::NotFound => 105,
             RefusalCode::Exists => 108,
-            RefusalCode::Invalid => 70,
+            RefusalCode::Invalid | RefusalCode::MaskedValue => 70,
             RefusalCode::Unparsable => 65,
             RefusalCode::Schema => 78,
             RefusalCode::OldVersion => 103,
@@ -57,7 +94,7 @@ impl RefusalCode {
         match self {
             RefusalCode::NotFound => "No such device or address",
             RefusalCode::Exists => "File exists",
-            RefusalCode::Invalid => "Invalid argument",
+            RefusalCode::Invalid | RefusalCode::MaskedValue => "Invalid argument",
             RefusalCode::Unparsable => "Invalid data given",
             RefusalCode::Schema => "Update does not conform to the configured schema",
             RefusalCode::OldVersion => "Update was older than existing configuration",

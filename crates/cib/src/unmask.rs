@@ -10,12 +10,6 @@ use crate::mask::MASKED;
 use crate::operation::Prepared;
 use crate::{Edit, Refusal, RefusalCode, Version, difference, edit};
 
-/// Whether a message is the refusal of a mask. Over the API it travels as text alone.
-#[must_use]
-pub fn is_refusal(message: &str) -> bool {
-    message.contains(&format!(" is the mask {MASKED}, "))
-}
-
 /// The error message for a mask that has no stored value.
 #[must_use]
 pub fn no_stored_value(name: &str, owner: &str) -> String {
@@ -169,7 +163,7 @@ impl<'d> Stored<'d> {
         let mut candidates = self.0.get(&parameter).cloned().unwrap_or_default();
         // content goes before ids: generated ids shift when a set or recipient is removed
         if !narrow(&mut candidates, pair, holder) && !narrow(&mut candidates, pair, holder_id) {
-            return Err(Refusal::new(RefusalCode::Invalid, no_stored_value(name, owner)));
+            return Err(Refusal::new(RefusalCode::MaskedValue, no_stored_value(name, owner)));
         }
         for property in [conditions, interval, holder_id, set_id, pair_id] {
             narrow(&mut candidates, pair, property);
@@ -179,7 +173,7 @@ impl<'d> Stored<'d> {
                 Ok(value(*first).to_owned())
             }
             _ => Err(Refusal::new(
-                RefusalCode::Invalid,
+                RefusalCode::MaskedValue,
                 format!(
                     "{name} of {owner} is the mask {MASKED}, and several stored values fit: give the real value"
                 ),

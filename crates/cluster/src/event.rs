@@ -144,11 +144,21 @@ pub enum EventKind {
     Notice {
         severity: Severity,
         text: String,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        topic: Option<Topic>,
     },
     /// This node ends.
     Ended {
         reason: String,
     },
+}
+
+/// Marks the notices that programs look for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Topic {
+    /// The timeline of a finished failover.
+    Failover,
 }
 
 /// How bad a notice is.

@@ -7,6 +7,7 @@ use change::findings::typos;
 use cib::Edit;
 use cib::acl::User;
 use cib::document::{CibDocument, Origin, Query};
+use cib::notice::NoticeKind;
 use cib::refusal::Refusal;
 use platform::users::Users;
 
@@ -15,7 +16,7 @@ use crate::{Problem, clock};
 
 fn refused(refusal: Refusal) -> Problem {
     let lines = std::iter::once(refusal.to_string()).chain(refusal.details.iter().cloned());
-    Problem::new(refusal.code.exit_status(), lines.collect::<Vec<_>>().join("\n  "))
+    Problem::refused(refusal.code, lines.collect::<Vec<_>>().join("\n  "))
 }
 
 /// The user that access control is evaluated for, if it is one that it binds (rule 5c.10.1).
@@ -55,13 +56,15 @@ pub fn readable(text: String) -> Result<String, Problem> {
 
 /// Replaces the masks in an edited CIB with the values of `stored`, so that a comparison finds no change in them.
 pub fn unmask(stored: &xml::Document, edited: &mut xml::Document) -> Result<(), Problem> {
-    cib::unmask::document(stored, edited).map_err(|refusal| Problem::new(crate::exit::DATA, refusal.message))
+    cib::unmask::document(stored, edited)
+        .map_err(|refusal| Problem::refused(refusal.code, refusal.message).with_code(crate::exit::DATA))
 }
 
-/// Carries out a change on a file, completely or not at all.
+/// Carries out a change on a file, completely or not at all. Unless a person reads them, its warnings are only about
+/// probable typos: programs make one change after the other, and the states in between are incomplete.
 pub fn change(path: &Path, change: &CibChange) -> Result<CibChanged, Problem> {
     let mut document = parse(read_cib_file(path)?)?;
-    let (changed, is_new) = apply(&mut document, change)?;
+    let (changed, is_new) = apply_and_warn(&mut document, change, crate::hint::is_read())?;
     if is_new && !change.dry_run {
         crate::text_file::replace(path, &document.to_file())?;
     }
@@ -70,6 +73,14 @@ pub fn change(path: &Path, change: &CibChange) -> Result<CibChanged, Problem> {
 
 /// Carries out a change on a document; whether it is another one then. A dry run changes the document as well.
 pub fn apply(document: &mut CibDocument, change: &CibChange) -> Result<(CibChanged, bool), Problem> {
+    apply_and_warn(document, change, true)
+}
+
+fn apply_and_warn(
+    document: &mut CibDocument,
+    change: &CibChange,
+    of_all: bool,
+) -> Result<(CibChanged, bool), Problem> {
     // what a file needs is known to whoever loads it
     let origin = Origin { restricted: restricted(), in_file: true, ..Origin::default() };
     let typos_before = typos(document.document(), clock::now());
@@ -82,12 +93,16 @@ pub fn apply(document: &mut CibDocument, change: &CibChange) -> Result<(CibChang
         epoch: applied.after.epoch.into(),
         num_updates: applied.after.num_updates.into(),
     };
-    let mut warnings: Vec<String> = applied.warnings.iter().map(ToString::to_string).collect();
+    let mut warnings: Vec<String> =
+        applied.warnings.iter().filter(|_| of_all).map(ToString::to_string).collect();
     let configuration = applied.after.epoch != applied.before.epoch
         || applied.after.admin_epoch != applied.before.admin_epoch;
     if configuration && !change.dry_run {
+        let found = typos(document.document(), clock::now());
+        let found =
+            if of_all { found } else { found.only(&[NoticeKind::Misspelt, NoticeKind::InvalidValue]) };
         // what was there before is no news
-        warnings.extend(typos(document.document(), clock::now()).since(&typos_before));
+        warnings.extend(found.since(&typos_before));
     }
     let xml = change.dry_run.then(|| document.to_file());
     Ok((CibChanged { version, configuration, xml, warnings }, applied.changed()))

@@ -4,7 +4,6 @@ use std::path::Path;
 
 use xml::Document;
 
-use crate::exit::{DENIED, NO_SUCH};
 use crate::{Problem, text_file};
 
 /// A file that stands for the cluster (`-` is standard input); that it is missing is as if the cluster were
@@ -12,11 +11,8 @@ use crate::{Problem, text_file};
 pub fn read_cib_file(path: &Path) -> Result<String, Problem> {
     text_file::read(path).map_err(|error| {
         let denied = error.kind() == std::io::ErrorKind::PermissionDenied;
-        let code = if denied { DENIED } else { NO_SUCH };
-        let words = if denied { "Permission denied" } else { "No such device or address" };
-        let message =
-            format!("Could not connect to the CIB: {words}: cannot read {}: {error}", path.display());
-        Problem::new(code, message)
+        let code = if denied { cib::RefusalCode::Denied } else { cib::RefusalCode::NotFound };
+        Problem::unreadable_file(code, &format!("cannot read {}: {error}", path.display()))
     })
 }
 

@@ -15,9 +15,9 @@ pub fn meant(near: Option<&str>) -> String {
     near.filter(|_| is_read()).map(|known| format!(" (did you mean '{known}'?)")).unwrap_or_default()
 }
 
-/// A line for a person. Scripts get it only if it explains a refused mask, for which Pacemaker has no message.
+/// A line for a person.
 pub fn tell(text: impl std::fmt::Display) {
-    if is_read() || cib::unmask::is_refusal(&text.to_string()) {
+    if is_read() {
         eprintln!("{text}");
     }
 }

@@ -35,7 +35,7 @@ pub mod version;
 
 pub use effect::Effect;
 pub use frame::{tool, usage};
-pub use problem::Problem;
+pub use problem::{Cause, Problem};
 pub use replace::{replace_file, replace_private_file};
 pub use session::Session;
 pub use view::plain::plain;

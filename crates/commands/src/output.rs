@@ -122,7 +122,7 @@ impl Output {
         let code = match outcome {
             Ok(code) => code,
             Err(problem) => {
-                let problem = in_brief(problem);
+                let problem = problem.in_brief();
                 if !problem.message.is_empty() {
                     self.fail(&problem.message);
                 }
@@ -181,54 +181,6 @@ pub fn unwritten(reason: &str) -> u8 {
     // if even this fails, the exit code is left
     let _ = writeln!(std::io::stderr(), "the answer could not be written: {reason}");
     exit::IO
-}
-
-/// How a tool begins to say what its exit code means.
-const VERDICT: &str = "Error performing operation: ";
-
-/// How the client begins to tell that there is no cluster.
-const NOT_RUNNING: &str = "the cluster is not running on this node";
-
-/// The same in the field's words, which depend on whom a tool asks.
-fn not_connected(before: &str) -> String {
-    let by_name = ["controller", "attribute manager", "Command failed", "Connection to cluster"];
-    let reason = if by_name.iter().any(|name| before.contains(name)) {
-        "Connection refused"
-    } else {
-        "Transport endpoint is not connected"
-    };
-    let what = if before.is_empty() { "Could not connect to the CIB: " } else { before };
-    format!("{what}{reason}")
-}
-
-/// A refusal of the CIB in the words that scripts match; where and why helps a person.
-pub fn in_brief(problem: Problem) -> Problem {
-    use cib::refusal::RefusalCode::{Denied, Exists, Invalid, NotFound, OldVersion, PatchFailed, Schema};
-    if let Some(at) = problem.message.find(NOT_RUNNING).filter(|_| problem.code == crate::exit::NOT_CONNECTED)
-    {
-        let (before, detail) = problem.message.split_at(at);
-        crate::hint::tell(detail);
-        return Problem::new(problem.code, not_connected(before));
-    }
-    let codes = [Schema, Denied, Exists, Invalid, NotFound, OldVersion, PatchFailed];
-    let found = codes.into_iter().find_map(|code| {
-        let at = problem.message.find(&format!("{}: ", code.text()))?;
-        Some((code, at + code.text().len()))
-    });
-    let Some((code, end)) = found else { return problem };
-    let (first, more) = problem.message.split_at(end);
-    let mut lines = more[2..].lines();
-    if code == Schema {
-        // what a tool says at its end is no reason
-        while let Some(reason) = lines.clone().next().filter(|line| !line.starts_with(VERDICT)) {
-            crate::hint::tell(reason.trim_start());
-            lines.next();
-        }
-    } else {
-        lines.by_ref().take(1).for_each(crate::hint::tell);
-    }
-    let rest: String = lines.map(|line| format!("\n{line}")).collect();
-    Problem::new(problem.code, format!("{first}{rest}"))
 }
 
 /// What the options say of a page.

@@ -1,5 +1,7 @@
 //! Why a command could not do what it was asked for.
 
+use cib::RefusalCode;
+
 use crate::exit;
 use crate::place::Place;
 
@@ -8,11 +10,133 @@ use crate::place::Place;
 pub struct Problem {
     pub message: String,
     pub code: u8,
+    /// What callers branch on; they never look at the message.
+    pub cause: Cause,
+    classic: Option<Box<Classic>>,
 }
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Cause {
+    /// No daemon answers.
+    NotRunning,
+    /// The file that stands for the cluster cannot be read.
+    UnreadableFile,
+    Refused(RefusalCode),
+    Other,
+}
+
+/// The parts of a message for which Pacemaker has a shorter one, which scripts match.
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Classic {
+    /// What the tool was doing; empty, or ending in `: `.
+    context: String,
+    reason: &'static str,
+    /// What only a person is told.
+    details: String,
+    /// Further lines, each with a line break before it.
+    after: String,
+}
+
+const NO_CIB: &str = "Could not connect to the CIB";
 
 impl Problem {
     pub fn new(code: u8, message: impl Into<String>) -> Problem {
-        Problem { message: message.into(), code }
+        Problem { message: message.into(), code, cause: Cause::Other, classic: None }
+    }
+
+    /// A refused request. The CIB's refusals begin with the text of their code.
+    pub fn refused(code: RefusalCode, message: impl AsRef<str>) -> Problem {
+        use RefusalCode::{Busy, DigestMismatch, Failed, Schema, TimedOut, Unparsable};
+        let message = message.as_ref();
+        let problem = Problem { cause: Cause::Refused(code), ..Problem::new(code.exit_status(), message) };
+        match (code, message.strip_prefix(&format!("{}: ", code.text()))) {
+            (Unparsable | DigestMismatch | Busy | Failed | TimedOut, _) | (_, None) => problem,
+            (Schema, Some(details)) => problem.with_classic(code.text(), details, ""),
+            (_, Some(rest)) => {
+                let (details, after) = rest.split_at(rest.find('\n').unwrap_or(rest.len()));
+                problem.with_classic(code.text(), details, after)
+            }
+        }
+    }
+
+    pub(crate) fn unreadable_file(code: RefusalCode, details: &str) -> Problem {
+        let problem = Problem::refused(code, format!("{}: {details}", code.text()));
+        Problem { cause: Cause::UnreadableFile, ..problem }.context(NO_CIB)
+    }
+
+    fn with_classic(self, reason: &'static str, details: &str, after: &str) -> Problem {
+        let classic =
+            Classic { context: String::new(), reason, details: details.into(), after: after.into() };
+        Problem { classic: Some(Box::new(classic)), ..self }
+    }
+
+    #[must_use]
+    pub fn with_code(self, code: u8) -> Problem {
+        Problem { code, ..self }
+    }
+
+    /// Puts `context: ` before the message, and keeps the cause.
+    #[must_use]
+    pub fn context(mut self, context: impl std::fmt::Display) -> Problem {
+        let context = format!("{context}: ");
+        self.message.insert_str(0, &context);
+        if let Some(classic) = &mut self.classic {
+            classic.context.insert_str(0, &context);
+        }
+        self
+    }
+
+    /// For a tool that has its own words for a failed connection.
+    #[must_use]
+    pub fn without_context(mut self) -> Problem {
+        if let Some(classic) = &mut self.classic {
+            self.message.drain(..std::mem::take(&mut classic.context).len());
+        }
+        self
+    }
+
+    /// Adds a last line.
+    #[must_use]
+    pub fn followed_by(mut self, line: &str) -> Problem {
+        let line = if self.message.is_empty() { line.to_owned() } else { format!("\n{line}") };
+        self.message.push_str(&line);
+        match &mut self.classic {
+            Some(classic) if self.cause == Cause::NotRunning => classic.details.push_str(&line),
+            Some(classic) => classic.after.push_str(&line),
+            None => {}
+        }
+        self
+    }
+
+    /// Some of Pacemaker's tools have this other text for a cluster that is not running.
+    #[must_use]
+    pub fn into_connection_refused(mut self) -> Problem {
+        if let Some(classic) = self.classic.as_mut().filter(|_| self.cause == Cause::NotRunning) {
+            classic.reason = "Connection refused";
+        }
+        self
+    }
+
+    /// Where and why, if the CIB refused with this code.
+    pub fn details_of(&self, code: RefusalCode) -> Option<&str> {
+        self.classic.as_ref().filter(|_| self.cause == Cause::Refused(code)).map(|it| it.details.as_str())
+    }
+
+    /// Prints a hint. Scripts get it only for a refused mask, for which Pacemaker has no message.
+    pub fn explain(&self, text: &str) {
+        match self.cause {
+            Cause::Refused(RefusalCode::MaskedValue) => eprintln!("{text}"),
+            _ => crate::hint::tell(text),
+        }
+    }
+
+    /// The problem in the words that scripts match; the details are printed for a person.
+    #[must_use]
+    pub fn in_brief(self) -> Problem {
+        let Some(Classic { context, reason, details, after }) = self.classic.as_deref() else { return self };
+        details.lines().for_each(|line| self.explain(line.trim_start()));
+        let brief = Problem::new(self.code, format!("{context}{reason}{after}"));
+        if self.cause == Cause::NotRunning && context.is_empty() { brief.context(NO_CIB) } else { brief }
     }
 }
 
@@ -35,6 +159,56 @@ impl From<client::Error> for Problem {
         {
             *hint = format!("to talk to the demonstration that runs, type: . {}", demo.settings().display());
         }
-        Problem { code: error.exit_code(), message: error.to_string() }
+        let (code, message) = (error.exit_code(), error.to_string());
+        match &error {
+            client::Error::NotRunning { .. } => {
+                Problem { cause: Cause::NotRunning, ..Problem::new(code, &message) }.with_classic(
+                    "Transport endpoint is not connected",
+                    &message,
+                    "",
+                )
+            }
+            client::Error::Refused(problem) => match RefusalCode::from_api(problem) {
+                Some(refusal) => Problem::refused(refusal, message).with_code(code),
+                None => Problem::new(code, message),
+            },
+            _ => Problem::new(code, message),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn received(problem: api::Problem) -> Problem {
+        client::Error::Refused(problem).into()
+    }
+
+    #[test]
+    fn the_cause_does_not_depend_on_the_wording() {
+        for code in [RefusalCode::Schema, RefusalCode::Invalid, RefusalCode::MaskedValue] {
+            assert_eq!(received(code.to_api("reworded")).context("x").cause, Cause::Refused(code));
+        }
+        let lookalike = Problem::new(1, "no resource 'File exists: a'");
+        assert_eq!(lookalike.clone().in_brief(), lookalike);
+    }
+
+    #[test]
+    fn older_daemons_are_understood() {
+        let old = "Invalid argument: password of db is the mask ******, and there is no stored value to keep";
+        assert_eq!(
+            received(api::Problem::new("invalid", 70, old)).cause,
+            Cause::Refused(RefusalCode::MaskedValue)
+        );
+        assert_eq!(serde_json::to_string(&RefusalCode::MaskedValue).unwrap(), "\"Invalid\"");
+    }
+
+    #[test]
+    fn the_brief_form_keeps_context_and_last_line() {
+        let problem =
+            Problem::refused(RefusalCode::Exists, "File exists: id a").context("x").followed_by("y");
+        assert_eq!(problem.message, "x: File exists: id a\ny");
+        assert_eq!(problem.in_brief().message, "x: File exists\ny");
     }
 }

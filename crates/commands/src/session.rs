@@ -123,12 +123,9 @@ impl Session {
         parse(text)
     }
 
-    /// Makes a change, and prints its warnings in the name of the tool that asks for it. Who changes a file is told only
-    /// of names and values that are probably mistyped, but for a person at a terminal: programs make one change after
-    /// the other there, and what is incomplete in between is no news.
+    /// Makes a change, and prints its warnings in the name of the tool that asks for it.
     pub fn change_and_tell(&mut self, change: &api::CibChange) -> Result<(), Problem> {
-        let is_live = self.is_live();
-        for warning in self.change_cib(change)?.warnings.iter().filter(|text| is_news(text, is_live)) {
+        for warning in self.change_cib(change)?.warnings {
             eprintln!("{}: {warning}", change.client);
         }
         Ok(())
@@ -186,8 +183,7 @@ impl Session {
                 change.xml = Some(after.element_to_string(configuration));
                 change.client = client_name.to_owned();
                 let warnings = crate::cib_file::change(path, &change)?.warnings;
-                let news: Vec<String> = warnings.into_iter().filter(|text| is_news(text, false)).collect();
-                tell(&news, edited);
+                tell(&warnings, edited);
                 Ok(())
             }
             Source::Live(client) => {
@@ -204,12 +200,6 @@ impl Session {
             }
         }
     }
-}
-
-/// Whether a warning about a change is worth telling: of a file, programs are told only what is probably mistyped.
-fn is_news(warning: &str, is_live: bool) -> bool {
-    let is_mistyped = || warning.contains("(did you mean ") || cib::verify::names_wrong_value(warning);
-    is_live || crate::hint::is_read() || is_mistyped()
 }
 
 /// Prints the warnings about a change, but for what the command has warned of already.

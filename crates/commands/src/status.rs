@@ -89,7 +89,7 @@ pub fn resource_lines(outlook: &Outlook, fence_devices: bool) -> Vec<String> {
     items.into_text().lines().map(str::to_owned).collect()
 }
 
-/// The same for some resources, and where they are on some nodes. No names: all.
+/// The same for some resources, and where they are on some nodes. No names: all. Empty if none is listed.
 pub fn chosen_resource_lines(
     outlook: &Outlook,
     ids: &[&str],
@@ -108,14 +108,13 @@ pub fn chosen_resource_lines(
         history: &mut Vec::new(),
         fencing: &mut Vec::new(),
     });
-    if !inactive {
-        let mut status = outlook.status.clone();
-        status.resources.retain(|resource| is_fence_device(resource) == fence_devices);
-        let mut items = Items::new(1);
-        text::resources(&status, text::Options { pending: true, ..Default::default() }, &mut items);
-        return items.into_text().lines().map(str::to_owned).collect();
+    outlook.status.resources.retain(|resource| is_fence_device(resource) == fence_devices);
+    let (mut items, options) =
+        (Items::new(1), text::Options { inactive, pending: true, ..Default::default() });
+    if text::lists_resources(&outlook.status, options) {
+        text::resources(&outlook.status, options, &mut items);
     }
-    resource_lines(&outlook, fence_devices)
+    items.into_text().lines().map(str::to_owned).collect()
 }
 
 fn is_fence_device(resource: &view::status::ResourceStatus) -> bool {

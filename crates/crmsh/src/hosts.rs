@@ -98,9 +98,10 @@ impl Voice for Progress<'_> {
     fn done(&mut self, _: &Step, _: &str) {}
 
     fn note(&mut self, host: &str, text: &str) {
-        match text.strip_prefix("Warning: ") {
-            Some(text) => self.0.warning(format!("{host}: {text}")),
-            None => self.0.info(format!("{host}: {text}")),
-        }
+        self.0.info(format!("{host}: {text}"));
+    }
+
+    fn warn(&mut self, host: &str, text: &str) {
+        self.0.warning(format!("{host}: {text}"));
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, ToSocketAddrs, UdpSocket};
 use std::path::Path;
 
-use change::corosync::{self, Section};
+use change::corosync::Section;
 use serde::{Deserialize, Serialize};
 
 use crate::program::is_installed;

@@ -41,6 +41,10 @@ pub trait Voice {
     fn begin(&mut self, step: &Step);
     fn done(&mut self, step: &Step, host: &str);
     fn note(&mut self, host: &str, text: &str);
+
+    fn warn(&mut self, host: &str, text: &str) {
+        self.note(host, &format!("Warning: {text}"));
+    }
 }
 
 /// A plan that was not carried out to its end.
@@ -143,7 +147,12 @@ fn ask(fleet: &Fleet, step: &Step, request: &Request, voice: &mut dyn Voice) -> 
             Ok(answer) => {
                 if let Answer::Note(text) = answer {
                     let own = format!("{host}: ");
-                    text.lines().for_each(|line| voice.note(&host, line.trim_start_matches(&own)));
+                    for line in text.lines().map(|line| line.trim_start_matches(&own)) {
+                        match line.strip_prefix(crate::wire::WARNING) {
+                            Some(warning) => voice.warn(&host, warning),
+                            None => voice.note(&host, line),
+                        }
+                    }
                 }
                 voice.done(step, &host);
             }

@@ -22,6 +22,9 @@ pub const PROTOCOL: u32 = 1;
 /// Tells a command that others ask all hosts: it is for this one only. The value is this host's name.
 pub const THIS_HOST: &str = "SYSTOLE_THIS_HOST";
 
+/// Marks a line of [`Answer::Note`] as a warning. It is part of the protocol.
+pub(crate) const WARNING: &str = "Warning: ";
+
 /// Largest message of a known host, and of one that nobody knows yet.
 pub const MAX_MESSAGE: u32 = 4 << 20;
 pub const MAX_FIRST_MESSAGE: u32 = 64 << 10;

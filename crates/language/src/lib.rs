@@ -18,7 +18,7 @@ use std::fmt;
 
 pub use edits::{delete, erase, erase_nodes, rename};
 pub use merge::merge;
-pub use parse::{Agents, Object, Target, object};
+pub use parse::{Agents, Object, Target, is_statement, object};
 pub use put::{Existing, Note, put, put_all, release, surroundings};
 pub use select::{fits, select};
 pub use show::{Listed, objects, show};

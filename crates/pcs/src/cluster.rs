@@ -83,10 +83,10 @@ pub fn verify(session: &mut Session, full: bool) -> Result<ExitCode> {
 /// A cluster that has nodes to fence and may not: it does nothing at all.
 fn helpless(document: &xml::Document) -> Result<Option<String>> {
     let has_quorum = document.attribute(document.root(), "have-quorum").is_some_and(|value| value == "1");
-    let outlook = Outlook::of(document)?;
-    let lost = commands::status::node_lines(&outlook).into_iter().filter(|line| line.contains("UNCLEAN"));
+    let mut outlook = Outlook::of(document)?;
+    outlook.status.nodes.retain(|node| node.unclean);
+    let lost = commands::status::node_lines(&outlook);
     let is_used = !Configuration::new(document.clone()).resources().is_empty();
-    let lost: Vec<String> = lost.collect();
     let text = "warning: without quorum nothing is fenced or started, and these nodes are unclean";
     Ok((!has_quorum && is_used && !lost.is_empty()).then(|| format!("{text}:\n{}", lost.join("\n"))))
 }

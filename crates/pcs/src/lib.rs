@@ -52,18 +52,12 @@ use std::process::ExitCode;
 
 use change::Configuration;
 use commands::local_agents::LocalAgents;
-use commands::{Problem, Session};
+use commands::{Cause, Session};
 
 pub use complete::candidates;
 pub use table::{Command, GROUPS, Group, Help};
 use wording::Told;
 use words::{Failure, Options, Result};
-
-impl From<Problem> for Failure {
-    fn from(problem: Problem) -> Failure {
-        problem.message.into()
-    }
-}
 
 /// Runs one pcs command line (without the word `pcs`).
 pub fn run(arguments: &[String]) -> ExitCode {
@@ -231,7 +225,7 @@ impl Context<'_> {
     fn change(&self, edit: impl Fn(&mut Configuration) -> Result<Told>) -> Result<ExitCode> {
         let mut session = self.session_for_change()?;
         let told = match session.edit("pcs", &edit) {
-            Err(refused) if refused.message.contains("does not conform to the configured schema") => {
+            Err(refused) if refused.cause == Cause::Refused(cib::RefusalCode::Schema) => {
                 let upgrade = upgrade_for(&session.cib()?, &edit).ok_or(refused)?;
                 session.change_cib(&upgrade)?;
                 eprintln!("{}", self.upgraded);

@@ -135,8 +135,7 @@ pub fn print_some_resources(
     let inactive = !options.flag("--hide-inactive");
     let outlook = Outlook::current(&configuration.document)?;
     let lines = commands::status::chosen_resource_lines(&outlook, &wanted, &nodes, inactive, fence_devices);
-    let is_none = lines.iter().all(|line| line.trim_start().starts_with("* No "));
-    if is_none {
+    if lines.is_empty() {
         println!(
             "{}",
             match fence_devices {

@@ -106,16 +106,23 @@ pub struct Failure {
     ending: Ending,
     /// The code to exit with.
     pub code: u8,
+    pub cause: commands::Cause,
 }
 
 impl Default for Failure {
     fn default() -> Failure {
         let (told, message, hint) = Default::default();
-        Failure { told, message, hint, ending: Ending::Nothing, code: 1 }
+        Failure { told, message, hint, ending: Ending::Nothing, code: 1, cause: commands::Cause::Other }
     }
 }
 
 pub type Result<T> = std::result::Result<T, Failure>;
+
+impl From<commands::Problem> for Failure {
+    fn from(problem: commands::Problem) -> Failure {
+        Failure { cause: problem.cause, ..problem.message.into() }
+    }
+}
 
 impl Failure {
     /// The words do not make a command: how it is written.

@@ -64,12 +64,11 @@ fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
         return Err(usage("--update-both needs a delay (-d TIME)"));
     }
     let value = given.value(command);
-    let mut client = Client::connect(Client::default_socket()).map_err(|error| {
-        let message = match value {
-            Some(value) => format!("Could not update {name}={value}: {error}"),
-            None => format!("Could not connect to attribute manager: {error}"),
-        };
-        Problem::new(error.exit_code(), message)
+    let mut client = Client::connect(Client::default_socket()).map_err(|error| match value {
+        Some(value) => Problem::from(error).context(format!("Could not update {name}={value}")),
+        None => {
+            Problem::from(error).into_connection_refused().context("Could not connect to attribute manager")
+        }
     })?;
     if command == "query" {
         return query(&mut client, given, name, out);
@@ -94,7 +93,7 @@ fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
     let what = value.map_or_else(|| name.to_owned(), |value| format!("{name}={value}"));
     client
         .change_attribute(&change)
-        .map_err(|error| Problem::new(error.exit_code(), format!("Could not update {what}: {error}")))?;
+        .map_err(|error| Problem::from(error).context(format!("Could not update {what}")))?;
     Ok(0)
 }
 

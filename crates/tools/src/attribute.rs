@@ -6,9 +6,9 @@ use api::{AttributeChange, AttributeQuery, CibChange, CibOperation};
 use change::Configuration;
 use cib::options::{self, CLUSTER_OPTIONS, Meant, OptionKind};
 use cib::refusal::RefusalCode;
-use commands::exit::{DENIED, NO_SUCH};
+use commands::exit::NO_SUCH;
 use commands::options::{Given, NO_SHORT, Table, flag, maybe, old_flag, old_value, value};
-use commands::output::{Output, in_brief};
+use commands::output::Output;
 use commands::{Problem, Session, tool, usage};
 use view::plain::plain;
 use xml::Document;
@@ -62,8 +62,7 @@ pub fn run(words: &[String]) -> ExitCode {
 
 /// What access control refuses, in the words of whatever else fails.
 fn denied(problem: Problem) -> Problem {
-    let is_told = problem.code != DENIED || !problem.message.starts_with(RefusalCode::Denied.text());
-    if is_told { problem } else { failed(problem.code, &problem.message) }
+    if problem.details_of(RefusalCode::Denied).is_some() { failed(problem) } else { problem }
 }
 
 /// More than one attribute is meant.
@@ -332,8 +331,8 @@ struct Pair {
     value: String,
 }
 
-fn failed(code: u8, text: &str) -> Problem {
-    Problem::new(code, format!("Error performing operation: {text}"))
+fn failed(problem: Problem) -> Problem {
+    problem.context("Error performing operation")
 }
 
 /// The words that scripts know, and what is not there.
@@ -341,7 +340,8 @@ fn not_set(subject: &Subject) -> Problem {
     let name = subject.name.as_deref().or(subject.pattern.as_deref()).unwrap_or("of any name");
     let node = subject.node.as_deref().map(|node| format!(" of {node}")).unwrap_or_default();
     let section = subject.section.name();
-    failed(NO_SUCH, &format!("No such device or address: there is no attribute '{name}'{node} in {section}"))
+    let message = format!("No such device or address: there is no attribute '{name}'{node} in {section}");
+    failed(Problem::refused(RefusalCode::NotFound, message))
 }
 
 // ---- commands
@@ -440,8 +440,9 @@ fn update(
         return Err(Problem::new(NOT_UNIQUE, message));
     }
     if pairs.is_empty() {
-        let name =
-            name.or(subject.id.as_deref()).ok_or_else(|| failed(NO_SUCH, "No such device or address"))?;
+        let name = name
+            .or(subject.id.as_deref())
+            .ok_or_else(|| failed(Problem::new(NO_SUCH, RefusalCode::NotFound.text())))?;
         let first = cib::incremented("value", value, "0").filter(|_| is_score);
         let (set, change) = creation(subject, name, first.as_deref().unwrap_or(value));
         return send(session, change).map_err(|text| set_failed(subject, name, value, Some(&set), text, out));
@@ -463,10 +464,10 @@ fn set_failed(
     out: &mut Output,
 ) -> Problem {
     let (section, set) = (subject.section.name(), set.unwrap_or("<null>"));
-    let problem = in_brief(problem);
+    let problem = problem.in_brief();
     let reason = problem.message.lines().next().unwrap_or_default();
     out.error(format!("Error setting {name}={value} (section={section}, set={set}): {reason}"));
-    failed(problem.code, &problem.message)
+    failed(problem)
 }
 
 fn update_live(session: &mut Session, subject: &Subject, value: Option<&str>) -> Result<(), Problem> {

@@ -6,7 +6,7 @@ use api::{CibChange, CibOperation, CibQuery};
 use cib::refusal::RefusalCode;
 use commands::options::{Given, NO_SHORT, Table, flag, maybe, old_flag, old_value, value};
 use commands::output::Output;
-use commands::{Problem, Session, exit, usage};
+use commands::{Cause, Problem, Session, exit, usage};
 
 pub const TABLE: Table = Table {
     tool: "cibadmin",
@@ -237,10 +237,11 @@ fn check(command: Command, given: &Given) -> Result<(), Problem> {
 }
 
 fn open() -> Result<Session, Problem> {
-    Session::open(None).map_err(|problem| {
-        let reason = problem.message.trim_start_matches("Could not connect to the CIB: ").to_owned();
-        Problem::new(problem.code, format!("Could not connect to the CIB API: {reason}"))
-    })
+    Session::open(None).map_err(not_connected)
+}
+
+fn not_connected(problem: Problem) -> Problem {
+    problem.without_context().context("Could not connect to the CIB API")
 }
 
 fn nothing_there() -> Problem {
@@ -248,10 +249,10 @@ fn nothing_there() -> Problem {
 }
 
 fn refused(problem: Problem) -> Problem {
-    if let Some(reason) = problem.message.strip_prefix("Could not connect to the CIB: ") {
-        return Problem::new(problem.code, format!("Could not connect to the CIB API: {reason}"));
+    match problem.cause {
+        Cause::UnreadableFile => not_connected(problem),
+        _ => problem.context("CIB API call failed"),
     }
-    Problem::new(problem.code, format!("CIB API call failed: {}", problem.message))
 }
 
 fn empty(given: &Given, out: &mut Output) -> Result<(), Problem> {
@@ -297,10 +298,9 @@ fn send(session: &mut Session, change: &CibChange, out: &mut Output) -> Result<(
                 show(&failed_update(session, change, &problem), out);
             }
             // pcs and crmsh pass this on to a person, who has no other way to find the mistake
-            let schema = format!("{}: ", cib::refusal::RefusalCode::Schema.text());
             if session.is_live()
                 && !commands::hint::is_read()
-                && let Some((_, reasons)) = problem.message.split_once(&schema)
+                && let Some(reasons) = problem.details_of(RefusalCode::Schema)
             {
                 out.fail(reasons);
             }
@@ -332,7 +332,7 @@ fn failed_update(session: &mut Session, change: &CibChange, problem: &Problem) -
     let mut failed = xml::Document::new("failed");
     let root = failed.root();
     let update = failed.append_element(root, "failed_update");
-    let reason = problem.message.split(':').next().unwrap_or_default();
+    let reason = if let Cause::Refused(code) = problem.cause { code.text() } else { &problem.message };
     let attributes = [
         ("id", xml.attribute(element, "id").unwrap_or_default()),
         ("object-type", xml.name(element)),

@@ -110,7 +110,7 @@ fn apply(original: &Document, patch: &Document, versions: bool, out: &mut Output
             RefusalCode::DigestMismatch => RefusalCode::PatchFailed,
             code => code,
         };
-        Problem::new(code.exit_status(), format!("Could not apply patch: {refusal}"))
+        Problem::refused(code, refusal.to_string()).context("Could not apply patch")
     };
     let mut patch = Patchset::parse(patch).map_err(refused)?;
     if !versions {

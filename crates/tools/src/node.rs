@@ -35,8 +35,9 @@ pub fn run(words: &[String]) -> ExitCode {
 }
 
 fn connect() -> Result<Client, Problem> {
-    Client::connect(Client::default_socket())
-        .map_err(|error| Problem::new(error.exit_code(), format!("Could not connect to controller: {error}")))
+    Client::connect(Client::default_socket()).map_err(|error| {
+        Problem::from(error).into_connection_refused().context("Could not connect to controller")
+    })
 }
 
 /// What the local node tells of itself.
@@ -141,9 +142,9 @@ fn remove(given: &Given, out: &mut Output) -> Result<(), Problem> {
         Err(_) => None,
     };
     let node = name.unwrap_or_else(|| asked.to_owned());
-    let done = client.operate(&Operation::RemoveNode { node: node.clone() }).map_err(|error| {
-        Problem::new(error.exit_code(), format!("Could not purge node {node} from cluster: {error}"))
-    })?;
+    let done = client
+        .operate(&Operation::RemoveNode { node: node.clone() })
+        .map_err(|error| Problem::from(error).context(format!("Could not purge node {node} from cluster")))?;
     for message in done.messages {
         out.info(message);
     }

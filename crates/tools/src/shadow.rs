@@ -284,7 +284,7 @@ fn commit(given: &Given) -> Result<u8, Problem> {
         change.xml = Some(shadow.element_to_string(configuration));
     }
     Session::original()?.change_and_tell(&change).map_err(|problem| {
-        Problem::new(problem.code, format!("Could not commit shadow instance '{name}' to the CIB: {problem}"))
+        problem.context(format!("Could not commit shadow instance '{name}' to the CIB"))
     })?;
     Ok(0)
 }

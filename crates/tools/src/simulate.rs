@@ -170,7 +170,7 @@ pub fn run(words: &[String]) -> ExitCode {
     match outcome {
         Ok(code) => code,
         Err(problem) => {
-            let problem = commands::output::in_brief(problem);
+            let problem = problem.in_brief();
             eprintln!("crm_simulate: {problem}");
             ExitCode::from(problem.code)
         }

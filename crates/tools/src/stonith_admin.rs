@@ -140,8 +140,8 @@ fn found(count: usize, noun: &str, out: &mut Output) {
 
 /// What this node can use: the devices of the CIB and those that were registered with the node alone.
 fn fences() -> Result<Fences, Problem> {
-    let mut session = Session::open(None)
-        .map_err(|problem| Problem::new(problem.code, format!("Could not connect to fencer: {problem}")))?;
+    let mut session =
+        Session::open(None).map_err(|problem| problem.context("Could not connect to fencer"))?;
     Fences::in_use(&mut session)
 }
 
@@ -381,6 +381,6 @@ fn fence(given: &Given, command: &str, host: &str) -> Result<u8, Problem> {
     client.set_timeout(Duration::from_secs(3600));
     client
         .operate(&operation)
-        .map_err(|error| Problem::new(error.exit_code(), format!("Couldn't {command} {host}: {error}")))?;
+        .map_err(|error| Problem::from(error).context(format!("Couldn't {command} {host}")))?;
     Ok(0)
 }

@@ -2,7 +2,7 @@
 
 use api::CibQuery;
 use commands::files::parse;
-use commands::{Problem, Session};
+use commands::{Cause, Problem, Session};
 use xml::Document;
 use xml::xpath::literal;
 
@@ -65,9 +65,7 @@ pub fn select(session: &mut Session, xpath: &str, no_children: bool) -> Result<O
     match session.query_cib(&query) {
         Ok(text) => parse(text).map(Some),
         // a file that is missing is no part that is missing
-        Err(problem) if problem.code == NO_SUCH && !problem.message.starts_with("Could not connect") => {
-            Ok(None)
-        }
+        Err(problem) if problem.cause == Cause::Refused(cib::RefusalCode::NotFound) => Ok(None),
         Err(problem) => Err(problem),
     }
 }

@@ -339,8 +339,5 @@ fn remove(session: &mut Session, ticket: &str, names: &[&str]) -> Result<u8, Pro
 fn send(session: &mut Session, mut change: CibChange, what: &str) -> Result<u8, Problem> {
     change.section = Some("status".to_owned());
     change.client = TABLE.tool.to_owned();
-    session
-        .change_cib(&change)
-        .map(|_| 0)
-        .map_err(|problem| Problem::new(problem.code, format!("{what}: {problem}")))
+    session.change_cib(&change).map(|_| 0).map_err(|problem| problem.context(what))
 }

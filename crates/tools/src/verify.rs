@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 use change::findings::{Diagnostic, findings, typos};
+use cib::notice::NoticeKind;
 use commands::files::{read_file, well_formed};
 use commands::options::{Given, Table, flag, old_flag, value};
 use commands::output::Output;
@@ -113,12 +114,15 @@ fn check(given: &Given, out: &mut Output) -> Result<u8, Problem> {
     if !given.has("quiet") && !out.is_xml {
         // the crm shell pipes its configuration in, and shows every line as an error
         let is_asked = given.has("verbose") && !given.has("xml-pipe");
-        let is_of_a_value =
-            |text: &str| cib::verify::names_wrong_value(text) || cib::verify::names_idle_value(text);
-        let is_told = |text: &str| is_read || (is_asked && is_of_a_value(text));
-        let typos = typos(&document, clock::now());
+        let typos = match (is_read, is_asked) {
+            (true, _) => typos(&document, clock::now()),
+            (_, true) => {
+                typos(&document, clock::now()).only(&[NoticeKind::InvalidValue, NoticeKind::NoEffect])
+            }
+            _ => cib::verify::Typos::default(),
+        };
         let is_new = |text: &str| !found.iter().any(|finding| finding.text.ends_with(text));
-        for (place, text) in typos.places().filter(|(_, text)| is_new(text) && is_told(text)) {
+        for (place, text) in typos.places().filter(|(_, text)| is_new(text)) {
             eprintln!("notice: {place}: {text}");
         }
     }

@@ -74,16 +74,15 @@ pub struct Change {
     pub place: Place,
     /// What was done, as a sentence.
     pub text: String,
+    is_removal: bool,
 }
 
 impl Change {
     /// Whether it took away something that ran.
     pub(crate) fn loses_service(&self) -> bool {
-        self.text.starts_with(DROPPED) && matches!(&*self.place.element, "primitive" | "bundle")
+        self.is_removal && matches!(&*self.place.element, "primitive" | "bundle")
     }
 }
-
-const DROPPED: &str = "Dropped";
 
 /// What an upgrade did.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -261,13 +260,16 @@ impl Editor<'_> {
             id: self.doc.attribute(id, "id").map(Text::from),
             line: self.doc.line(id),
         };
-        self.changes.push(Change { place, text: text.into() });
+        self.changes.push(Change { place, text: text.into(), is_removal: false });
         self.needed = true;
     }
 
     /// Removes an element and says why.
     fn drop(&mut self, id: NodeId, why: &str) {
-        self.changed(id, format!("{DROPPED}: {why}"));
+        self.changed(id, format!("Dropped: {why}"));
+        if let Some(change) = self.changes.last_mut() {
+            change.is_removal = true;
+        }
         self.doc.remove(id);
     }
 

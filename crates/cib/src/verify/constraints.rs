@@ -38,9 +38,7 @@ impl<'c> Check<'c> {
                 self.fail(&at, text);
             }
         }
-        if let Some(text) = unknown_node(&self.known, constraint) {
-            self.note(&at, text);
-        }
+        self.notices.extend(unknown_node(&self.known, constraint, Severity::Note));
         if let Some(ScoreText::Invalid(score)) = &constraint.score {
             self.fail(
                 &at,
@@ -166,16 +164,17 @@ impl<'c> Check<'c> {
     fn reference(&mut self, at: &At<'_>, id: Option<&Text>) {
         let Some(id) = id.filter(|id| !self.known.has(id)) else { return };
         let text = format!("Ignoring constraint '{}' because '{id}' is not a valid resource or tag", at.id);
-        let text = text + &self.known.hint(self.known.names(), id);
-        self.fail(at, text);
+        let near = self.known.hint(self.known.names(), id);
+        self.add(Notice::new(Severity::Error, at.place(), text)).suggest(near);
     }
 
     fn set_references(&mut self, at: &At<'_>, sets: &[ResourceSet]) {
         for set in sets {
             for member in set.members.iter().filter(|member| !self.known.has(member)) {
                 let text = format!("{}: No resource found for {member}", set.id);
-                let text = text + &self.known.hint(self.known.names(), member);
-                self.notices.push(Notice::new(Severity::Error, Place { line: set.line, ..at.place() }, text));
+                let mut notice = Notice::new(Severity::Error, Place { line: set.line, ..at.place() }, text);
+                notice.suggest(self.known.hint(self.known.names(), member));
+                self.notices.push(notice);
             }
         }
     }
@@ -193,11 +192,19 @@ impl<'c> Check<'c> {
     }
 }
 
-/// What to say if the constraint is for a node that is not known.
-pub(super) fn unknown_node(known: &Known<'_>, constraint: &LocationConstraint) -> Option<String> {
+/// The notice for a constraint whose node is not known.
+pub(super) fn unknown_node(
+    known: &Known<'_>,
+    constraint: &LocationConstraint,
+    severity: Severity,
+) -> Option<Notice> {
     let node = constraint.node.as_ref().filter(|node| !known.has_node(node))?;
-    let hint = known.hint(known.nodes.iter().map(String::as_str), node);
-    Some(format!("Constraint '{}' is for node '{node}', which is not known{hint}", constraint.id))
+    let place =
+        Place { element: "rsc_location".into(), id: Some(constraint.id.clone()), line: constraint.line };
+    let text = format!("Constraint '{}' is for node '{node}', which is not known", constraint.id);
+    let mut notice = Notice::new(severity, place, text);
+    notice.suggest(known.hint(known.nodes.iter().map(String::as_str), node));
+    Some(notice)
 }
 
 struct At<'a> {

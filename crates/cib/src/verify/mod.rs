@@ -14,7 +14,7 @@ mod tests;
 
 use crate::config::{Configuration, Constraint, FencingTarget, NodeKind, Resource, ResourceKind};
 use crate::iso8601::DateTime;
-use crate::notice::{Notice, Place, Severity};
+use crate::notice::{Notice, NoticeKind, Place, Severity};
 use crate::nvpair::{Block, Pair};
 use crate::options::{self, ClusterOptions, OptionInfo, closest};
 use crate::rule::RuleInput;
@@ -23,8 +23,6 @@ use crate::typed::Cib;
 use crate::value::{HealthScores, Score, ScoreText};
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
-
-pub use values::{names_idle_value, names_wrong_value};
 
 /// Checks a configuration. `now` decides which rules on cluster options apply. The notices of
 /// [`Cib::from_document`] are not repeated.
@@ -64,12 +62,12 @@ pub fn typos(cib: &Cib, now: DateTime) -> Typos {
     check.all_constraints();
     check.order_cycles();
     let found = check.notices.into_iter();
-    Typos(found.map(|notice| ((notice.place.id.clone(), notice.text), notice.place)).collect())
+    Typos(found.map(|notice| ((notice.place.id.clone(), notice.text), (notice.place, notice.kind))).collect())
 }
 
 /// Probable mistakes with the element's id: the same may be made in several places.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Typos(BTreeMap<(Option<Text>, String), Place>);
+pub struct Typos(BTreeMap<(Option<Text>, String), (Place, NoticeKind)>);
 
 impl Typos {
     /// Each in words, once.
@@ -85,9 +83,16 @@ impl Typos {
         new.map(|(_, text)| text.clone()).collect()
     }
 
+    /// Only those of these kinds.
+    #[must_use]
+    pub fn only(mut self, kinds: &[NoticeKind]) -> Typos {
+        self.0.retain(|_, (_, kind)| kinds.contains(kind));
+        self
+    }
+
     /// Each with its place.
     pub fn places(&self) -> impl Iterator<Item = (&Place, &str)> {
-        self.0.iter().map(|((_, text), place)| (place, &**text))
+        self.0.iter().map(|((_, text), (place, _))| (place, &**text))
     }
 }
 
@@ -102,13 +107,7 @@ pub fn idle_wishes(cib: &Cib) -> Vec<Notice> {
     let is_ban =
         |score: &ScoreText| score.resolve(&HealthScores::default()).is_some_and(|it| it < Score::ZERO);
     let wishes = locations.filter(|location| !location.score.as_ref().is_some_and(is_ban));
-    let idle = wishes.filter_map(|location| {
-        let text = constraints::unknown_node(&known, location)?;
-        let place =
-            Place { element: "rsc_location".into(), id: Some(location.id.clone()), line: location.line };
-        Some(Notice::new(Severity::Warning, place, text))
-    });
-    idle.collect()
+    wishes.filter_map(|location| constraints::unknown_node(&known, location, Severity::Warning)).collect()
 }
 
 /// True if a notice makes tools report an invalid or doubtful configuration.
@@ -163,10 +162,10 @@ impl<'c> Known<'c> {
     }
 
     /// What `name` may have been meant to be, of `candidates`, as a hint.
-    fn hint<'n>(&self, candidates: impl IntoIterator<Item = &'n str>, name: &str) -> String {
-        let Some(left) = self.hints_left.get().checked_sub(1) else { return String::new() };
+    fn hint<'n>(&self, candidates: impl IntoIterator<Item = &'n str>, name: &str) -> Option<&'n str> {
+        let left = self.hints_left.get().checked_sub(1)?;
         self.hints_left.set(left);
-        hint(closest(candidates, name))
+        closest(candidates, name)
     }
 
     /// A resource, template or tag of that name exists. A clone's child may be named with an instance number.
@@ -232,13 +231,18 @@ impl<'c> Check<'c> {
         id: Option<&Text>,
         line: u32,
         text: impl Into<String>,
-    ) {
+    ) -> &mut Notice {
         let place = Place { element: Text::from(element), id: id.cloned(), line };
-        self.notices.push(Notice::new(severity, place, text));
+        self.add(Notice::new(severity, place, text))
     }
 
-    fn report_pair(&mut self, severity: Severity, pair: &Pair, text: impl Into<String>) {
-        self.report(severity, "nvpair", pair.id.as_ref(), pair.line, text);
+    fn add(&mut self, notice: Notice) -> &mut Notice {
+        self.notices.push(notice);
+        self.notices.last_mut().expect("one was just added")
+    }
+
+    fn report_pair(&mut self, severity: Severity, pair: &Pair, text: impl Into<String>) -> &mut Notice {
+        self.report(severity, "nvpair", pair.id.as_ref(), pair.line, text)
     }
 
     fn fencing_is_possible(&mut self, option: &str) {
@@ -274,8 +278,8 @@ impl<'c> Check<'c> {
             return;
         }
         if let Some(suggestion) = options::did_you_mean(table, &pair.name) {
-            let text = format!("Unknown {what} '{}'{}", pair.name, hint(Some(suggestion)));
-            self.report_pair(Severity::Note, pair, text);
+            let text = format!("Unknown {what} '{}'", pair.name);
+            self.report_pair(Severity::Note, pair, text).suggest(Some(suggestion));
         }
     }
 

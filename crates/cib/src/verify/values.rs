@@ -9,21 +9,6 @@ use crate::options::{
 use crate::rule::{Condition, DateTest, RangeEnd, Rule};
 use crate::value::{parse_boolean, parse_interval, parse_with_unit, readable_duration};
 
-const NO_VALUE: &str = "is no value for";
-const NO_EFFECT: &str = "has no effect:";
-
-/// Whether a notice says that a value is none. Over the API notices travel as text alone.
-#[must_use]
-pub fn names_wrong_value(notice: &str) -> bool {
-    notice.contains(NO_VALUE)
-}
-
-/// Whether a notice says that a value is valid but does nothing.
-#[must_use]
-pub fn names_idle_value(notice: &str) -> bool {
-    notice.contains(NO_EFFECT)
-}
-
 impl<'c> Check<'c> {
     /// Values of all that can be set by name.
     pub(super) fn all_values(&mut self) {
@@ -54,11 +39,11 @@ impl<'c> Check<'c> {
         for pair in all_pairs(blocks).filter(|pair| &*pair.name == "resource-stickiness") {
             if Score::parse(&pair.value).is_some_and(|score| score < Score::ZERO) {
                 let text = format!(
-                    "resource-stickiness={} {NO_EFFECT} only a positive value keeps a resource where it is, and none \
+                    "resource-stickiness={} has no effect: only a positive value keeps a resource where it is, and none \
                      drives it away",
                     pair.value
                 );
-                self.report_pair(Severity::Note, pair, text);
+                self.report_pair(Severity::Note, pair, text).kind = NoticeKind::NoEffect;
             }
         }
     }
@@ -75,7 +60,8 @@ impl<'c> Check<'c> {
         for (name, value) in operation.attributes.iter() {
             let info = find(OPERATION_ATTRIBUTES, name);
             if let Some(text) = info.and_then(|info| problem(info, name, value, "operation attribute")) {
-                self.report(Severity::Note, "op", operation.id.as_ref(), operation.line, text);
+                self.report(Severity::Note, "op", operation.id.as_ref(), operation.line, text).kind =
+                    NoticeKind::InvalidValue;
             }
         }
         self.values(&operation.meta, OPERATION_ATTRIBUTES, "operation attribute");
@@ -133,16 +119,18 @@ impl<'c> Check<'c> {
         if let Some(text) =
             find(table, &pair.name).and_then(|info| problem(info, &pair.name, &pair.value, what))
         {
-            self.report_pair(Severity::Note, pair, text);
+            self.report_pair(Severity::Note, pair, text).kind = NoticeKind::InvalidValue;
         }
     }
 
     /// Node attributes that the cluster reads as on or off; other values count as off.
     fn node_switch(&mut self, pair: &Pair) {
         if matches!(&*pair.name, "standby" | "maintenance") && parse_boolean(&pair.value).is_none() {
-            let text =
-                format!("'{}' {NO_VALUE} the node attribute '{}': use true or false", pair.value, pair.name);
-            self.report_pair(Severity::Note, pair, text);
+            let text = format!(
+                "'{}' is no value for the node attribute '{}': use true or false",
+                pair.value, pair.name
+            );
+            self.report_pair(Severity::Note, pair, text).kind = NoticeKind::InvalidValue;
         }
     }
 
@@ -162,7 +150,9 @@ impl<'c> Check<'c> {
         for info in table {
             if let Some((name, text)) = info.contradiction(value) {
                 let place = pairs.iter().find(|pair| &*pair.name == name);
-                place.into_iter().for_each(|pair| self.report_pair(severity, pair, &*text));
+                if let Some(pair) = place {
+                    self.report_pair(severity, pair, &*text);
+                }
             }
         }
     }
@@ -176,7 +166,7 @@ fn problem(info: &OptionInfo, name: &str, value: &str, what: &str) -> Option<Str
         Meant::Unclear(expected) => expected,
     };
     let read_as = read_as(info, value);
-    Some(format!("'{value}' {NO_VALUE} the {what} '{name}'{read_as}: use {use_instead}"))
+    Some(format!("'{value}' is no value for the {what} '{name}'{read_as}: use {use_instead}"))
 }
 
 /// What a time is taken for: nothing else shows that it is not what was meant.

@@ -63,7 +63,7 @@ impl Node {
                 let node = update.node.as_deref().unwrap_or_default();
                 let stored = self.readable_attributes(client, Some(&update.name), Some(node)).pop();
                 let stored = stored.filter(|_| !update.pattern).ok_or_else(|| Refusal {
-                    code: RefusalCode::Invalid,
+                    code: RefusalCode::MaskedValue,
                     message: cib::unmask::no_stored_value(&update.name, node),
                 })?;
                 Ok(Request::UpdateAttribute(AttributeUpdate {

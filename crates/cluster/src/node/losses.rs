@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Node;
 use crate::Op;
-use crate::event::{EventKind, Severity};
+use crate::event::{EventKind, Severity, Topic};
 use crate::failover::Loss;
 use crate::fencing::FenceState;
 use crate::interface::Outbox;
@@ -87,7 +87,8 @@ impl Node {
             } else if is_down {
                 let running = loss.resources.values().flatten().max().copied();
                 let text = format!("the fail-over from {} took {}", loss.node, loss.timeline(running));
-                self.notice(Severity::Info, text, out);
+                let kind = EventKind::Notice { severity: Severity::Info, text, topic: Some(Topic::Failover) };
+                self.event(kind, None, Vec::new(), out);
                 self.losses.finished.insert(host, loss);
             }
         }

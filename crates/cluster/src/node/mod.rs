@@ -514,7 +514,7 @@ impl Node {
     }
 
     fn notice(&mut self, severity: Severity, text: String, out: &mut Outbox) -> EventId {
-        self.event(EventKind::Notice { severity, text }, None, Vec::new(), out)
+        self.event(EventKind::Notice { severity, text, topic: None }, None, Vec::new(), out)
     }
 
     /// Ends this node: code 0 for good, 100 to stay down.

@@ -156,12 +156,13 @@ const NOT_SUPPORTED: i32 = -95;
 const FENCE_TIMEOUT: u64 = 120_000;
 
 /// Refusals with Pacemaker's numbers for them.
-pub(super) const ERRORS: [(RefusalCode, i32, &str); 14] = [
+pub(super) const ERRORS: [(RefusalCode, i32, &str); 15] = [
     (RefusalCode::NotFound, -6, "nothing in the CIB matches"),
     (RefusalCode::NotFound, -19, "no such device"),
     (RefusalCode::Exists, -17, "the object exists already"),
     (RefusalCode::Exists, -76, "the id is in use"),
     (RefusalCode::Invalid, -22, "the request is invalid"),
+    (RefusalCode::MaskedValue, -22, "the request is invalid"),
     (RefusalCode::Unparsable, -22, "the request is invalid"),
     (RefusalCode::Schema, -203, "the result does not conform to the schema"),
     (RefusalCode::OldVersion, -205, "the update is older than the cluster's configuration"),

@@ -28,7 +28,7 @@ const PATIENCE: u64 = 60_000;
 /// A client for what concerns fencing. Those who ask look for these words when there is none.
 pub fn connect() -> Result<Client, Problem> {
     Client::connect(Client::default_socket())
-        .map_err(|error| Problem::new(error.exit_code(), format!("Could not connect to fencer: {error}")))
+        .map_err(|error| Problem::from(error).context("Could not connect to fencer"))
 }
 
 /// What `why` can only know of a running cluster; `devices` by the node that they can fence.

@@ -60,7 +60,7 @@ impl Copy {
 
     fn cib(&self) -> Outcome<CibDocument> {
         CibDocument::from_document(self.trial.document().clone())
-            .map_err(|refusal| Problem::new(refusal.code.exit_status(), refusal.to_string()))
+            .map_err(|refusal| Problem::refused(refusal.code, refusal.to_string()))
     }
 
     fn configure(&mut self, change: &Change) -> Outcome<Done> {
@@ -183,7 +183,12 @@ impl StandIn {
 }
 
 fn refused(problem: Problem) -> client::Error {
-    client::Error::Refused(api::Problem::new("refused", problem.code, problem.message))
+    client::Error::Refused(match problem.cause {
+        crate::Cause::Refused(code) => {
+            api::Problem { exit_code: problem.code, ..code.to_api(&problem.message) }
+        }
+        _ => api::Problem::new("refused", problem.code, problem.message),
+    })
 }
 
 impl client::StandIn for StandIn {

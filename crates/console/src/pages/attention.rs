@@ -166,10 +166,7 @@ pub fn advice(scene: &Scene) -> Vec<Attention> {
 }
 
 fn advised(advice: &Advice) -> Attention {
-    let pair = advice
-        .command
-        .strip_prefix("pcs constraint colocation add ")
-        .and_then(|rest| rest.split_once(" with "));
+    let pair = advice.colocation.as_ref().map(|(then, first)| (then.as_str(), first.as_str()));
     let offer = pair.map(|(then, first)| Offer {
         label: "Keep together",
         title: format!("Keep {then} with {first}"),

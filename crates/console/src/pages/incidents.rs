@@ -81,9 +81,7 @@ impl<'e> Reader<'e> {
             (Some((text, failure)), Some(_)) => self.add(event, &text, failure, None),
             (None, _) if event.what() == "settled" => self.close(),
             // the node sums a fail-over up just after the cluster has settled
-            (None, _) if event.message.starts_with("the fail-over from ") => {
-                self.add(event, &event.message, false, None)
-            }
+            (None, _) if event.is_failover_summary() => self.add(event, &event.message, false, None),
             (None, None) if event.what() == "planned" => self.begin(event, event.field("why"), false),
             (None, Some(_)) => {
                 if let Some(text) = self.step(event) {

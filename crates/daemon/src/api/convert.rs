@@ -3,29 +3,15 @@
 use api::Problem;
 use cluster::{
     AttributeAction, AttributeUpdate, Edit, FenceRequest, FenceState, NodeStatus, Phase, Refusal,
-    RefusalCode, RegisteredDevice, RegistryChange, Request,
+    RegisteredDevice, RegistryChange, Request,
 };
 
 /// Time for fencing unless told (rule 4.50.1).
 const FENCE_TIMEOUT_MS: u64 = 120_000;
 
 pub(super) fn refusal(refusal: Refusal) -> Problem {
-    let code = match refusal.code {
-        RefusalCode::NotFound => "no-such-object",
-        RefusalCode::Exists => "exists",
-        RefusalCode::Invalid => "invalid",
-        RefusalCode::Unparsable => "unparsable",
-        RefusalCode::PatchFailed => "patch-failed",
-        RefusalCode::DigestMismatch => "digest-mismatch",
-        RefusalCode::Schema => "schema",
-        RefusalCode::OldVersion => "old-version",
-        RefusalCode::Denied => "permission-denied",
-        RefusalCode::Busy => "busy",
-        RefusalCode::Failed => "failed",
-        RefusalCode::TimedOut => "timeout",
-    };
     let mut lines = refusal.message.lines();
-    let mut problem = Problem::new(code, refusal.code.exit_status(), lines.next().unwrap_or_default());
+    let mut problem = refusal.code.to_api(lines.next().unwrap_or_default());
     problem.details = lines.map(str::to_owned).collect();
     problem
 }

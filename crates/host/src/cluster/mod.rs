@@ -139,10 +139,7 @@ impl Command<'_> {
         let mut conf = corosync::parse(&text(shared))?;
         if conf.quorum_device().is_some() {
             conf.section_mut("quorum").remove_section("device");
-            self.voice.note(
-                &host,
-                "Warning: the quorum device is left out: add it again when all nodes have joined",
-            );
+            self.voice.warn(&host, "the quorum device is left out: add it again when all nodes have joined");
         }
         for link in conf.links().into_iter().filter(|link| *link >= addresses.len()) {
             conf.remove_link_options(link);
@@ -226,7 +223,7 @@ impl Command<'_> {
         let (told, refused): (Vec<Problem>, Vec<Problem>) =
             problems.into_iter().partition(|problem| problem.weight <= limit);
         for problem in told {
-            self.voice.note(&problem.host, &format!("Warning: {}", problem.text));
+            self.voice.warn(&problem.host, &problem.text);
         }
         if refused.is_empty() { Ok(()) } else { Err(Failure::Problems(refused)) }
     }

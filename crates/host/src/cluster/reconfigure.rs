@@ -175,8 +175,8 @@ impl Command<'_> {
         });
         if let Some((host, _)) = diskless.filter(|_| conf.needs_tie_breaker()) {
             conf.set_tie_breaker();
-            let text = "Warning: watchdog fencing with an even number of nodes needs auto_tie_breaker; it takes effect when the cluster is restarted";
-            self.voice.note(host, text);
+            let text = "watchdog fencing with an even number of nodes needs auto_tie_breaker; it takes effect when the cluster is restarted";
+            self.voice.warn(host, text);
         }
     }
 

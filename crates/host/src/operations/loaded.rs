@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use change::corosync::Section;
 
+use crate::wire::WARNING;
 use crate::{Places, program};
 
 /// The reload travels through the membership, and may arrive after the question.
@@ -22,7 +23,7 @@ pub fn check(places: &Places) -> io::Result<Option<String>> {
         std::thread::sleep(Duration::from_millis(100));
     }
     Ok(Some(format!(
-        "Warning: Corosync has not loaded {}: 'journalctl -u corosync' there says why",
+        "{WARNING}Corosync has not loaded {}: 'journalctl -u corosync' there says why",
         keys.join(", ")
     )))
 }

@@ -136,6 +136,11 @@ pub fn object(statement: &Statement, agents: &dyn Agents) -> Parsed<Object> {
     Ok(Object { element, section, target, members, comments, place: keyword.place, notes })
 }
 
+/// Whether a statement can begin with this word.
+pub fn is_statement(word: &str) -> bool {
+    STATEMENTS.iter().any(|(name, ..)| name.eq_ignore_ascii_case(word))
+}
+
 fn unknown_statement(word: &str) -> String {
     let names = STATEMENTS.iter().map(|(name, ..)| *name);
     match names

@@ -70,9 +70,10 @@ impl Voice for Lines {
     }
 
     fn note(&mut self, host: &str, text: &str) {
-        match text.strip_prefix("Warning: ") {
-            Some(text) => eprintln!("Warning: {host}: {text}"),
-            None => eprintln!("{host}: {text}"),
-        }
+        eprintln!("{host}: {text}");
+    }
+
+    fn warn(&mut self, host: &str, text: &str) {
+        eprintln!("Warning: {host}: {text}");
     }
 }

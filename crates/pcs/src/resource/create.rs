@@ -41,7 +41,7 @@ impl Typed {
         };
         let typed = Typed {
             meta: pairs_as_given(&of("meta"))?,
-            parameters: pairs_as_given(parameters).map_err(explain_master)?,
+            parameters: pairs_as_given(parameters).map_err(|failure| explain_master(failure, parameters))?,
             operations: (parts.iter().filter(|(keyword, _)| *keyword == "op"))
                 .map(|(_, words)| read_operations(words))
                 .collect::<Result<Vec<_>>>()?
@@ -86,8 +86,8 @@ fn read_group(words: &[String]) -> Result<Parent> {
     Ok(Parent::Group { id: words[0].clone(), beside })
 }
 
-fn explain_master(failure: Failure) -> Failure {
-    if failure.message != "missing value of 'master' option" {
+fn explain_master(failure: Failure, parameters: &[String]) -> Failure {
+    if parameters.iter().find(|word| !word.contains('=')).is_none_or(|word| word != "master") {
         return failure;
     }
     failure.with_hint(

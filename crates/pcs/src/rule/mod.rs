@@ -5,8 +5,6 @@ use xml::NodeId;
 
 mod typed;
 
-use super::given::check_names;
-use super::wording::Told;
 use super::words::{Failure, Result, pairs};
 
 const COMPARISONS: [&str; 6] = ["lt", "gt", "lte", "gte", "eq", "ne"];
@@ -199,9 +197,12 @@ fn check_fields(pairs: &Pairs, kind: &str, problems: &mut Vec<String>) {
             problems.push(format!("'{value}' is not a valid {name} value, use {expected}"));
         }
     }
-    let mut told = Told::default();
-    check_names(pairs, &FIELDS.map(|(name, ..)| name), &format!("{kind} "), None, &mut told);
-    problems.extend(told.stderr.iter().map(|line| line.trim_start_matches("Error: ").to_owned()));
+    let names = pairs.iter().map(|(name, _)| name.as_str());
+    problems.extend(crate::wording::unknown_names(
+        names,
+        &FIELDS.map(|(name, ..)| name),
+        &format!("{kind} "),
+    ));
 }
 
 /// A word and its column, counted from 1.

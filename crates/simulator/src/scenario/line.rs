@@ -206,7 +206,7 @@ pub(super) fn milliseconds(word: &Word) -> Parsed<u64> {
 
 /// Who mistypes an event is told of events, not only of statements.
 fn with_events(fault: Fault, word: &str) -> Fault {
-    if !fault.message.starts_with("there is no statement") {
+    if language::is_statement(word) {
         return fault;
     }
     let near = LINES.iter().map(|(name, ..)| *name).find(|name| name.get(..2) == word.get(..2));

@@ -101,7 +101,7 @@ impl Narrator {
             }
             EventKind::Interlock(report) => Some(report.to_string()),
             EventKind::FenceDone(record) => Some(fence_end(record)),
-            EventKind::Notice { severity, text } if *severity >= Severity::Warning => {
+            EventKind::Notice { severity, text, .. } if *severity >= Severity::Warning => {
                 Some(text.replace('\n', " "))
             }
             EventKind::Ended { reason } => {

@@ -10,7 +10,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use commands::options::{Given, NO_SHORT, Opt, Table, flag, maybe, old_flag, old_value, value};
-use commands::output::{in_brief, page, request, unwritten, write};
+use commands::output::{page, request, unwritten, write};
 use commands::picture::{self, Picture};
 use commands::replace_file;
 use commands::{Problem, Session, codes, exit};
@@ -258,9 +258,13 @@ impl<'g> Monitor<'g> {
 
     /// What is shown where there is nothing to show, and the exit code.
     fn failure(&self, problem: &Problem) -> (String, u8) {
-        let connects =
-            if problem.code == exit::NOT_CONNECTED { "Connection to cluster failed: " } else { "" };
-        let problem = in_brief(Problem::new(problem.code, format!("{connects}{problem}")));
+        let problem = match problem.code {
+            exit::NOT_CONNECTED => {
+                problem.clone().into_connection_refused().context("Connection to cluster failed")
+            }
+            _ => problem.clone(),
+        };
+        let problem = problem.in_brief();
         let message = format!("crm_mon: {problem}");
         if self.format != Format::Xml {
             eprintln!("{message}");

@@ -17,7 +17,7 @@ use commands::exit::{self, NO_SUCH};
 use commands::options::{Given, NO_SHORT, Opt, Table, flag, maybe, old_flag, old_value, value};
 use commands::outlook::Outlook;
 use commands::output::Output;
-use commands::{Problem, Session, tool, usage};
+use commands::{Cause, Problem, Session, tool, usage};
 use view::status::monitor::primitives_of;
 use view::status::{PrimitiveStatus, ResourceStatus, Status};
 use xml::Document;
@@ -185,14 +185,14 @@ fn with_verdict(outcome: Result<u8, Problem>) -> Result<u8, Problem> {
         Err(problem) => problem,
     };
     let verdict = format!("Error performing operation: {}", exit_text(problem.code.into()));
-    let before = if problem.message.is_empty() { String::new() } else { format!("{}\n", problem.message) };
-    Err(Problem::new(problem.code, before + &verdict))
+    Err(problem.followed_by(&verdict))
 }
 
 /// Of a change that is refused only what the exit code means is told; a person at a terminal hears the reasons.
 fn verdict_alone(problem: Problem) -> Problem {
-    commands::hint::tell(&problem.message);
-    Problem::new(if cib::unmask::is_refusal(&problem.message) { exit::DATA } else { problem.code }, "")
+    problem.explain(&problem.message);
+    let is_mask = problem.cause == Cause::Refused(RefusalCode::MaskedValue);
+    Problem::new(if is_mask { exit::DATA } else { problem.code }, "")
 }
 
 fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
@@ -274,7 +274,7 @@ impl<'g> Call<'g> {
         let mut session = Session::open(None)?;
         let document = session.cib().map_err(|problem| {
             let denied = RefusalCode::Denied.text();
-            if !problem.message.starts_with(denied) {
+            if problem.details_of(RefusalCode::Denied).is_none() {
                 return problem;
             }
             out.error(format!("Could not obtain the current CIB: {denied}"));

@@ -458,8 +458,7 @@ pub fn delete_resource(call: &mut Call<'_>) -> Result<u8, Problem> {
     let mut document = Document::new(kind);
     let root = document.root();
     document.set_attribute(root, "id", &id);
-    request(call, CibOperation::Delete, document.to_string()).map_err(|problem| {
-        Problem::new(problem.code, format!("Could not delete resource {id}: {problem}"))
-    })?;
+    request(call, CibOperation::Delete, document.to_string())
+        .map_err(|problem| problem.context(format!("Could not delete resource {id}")))?;
     Ok(0)
 }

@@ -97,7 +97,7 @@ fn block(tag: &str, children: &[String]) -> String {
     }
 }
 
-fn span(class: &str, text: &str) -> String {
+pub(super) fn span(class: &str, text: &str) -> String {
     let class = if class.is_empty() { String::new() } else { format!(" class=\"{class}\"") };
     format!("<span{class}>{}</span>", escape_text(text))
 }
@@ -111,7 +111,7 @@ fn list(entries: &[Entry]) -> Vec<String> {
         let below = entries[at + 1..].iter().take_while(|next| next.level > entry.level).count();
         let children = list(&entries[at + 1..at + 1 + below]);
         if entry.is_title {
-            let heading = format!("<h3>{}</h3>", escape_text(&title(&entry.text)));
+            let heading = format!("<h3>{}</h3>", line(entry));
             items.push(block("li", &[heading, block("ul", &children)]));
         } else {
             items.push(block("li", &[line(entry)]));
@@ -120,11 +120,6 @@ fn list(entries: &[Entry]) -> Vec<String> {
         at += 1 + below;
     }
     items
-}
-
-/// Nodes are headings without the word.
-fn title(text: &str) -> String {
-    text.strip_prefix("Node: ").map_or_else(|| text.to_owned(), |name| format!("{name}:"))
 }
 
 fn line(entry: &Entry) -> String {
@@ -140,24 +135,9 @@ fn summary(section: &Section, status: &Status) -> (Vec<String>, Vec<String>) {
     let mut items = Vec::new();
     let mut options = Vec::new();
     for entry in &section.entries {
-        let text = entry.text.as_str();
-        let label = ["Stack: ", "Current DC: ", "Last updated: ", "Last change: "]
-            .into_iter()
-            .find(|label| text.starts_with(label));
-        if let Some(label) = label {
-            let rest = if label == "Current DC: " {
-                current_dc(&text[label.len()..])
-            } else {
-                span("", text[label.len()..].trim_start())
-            };
-            items.push(block("li", &[format!("{}{rest}", span("bold", label))]));
-        } else if text.contains("resource instance") {
-            items.push(block("li", &[instances(text)]));
-        } else if text.ends_with(" configured") {
-            items.push(block("li", &[span("", text)]));
-        } else {
-            options.push(block("li", &[escape_text(text)]));
-        }
+        // only the options have no markup
+        let list = if entry.markup.is_some() { &mut items } else { &mut options };
+        list.push(block("li", &[line(entry)]));
     }
     if !section.after.is_empty() {
         let (word, what) = if status.maintenance_mode {
@@ -172,32 +152,6 @@ fn summary(section: &Section, status: &Status) -> (Vec<String>, Vec<String>) {
         options.push(block("li", &["Resource management: enabled".to_owned()]));
     }
     (items, options)
-}
-
-/// The DC's line in the parts in which it is marked.
-fn current_dc(text: &str) -> String {
-    let mixed = text.contains(" - MIXED-VERSION partition ");
-    let border = if mixed { " - MIXED-VERSION partition " } else { " - partition " };
-    let Some((before, quorum)) = text.split_once(border) else {
-        return span(if text == "NONE" { "warning" } else { "" }, text);
-    };
-    let (word, class) = if quorum.starts_with("WITHOUT") { (" WITHOUT", "warning") } else { (" with", "") };
-    let partition = if mixed { span("warning", " MIXED-VERSION partition") } else { span("", " partition") };
-    format!("{}{partition}{}{}", span("", &format!("{before} -")), span(class, word), span("", " quorum"))
-}
-
-fn instances(text: &str) -> String {
-    let mut markup = String::new();
-    let mut rest = text;
-    for word in ["DISABLED", "BLOCKED"] {
-        if let Some((before, after)) = rest.split_once(word) {
-            markup.push_str(&span("", before));
-            markup.push_str(&span("bold", word));
-            rest = after;
-        }
-    }
-    markup.push_str(&span("", rest));
-    markup
 }
 
 /// The state of a node, in spans (rule 5b.13.2).

@@ -2,6 +2,7 @@
 
 use super::fencing::{self, FenceEvent, Outcome};
 use super::history::{NodeHistory, Operation, ResourceOperations};
+use super::html::span;
 pub use super::sections::Sections;
 use super::text::Entry;
 use super::text::{self, Items};
@@ -296,20 +297,20 @@ fn summary_items(status: &Status, facts: &Facts, sections: &Sections, items: &mu
     let or_unknown = |text: &str| if text.is_empty() { "unknown".to_owned() } else { text.to_owned() };
     let state = if facts.state.is_empty() { String::new() } else { format!(" ({})", facts.state) };
     if sections.stack {
-        items.item(&format!("Stack: {}{state}", or_unknown(&facts.stack)));
+        labelled(items, "Stack: ", &format!("{}{state}", or_unknown(&facts.stack)));
     }
     if sections.dc {
-        items.item(&current_dc(status, facts, sections.detail));
+        current_dc(status, facts, sections.detail, items);
     }
     if sections.times {
         let on = if facts.host.is_empty() { String::new() } else { format!(" on {}", facts.host) };
-        items.item(&format!("Last updated: {}{on}", facts.updated));
-        items.item(&last_change(facts));
+        labelled(items, "Last updated: ", &format!("{}{on}", facts.updated));
+        labelled(items, "Last change: ", &last_change(facts));
     }
     if sections.counts {
         let plural = if status.counts.nodes == 1 { "" } else { "s" };
-        items.item(&format!("{} node{plural} configured", status.counts.nodes));
-        items.item(&instances(status));
+        spans(items, &[("", &format!("{} node{plural} configured", status.counts.nodes))]);
+        instances(status, items);
     }
     if sections.options {
         options(&status.options, items);
@@ -331,17 +332,30 @@ fn options(options: &ClusterOptions, items: &mut Items) {
     items.item(&format!("No quorum policy: {policy}"));
 }
 
-fn current_dc(status: &Status, facts: &Facts, detail: bool) -> String {
-    let Some(dc) = &status.dc else { return "Current DC: NONE".to_owned() };
+fn labelled(items: &mut Items, label: &str, value: &str) {
+    items.with_markup(&format!("{label}{value}"), span("bold", label) + &span("", value.trim_start()));
+}
+
+/// A line from parts, each with the class that it has on a page.
+fn spans(items: &mut Items, parts: &[(&str, impl AsRef<str>)]) {
+    let text: String = parts.iter().map(|(_, text)| text.as_ref()).collect();
+    items.with_markup(&text, parts.iter().map(|(class, text)| span(class, text.as_ref())).collect());
+}
+
+fn current_dc(status: &Status, facts: &Facts, detail: bool, items: &mut Items) {
+    let label = ("bold", "Current DC: ");
+    let Some(dc) = &status.dc else { return spans(items, &[label, ("warning", "NONE")]) };
     let id = if detail && dc.id != dc.name { format!(" ({})", dc.id) } else { String::new() };
     let version = if facts.version.is_empty() { "unknown" } else { &facts.version };
-    let mixed = if status.mixed_version { "MIXED-VERSION " } else { "" };
-    let quorum = if status.quorate { "with quorum" } else { "WITHOUT quorum" };
-    format!("Current DC: {}{id} (version {version}) - {mixed}partition {quorum}", dc.name)
+    let node = format!("{}{id} (version {version}) -", dc.name);
+    let partition =
+        if status.mixed_version { ("warning", " MIXED-VERSION partition") } else { ("", " partition") };
+    let with = if status.quorate { ("", " with") } else { ("warning", " WITHOUT") };
+    spans(items, &[label, ("", node.as_str()), partition, with, ("", " quorum")]);
 }
 
 fn last_change(facts: &Facts) -> String {
-    let mut line = format!("Last change:  {}", facts.changed);
+    let mut line = format!(" {}", facts.changed);
     for (word, text) in [("by", &facts.changed_by), ("via", &facts.changed_via), ("on", &facts.changed_on)] {
         if !text.is_empty() {
             line.push_str(&format!(" {word} {text}"));
@@ -350,18 +364,23 @@ fn last_change(facts: &Facts) -> String {
     line
 }
 
-fn instances(status: &Status) -> String {
+fn instances(status: &Status, items: &mut Items) {
     let counts = status.counts;
     let plural = if counts.instances == 1 { "" } else { "s" };
-    let mut parts = Vec::new();
-    if counts.disabled > 0 {
-        parts.push(format!("{} DISABLED", counts.disabled));
+    let (mut parts, mut text) =
+        (Vec::new(), format!("{} resource instance{plural} configured", counts.instances));
+    let notes = [
+        (counts.disabled, "DISABLED", ""),
+        (counts.blocked, "BLOCKED", " from further action due to failure"),
+    ];
+    for (count, word, after) in notes.into_iter().filter(|(count, ..)| *count > 0) {
+        let separator = if parts.is_empty() { " (" } else { ", " };
+        parts.extend([("", format!("{text}{separator}{count} ")), ("bold", word.to_owned())]);
+        text = after.to_owned();
     }
-    if counts.blocked > 0 {
-        parts.push(format!("{} BLOCKED from further action due to failure", counts.blocked));
-    }
-    let suffix = if parts.is_empty() { String::new() } else { format!(" ({})", parts.join(", ")) };
-    format!("{} resource instance{plural} configured{suffix}", counts.instances)
+    let end = if parts.is_empty() { "" } else { ")" };
+    parts.push(("", text + end));
+    spans(items, &parts);
 }
 
 fn maintenance(status: &Status) -> String {
@@ -416,7 +435,7 @@ fn attributes(status: &Status, sections: &Sections, items: &mut Items) {
         if shown.is_empty() {
             continue;
         }
-        items.list(&format!("Node: {}", grouped::display_name(node, sections.detail)), |items| {
+        items.node_list(&grouped::display_name(node, sections.detail), |items| {
             for (name, value) in shown {
                 let (words, markup) = connectivity(expected(status, node, name), value);
                 let plain = xml::escape_text(&format!("{name}: {value}"));
@@ -498,7 +517,7 @@ fn migration_summary(
         if here.is_empty() {
             continue;
         }
-        items.list(&format!("Node: {}", grouped::display_name(node, detail)), |items| {
+        items.node_list(&grouped::display_name(node, detail), |items| {
             for count in here {
                 let last =
                     count.last_failure.map(|at| format!(" last-failure='{}'", clock(at))).unwrap_or_default();
@@ -534,8 +553,8 @@ fn bans(status: &Status, prefix: &str, detail: bool, items: &mut Items) {
 /// What was done on each node (rules 5b.8.2, 5b.8.3).
 fn operations(sources: &Sources<'_>, sections: &Sections, items: &mut Items) {
     for node in sources.history.iter().filter(|node| !node.resources.is_empty()) {
-        let title = format!("Node: {}", display_name(sources.status, &node.name, sections.detail));
-        items.list(&title, |items| {
+        let title = display_name(sources.status, &node.name, sections.detail);
+        items.node_list(&title, |items| {
             for resource in &node.resources {
                 let count = sources.fail_counts.iter().find(|count| {
                     count.node == node.name && count.resource == resource.id && count.count > 0

@@ -77,6 +77,12 @@ impl Items {
         self.deeper(fill);
     }
 
+    /// The list of one node. A page has only the name as its heading.
+    pub fn node_list(&mut self, name: &str, fill: impl FnOnce(&mut Items)) {
+        self.push(&format!("Node: {name}"), true, None, Some(::xml::escape_text(&format!("{name}:"))));
+        self.deeper(fill);
+    }
+
     /// Items a level deeper, without a title of their own.
     fn deeper(&mut self, fill: impl FnOnce(&mut Items)) {
         self.level += 1;
@@ -244,6 +250,11 @@ pub fn node_state(node: &NodeStatus) -> String {
         Health::Red => " (health is RED)",
     };
     format!("{state}{health}")
+}
+
+/// Whether [`resources`] lists any.
+pub fn lists_resources(status: &Status, options: Options) -> bool {
+    status.resources.iter().any(|resource| is_listed(resource.common(), options))
 }
 
 /// The resource list (rules 1.20.4–1.20.10 and 3.50.2).
