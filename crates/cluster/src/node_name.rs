@@ -17,6 +17,12 @@ impl NodeName {
         &self.0
     }
 
+    /// Compares two names that are borrowed from a CIB or a graph.
+    #[must_use]
+    pub fn same(one: &str, other: &str) -> bool {
+        one.eq_ignore_ascii_case(other)
+    }
+
     /// The same name in lower case, for formats that require it.
     #[must_use]
     pub fn lowercase(&self) -> NodeName {
@@ -30,7 +36,7 @@ impl NodeName {
 
 impl<T: AsRef<str> + ?Sized> PartialEq<T> for NodeName {
     fn eq(&self, other: &T) -> bool {
-        self.0.eq_ignore_ascii_case(other.as_ref())
+        NodeName::same(self, other.as_ref())
     }
 }
 

@@ -18,7 +18,7 @@ pub const METADATA: [&str; 4] =
 /// Options that clients ask `pacemaker-based` for.
 const BASED: [&str; 2] = ["enable-acl", "cluster-ipc-limit"];
 /// Options that clients ask `pacemaker-controld` for.
-const CONTROLD: [&str; 18] = [
+const CONTROLD: [&str; 19] = [
     "dc-version",
     "cluster-infrastructure",
     "cluster-name",

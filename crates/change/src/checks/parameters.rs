@@ -57,7 +57,10 @@ impl Check<'_> {
             !is_hidden && !self.metadata.parameters.is_empty()
         };
         self.given.iter().filter_map(move |(name, _)| {
-            (!self.had(name) && !known.contains(&name.as_str())).then(|| Finding::UnknownParameter {
+            if self.had(name) || known.contains(&name.as_str()) {
+                return None;
+            }
+            Some(Finding::UnknownParameter {
                 name: name.clone(),
                 allowed: known.iter().filter(is_listed).map(ToString::to_string).collect(),
                 is_generic: TRACING.contains(&name.as_str())

@@ -149,7 +149,7 @@ impl Devices {
 
     fn applies(&self, level: &Level, target: &str) -> bool {
         match &level.target {
-            FencingTarget::Node(name) => NodeName::from(target) == **name,
+            FencingTarget::Node(name) => NodeName::same(target, name),
             FencingTarget::Pattern(pattern) => {
                 cib::pattern::Pattern::expression(pattern).is_ok_and(|pattern| pattern.matches(target))
             }
@@ -308,7 +308,7 @@ fn score_for(
         return rule.score.as_ref().and_then(resolve).filter(|_| passes);
     }
     let node = location.node.as_deref()?;
-    location.score.as_ref().and_then(resolve).filter(|_| NodeName::from(name) == node)
+    location.score.as_ref().and_then(resolve).filter(|_| NodeName::same(name, node))
 }
 
 /// A node's attributes as rules see them.

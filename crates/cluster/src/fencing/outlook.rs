@@ -120,7 +120,7 @@ fn problem(devices: &Devices, id: &str, node: &str, nodes: &[String], by_watchdo
     if !device.may_fence(node) {
         return Some(format!("its topology names {id}, which does not list it"));
     }
-    let mut others = nodes.iter().filter(|other| NodeName::from(node) != other).peekable();
+    let mut others = nodes.iter().filter(|other| !NodeName::same(node, other)).peekable();
     if others.peek().is_some() && !others.any(|other| device.usable_by(other)) {
         return Some(format!("no other node may use {id}: location constraints forbid it"));
     }

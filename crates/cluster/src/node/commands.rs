@@ -284,7 +284,7 @@ impl Node {
             .replica
             .all_nodes()
             .into_iter()
-            .find(|(id, known)| known == name || NodeName::from(name) == id);
+            .find(|(id, known)| known == name || NodeName::same(name, id));
         known.map(|(_, name)| name.to_string())
     }
 
@@ -799,7 +799,7 @@ pub(super) fn refused(code: RefusalCode, message: String) -> Reply {
 
 /// The id under which the status has a node. Who is no cluster node is a remote one, whose id is its name.
 pub(super) fn id_in_status(name: &str, members: &Members, states: &[NodeState], replica: &Replica) -> String {
-    let is_named = |state: &&NodeState| NodeName::from(name) == state.uname.as_deref().unwrap_or(&state.id);
+    let is_named = |state: &&NodeState| NodeName::same(name, state.uname.as_deref().unwrap_or(&state.id));
     let known = || states.iter().find(is_named).map(|state| &*state.id).or_else(|| replica.node_id(name));
     members.id(name).map_or_else(|| known().unwrap_or(name).to_owned(), |id| id.to_string())
 }

@@ -751,7 +751,7 @@ fn fences(planned: &Planned, target: &str) -> bool {
     let is_meant = |action: &transition::Action| {
         action.work() == transition::Work::Fence
             && FenceAction::of(action) != FenceAction::On
-            && action.node.as_ref().is_some_and(|node| NodeName::from(target) == node.name)
+            && action.node.as_ref().is_some_and(|node| NodeName::same(target, &node.name))
     };
     planned.graph.actions().any(is_meant)
 }

@@ -184,7 +184,7 @@ impl Node {
         let mut is_listed = None;
         for constraint in &configuration.constraints {
             let Constraint::Location(location) = constraint else { continue };
-            let is_here = location.node.as_deref().is_none_or(|name| NodeName::from(node) == name);
+            let is_here = location.node.as_deref().is_none_or(|name| NodeName::same(node, name));
             let is_meant = || {
                 let members = location.sets.iter().flat_map(|set| &set.members);
                 location.rsc_pattern.is_some() || location.rsc.iter().chain(members).any(|id| means(id))

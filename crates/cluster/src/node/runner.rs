@@ -432,7 +432,7 @@ impl Runner {
             let action = &synapse.action;
             action.work() == Kind::Operation
                 && action.interval() == 0
-                && action.head.executor().is_some_and(|executor| NodeName::from(node) == executor.name)
+                && action.head.executor().is_some_and(|executor| NodeName::same(node, &executor.name))
                 && self.walker.outcome(action.id).is_none()
                 && !synapse.triggers.iter().any(failed)
         })

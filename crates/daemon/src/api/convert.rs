@@ -281,7 +281,7 @@ mod tests {
     #[test]
     fn long_refusals_have_details() {
         let problem = refusal(Refusal {
-            code: RefusalCode::Schema,
+            code: cluster::RefusalCode::Schema,
             message: "does not validate\nline 3: x\nline 4: y".into(),
         });
         assert_eq!((problem.code.as_str(), problem.details.len()), ("schema", 2));

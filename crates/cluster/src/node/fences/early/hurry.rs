@@ -83,7 +83,7 @@ impl Node {
     /// A host that was fenced is not waited for.
     pub(in crate::node) fn give_up_missing(&mut self, target: &str) {
         let mut missing = std::mem::take(&mut self.fencing.early.hurry.missing);
-        missing.retain(|id, _| NodeName::from(target) != self.known_name(*id));
+        missing.retain(|id, _| !NodeName::same(target, &self.known_name(*id)));
         self.fencing.early.hurry.missing = missing;
     }
 
