@@ -77,3 +77,11 @@ fn damaged_and_oversized_archives_are_refused() {
         assert!(error.contains(expected), "{error}");
     }
 }
+
+#[test]
+fn zstd_is_read() {
+    let packed = super::bzip2_of(&[("one", b"text")]).unwrap();
+    let plain = bzip2::read::BzDecoder::new(packed.as_slice());
+    let packed = ruzstd::encoding::compress_to_vec(plain, ruzstd::encoding::CompressionLevel::Fastest);
+    assert_eq!(super::files(packed.as_slice()).unwrap()[std::path::Path::new("one")], b"text");
+}
