@@ -20,9 +20,6 @@ const MAX_HEADERS: u64 = 1 << 20;
 
 const MAX_ENTRIES: usize = 500_000;
 
-/// Only archives are read in this format.
-const ZSTD_MARK: &[u8] = b"\x28\xb5\x2f\xfd";
-
 /// The regular files of an archive, by their paths.
 pub fn files(input: impl Read) -> io::Result<BTreeMap<PathBuf, Vec<u8>>> {
     let mut files = BTreeMap::new();
@@ -77,12 +74,13 @@ fn for_each(
     }
     let input = BufReader::new(mark.as_slice().chain(input));
     let allowed = Cell::new(MAX_HEADERS);
-    let input = match Compression::of(&mark) {
-        Some(compression) => compression.reader(input)?,
-        None if mark.starts_with(ZSTD_MARK) => Box::new(
+    let input: Box<dyn Read> = match Compression::of(&mark) {
+        // only archives are read in this format
+        Some(Compression::Other("zstd")) => Box::new(
             ruzstd::decoding::StreamingDecoder::new(input)
                 .map_err(|error| damaged(io::Error::other(error)))?,
         ),
+        Some(compression) => compression.reader(input)?,
         None => Box::new(input),
     };
     let mut archive = Archive::new(Metered { input, allowed: &allowed });
