@@ -2,7 +2,7 @@
 
 use commands::Effect::{ChangesCib, Reads};
 
-use super::{ANY, Command, Group, command, help};
+use super::{ANY, Command, Group, command, help, lenient};
 use crate::handlers::renamed;
 use crate::{acl, strs};
 
@@ -127,5 +127,5 @@ const COMMANDS: &[Command] = &[
             "pcs acl permission remove operator-read",
         ),
     ]),
-    command("show", 0..=0, Reads, |pcs, _| renamed("acl config", || pcs.list_rights())).with_options("-f"),
+    lenient("show", 0..=0, Reads, |pcs, _| renamed("acl config", || pcs.list_rights())).with_options("-f"),
 ];

@@ -2,7 +2,7 @@
 
 use commands::Effect::{ChangesCib, Reads};
 
-use super::{ANY, Command, Group, command, help};
+use super::{ANY, Command, Group, command, help, lenient};
 use crate::handlers::renamed;
 use crate::recreate::Part;
 use crate::{alert, listing, machine, print_lines};
@@ -84,9 +84,9 @@ const COMMANDS: &[Command] = &[
             "pcs alert recipient remove mail-recipient",
         ),
     ]),
-    command("get_all_alerts", 0..=0, Reads, |pcs, _| machine::alerts(&pcs.configuration()?))
+    lenient("get_all_alerts", 0..=0, Reads, |pcs, _| machine::alerts(&pcs.configuration()?))
         .with_options("-f --output-format"),
-    command("show", 0..=0, Reads, |pcs, _| {
+    lenient("show", 0..=0, Reads, |pcs, _| {
         renamed("alert config", || print_lines(&listing::alerts(&pcs.configuration()?)))
     })
     .with_options("-f --output-format"),

@@ -4,7 +4,7 @@ use commands::Effect::{
     ActsOnCluster, ChangesCib, ChangesHost, ChangesHostByPlan, Local, Reads, ReadsHost, StartsOrStopsNodes,
 };
 
-use super::{ANY, Command, Group, command, done, first, help};
+use super::{ANY, Command, Group, command, done, first, help, lenient};
 use crate::hosts::corosync_conf;
 use crate::hosts::uidgid;
 use crate::{cib_file, cluster, hosts, live, remote_nodes, strs};
@@ -388,6 +388,6 @@ const COMMANDS: &[Command] = &[
         .with_options("-f --force --wait --all"),
     command("unstandby", 0..=ANY, ChangesCib, |pcs, args| pcs.old_node_mode("unstandby", &strs(args)))
         .with_options("-f --force --wait --all"),
-    command("pcsd-status", 0..=ANY, ReadsHost, |_, args| hosts::auth::status(&strs(args)))
+    lenient("pcsd-status", 0..=ANY, ReadsHost, |_, args| hosts::auth::status(&strs(args)))
         .with_options("--request-timeout"),
 ];

@@ -2,7 +2,7 @@
 
 use commands::Effect::{ChangesCib, Reads};
 
-use super::{ANY, Command, Group, command, help};
+use super::{ANY, Command, Group, command, help, lenient};
 use crate::handlers::renamed;
 use crate::{constraint, listing, print_lines, strs};
 
@@ -278,7 +278,7 @@ const COMMANDS: &[Command] = &[
         .with_options("-f --force --wait --full --all --output-format"),
     command("ticket show", 0..=ANY, Reads, |pcs, args| pcs.show_constraints("ticket", &strs(args)))
         .with_options("-f --force --wait --full --all --output-format"),
-    command("list|show", 0..=0, Reads, |pcs, _| {
+    lenient("list|show", 0..=0, Reads, |pcs, _| {
         renamed("constraint config", || pcs.list_constraints(None, &[]))
     })
     .with_options("-f --force --wait --full --all --output-format"),

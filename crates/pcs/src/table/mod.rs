@@ -77,6 +77,7 @@ pub struct Command {
     handler: Handler,
     options: &'static str,
     file_option: Option<&'static str>,
+    ignores_other_options: bool,
     /// Empty for a hidden command.
     pub help: &'static [Help],
 }
@@ -99,7 +100,26 @@ const fn command(
     effect: Effect,
     handler: Handler,
 ) -> Command {
-    Command { words, arguments, effect, handler, options: "", file_option: None, help: &[] }
+    Command {
+        words,
+        arguments,
+        effect,
+        handler,
+        options: "",
+        file_option: None,
+        ignores_other_options: false,
+        help: &[],
+    }
+}
+
+/// A read-only command that has always ignored options that it does not read. Scripts may pass them.
+const fn lenient(
+    words: &'static str,
+    arguments: RangeInclusive<usize>,
+    effect: Effect,
+    handler: Handler,
+) -> Command {
+    Command { ignores_other_options: true, ..command(words, arguments, effect, handler) }
 }
 
 const fn help(syntax: &'static str, about: &'static str, example: &'static str) -> Help {
@@ -189,7 +209,7 @@ impl Call {
         // an abbreviated `--dry-run` arrives here although no copy is in use
         let is_read = |name: &str| match name {
             "--dry-run" => self.command.effect.dry_run() == DryRun::ShowsPlan,
-            _ => self.command.options().any(|known| known == name),
+            _ => self.command.ignores_other_options || self.command.options().any(|known| known == name),
         };
         let others = options.given().into_iter().filter(|name| !is_common(name) && !is_read(name));
         match others.map(|name| format!("'{name}'")).collect::<Vec<_>>().as_slice() {

@@ -2,7 +2,7 @@
 
 use commands::Effect::{ChangesCib, Reads};
 
-use super::{ANY, Command, Group, command, help};
+use super::{ANY, Command, Group, command, help, lenient};
 use crate::handlers::renamed;
 use crate::{machine, property, strs};
 
@@ -54,9 +54,9 @@ const COMMANDS: &[Command] = &[
             "Defaults of properties.",
             "pcs property defaults stonith-timeout",
         )]),
-    command("get_cluster_properties_definition", 0..=0, Reads, |_, _| machine::properties())
+    lenient("get_cluster_properties_definition", 0..=0, Reads, |_, _| machine::properties())
         .with_options("-f --defaults --all --output-format"),
-    command("show|list", 0..=ANY, Reads, |pcs, args| {
+    lenient("show|list", 0..=ANY, Reads, |pcs, args| {
         renamed("property config", || pcs.list_properties(&strs(args)))
     })
     .with_options("-f --defaults --all --output-format"),

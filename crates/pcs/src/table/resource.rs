@@ -2,7 +2,7 @@
 
 use commands::Effect::{ActsOnCluster, ChangesCib, Local, Reads};
 
-use super::{ANY, Command, Group, command, done, first, help};
+use super::{ANY, Command, Group, command, done, first, help, lenient};
 use crate::handlers::renamed;
 use crate::resource::Family;
 use crate::{
@@ -548,7 +548,7 @@ const COMMANDS: &[Command] = &[
         .with_options("-f --full --groups --hide-inactive --output-format"),
     command("group", 0..=0, Reads, |pcs, _| renamed("resource group list", || pcs.list_groups()))
         .with_options("-f --hide-inactive"),
-    command("get_resource_agent_info", 0..=ANY, Reads, |pcs, args| {
+    lenient("get_resource_agent_info", 0..=ANY, Reads, |pcs, args| {
         machine::agent(&pcs.catalog(), &strs(args), false)
     })
     .with_options("-f --hide-inactive"),

@@ -2,7 +2,7 @@
 
 use commands::Effect::{Reads, ReadsHost};
 
-use super::{ANY, Command, Group, command, first, help, printed};
+use super::{ANY, Command, Group, command, first, help, lenient, printed};
 use crate::resource::Family;
 use crate::{booth, hosts, live, qdevice, query, quorum, strs};
 
@@ -87,6 +87,6 @@ const COMMANDS: &[Command] = &[
     command("xml", 0..=0, Reads, |pcs, _| live::print_status_xml(&mut pcs.session()?))
         .with_options("-f --corosync_conf --full --hide-inactive")
         .with_help(&[help("xml", "Everything for programs.", "pcs status xml")]),
-    command("groups", 0..=0, Reads, |pcs, _| pcs.list_groups())
+    lenient("groups", 0..=0, Reads, |pcs, _| pcs.list_groups())
         .with_options("-f --corosync_conf --full --hide-inactive"),
 ];

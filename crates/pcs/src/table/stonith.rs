@@ -2,7 +2,7 @@
 
 use commands::Effect::{ActsOnCluster, ChangesCib, ChangesHost, ChangesHostByPlan, Reads, ReadsHost};
 
-use super::{ANY, Command, Group, command, done, first, help};
+use super::{ANY, Command, Group, command, done, first, help, lenient};
 use crate::recreate::Part;
 use crate::resource::Family;
 use crate::{
@@ -343,7 +343,7 @@ const COMMANDS: &[Command] = &[
         pcs.change(|cib| defaults::update_only(cib, "op_defaults", args))
     })
     .with_options("-f --force --wait --full --all --no-expire-check --output-format"),
-    command("get_fence_agent_info", 0..=ANY, Reads, |pcs, args| {
+    lenient("get_fence_agent_info", 0..=ANY, Reads, |pcs, args| {
         machine::agent(&pcs.catalog(), &strs(args), true)
     })
     .with_options("-f --hide-inactive"),

@@ -2,7 +2,7 @@
 
 use commands::Effect::{ChangesCib, Reads};
 
-use super::{ANY, Command, Group, command, help};
+use super::{ANY, Command, Group, command, help, lenient};
 use crate::handlers::renamed;
 use crate::{strs, tag};
 
@@ -51,6 +51,6 @@ const COMMANDS: &[Command] = &[
         "Changes what a tag stands for.",
         "pcs tag update shop add mail remove db",
     )]),
-    command("list", 0..=ANY, Reads, |pcs, args| renamed("tag config", || pcs.list_tags(&strs(args))))
+    lenient("list", 0..=ANY, Reads, |pcs, args| renamed("tag config", || pcs.list_tags(&strs(args))))
         .with_options("-f --force --wait --output-format"),
 ];

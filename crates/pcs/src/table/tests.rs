@@ -59,6 +59,7 @@ fn options_that_would_be_ignored_are_refused() {
         call.check_options(&options).err().map(|failure| failure.message)
     };
     assert_eq!(refused("resource disable a --simulate"), None);
+    assert_eq!(refused("property show --full"), None, "released as accepted");
     assert_eq!(refused("resource op defaults --full"), None);
     assert_eq!(
         refused("resource delete a --simulate --force --safe").as_deref(),
