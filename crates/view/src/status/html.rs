@@ -221,7 +221,7 @@ mod tests {
             markup: None,
         };
         let items = list(&[
-            entry(1, "Node: a", true),
+            entry(1, "a:", true),
             entry(2, "x", false),
             entry(2, "y", false),
             entry(1, "z", false),

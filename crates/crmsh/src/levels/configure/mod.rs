@@ -155,7 +155,7 @@ pub const COMMANDS: &[Command] = &[
         "what the cluster would do",
         state::simulate,
     ),
-    command("graph", Local, &[], "[dot [FILE [FORMAT]]]", 0, "a drawing of it, for Graphviz", graph::graph),
+    command("graph", Reads, &[], "[dot [FILE [FORMAT]]]", 0, "a drawing of it, for Graphviz", graph::graph),
     command(
         "_test",
         Reads,
