@@ -600,7 +600,11 @@ impl Node {
         let failed = result.entry.is_failure();
         let node = self.name_of_any(&result.node);
         if was_in_flight && !known && self.repeats.count(key, &result.entry, self.now.monotonic) {
-            self.notice(Severity::Warning, self.repeats.problem(key, &node), out);
+            if self.interlock.refusals().iter().any(|it| it.resource == key.resource) {
+                self.repeats.mute(key);
+            } else {
+                self.notice(Severity::Warning, self.repeats.problem(key, &node), out);
+            }
         }
         let (operation, resource, node) =
             (result.entry.operation.clone(), result.resource.clone(), node.into());

@@ -74,12 +74,14 @@ impl Repeats {
             *repeat = Repeat::default();
         }
         *repeat = Repeat { times: repeat.times + 1, failed, ended: now, told: repeat.told };
-        // the interlock reports its own refusals
-        let news = entry.status != crate::ExecutionStatus::Refused
-            && !repeat.told
-            && repeat.pause() >= WORTH_TELLING;
+        let news = !repeat.told && repeat.pause() >= WORTH_TELLING;
         repeat.told |= news;
         news
+    }
+
+    /// Keeps the backoff, but leaves the report to somebody else.
+    pub fn mute(&mut self, key: &InFlightKey) {
+        self.known.entry(key.clone()).and_modify(|repeat| repeat.told = false);
     }
 
     /// Until when the operation must not begin again, if it must not now.

@@ -220,12 +220,8 @@ mod tests {
             class: None,
             markup: None,
         };
-        let items = list(&[
-            entry(1, "a:", true),
-            entry(2, "x", false),
-            entry(2, "y", false),
-            entry(1, "z", false),
-        ]);
+        let items =
+            list(&[entry(1, "a:", true), entry(2, "x", false), entry(2, "y", false), entry(1, "z", false)]);
         assert_eq!(items, ["<li>\n<h3>a:</h3>\n<ul>\n<li>x</li>\n<li>y</li>\n</ul>\n</li>", "<li>z</li>"]);
     }
 }
