@@ -4,7 +4,7 @@ use cib::value::is_true;
 use xml::NodeId;
 
 use crate::catalog::AgentName;
-use crate::creation::check_new_id;
+use crate::ids::check_new_id;
 use crate::note::IdKind;
 use crate::resources::{META, pair};
 use crate::sets::Place;

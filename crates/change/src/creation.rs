@@ -5,10 +5,11 @@ use std::collections::BTreeSet;
 use xml::NodeId;
 
 use crate::catalog::{AgentMetadata, AgentName};
-use crate::configuration::check_id;
 use crate::groups::{self, Beside};
+pub use crate::ids::Layout;
+use crate::ids::{check_new_id, check_syntax};
 use crate::note::IdKind;
-use crate::operations::{Defaults, Operation};
+use crate::operations::{Check, Defaults, Operation};
 use crate::resources::{META, pair};
 use crate::sets::Place;
 use crate::{Configuration, Finding, Note, Pair, Refusal, Review, checks, clones};
@@ -37,31 +38,6 @@ pub enum Parent {
     Group { id: String, beside: Option<Beside> },
     /// An empty bundle.
     Bundle(String),
-}
-
-/// The conventions of a shell for ids, default intervals and the order of elements.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum Layout {
-    #[default]
-    Crm,
-    Pcs,
-}
-
-pub(crate) fn check_syntax(id: &str, kind: IdKind, review: &mut Review) {
-    if let Err(problem) = check_id(id, kind.name()) {
-        review.object(Note::BadId { id: id.to_owned(), kind, problem });
-    }
-}
-
-pub(crate) fn check_new_id(
-    configuration: &Configuration,
-    id: &str,
-    kind: IdKind,
-    review: &mut Review,
-) -> Result<(), Refusal> {
-    check_syntax(id, kind, review);
-    review.passed()?;
-    configuration.by_id(id).map_or(Ok(()), |_| Err(review.refuse(Note::IdTaken { id: id.to_owned(), kind })))
 }
 
 /// The checks run in stages, in the order of pcs. The first stage with an error ends them.
@@ -159,7 +135,7 @@ impl Primitive {
         metadata: Option<&AgentMetadata>,
         review: &mut Review,
     ) -> Result<Vec<Operation>, Refusal> {
-        let check = checks::operations::Check::new(configuration, metadata, self.agent.is_fence_agent());
+        let check = Check::new(configuration, metadata, self.agent.is_fence_agent());
         let mut all = Vec::new();
         for mut operation in self.operations.iter().cloned() {
             review.report(&self.id, check.one(&operation));

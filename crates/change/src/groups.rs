@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use xml::NodeId;
 
 use crate::configuration::RESOURCE_TAGS;
-use crate::creation::check_syntax;
+use crate::ids::check_syntax;
 use crate::note::IdKind;
 use crate::references::{is_referenced, remove_with_references};
 use crate::{Configuration, Finding, Note, Refusal, Review};

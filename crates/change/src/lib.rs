@@ -15,6 +15,7 @@ pub mod creation;
 pub mod environment;
 pub mod findings;
 pub mod groups;
+mod ids;
 pub mod maintenance;
 mod managed;
 pub mod moves;
@@ -138,7 +139,7 @@ pub fn apply_with(
         }
         Change::AddPrimitive(new) => creation::add_primitive(configuration, new, review),
         Change::AddGroup { id, members } => {
-            creation::check_new_id(configuration, id, note::IdKind::Group, review)?;
+            ids::check_new_id(configuration, id, note::IdKind::Group, review)?;
             groups::join(configuration, id, members, None, review)
         }
         Change::Group { id, members, beside } => {

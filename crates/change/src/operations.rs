@@ -1,10 +1,12 @@
 //! Adding, changing and removing the operations of a primitive.
 
+mod check;
+
 use xml::NodeId;
 
+pub(crate) use self::check::Check;
 use crate::catalog::AgentMetadata;
-use crate::checks::operations::Check;
-use crate::creation::{Layout, check_new_id};
+use crate::ids::{Layout, check_new_id};
 use crate::note::IdKind;
 use crate::sets::Place;
 use crate::{Configuration, Finding, Note, Pair, Refusal, Review, value_of};

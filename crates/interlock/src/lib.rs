@@ -4,6 +4,8 @@
 //! rather than a list of what runs, so lost knowledge forbids a start instead of allowing one. It sees neither the CIB nor
 //! plans. Comments cite the rules K1 to K7 of `docs/internals/interlock.md`; `tests/model` checks them on this code.
 
+#![warn(clippy::iter_over_hash_type)]
+
 mod gate;
 mod host;
 mod policy;

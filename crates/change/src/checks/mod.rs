@@ -2,7 +2,6 @@
 //! runs them on the result, with [`Checker`] or [`changes`].
 
 mod finding;
-pub(crate) mod operations;
 pub(crate) mod parameters;
 
 use std::collections::BTreeMap;
@@ -13,7 +12,7 @@ use xml::NodeId;
 pub use finding::{Fallback, Finding};
 
 use crate::catalog::{AgentMetadata, AgentName};
-use crate::operations::Operation;
+use crate::operations::{self, Operation};
 use crate::{Configuration, Pair, Review, clones, properties};
 
 /// A primitive merged with its template.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use cib::options::{OPERATION_ATTRIBUTES, find};
 use cib::value::parse_interval;
 
-use super::Finding;
+use crate::Finding;
 use crate::catalog::AgentMetadata;
 use crate::operations::{OPTIONS, Operation, ROLES, modern_role};
 use crate::{Configuration, value_of};
