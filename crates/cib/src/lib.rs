@@ -21,6 +21,7 @@ pub mod notice;
 pub mod nvpair;
 pub mod operation;
 pub mod options;
+pub mod origin;
 pub mod patchset;
 pub mod pattern;
 mod reader;

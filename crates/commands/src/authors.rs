@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use api::Change;
+use cib::origin::{Item, Origins, Writer};
 
 use crate::clock;
 
@@ -24,4 +25,17 @@ pub fn authors(changes: &[Change]) -> Authors {
         }
     }
     authors
+}
+
+/// Whether a person or an agent wrote each value; `changes` are in the order in which they were made.
+pub fn origins(changes: &[Change]) -> Origins {
+    let mut origins = Origins::default();
+    for change in changes {
+        let writer = if change.user.is_some() { Writer::Person } else { Writer::Unknown };
+        for it in &change.differences {
+            origins
+                .record(Item { kind: &it.kind, id: &it.id, setting: it.setting.as_deref() }, writer.clone());
+        }
+    }
+    origins
 }
