@@ -4,6 +4,7 @@ pub mod api;
 pub mod figures;
 pub mod lab;
 pub mod live;
+pub mod reference;
 
 use std::io;
 use std::net::SocketAddr;

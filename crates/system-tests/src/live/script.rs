@@ -150,9 +150,12 @@ mod tests {
             }
         }
         for file in files {
-            let text = std::fs::read_to_string(root.join("crates/system-tests").join(&file)).unwrap();
+            let text = crate::reference::guide::load(&root.join("crates/system-tests").join(&file)).unwrap();
             for line in parse(&text).unwrap().iter().flat_map(|(_, lines)| lines) {
                 let Line::Directive(words) = line else { continue };
+                if words[0] == "writes" {
+                    continue;
+                }
                 let has_network = file.starts_with("vms/") && ["cut", "heal"].contains(&words[0]);
                 assert!(
                     words.len() == 2 + usize::from(has_network)
