@@ -4,11 +4,16 @@ use serde::{Deserialize, Serialize};
 
 use crate::membership::NodeId;
 
+/// Corosync's default for `quorum.device.sync_timeout`.
+pub const DEFAULT_QUORUM_DEVICE_TIMEOUT: u64 = 30_000;
+
 /// An observation of this host's messaging layer. It is local, and not ordered with views or messages.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum RingEvent {
     /// The timeouts in force; sent first, and when they change.
     Times(RingTimes),
+    /// How long a new ring may wait for the quorum device; 0 without one. Sent when it changes.
+    QuorumDevice { timeout: u64 },
     /// No packet has come from a host, on any link, for `length`.
     Silent { host: NodeId, length: u64 },
     /// A silent host is heard again, after `length` in all.

@@ -68,6 +68,13 @@ pub fn wait(property: i64, bound: Option<u64>) -> Option<u64> {
     }
 }
 
+/// Extends `wait` for a target that keeps feeding its watchdog for `delay` while it tries to reach the quorum device (rule
+/// 4.84.3).
+#[must_use]
+pub fn with_quorum_delay(wait: u64, bound: Option<u64>, delay: u64) -> u64 {
+    wait.max(bound.unwrap_or(wait).min(wait).saturating_add(delay))
+}
+
 /// Why this host must not take part in watchdog fencing as configured (rule 4.59.3). `problem`: why nothing here resets a
 /// host that has lost its quorum or its manager.
 ///
@@ -115,6 +122,14 @@ mod tests {
         assert_eq!(wait(12_000, None), Some(12_000));
         assert_eq!(wait(-1, Some(5000)), Some(10_000));
         assert_eq!(wait(-1, None), None);
+    }
+
+    #[test]
+    fn rule_4_84_3_the_wait_covers_a_slow_quorum_device() {
+        assert_eq!(with_quorum_delay(10_000, Some(5000), 0), 10_000);
+        assert_eq!(with_quorum_delay(10_000, Some(5000), 30_000), 35_000);
+        assert_eq!(with_quorum_delay(70_000, Some(35_000), 30_000), 70_000);
+        assert_eq!(with_quorum_delay(10_000, None, 30_000), 40_000);
     }
 
     #[test]

@@ -250,7 +250,8 @@ impl Node {
     fn fencing_parts(&mut self) -> (&mut Fencing, (Scene<'_>, Host<'_>)) {
         let (config, now) = (&self.config, self.now);
         let (view, members, replica, history) = (&self.view, &self.members, &self.replica, &self.history);
-        let scene = Scene { config, now, view, members, replica, history };
+        let scene =
+            Scene { config, now, view, members, replica, history, quorum_delay: self.hearing.quorum_delay };
         let host = Host { config, now, agents: &mut self.executor, history };
         (&mut self.fencing, (scene, host))
     }
@@ -258,7 +259,7 @@ impl Node {
     pub(super) fn fencing_scene(&self) -> Scene<'_> {
         let (config, now) = (&self.config, self.now);
         let (view, members, replica, history) = (&self.view, &self.members, &self.replica, &self.history);
-        Scene { config, now, view, members, replica, history }
+        Scene { config, now, view, members, replica, history, quorum_delay: self.hearing.quorum_delay }
     }
 
     /// Does what fencing wants.

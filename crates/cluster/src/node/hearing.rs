@@ -15,6 +15,9 @@ use crate::silences::{Silence, Silences};
 pub(super) struct Hearing {
     /// `None` on a messaging layer that reports no silences.
     times: Option<RingTimes>,
+    /// See [`RingEvent::QuorumDevice`].
+    #[serde(default)]
+    pub quorum_delay: u64,
     /// Silent hosts, with the moment of their last packet.
     silent: BTreeMap<NodeId, u64>,
     /// Silences that count if their host is still a member at that moment; one that rebooted is not.
@@ -49,6 +52,7 @@ impl Node {
         let now = self.now.monotonic;
         match event {
             RingEvent::Times(times) => self.hearing.times = Some(times),
+            RingEvent::QuorumDevice { timeout } => self.hearing.quorum_delay = timeout,
             RingEvent::Silent { host, length } => {
                 self.hearing.silent.insert(host, now.saturating_sub(length));
                 if self.view.members.contains(&host) {

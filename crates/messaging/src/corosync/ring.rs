@@ -6,7 +6,7 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use cluster::NodeId;
-use cluster::ring::{RingEvent, RingTimes};
+use cluster::ring::{DEFAULT_QUORUM_DEVICE_TIMEOUT, RingEvent, RingTimes};
 
 use super::Shared;
 use super::ffi::{self, Code};
@@ -32,6 +32,7 @@ pub(super) struct Order {
 struct Settings {
     times: RingTimes,
     join: u64,
+    quorum_delay: u64,
     links: Vec<u8>,
     pace: Pace,
     read_at: Instant,
@@ -60,6 +61,9 @@ impl RingWatch {
             {
                 if known.as_ref().is_none_or(|known| known.times != settings.times) {
                     tell(RingEvent::Times(settings.times));
+                }
+                if known.as_ref().map_or(0, |known| known.quorum_delay) != settings.quorum_delay {
+                    tell(RingEvent::QuorumDevice { timeout: settings.quorum_delay });
                 }
                 known = Some(settings);
             }
@@ -99,7 +103,10 @@ impl RingWatch {
             hold: totem("hold")?,
             silence,
         };
-        Some(Settings { times, join: totem("join")?, links, pace, read_at: Instant::now() })
+        let quorum_delay = self.keys.text("quorum.device.model").map_or(0, |_| {
+            self.keys.number("quorum.device.sync_timeout").unwrap_or(DEFAULT_QUORUM_DEVICE_TIMEOUT)
+        });
+        Some(Settings { times, quorum_delay, join: totem("join")?, links, pace, read_at: Instant::now() })
     }
 
     fn look(&mut self, waited: u64, settings: &Settings, shared: &Shared, tell: &impl Fn(RingEvent)) {

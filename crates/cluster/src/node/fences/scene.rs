@@ -20,6 +20,8 @@ pub(in crate::node) struct Scene<'a> {
     pub view: &'a View,
     pub members: &'a Members,
     pub replica: &'a Replica,
+    /// Milliseconds by which a quorum device may delay the news that quorum is lost.
+    pub quorum_delay: u64,
     pub history: &'a History,
 }
 
@@ -102,6 +104,7 @@ impl Scene<'_> {
         let is_node = self.replica.cluster_nodes().iter().any(|(_, name)| name == target);
         watchdog::wait(property, self.config.watchdog_bound)
             .filter(|_| self.view.quorate && is_node && devices.watchdog_applies_to(target))
+            .map(|wait| watchdog::with_quorum_delay(wait, self.config.watchdog_bound, self.quorum_delay))
     }
 }
 
