@@ -55,6 +55,7 @@ pub use load::{Load, Sample as LoadSample};
 pub use membership::{AnyNode, NodeId, View, ViewId};
 pub use message::{Body, Message};
 pub use node::Node;
+pub use node::health::{Health, HealthCheck};
 pub use node_name::NodeName;
 pub use operation::{
     AgentAction, AgentMetadata, AgentName, AgentParameter, AgentRun, ExecutionStatus, ExitCode, FenceAction,

@@ -81,6 +81,7 @@ pub(crate) struct Driver {
     pub next_request: u64,
     /// This host's watchdog, if the daemon feeds one.
     pub watchdog: Option<Watchdog>,
+    pub sbd: Option<crate::sbd::Reporter>,
     pub pacemaker: crate::pacemaker::Guard,
     /// What was said of what other nodes send.
     pub complaints: BTreeMap<(NodeId, Complaint), Said>,
@@ -128,6 +129,8 @@ impl Driver {
         loop {
             self.report_health();
             let report = self.watchdog.as_ref().map(|watchdog| Duration::from_millis(watchdog.timing.report));
+            let report =
+                report.into_iter().chain(self.sbd.as_ref().map(|_| crate::sbd::REPORT_INTERVAL)).min();
             let recorder = self.recorder.as_ref().and_then(Recorder::next_deadline);
             let deadline = self.node.next_deadline().into_iter().chain(recorder).min();
             let wake = async {
@@ -161,8 +164,11 @@ impl Driver {
         }
     }
 
-    /// Tells the watchdog that this loop runs and that the node may live.
-    fn report_health(&self) {
+    /// Tells the watchdog or sbd that this loop runs and that the node may live.
+    fn report_health(&mut self) {
+        if let Some(sbd) = &mut self.sbd {
+            sbd.report(&self.node, now_since(self.start));
+        }
         if let Some(watchdog) = &self.watchdog
             && self.node.is_healthy()
         {

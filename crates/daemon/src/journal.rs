@@ -443,6 +443,9 @@ fn fence_end(record: &cluster::FenceRecord) -> String {
     let (action, target) = (&record.action, &record.target);
     match record.state {
         cluster::FenceState::Failed => format!("fencing: {action} of {target} failed: {}", record.reason),
+        _ if record.devices == [cluster::fencing::WATCHDOG_DEVICE] => {
+            format!("fencing: {action} of {target} done: its watchdog timeout has passed")
+        }
         _ => format!("fencing: {action} of {target} done{who}"),
     }
 }

@@ -28,6 +28,7 @@ mod records;
 mod remote;
 mod remoted;
 mod saving;
+mod sbd;
 mod setup;
 mod shutdown;
 mod silences;

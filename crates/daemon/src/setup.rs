@@ -85,6 +85,7 @@ pub fn run(config: DaemonConfig) -> Result<i32, DaemonError> {
         supervisor::note_end(&config.paths.state, STAY_DOWN);
         return Ok(STAY_DOWN);
     }
+    watchdog::start_delay::wait();
     let (engine, events) = messaging::open(config.messaging.clone())?;
     let engine: Arc<dyn Engine> = Arc::from(engine);
     let runtime = tokio::runtime::Builder::new_current_thread()
@@ -92,11 +93,16 @@ pub fn run(config: DaemonConfig) -> Result<i32, DaemonError> {
         .build()
         .map_err(|source| DaemonError::File { path: config.paths.state.clone(), source })?;
     let alerts = Alerts::new();
-    let code = runtime.block_on(serve(&config, start, engine.clone(), events, alerts.clone()))?;
+    let sbd = crate::sbd::Server::start(engine.local().clone());
+    let reporter = sbd.as_ref().map(crate::sbd::Server::reporter);
+    let code = runtime.block_on(serve(&config, start, engine.clone(), events, alerts.clone(), reporter))?;
     supervisor::note_end(&config.paths.state, code);
     engine.leave();
     if code == 0 {
         // this node is no member any more: nobody is held up
+        if let Some(sbd) = sbd {
+            sbd.announce_shutdown();
+        }
         runtime.block_on(alerts.end());
     }
     // what still runs here belongs to resources and outlives this daemon; its successor finds the records
@@ -204,6 +210,7 @@ async fn serve(
     engine: Arc<dyn Engine>,
     events: mpsc::Receiver<messaging::Event>,
     alerts: Arc<Alerts>,
+    sbd: Option<crate::sbd::Reporter>,
 ) -> Result<i32, DaemonError> {
     let paths = &config.paths;
     let journal = Arc::new(Journal::new(&engine.local().name));
@@ -286,6 +293,7 @@ async fn serve(
             next_request: 0,
             trimmer: Default::default(),
             watchdog: protection.watchdog,
+            sbd,
             pacemaker,
             complaints: BTreeMap::new(),
         }

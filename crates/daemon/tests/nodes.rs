@@ -28,6 +28,8 @@ mod kills;
 mod odd_agents;
 #[path = "nodes/rubbish.rs"]
 mod rubbish;
+#[path = "nodes/sbd.rs"]
+mod sbd;
 #[path = "nodes/users.rs"]
 mod users;
 
@@ -266,8 +268,17 @@ fn scenarios() -> ExitCode {
         ("the_journal_hides_what_the_cib_hides", users::the_journal_hides_what_the_cib_hides),
     ];
     let as_others = as_others.map(|(name, scenario)| harness::test_if(name, users::members, scenario));
+    let sbd = harness::test_if(
+        "sbd_learns_the_health_of_its_node",
+        sbd::requirements,
+        sbd::sbd_learns_the_health_of_its_node,
+    );
     harness::run_in_order(
-        all.iter().map(|&(name, scenario)| harness::test(name, scenario)).chain(as_others).collect(),
+        all.iter()
+            .map(|&(name, scenario)| harness::test(name, scenario))
+            .chain(as_others)
+            .chain([sbd])
+            .collect(),
     )
 }
 
@@ -319,6 +330,10 @@ impl Cluster {
     }
 
     fn start(&mut self, id: usize) {
+        self.start_with(id, &[]);
+    }
+
+    fn start_with(&mut self, id: usize, environment: &[(&str, &str)]) {
         let state = self.state(id);
         std::fs::create_dir_all(&state).unwrap();
         let mut command = Command::new(std::env::current_exe().unwrap());
@@ -326,6 +341,7 @@ impl Cluster {
         command
             .env("SYSTOLE_STATE_DIR", &state)
             .env("SYSTOLE_LOG", "debug")
+            .envs(environment.iter().copied())
             .env("SYSTOLE_AGENTS", self.directory.path().join("agents"))
             .process_group(0);
         if let Some(seconds) = self.watchdog {

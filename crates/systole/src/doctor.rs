@@ -115,6 +115,7 @@ fn examine() -> Result<Vec<Finding>, Problem> {
         why: "its guarantee against double starts does not fully cover this setting".to_owned(),
         command: "check that this is intended (docs/interlock.md)".to_owned(),
     }));
+    found.extend(live.as_ref().and_then(|_| sbd_finding()));
     found.extend(mistakes(&configuration));
     Ok(found)
 }
@@ -177,6 +178,17 @@ fn daemon_findings(status: &api::Status) -> Vec<Finding> {
         });
     }
     found
+}
+
+fn sbd_finding() -> Option<Finding> {
+    let corosync = host::Places::system().read_corosync_conf().ok();
+    platform::watchdog::DiskLossRisk::of_host(corosync.as_ref()).map(|risk| Finding {
+        number: 60,
+        severity: Severity::Warning,
+        what: "an outage of the only sbd disk would reset this host".to_owned(),
+        why: risk.reason(),
+        command: risk.remedy(),
+    })
 }
 
 /// Corosync's timeouts against what was observed.

@@ -9,6 +9,7 @@ mod coordination;
 mod fenced_hosts;
 mod fences;
 mod forgetting;
+pub(crate) mod health;
 mod hearing;
 mod host_load;
 mod idle;

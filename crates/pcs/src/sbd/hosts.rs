@@ -70,9 +70,11 @@ pub fn run(fleet: &Fleet, hosts: &[String], words: &[&str], options: &Options) -
 
 fn ask(fleet: &Fleet, hosts: &[String], words: Vec<String>) -> ExitCode {
     let mut code = ExitCode::SUCCESS;
+    let is_status = words.first().is_some_and(|word| word == "status");
+    let mut notes = Vec::new();
     for (host, answer) in fleet.ask_all(hosts, &Request::SelfFencing { words }) {
         match answer {
-            Ok(Answer::Note(text)) => print!("{text}"),
+            Ok(Answer::Note(text)) => notes.push(text),
             Ok(_) => {}
             Err(trouble) => {
                 eprintln!("Error: {host}: {trouble}");
@@ -80,5 +82,33 @@ fn ask(fleet: &Fleet, hosts: &[String], words: Vec<String>) -> ExitCode {
             }
         }
     }
+    print!("{}", if is_status { merge_status(&notes) } else { notes.concat() });
     code
+}
+
+/// The row of every host, then each distinct paragraph. Older releases send the header too.
+fn merge_status(notes: &[String]) -> String {
+    let (mut rows, mut details) = (String::new(), Vec::new());
+    for note in notes {
+        let mut paragraphs = note.trim_start_matches(super::STATUS_HEADER).trim_end().split("\n\n");
+        rows.extend(paragraphs.next().map(|row| format!("{row}\n")));
+        for paragraph in paragraphs.map(|text| format!("\n{text}\n")) {
+            if !details.contains(&paragraph) {
+                details.push(paragraph);
+            }
+        }
+    }
+    rows + &details.concat()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_status_of_all_hosts_is_one_table() {
+        let old = format!("{}b: YES\n\nMessages\n0 a\n\nWarning\n", crate::sbd::STATUS_HEADER);
+        let merged = merge_status(&["a: YES\n\nMessages\n0 a\n".to_owned(), old]);
+        assert_eq!(merged, "a: YES\nb: YES\n\nMessages\n0 a\n\nWarning\n");
+    }
 }

@@ -1,8 +1,6 @@
 //! `pcs stonith sbd …` on this host (rules 4.60, 5d.4): sbd with disks, or the daemon's own watchdog without.
 //!
-//! Without disks sbd would ask the reference's daemons whether all is well, which are not there (rule 4.60.1):
-//! the daemon feeds the watchdog itself then, and both read the same file. With disks sbd is told not to ask, nor to
-//! wait for an answer: it refuses to start with one and without the other, and corosync does not start without it.
+//! Both read the same settings file.
 
 mod disks;
 mod hosts;
@@ -16,7 +14,7 @@ use std::process::{Command, ExitCode};
 
 use ::host::wire::THIS_HOST;
 use commands::replace_file;
-use platform::watchdog::OWN_DEVICE;
+use platform::watchdog::{DiskLossRisk, OWN_DEVICE};
 
 use crate::words::{Options, Result};
 pub use disks::Setup;
@@ -32,6 +30,8 @@ const MOST_DEVICES: usize = 3;
 
 /// Settings that follow from others.
 const CLOSED: [&str; 4] = ["SBD_WATCHDOG_DEV", "SBD_OPTS", "SBD_PACEMAKER", "SBD_DEVICE"];
+
+const STATUS_HEADER: &str = "SBD STATUS\n<node name>: <installed> | <enabled> | <running>\n";
 
 const RESTART: &str = "Warning: Cluster restart is required in order to apply these changes.";
 
@@ -65,6 +65,9 @@ pub fn config(options: &Options) -> Result<ExitCode> {
 }
 
 pub fn show_status(options: &Options) -> Result<ExitCode> {
+    if std::env::var_os(THIS_HOST).is_none() {
+        print!("{STATUS_HEADER}");
+    }
     on_all_hosts(&["status"], options, || status(options.flag("--full")))
 }
 
@@ -163,9 +166,11 @@ fn status(full: bool) -> Result<()> {
     let enabled = Command::new("systemctl").args(["is-enabled", "--quiet", "sbd.service"]).status();
     let (installed, running) =
         (Path::new(PROGRAM).exists(), !platform::watchdog::sbd::processes().is_empty());
-    println!("SBD STATUS\n<node name>: <installed> | <enabled> | <running>");
     let enabled = enabled.is_ok_and(|status| status.success());
     println!("{}: {} | {} | {}", host(), yes(installed), yes(enabled), yes(running));
+    if let Some(risk) = DiskLossRisk::of_host(::host::Places::system().read_corosync_conf().ok().as_ref()) {
+        println!("\nWarning: losing the disk resets {}: {}; {}", host(), risk.reason(), risk.remedy());
+    }
     if let Some(device) = value_of(&read()?.1, OWN_DEVICE) {
         println!("\nSystole feeds {device} itself");
     }

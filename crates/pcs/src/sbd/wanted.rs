@@ -1,7 +1,7 @@
 //! What `pcs stonith sbd enable` writes.
 
 use host::self_fencing::OPTIONS as OPEN;
-use platform::watchdog::OWN_DEVICE;
+use platform::watchdog::{OWN_DEVICE, TimeoutAction, start_delay};
 
 use super::{CLOSED, MOST_DEVICES, WATCHDOG};
 use crate::words::Result;
@@ -63,8 +63,8 @@ impl Wanted {
         let without_disks = disks.is_none().then(|| watchdog.clone());
         let mut changes = vec![
             ("SBD_WATCHDOG_DEV".to_owned(), Some(watchdog)),
-            ("SBD_PACEMAKER".to_owned(), Some("no".to_owned())),
-            (SYNC.to_owned(), Some("no".to_owned())),
+            ("SBD_PACEMAKER".to_owned(), Some("yes".to_owned())),
+            (SYNC.to_owned(), Some("yes".to_owned())),
             ("SBD_DEVICE".to_owned(), disks),
             (OWN_DEVICE.to_owned(), without_disks),
         ];
@@ -90,7 +90,12 @@ fn check(name: &str, value: &str, force: bool) -> Result<()> {
         )
         .into());
     }
-    Ok(())
+    let checked = match name {
+        "SBD_TIMEOUT_ACTION" if !force => TimeoutAction::parse(value).map(drop),
+        "SBD_DELAY_START" if !force => start_delay::parse(value, 0).map(drop),
+        _ => Ok(()),
+    };
+    checked.map_err(|problem| format!("{problem}, use --force to override").into())
 }
 
 #[cfg(test)]
@@ -117,6 +122,8 @@ mod tests {
             ("SBD_SYNC_RESOURCE_STARTUP=yes", "Cannot set option 'SBD_SYNC_RESOURCE_STARTUP'"),
             ("SBD_WATCHDOG_TIMEOT=5", "invalid option 'SBD_WATCHDOG_TIMEOT'"),
             ("SBD_WATCHDOG_TIMEOUT=5s", "non-negative integer"),
+            ("SBD_TIMEOUT_ACTION=halt", "not a valid SBD_TIMEOUT_ACTION"),
+            ("SBD_DELAY_START=soon", "not a valid SBD_DELAY_START"),
             ("device=disk", "must be absolute"),
             ("watchdog", "write name=value"),
         ] {
@@ -129,24 +136,23 @@ mod tests {
     }
 
     #[test]
-    fn with_disks_sbd_feeds_and_does_not_ask_without_them_the_daemon_feeds() {
-        let before =
-            "# a comment\nSBD_PACEMAKER=yes\nSBD_SYNC_RESOURCE_STARTUP=yes\nSBD_WATCHDOG_TIMEOUT=5\n";
+    fn with_disks_sbd_feeds_and_without_them_the_daemon_feeds() {
+        let before = "# a comment\nSBD_PACEMAKER=no\nSBD_SYNC_RESOURCE_STARTUP=no\nSBD_WATCHDOG_TIMEOUT=5\n";
         let disks = changed(before, &read(&["device=/dev/a", "device=/dev/b"]).unwrap().changes());
         assert_eq!(
             disks,
-            "# a comment\nSBD_PACEMAKER=no\nSBD_SYNC_RESOURCE_STARTUP=no\nSBD_WATCHDOG_TIMEOUT=5\n\
+            "# a comment\nSBD_PACEMAKER=yes\nSBD_SYNC_RESOURCE_STARTUP=yes\nSBD_WATCHDOG_TIMEOUT=5\n\
              SBD_WATCHDOG_DEV=/dev/watchdog\nSBD_DEVICE=\"/dev/a;/dev/b\"\n"
         );
         let none = changed(&disks, &read(&["SBD_WATCHDOG_TIMEOUT=10"]).unwrap().changes());
         assert_eq!(
             none,
-            "# a comment\nSBD_PACEMAKER=no\nSBD_SYNC_RESOURCE_STARTUP=no\nSBD_WATCHDOG_TIMEOUT=10\n\
+            "# a comment\nSBD_PACEMAKER=yes\nSBD_SYNC_RESOURCE_STARTUP=yes\nSBD_WATCHDOG_TIMEOUT=10\n\
              SBD_WATCHDOG_DEV=/dev/watchdog\nSYSTOLE_WATCHDOG_DEVICE=/dev/watchdog\n"
         );
         assert_eq!(
             shown(&disks, "n1"),
-            "SBD_SYNC_RESOURCE_STARTUP=no\nSBD_WATCHDOG_TIMEOUT=5\n\nWatchdogs:\n  n1: /dev/watchdog\n\nDevices:\n  n1: /dev/a;/dev/b\n"
+            "SBD_SYNC_RESOURCE_STARTUP=yes\nSBD_WATCHDOG_TIMEOUT=5\n\nWatchdogs:\n  n1: /dev/watchdog\n\nDevices:\n  n1: /dev/a;/dev/b\n"
         );
     }
 }

@@ -10,12 +10,15 @@ mod arming;
 #[cfg(test)]
 mod arming_tests;
 mod device;
+mod disk_loss;
 #[cfg(test)]
 mod double;
 mod file;
 mod kernel;
 pub mod sbd;
 mod self_fencing;
+pub mod start_delay;
+mod timeout_action;
 
 use std::os::unix::fs::FileTypeExt;
 use std::path::{Path, PathBuf};
@@ -27,7 +30,9 @@ use cluster::WatchdogTiming;
 
 use arming::Armed;
 use device::{Device, Port};
+pub use disk_loss::DiskLossRisk;
 pub use self_fencing::{Protection, SelfFencing};
+pub use timeout_action::TimeoutAction;
 
 /// Names the device that the daemon itself feeds.
 pub const OWN_DEVICE: &str = "SYSTOLE_WATCHDOG_DEVICE";
@@ -61,12 +66,17 @@ impl Watchdog {
     /// # Errors
     /// Why it cannot be relied on, and what to do. It is disarmed then.
     pub fn arm(path: &Path, bound: u64) -> Result<Watchdog, String> {
-        let watchdog = Watchdog::keeping(|| arming::arm(&*port(path), bound));
+        // a file that stands for a watchdog must not take the machine down
+        let action = if is_device(path) { TimeoutAction::of_host() } else { TimeoutAction::NONE };
+        let watchdog = Watchdog::keeping(action, || arming::arm(&*port(path), bound));
         watchdog.map_err(|reason| format!("watchdog {}: {reason}", path.display()))
     }
 
     /// The thread is there before the device counts: nothing is left armed for want of it.
-    fn keeping(arm: impl FnOnce() -> Result<Armed, String>) -> Result<Watchdog, String> {
+    fn keeping(
+        action: TimeoutAction,
+        arm: impl FnOnce() -> Result<Armed, String>,
+    ) -> Result<Watchdog, String> {
         let shared = Arc::new(Shared {
             start: Instant::now(),
             well: AtomicU64::new(0),
@@ -76,7 +86,7 @@ impl Watchdog {
         let feeding = shared.clone();
         let thread = std::thread::Builder::new().name("watchdog".into()).spawn(move || {
             if let Ok(Armed { device, timing, .. }) = armed.recv() {
-                keep(device, timing, &feeding);
+                keep(device, timing, action, &feeding);
             }
         });
         let thread = thread.map_err(|error| error.to_string())?;
@@ -116,15 +126,23 @@ impl Shared {
 }
 
 /// Feeds the device while the last word is young enough.
-fn keep(mut device: Box<dyn Device>, timing: WatchdogTiming, shared: &Shared) {
+fn keep(mut device: Box<dyn Device>, timing: WatchdogTiming, action: TimeoutAction, shared: &Shared) {
     let mut starving = false;
+    let mut fed = shared.elapsed();
     while !shared.disarm.load(Ordering::Relaxed) {
         let age = shared.elapsed().saturating_sub(shared.well.load(Ordering::Relaxed));
         let is_well = age <= timing.stale;
         if is_well && let Err(error) = device.feed() {
             tracing::error!(%error, "the watchdog cannot be fed");
         }
+        if is_well {
+            fed = shared.elapsed();
+        } else if starving && action.due_after(timing.device).is_some_and(|due| shared.elapsed() - fed >= due)
+        {
+            return action.perform(device);
+        }
         if !is_well && !starving {
+            action.prepare();
             tracing::error!(
                 age_ms = age,
                 fires_within_ms = timing.device,
@@ -139,10 +157,13 @@ fn keep(mut device: Box<dyn Device>, timing: WatchdogTiming, shared: &Shared) {
     }
 }
 
+fn is_device(path: &Path) -> bool {
+    std::fs::metadata(path).is_ok_and(|data| data.file_type().is_char_device())
+}
+
 /// A kernel watchdog, or a plain file that stands for one. What is missing in `/dev` is a driver, not a file.
 fn port(path: &Path) -> Box<dyn Port> {
-    let is_device = std::fs::metadata(path).is_ok_and(|data| data.file_type().is_char_device());
-    match is_device || path.parent() == Some(Path::new("/dev")) {
+    match is_device(path) || path.parent() == Some(Path::new("/dev")) {
         true => Box::new(kernel::KernelPort { path: path.to_owned() }),
         false => Box::new(file::FilePort { path: path.to_owned() }),
     }

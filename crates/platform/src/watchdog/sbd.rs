@@ -10,6 +10,9 @@ use change::environment::assignments;
 /// Files with the settings of sbd: Debian's name, else the other distributions'.
 pub const SETTINGS: [&str; 2] = ["/etc/default/sbd", "/etc/sysconfig/sbd"];
 
+/// The sockets on which sbd checks the node's health.
+pub const SOCKETS: [&str; 2] = ["cib_ro", "pacemakerd"];
+
 /// Seconds that sbd takes for its watchdog when nothing is set.
 const DEFAULT_TIMEOUT: u64 = if cfg!(target_arch = "s390x") { 15 } else { 5 };
 
@@ -40,7 +43,7 @@ pub(super) fn setting(name: &str) -> Result<Option<String>, String> {
 pub(super) fn diskless_device() -> Option<PathBuf> {
     let device = PathBuf::from(std::env::var_os("SBD_WATCHDOG_DEV")?);
     let is_replaced = Path::new("/lib/systemd/system/sbd.service.d/systole.conf").exists();
-    let is_diskless = setting("SBD_DEVICE").is_ok_and(|disks| disks.is_none());
+    let is_diskless = configured_disks(setting).is_ok_and(|disks| disks.is_empty());
     (is_replaced && is_diskless && device.exists() && processes().is_empty() && !is_turned_off())
         .then_some(device)
 }
@@ -81,6 +84,38 @@ pub(super) fn disks(text: Option<&str>) -> Vec<String> {
     all.filter(|disk| !disk.is_empty()).map(str::to_owned).collect()
 }
 
+/// The disks of `SBD_DEVICE` and of `-d` in `SBD_OPTS`.
+pub(super) fn configured_disks(
+    setting: impl Fn(&str) -> Result<Option<String>, String>,
+) -> Result<Vec<String>, String> {
+    let mut all = disks(setting("SBD_DEVICE")?.as_deref());
+    all.extend(option_values(setting("SBD_OPTS")?, " -d"));
+    Ok(all)
+}
+
+/// The name under which sbd looks for this host in the CIB. It need not be the node's.
+pub fn host_name() -> Option<String> {
+    let given = option_values(setting("SBD_OPTS").ok()?, " -n").pop();
+    given.or_else(|| Some(std::fs::read_to_string("/proc/sys/kernel/hostname").ok()?.trim().to_owned()))
+}
+
+fn option_values(options: Option<String>, flag: &str) -> Vec<String> {
+    let line = format!(" {}", options.unwrap_or_default());
+    line.split(flag).skip(1).filter_map(|rest| rest.split_whitespace().next()).map(str::to_owned).collect()
+}
+
+/// Whether this service's own environment names disks. Nodes that share a machine must not answer the machine's sbd.
+pub fn has_disks() -> bool {
+    configured_disks(|name| Ok(std::env::var(name).ok())).is_ok_and(|disks| !disks.is_empty())
+}
+
+/// Whether a program has the libqb socket with this name.
+pub fn is_served(name: &str) -> bool {
+    let table = std::fs::read("/proc/net/unix").unwrap_or_default();
+    let is_named = |line: &str| line.trim_end_matches('@').rsplit(['@', '/']).next() == Some(name);
+    String::from_utf8_lossy(&table).lines().any(is_named)
+}
+
 /// Milliseconds of the watchdog timeout that the first disk that answers has stored; sbd goes by it, whatever its
 /// settings say.
 pub(super) fn stored_timeout(disks: &[String]) -> Option<u64> {
@@ -93,11 +128,11 @@ pub(super) fn stored_timeout(disks: &[String]) -> Option<u64> {
     })
 }
 
-/// The header of a disk: a magic word, version, slots, and times as big-endian numbers of 32 bits.
+/// The header of a disk: a magic word, version, slots, padding, then sector size and times as big-endian numbers of 32 bits.
 fn read_header(disk: &str) -> Option<u64> {
     let mut header = [0; 512];
     File::open(disk).and_then(|mut file| file.read_exact(&mut header)).ok()?;
-    let seconds = u32::from_be_bytes(header[14..18].try_into().ok()?);
+    let seconds = u32::from_be_bytes(header[16..20].try_into().ok()?);
     (header.starts_with(b"SBD_SBD_") && seconds > 0).then(|| u64::from(seconds) * 1000)
 }
 
@@ -139,7 +174,7 @@ pub(super) fn living(name: &str) -> Vec<u32> {
 /// # Errors
 /// It has not come.
 pub fn await_start() -> Result<(), String> {
-    let disks = disks(setting("SBD_DEVICE")?.as_deref());
+    let disks = configured_disks(setting)?;
     if super::own_device().is_some()
         || disks.is_empty()
         || !is_awaited(setting("SBD_SYNC_RESOURCE_STARTUP")?.as_deref())

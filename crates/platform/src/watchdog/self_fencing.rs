@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use super::{Watchdog, sbd};
 
-/// sbd feeds its watchdog as long as it reads its disks, and asks nobody else (its `inquisitor_child`).
+/// sbd feeds its watchdog as long as it reads its disks, whatever the node's health (its `inquisitor_child`).
 const ONLY_MESSAGES: &str = "sbd with disks resets it for a message on them, but not when it loses quorum: fence it by a \
                              device of the agent fence_sbd";
 
@@ -64,7 +64,7 @@ impl SelfFencing {
         setting: impl Fn(&str) -> Result<Option<String>, String>,
         sbd_runs: bool,
     ) -> Result<SelfFencing, String> {
-        let disks = sbd::disks(setting("SBD_DEVICE")?.as_deref());
+        let disks = sbd::configured_disks(&setting)?;
         let bound = || sbd::watchdog_timeout(setting("SBD_WATCHDOG_TIMEOUT")?.as_deref());
         Ok(match (own, sbd_runs) {
             (_, true) if !disks.is_empty() => {

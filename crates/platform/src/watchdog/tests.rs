@@ -14,7 +14,7 @@ fn wait(path: &Path, is: impl Fn(&str) -> bool) -> String {
 fn keeping(path: &Path, stale: u64) -> Watchdog {
     let timing = WatchdogTiming { bound: 0, device: 0, stale, feed: 5, report: 1 };
     let device = Box::new(FileDevice { path: path.to_owned(), count: 0 });
-    Watchdog::keeping(|| Ok(Armed { device, timing, taken_over: false })).unwrap()
+    Watchdog::keeping(TimeoutAction::NONE, || Ok(Armed { device, timing, taken_over: false })).unwrap()
 }
 
 #[test]
@@ -126,4 +126,21 @@ fn rule_4_60_2_a_process_is_found_by_its_name_while_it_lives() {
         std::thread::yield_now();
     }
     child.wait().unwrap();
+}
+
+#[test]
+fn the_timeout_is_read_from_a_disk_header() {
+    let disk = tempfile::NamedTempFile::new().unwrap();
+    // as `sbd -1 20 -4 40 create` writes it
+    let mut header = b"SBD_SBD_\x02\xff\0\0\0\0\x02\0\0\0\0\x14\0\0\0\x02\0\0\0\x01\0\0\0\x28".to_vec();
+    header.resize(512, 0);
+    std::fs::write(&disk, header).unwrap();
+    assert_eq!(sbd::stored_timeout(&[disk.path().display().to_string()]), Some(20_000));
+}
+
+#[test]
+fn disks_may_also_be_given_as_options() {
+    let setting =
+        |name: &str| Ok(Some(if name == "SBD_OPTS" { "-n a-d -d /b -d/c" } else { "/a" }.to_owned()));
+    assert_eq!(sbd::configured_disks(setting).unwrap(), ["/a", "/b", "/c"]);
 }

@@ -1,0 +1,62 @@
+//! Whether a host that has lost its sbd disks may keep running (rule 4.60.9).
+
+use scheduler::model::PlanOptions;
+
+use super::Node;
+use crate::Phase;
+use crate::replica::Version;
+
+/// Minimum milliseconds between two evaluations of the CIB.
+const INTERVAL: u64 = 1000;
+
+/// What a node tells sbd about itself.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Health {
+    /// It has not joined yet, or has left.
+    Unknown,
+    Healthy,
+    NoQuorum,
+    /// It must be fenced, or is being fenced.
+    Unclean,
+}
+
+/// Derives [`Health`], cheaply enough to be used after every step.
+#[derive(Debug, Default)]
+pub struct HealthCheck {
+    /// The CIB version and event count at the last evaluation.
+    evaluated: Option<(Version, u64)>,
+    next: u64,
+    is_unclean: bool,
+}
+
+impl HealthCheck {
+    /// `now` is in monotonic milliseconds. Quorum and fencing count at once, and the CIB within a second.
+    pub fn of(&mut self, node: &Node, now: u64) -> Health {
+        if node.fresh || node.phase == Phase::Ended {
+            return Health::Unknown;
+        }
+        if !node.view.quorate {
+            return Health::NoQuorum;
+        }
+        let state = Some((node.replica.version(), node.event_count()));
+        if node.is_joined() && state != self.evaluated && now >= self.next {
+            *self = HealthCheck { evaluated: state, next: now + INTERVAL, is_unclean: node.is_unclean() };
+        }
+        if self.is_unclean || node.is_being_fenced() { Health::Unclean } else { Health::Healthy }
+    }
+}
+
+impl Node {
+    fn is_unclean(&self) -> bool {
+        let cib = self.shown_replica().typed();
+        let model = scheduler::state::build(&cib, self.now.local().into(), PlanOptions::default());
+        model.nodes.values().any(|node| node.unclean && *node.name == *self.config.name)
+    }
+
+    /// `fence_sbd` succeeds whether or not its target can read the message.
+    fn is_being_fenced(&self) -> bool {
+        let mut records = self.fencing.records().iter();
+        records
+            .any(|record| record.is_under_way() && record.takes_down() && record.target == self.config.name)
+    }
+}
