@@ -109,12 +109,34 @@ impl std::fmt::Display for AgentName {
     }
 }
 
+/// Why an agent's metadata cannot be read.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum NoMetadata {
+    NotInstalled,
+    Failed(String),
+}
+
+impl From<String> for NoMetadata {
+    fn from(reason: String) -> Self {
+        NoMetadata::Failed(reason)
+    }
+}
+
+impl std::fmt::Display for NoMetadata {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(match self {
+            NoMetadata::NotInstalled => "the agent is not installed on this node",
+            NoMetadata::Failed(reason) => reason,
+        })
+    }
+}
+
 /// The agents that can be found.
 pub trait Catalog {
     /// All agents with this type, in any class; sorted.
     fn find(&self, kind: &str) -> Vec<AgentName>;
     /// Metadata of one agent, or why there is none.
-    fn metadata(&self, agent: &AgentName) -> Result<AgentMetadata, String>;
+    fn metadata(&self, agent: &AgentName) -> Result<AgentMetadata, NoMetadata>;
     /// All agents; sorted.
     fn list(&self) -> Vec<AgentName>;
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use crate::catalog::{AgentMetadata, AgentName};
+use crate::catalog::{AgentMetadata, AgentName, NoMetadata};
 use crate::{Finding, Note, Refusal};
 
 /// How a dialect treats a finding.
@@ -23,8 +23,8 @@ pub type Policy = fn(&Finding) -> Severity;
 pub struct Review<'a> {
     force: bool,
     policy: Policy,
-    agents: Option<Box<dyn FnMut(&AgentName) -> Result<AgentMetadata, String> + 'a>>,
-    metadata: BTreeMap<AgentName, Result<Rc<AgentMetadata>, String>>,
+    agents: Option<Box<dyn FnMut(&AgentName) -> Result<AgentMetadata, NoMetadata> + 'a>>,
+    metadata: BTreeMap<AgentName, Result<Rc<AgentMetadata>, NoMetadata>>,
     notes: Vec<(Severity, Note)>,
 }
 
@@ -39,12 +39,15 @@ impl<'a> Review<'a> {
     }
 
     /// Enables the checks that need metadata. Each agent is asked at most once.
-    pub fn with_agents(self, agents: impl FnMut(&AgentName) -> Result<AgentMetadata, String> + 'a) -> Self {
+    pub fn with_agents(
+        self,
+        agents: impl FnMut(&AgentName) -> Result<AgentMetadata, NoMetadata> + 'a,
+    ) -> Self {
         Review { agents: Some(Box::new(agents)), ..self }
     }
 
     /// `None` if this review has no agents.
-    pub(crate) fn metadata(&mut self, agent: &AgentName) -> Option<Result<Rc<AgentMetadata>, String>> {
+    pub(crate) fn metadata(&mut self, agent: &AgentName) -> Option<Result<Rc<AgentMetadata>, NoMetadata>> {
         let ask = self.agents.as_mut()?;
         Some(self.metadata.entry(agent.clone()).or_insert_with(|| ask(agent).map(Rc::new)).clone())
     }

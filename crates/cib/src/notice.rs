@@ -65,6 +65,8 @@ pub struct Notice {
     pub severity: Severity,
     pub kind: NoticeKind,
     pub place: Place,
+    /// The name of the setting, or of the unknown node, that it is about.
+    pub subject: Option<Text>,
     /// The finding as a sentence without severity and place (rule 5c.6.4 where tools match the text).
     pub text: String,
 }
@@ -72,7 +74,7 @@ pub struct Notice {
 impl Notice {
     /// A notice at `place`.
     pub fn new(severity: Severity, place: Place, text: impl Into<String>) -> Notice {
-        Notice { severity, kind: NoticeKind::Other, place, text: text.into() }
+        Notice { severity, kind: NoticeKind::Other, place, subject: None, text: text.into() }
     }
 
     /// Adds the name that was probably meant, if there is one.

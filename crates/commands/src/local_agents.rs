@@ -4,9 +4,9 @@ use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use agents::{Agent, Agents, Class, Control, Run, SearchPath, Systemd};
+use agents::{Agent, Agents, Class, Control, MetadataError, Run, SearchPath, Systemd};
 
-use change::catalog::{AdvertisedAction, AgentMetadata, AgentName, Catalog, Parameter};
+use change::catalog::{AdvertisedAction, AgentMetadata, AgentName, Catalog, NoMetadata, Parameter};
 
 /// Agents installed here, and Systole's own, unpacked into a private directory while the command runs.
 pub struct LocalAgents {
@@ -74,10 +74,14 @@ impl LocalAgents {
 
     /// Metadata as the agent prints it.
     pub fn metadata_text(&self, agent: &Agent) -> Result<String, String> {
+        self.runtime()?.block_on(self.having(agent).metadata_text(agent)).map_err(|error| error.to_string())
+    }
+
+    /// Our own agents are unpacked only if this one is not installed.
+    fn having(&self, agent: &Agent) -> &Agents {
         let provider = agent.provider.as_deref().unwrap_or_default();
         let is_installed = self.installed.search.ocf_agent(provider, &agent.kind).is_some();
-        let agents = if is_installed { &self.installed } else { self.all() };
-        self.runtime()?.block_on(agents.metadata_text(agent)).map_err(|error| error.to_string())
+        if is_installed { &self.installed } else { self.all() }
     }
 
     /// Runs an agent and tells all about it.
@@ -127,10 +131,14 @@ impl Catalog for LocalAgents {
         self.list().into_iter().filter(|agent| agent.kind == kind).collect()
     }
 
-    fn metadata(&self, agent: &AgentName) -> Result<AgentMetadata, String> {
+    fn metadata(&self, agent: &AgentName) -> Result<AgentMetadata, NoMetadata> {
         let name = Agent::new(&agent.class, agent.provider.as_deref(), &agent.kind)
             .map_err(|error| error.to_string())?;
-        read_metadata(&self.metadata_text(&name)?, name.class == Class::Stonith)
+        match self.runtime()?.block_on(self.having(&name).metadata_text(&name)) {
+            Ok(text) => Ok(read_metadata(&text, name.class == Class::Stonith)?),
+            Err(MetadataError::NotInstalled(_)) => Err(NoMetadata::NotInstalled),
+            Err(error) => Err(error.to_string().into()),
+        }
     }
 
     fn list(&self) -> Vec<AgentName> {

@@ -11,6 +11,25 @@ use view::status::monitor::FailCount;
 use crate::Problem;
 use crate::clock;
 
+/// An action that is planned or running.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Pending {
+    /// For people, such as `web_start_0`.
+    pub label: String,
+    /// Such as `start`. `None` if it is already running.
+    pub planned_task: Option<String>,
+    /// The primitive, without an instance number.
+    pub resource: Option<String>,
+    pub node: Option<String>,
+}
+
+impl std::fmt::Display for Pending {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.label)?;
+        self.node.iter().try_for_each(|node| write!(f, " on {node}"))
+    }
+}
+
 /// A primitive or an instance of one, and where it is.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Place {
@@ -27,8 +46,8 @@ pub struct Outlook {
     pub status: Status,
     pub fail_counts: Vec<FailCount>,
     pub fencing_enabled: bool,
-    /// What the next plan would do, one line for each action that is not a mere ordering point.
-    planned: Vec<String>,
+    /// What the next plan would do, each action that is not a mere ordering point.
+    planned: Vec<Pending>,
     places: Vec<Place>,
     locations: Vec<Location>,
     /// Of each resource those in which it is the primary, as they act.
@@ -133,9 +152,11 @@ impl Outlook {
             .iter()
             .map(|synapse| &synapse.action)
             .filter(|action| action.work() != transition::Work::Nothing)
-            .map(|action| match action.head.executor() {
-                Some(node) => format!("{} on {}", action.key, node.name),
-                None => action.key.to_string(),
+            .map(|action| Pending {
+                label: action.key.to_string(),
+                planned_task: Some(action.operation.to_string()),
+                resource: action.primitive.as_ref().map(|it| cib::base_name(&it.id).to_owned()),
+                node: action.head.executor().map(|node| node.name.to_string()),
             })
             .collect();
         Ok(Outlook {
@@ -239,11 +260,16 @@ impl Outlook {
     }
 
     /// What is still to be done or under way; empty if the cluster has settled.
-    pub fn unsettled(&self) -> Vec<String> {
+    pub fn unsettled(&self) -> Vec<Pending> {
         let pending = view::status::monitor::primitives(&self.status).into_iter().filter_map(|primitive| {
             let task = primitive.pending_task.as_deref()?;
             let node = primitive.pending_node.as_deref().unwrap_or("?");
-            Some(format!("{} of {} on {node}", task, primitive.common.name))
+            Some(Pending {
+                label: format!("{task} of {}", primitive.common.name),
+                planned_task: None,
+                resource: Some(cib::base_name(&primitive.common.id).to_owned()),
+                node: Some(node.to_owned()),
+            })
         });
         self.planned.iter().cloned().chain(pending).collect()
     }

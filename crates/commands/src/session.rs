@@ -204,9 +204,12 @@ impl Session {
 
 /// Prints the warnings about a change, but for what the command has warned of already.
 fn tell(warnings: &[String], edited: &Configuration) {
-    let is_told =
-        |warning: &&String| edited.warned_of.iter().any(|name| warning.contains(&format!("'{name}'")));
-    for warning in warnings.iter().filter(|warning| !is_told(warning)) {
+    if warnings.is_empty() {
+        return;
+    }
+    let told =
+        change::findings::typos(&edited.document, crate::clock::now()).about(&edited.warned_of).texts();
+    for warning in warnings.iter().filter(|warning| !told.contains(*warning)) {
         eprintln!("Warning: {warning}");
     }
 }

@@ -3,7 +3,7 @@
 use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeMap;
 
-use change::catalog::{AgentMetadata, AgentName, Catalog};
+use change::catalog::{AgentMetadata, AgentName, Catalog, NoMetadata};
 use commands::local_agents::LocalAgents;
 
 use language::Agents;
@@ -13,7 +13,7 @@ use language::Agents;
 pub struct Installed {
     agents: OnceCell<LocalAgents>,
     /// Each agent is asked once.
-    told: RefCell<BTreeMap<AgentName, Result<AgentMetadata, String>>>,
+    told: RefCell<BTreeMap<AgentName, Result<AgentMetadata, NoMetadata>>>,
 }
 
 impl Installed {
@@ -21,7 +21,7 @@ impl Installed {
         self.agents.get_or_init(LocalAgents::default)
     }
 
-    pub fn metadata(&self, agent: &AgentName) -> Result<AgentMetadata, String> {
+    pub fn metadata(&self, agent: &AgentName) -> Result<AgentMetadata, NoMetadata> {
         let known = self.told.borrow().get(agent).cloned();
         known.unwrap_or_else(|| {
             let metadata = self.catalog().metadata(agent);

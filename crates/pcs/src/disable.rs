@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use change::Configuration;
 use change::configuration::RESOURCE_TAGS;
 use commands::Session;
-use commands::outlook::Outlook;
+use commands::outlook::{Outlook, Pending};
 
 use super::resource::{self, Family};
 use super::wording::Told;
@@ -104,15 +104,12 @@ impl Action {
         Action { resource: resource.to_owned(), task: task.to_owned(), text }
     }
 
-    /// Reads `RESOURCE[:INSTANCE]_TASK_INTERVAL on NODE`.
-    fn read(text: &str) -> Action {
-        let (key, node) = text.split_once(" on ").unwrap_or((text, ""));
-        let mut parts = key.rsplitn(3, '_');
-        let (_, task, resource) = (parts.next(), parts.next(), parts.next());
-        let (Some(task), Some(resource)) = (task, resource) else {
-            return Action { resource: String::new(), task: key.to_owned(), text: text.to_owned() };
-        };
-        Action::of(task, cib::base_name(resource), node)
+    fn planned(action: &Pending) -> Option<Action> {
+        Some(Action::of(
+            action.planned_task.as_deref()?,
+            action.resource.as_deref()?,
+            action.node.as_deref()?,
+        ))
     }
 }
 
@@ -136,7 +133,7 @@ impl Effects {
         }
         let already = without.unsettled();
         let then = with.unsettled();
-        let more = then.iter().filter(|action| !already.contains(action)).map(|action| Action::read(action));
+        let more = then.iter().filter(|action| !already.contains(action)).filter_map(Action::planned);
         for action in more.filter(|action| FELT.contains(&&*action.task)) {
             if !actions.contains(&action) {
                 actions.push(action);
@@ -185,21 +182,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_action_is_read_from_its_key() {
-        let action = Action::read("my_db:1_monitor_10000 on node_1");
-        assert_eq!((&*action.resource, &*action.task), ("my_db", "monitor"));
-        assert_eq!(action.text, "monitor my_db on node_1");
-        assert_eq!(Action::read("stonith-n1-reboot").resource, "");
-    }
-
-    #[test]
     fn a_restart_is_an_effect_only_if_it_is_strict() {
         let configuration = Configuration::new(xml::Document::parse("<cib/>").unwrap());
-        let read =
-            |texts: &[&str]| Effects { actions: texts.iter().map(|text| Action::read(text)).collect() };
-        let moved = read(&["web_stop_0 on a", "web_start_0 on b"]);
+        let stop = || Action::of("stop", "web", "a");
+        let moved = Effects { actions: vec![stop(), Action::of("start", "web", "b")] };
         assert_eq!(moved.on_others(&configuration, &[], true).len(), 1);
         assert!(moved.on_others(&configuration, &[], false).is_empty());
-        assert_eq!(read(&["web_stop_0 on a"]).on_others(&configuration, &[], false).len(), 1);
+        assert_eq!(Effects { actions: vec![stop()] }.on_others(&configuration, &[], false).len(), 1);
     }
 }

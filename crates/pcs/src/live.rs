@@ -23,7 +23,7 @@ pub fn wait_until_settled(session: &mut Session, limit: Option<u64>) -> Result<(
     let mut said = String::new();
     loop {
         let outlook = Outlook::of(&session.cib()?)?;
-        let waiting = outlook.unsettled();
+        let waiting: Vec<String> = outlook.unsettled().iter().map(ToString::to_string).collect();
         if waiting.is_empty() {
             return Ok(());
         }

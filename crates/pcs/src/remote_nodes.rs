@@ -1,6 +1,6 @@
 //! `pcs cluster node add-remote`, `add-guest` and their removal: the part that the configuration has in it.
 
-use change::catalog::{AdvertisedAction, AgentMetadata, AgentName, Catalog, Parameter};
+use change::catalog::{AdvertisedAction, AgentMetadata, AgentName, Catalog, NoMetadata, Parameter};
 use change::sets::Place;
 use change::{Change, Configuration};
 use xml::NodeId;
@@ -21,7 +21,7 @@ impl Catalog for WithConnections<'_> {
         self.0.find(kind)
     }
 
-    fn metadata(&self, agent: &AgentName) -> std::result::Result<AgentMetadata, String> {
+    fn metadata(&self, agent: &AgentName) -> std::result::Result<AgentMetadata, NoMetadata> {
         if agent.to_string() == "ocf:pacemaker:remote" { Ok(connection()) } else { self.0.metadata(agent) }
     }
 

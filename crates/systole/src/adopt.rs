@@ -189,7 +189,8 @@ fn judged(manager: Manager, pacemaker: BTreeSet<String>, cib: String) -> Result<
     end_maintenance(&mut without);
     let mut planned = Outlook::of(&without.document).map_err(|problem| problem.message)?.unsettled();
     // watching is what it is there for
-    planned.retain(|action| !action.contains("_monitor_"));
+    planned.retain(|action| !matches!(action.planned_task.as_deref(), Some("monitor" | "cancel")));
+    let planned = planned.iter().map(ToString::to_string).collect();
     Ok(Seen { manager, pacemaker, maintenance, troubles, planned, obstacles: obstacles(&without) })
 }
 

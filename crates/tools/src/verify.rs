@@ -121,7 +121,7 @@ fn check(given: &Given, out: &mut Output) -> Result<u8, Problem> {
             }
             _ => cib::verify::Typos::default(),
         };
-        let is_new = |text: &str| !found.iter().any(|finding| finding.text.ends_with(text));
+        let is_new = |text: &str| !found.iter().any(|finding| finding.plain == text);
         for (place, text) in typos.places().filter(|(_, text)| is_new(text)) {
             eprintln!("notice: {place}: {text}");
         }

@@ -3,14 +3,14 @@
 use std::fmt;
 
 use crate::Pair;
-use crate::catalog::AgentName;
+use crate::catalog::{AgentName, NoMetadata};
 use crate::note::quoted;
 
 /// A probable mistake in a resource, or in an edit of it. Unlike a [`crate::Note`], it never makes an edit impossible.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Finding {
     /// The agent's metadata cannot be read.
-    AgentUnavailable { agent: AgentName, reason: String },
+    AgentUnavailable { agent: AgentName, reason: NoMetadata },
     /// A parameter has no value.
     EmptyParameter { name: String },
     /// `allowed` is empty if the agent lists no parameters. A generic one is read by the cluster or by tracing.

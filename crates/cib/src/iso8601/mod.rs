@@ -285,16 +285,12 @@ impl DateTime {
 
     /// Reads a date with optional time and zone (rule 1.3.6). White space or `/` may follow.
     pub fn parse(text: &str, surroundings: &Surroundings) -> Result<DateTime, DateError> {
-        parse::date_time(text, Some(surroundings))
+        Ok(parse::date_time(text, Some(surroundings))?.expect("the surroundings complete every date"))
     }
 
     /// Reads a date that does not depend on the present day or the local zone; `Ok(None)` if it does.
     pub fn parse_absolute(text: &str) -> Result<Option<DateTime>, DateError> {
-        match parse::date_time(text, None) {
-            Ok(date) => Ok(Some(date)),
-            Err(error) if error.reason == parse::NEEDS_SURROUNDINGS => Ok(None),
-            Err(error) => Err(error),
-        }
+        parse::date_time(text, None)
     }
 }
 
@@ -362,8 +358,6 @@ impl Duration {
 mod parse {
     use super::*;
 
-    pub(super) const NEEDS_SURROUNDINGS: &str = "it depends on the local zone or the present day";
-
     fn error(text: &str, expected: &'static str, reason: &'static str) -> DateError {
         DateError { text: text.to_owned(), expected, reason }
     }
@@ -377,7 +371,11 @@ mod parse {
         text[..end].parse().ok().map(|value| (value, end, &text[end..]))
     }
 
-    pub(super) fn date_time(text: &str, surroundings: Option<&Surroundings>) -> Result<DateTime, DateError> {
+    /// `None` if the text needs surroundings, and there are none.
+    pub(super) fn date_time(
+        text: &str,
+        surroundings: Option<&Surroundings>,
+    ) -> Result<Option<DateTime>, DateError> {
         let fail = |reason| error(text, "date/time", reason);
         if text.is_empty() || !text.is_ascii() {
             return Err(fail("it is empty or has characters that no date has"));
@@ -386,19 +384,19 @@ mod parse {
             text.get(..5).filter(|head| head.eq_ignore_ascii_case("epoch")).map(|_| &text[5..])
         {
             if rest.is_empty() || rest.starts_with(|c: char| c.is_ascii_whitespace() || c == '/') {
-                return Ok(DateTime::EPOCH);
+                return Ok(Some(DateTime::EPOCH));
             }
         }
         let time_only = text.starts_with('T') || text.as_bytes().get(2) == Some(&b':');
         if time_only {
-            let today = surroundings.ok_or_else(|| fail(NEEDS_SURROUNDINGS))?.now;
+            let Some(today) = surroundings.map(|it| it.now) else { return Ok(None) };
             let clock = text.strip_prefix('T').unwrap_or(text);
             let date = DateTime { second_of_day: 0, ..today };
             return time(date, clock, surroundings).map_err(fail);
         }
         let (date, rest) = calendar(text).map_err(fail)?;
         match rest.bytes().next() {
-            None | Some(b'/') => Ok(date),
+            None | Some(b'/') => Ok(Some(date)),
             Some(b'T' | b' ') if rest.len() > 1 && rest.as_bytes()[1].is_ascii_digit() => {
                 time(date, &rest[1..], surroundings).map_err(fail)
             }
@@ -407,7 +405,7 @@ mod parse {
                 if byte.is_ascii_whitespace()
                     && matches!(rest.trim_start().bytes().next(), None | Some(b'/')) =>
             {
-                Ok(date)
+                Ok(Some(date))
             }
             Some(_) => Err(fail("there is text after the date that is no time of day")),
         }
@@ -469,18 +467,15 @@ mod parse {
         date: DateTime,
         text: &str,
         surroundings: Option<&Surroundings>,
-    ) -> Result<DateTime, &'static str> {
+    ) -> Result<Option<DateTime>, &'static str> {
         let second_of_day = clock(text)?;
-        let offset = match zone(text)? {
-            Some(offset) => offset,
-            None => surroundings.ok_or(NEEDS_SURROUNDINGS)?.now.offset,
-        };
+        let Some(offset) = zone(text)?.or(surroundings.map(|it| it.now.offset)) else { return Ok(None) };
         let mut moment = DateTime { second_of_day, offset, ..date };
         if second_of_day == 86_400 {
             moment.second_of_day = 0;
             moment.add_days(1);
         }
-        Ok(moment)
+        Ok(Some(moment))
     }
 
     fn clock(text: &str) -> Result<u32, &'static str> {

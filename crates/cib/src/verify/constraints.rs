@@ -203,6 +203,7 @@ pub(super) fn unknown_node(
         Place { element: "rsc_location".into(), id: Some(constraint.id.clone()), line: constraint.line };
     let text = format!("Constraint '{}' is for node '{node}', which is not known", constraint.id);
     let mut notice = Notice::new(severity, place, text);
+    notice.subject = Some(node.clone());
     notice.suggest(known.hint(known.nodes.iter().map(String::as_str), node));
     Some(notice)
 }

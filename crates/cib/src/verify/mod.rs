@@ -62,12 +62,12 @@ pub fn typos(cib: &Cib, now: DateTime) -> Typos {
     check.all_constraints();
     check.order_cycles();
     let found = check.notices.into_iter();
-    Typos(found.map(|notice| ((notice.place.id.clone(), notice.text), (notice.place, notice.kind))).collect())
+    Typos(found.map(|notice| ((notice.place.id.clone(), notice.text.clone()), notice)).collect())
 }
 
 /// Probable mistakes with the element's id: the same may be made in several places.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Typos(BTreeMap<(Option<Text>, String), (Place, NoticeKind)>);
+pub struct Typos(BTreeMap<(Option<Text>, String), Notice>);
 
 impl Typos {
     /// Each in words, once.
@@ -86,13 +86,20 @@ impl Typos {
     /// Only those of these kinds.
     #[must_use]
     pub fn only(mut self, kinds: &[NoticeKind]) -> Typos {
-        self.0.retain(|_, (_, kind)| kinds.contains(kind));
+        self.0.retain(|_, notice| kinds.contains(&notice.kind));
+        self
+    }
+
+    /// Only those about these settings or nodes.
+    #[must_use]
+    pub fn about(mut self, names: &[String]) -> Typos {
+        self.0.retain(|_, notice| names.iter().any(|name| notice.subject.as_deref() == Some(name)));
         self
     }
 
     /// Each with its place.
     pub fn places(&self) -> impl Iterator<Item = (&Place, &str)> {
-        self.0.iter().map(|((_, text), (place, _))| (place, &**text))
+        self.0.values().map(|notice| (&notice.place, &*notice.text))
     }
 }
 
@@ -242,7 +249,9 @@ impl<'c> Check<'c> {
     }
 
     fn report_pair(&mut self, severity: Severity, pair: &Pair, text: impl Into<String>) -> &mut Notice {
-        self.report(severity, "nvpair", pair.id.as_ref(), pair.line, text)
+        let notice = self.report(severity, "nvpair", pair.id.as_ref(), pair.line, text);
+        notice.subject = Some(pair.name.clone());
+        notice
     }
 
     fn fencing_is_possible(&mut self, option: &str) {

@@ -57,7 +57,7 @@ pub fn result(cluster: &Cluster, before: &Configuration, after: &Configuration, 
     if let Ok(mut client) = cluster.client() {
         review = review.with_agents(move |agent| {
             let text = client.agent_metadata(&agent.to_string()).map_err(|error| error.to_string())?;
-            read_metadata(&text, agent.is_fence_agent())
+            Ok(read_metadata(&text, agent.is_fence_agent())?)
         });
     }
     change::checks::changes(before, after, &mut review);

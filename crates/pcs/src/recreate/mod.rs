@@ -59,12 +59,12 @@ impl Chosen {
 
 /// The commands that make the resources again, each of one or more lines.
 pub fn commands(configuration: &Configuration, ids: &[String], fence_devices: bool) -> Vec<String> {
-    let mut commands = each(configuration, &Chosen::of(configuration, ids, fence_devices));
+    let mut commands = each(configuration, &Chosen::of(configuration, ids, fence_devices), false);
     commands.iter_mut().rev().skip(1).for_each(|command| command.push(';'));
     commands
 }
 
-fn each(configuration: &Configuration, chosen: &Chosen) -> Vec<String> {
+fn each(configuration: &Configuration, chosen: &Chosen, force_clones: bool) -> Vec<String> {
     let writer = Writer { configuration };
     let mut commands: Vec<Vec<String>> = Vec::new();
     for bundle in &chosen.bundles {
@@ -94,7 +94,8 @@ fn each(configuration: &Configuration, chosen: &Chosen) -> Vec<String> {
         let member =
             writer.members(*clone).first().map(|member| configuration.id(*member)).unwrap_or_default();
         let id = shell_word(configuration.id(*clone));
-        let mut command = vec![format!("pcs resource clone {} {id}", shell_word(member))];
+        let force = if force_clones { " --force" } else { "" };
+        let mut command = vec![format!("pcs resource clone{force} {} {id}", shell_word(member))];
         let mut meta = writer.pairs(*clone, "meta_attributes");
         if configuration.name(*clone) == "master" {
             meta.push("promotable=true".to_owned());

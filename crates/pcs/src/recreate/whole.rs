@@ -91,11 +91,7 @@ impl Whole<'_> {
         let mut chosen = Chosen::default();
         chosen.add(self.configuration, element, false);
         // its agent need not be installed where the commands are run
-        let forced = |command: String| match command.strip_prefix("pcs resource clone ") {
-            Some(rest) => format!("pcs resource clone --force {rest}"),
-            None => command,
-        };
-        self.commands.extend(each(self.configuration, &chosen).into_iter().map(forced));
+        self.commands.extend(each(self.configuration, &chosen, true));
     }
 
     fn id(&self, element: NodeId) -> String {

@@ -1,6 +1,6 @@
 //! The agent of a new or changed resource, and what it says (rule 5d.2.2).
 
-use change::catalog::{AgentMetadata, AgentName, Catalog, Parameter};
+use change::catalog::{AgentMetadata, AgentName, Catalog, NoMetadata, Parameter};
 
 use crate::wording::Told;
 use crate::words::Result;
@@ -81,13 +81,13 @@ fn full_name(text: &str) -> Option<AgentName> {
 }
 
 /// What pcs says of an agent that tells nothing of itself.
-pub fn without_metadata(agent: &AgentName, why: &str) -> String {
-    let why = match why.ends_with("is not installed on this node") {
-        true => format!(
+pub fn without_metadata(agent: &AgentName, why: &NoMetadata) -> String {
+    let why = match why {
+        NoMetadata::NotInstalled => format!(
             "crm_resource: Metadata query for {agent} failed: No such device or address, Error performing operation: No \
              such object"
         ),
-        false => why.to_owned(),
+        NoMetadata::Failed(reason) => reason.clone(),
     };
     format!("Agent '{agent}' is not installed or does not provide valid metadata: {why}")
 }

@@ -212,14 +212,13 @@ fn leaving_group(before: &Configuration, id: &str) -> Vec<String> {
 }
 
 fn removed_group(before: &Configuration, group: NodeId) -> Vec<String> {
-    let mut lines = Vec::new();
-    let members = before.children(group).into_iter().filter(|member| before.name(*member) == "primitive");
-    lines.extend(members.map(|member| format!("Deleting Resource - {}", before.id(member))));
+    let members = before.primitives(group);
     let with = if before.container(group).is_some() { " (and group and clone)" } else { " (and group)" };
-    if let Some(last) = lines.last_mut() {
-        *last = last.replacen("Deleting Resource", &format!("Deleting Resource{with}"), 1);
-    }
-    lines
+    let line = |member: &NodeId| {
+        let with = if members.last() == Some(member) { with } else { "" };
+        format!("Deleting Resource{with} - {}", before.id(*member))
+    };
+    members.iter().map(line).collect()
 }
 
 /// The sets of constraints that go on without a resource that is gone, and those that it was alone in.

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use api::Operation;
 use change::Configuration;
 use commands::options::Given;
-use commands::outlook::Outlook;
+use commands::outlook::{Outlook, Pending};
 use commands::output::Output;
 use commands::{Problem, Session, usage};
 
@@ -114,14 +114,14 @@ pub fn wait(given: &Given, out: &mut Output) -> Result<u8, Problem> {
     }
     out.info("Pending actions:");
     for (index, action) in pending.iter().enumerate() {
-        let (key, node) = action.split_once(" on ").unwrap_or((action, ""));
+        let (key, node) = (&action.label, action.node.as_deref().unwrap_or_default());
         out.info(format!("\tAction {}: {key}\ton {node}", index + 1));
     }
     Err(Problem::new(TIMED_OUT, ""))
 }
 
 /// Waits until nothing is to be done; what is left when the time is over.
-fn settle(session: &mut Session, limit: Duration) -> Result<Vec<String>, Problem> {
+fn settle(session: &mut Session, limit: Duration) -> Result<Vec<Pending>, Problem> {
     let begun = Instant::now();
     loop {
         let pending = Outlook::of(&session.cib()?)?.unsettled();
