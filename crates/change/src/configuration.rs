@@ -278,6 +278,7 @@ impl Configuration {
             .filter(|set| {
                 self.name(*set) == tag && !cib::maintenance::is_reserved(self.document.element(*set))
             })
+            .map(|set| self.document.attribute(set, "id-ref").and_then(|id| self.by_id(id)).unwrap_or(set))
             .flat_map(|set| self.pairs(set))
             .find(|(pair, _)| pair == name)
             .map(|(_, value)| value)

@@ -35,6 +35,7 @@ pub mod wanted;
 pub use checks::Finding;
 pub use configuration::Configuration;
 pub use constraints::{Colocation, Location, Order, TicketConstraint};
+pub use ids::Layout;
 pub use note::{Note, Refusal};
 pub use review::{Policy, Review, Severity};
 

@@ -61,7 +61,8 @@ impl Operation {
         elements(configuration, owner).into_iter().map(|it| Operation::read(configuration, it)).collect()
     }
 
-    fn read(configuration: &Configuration, element: NodeId) -> Operation {
+    /// Reads an `op` element.
+    pub fn read(configuration: &Configuration, element: NodeId) -> Operation {
         let attributes = configuration.document.attributes(element).filter(|(name, _)| *name != "name");
         let level = configuration.parameter(element, LEVEL).map(|level| (LEVEL.to_owned(), level));
         let values =
@@ -76,6 +77,12 @@ impl Operation {
     pub fn set(&mut self, name: &str, value: &str) {
         self.values.retain(|(known, _)| known != name);
         self.values.push((name.to_owned(), value.to_owned()));
+    }
+
+    /// Whether these are all of its options, apart from its id and depth.
+    pub fn has_exactly(&self, options: &[Pair]) -> bool {
+        let mut own = self.values.iter().filter(|(name, _)| name != "id" && name != LEVEL);
+        own.all(|it| options.contains(it)) && options.iter().all(|it| self.values.contains(it))
     }
 
     pub(crate) fn interval(&self) -> &str {
@@ -113,22 +120,19 @@ impl Operation {
         for (_, role) in self.values.iter_mut().filter(|(name, _)| name == "role") {
             *role = modern_role(role).to_owned();
         }
+        if layout == Layout::Crm {
+            self.values.sort_by_key(|(name, _)| name != "interval");
+        }
         self
     }
 
     /// Appends the element to a primitive's operations, without any check.
-    pub(crate) fn write(
-        mut self,
-        configuration: &mut Configuration,
-        owner: NodeId,
-        layout: Layout,
-    ) -> NodeId {
+    pub fn write(mut self, configuration: &mut Configuration, owner: NodeId, layout: Layout) -> NodeId {
         let infix = if layout == Layout::Pcs { "-interval" } else { "" };
         let usual = format!("{}-{}{infix}-{}", configuration.id(owner), self.name, self.interval());
         let id = self.get("id").map_or_else(|| configuration.free_id(&usual), str::to_owned);
-        match layout {
-            Layout::Pcs => self.values.sort(),
-            Layout::Crm => self.values.sort_by_key(|(name, _)| name != "interval"),
+        if layout == Layout::Pcs {
+            self.values.sort();
         }
         self.set("id", &id);
         let (level, options): (Vec<_>, Vec<_>) = self.values.into_iter().partition(|(name, _)| name == LEVEL);
@@ -143,6 +147,15 @@ impl Operation {
 /// The `op` elements of a primitive or template.
 pub fn elements(configuration: &Configuration, owner: NodeId) -> Vec<NodeId> {
     configuration.child(owner, "operations").map(|list| configuration.children(list)).unwrap_or_default()
+}
+
+/// Removes an operation. The crm shell also removes a list that becomes empty; pcs keeps it.
+pub fn remove(configuration: &mut Configuration, operation: NodeId, layout: Layout) {
+    let list = configuration.document.parent(operation);
+    configuration.document.remove(operation);
+    if let Some(empty) = list.filter(|it| layout == Layout::Crm && configuration.children(*it).is_empty()) {
+        configuration.document.remove(empty);
+    }
 }
 
 /// Which of the operations that its agent advises a new primitive gets (rule 5d.2.4).
@@ -256,7 +269,8 @@ pub(crate) fn edit(
     let targets: Vec<_> =
         set.iter().map(|it| it.get("id").map(&mut find).transpose()).collect::<Result<_, _>>()?;
 
-    removed.into_iter().for_each(|it| configuration.document.remove(it));
+    // the list stays for now: it may get new operations
+    removed.into_iter().for_each(|it| self::remove(configuration, it, Layout::Pcs));
     for (operation, target) in set.iter().zip(targets) {
         let Some(element) = target else {
             operation.clone().completed(Layout::Crm).write(configuration, owner, Layout::Crm);

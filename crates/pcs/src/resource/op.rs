@@ -1,7 +1,7 @@
 //! `resource op add`, `op remove`, and the operations that `resource update` replaces.
 
-use change::operations::{OPTIONS, Operation, ROLES, elements};
-use change::{Change, Configuration};
+use change::operations::{OPTIONS, Operation, ROLES, elements, remove};
+use change::{Change, Configuration, Layout};
 use xml::NodeId;
 
 use super::{Command, Edit, Family};
@@ -112,7 +112,7 @@ fn primitive(configuration: &Configuration, id: &str) -> Result<NodeId> {
 fn remove_by_id(configuration: &mut Configuration, id: &str) -> Result<()> {
     let found = configuration.by_id(id).filter(|element| configuration.name(*element) == "op");
     let element = found.ok_or_else(|| format!("unable to find operation id: {id}"))?;
-    configuration.document.remove(element);
+    remove(configuration, element, Layout::Pcs);
     Ok(())
 }
 
@@ -124,19 +124,12 @@ fn remove_matching(
     words: &[String],
 ) -> Result<()> {
     let resource = primitive(configuration, id)?;
-    let mut wanted = pairs(words)?;
-    wanted.push(("name".to_owned(), action.to_owned()));
-    wanted.sort();
-    let values = |op: NodeId| -> Vec<(String, String)> {
-        let all = configuration.document.attributes(op).filter(|(name, _)| *name != "id");
-        let mut all: Vec<_> = all.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
-        all.sort();
-        all
-    };
-    let mut found: Vec<NodeId> = (elements(configuration, resource).into_iter())
-        .filter(|op| configuration.attribute(*op, "name") == action)
-        .filter(|op| words.is_empty() || values(*op) == wanted)
-        .collect();
+    let wanted = pairs(words)?;
+    let mut found = elements(configuration, resource);
+    found.retain(|it| {
+        let operation = Operation::read(configuration, *it);
+        operation.name == action && (words.is_empty() || operation.has_exactly(&wanted))
+    });
     if !words.is_empty() {
         found.truncate(1);
     }
@@ -146,6 +139,6 @@ fn remove_matching(
             format!("Unable to find operation matching: {}", asked.collect::<Vec<_>>().join(" ")).into()
         );
     }
-    found.into_iter().for_each(|op| configuration.document.remove(op));
+    found.into_iter().for_each(|op| remove(configuration, op, Layout::Pcs));
     Ok(())
 }

@@ -2,8 +2,8 @@
 //! They name the resource as it was given: a member of a group is meant by itself.
 
 use api::{CibChange, CibOperation};
-use change::Configuration;
-use change::moves::{Way, Wish, nodes_of, select};
+use change::moves::{Way, Wish, check, nodes_of, select};
+use change::{Configuration, Finding, Review, Severity};
 use cib::value::Role;
 use commands::output::Output;
 use commands::{Problem, lifetime, usage};
@@ -80,10 +80,18 @@ fn moved(call: &Call<'_>, out: &mut Output) -> Result<(String, bool), Problem> {
 /// Whether it is a promotable clone, or in one.
 fn is_promotable(call: &Call<'_>, id: &str) -> bool {
     let top = call.top(call.base(id));
-    match find(call.status(), &top) {
-        Some(ResourceStatus::Clone(it)) => it.promotable,
-        Some(ResourceStatus::Bundle(_)) => top != id && call.element(&top).is_some_and(super::why::promotes),
-        _ => false,
+    if let Some(bundle) = call.element(&top).filter(|it| it.name() == "bundle") {
+        return top != id && super::why::promotes(bundle);
+    }
+    let configuration = Configuration::new(call.document.clone());
+    check(&configuration, call.base(id), Way::Ban, true, &mut Review::with_policy(severity, false)).is_ok()
+}
+
+/// Unlike pcs, this tool moves instances, and takes a part of a promotable clone for the clone.
+fn severity(finding: &Finding) -> Severity {
+    match finding {
+        Finding::NotPromotable { clone: None } => Severity::Error,
+        _ => Severity::Ignored,
     }
 }
 

@@ -1,6 +1,9 @@
 //! What agents say of the resources themselves: the times that they advise, and whether their parameters are sound.
 
 use change::catalog::{AgentMetadata, AgentName};
+use change::clones::{clone_around, is_promotable};
+use change::operations::{Operation, elements};
+use change::{Configuration, Layout};
 use xml::{Document, NodeId};
 
 use super::with_work;
@@ -9,16 +12,16 @@ use language::Listed;
 
 pub fn default_timeouts(shell: &mut Shell, given: &Given<'_>) -> Done {
     with_work(shell, |work, shell| {
-        let mut copy = work.edited.clone();
+        let mut copy = Configuration::new(work.edited.clone());
         for id in given.texts() {
-            let object = primitive(&copy, id)?;
-            let agent = agent(&copy, &object)
+            let object = primitive(&copy.document, id)?;
+            let agent = agent(&copy.document, &object)
                 .ok_or_else(|| Trouble::new(format!("template for {id} not defined")))?;
             let metadata = shell.agents.metadata(&agent);
             let metadata = metadata.map_err(|_| Trouble::new(format!("no resource agent found for {id}")))?;
-            advise(&mut copy, object.element, id, &metadata);
+            advise(&mut copy, object.element, &metadata);
         }
-        work.edited = copy;
+        work.edited = copy.document;
         Ok(())
     })
 }
@@ -47,13 +50,9 @@ fn agent(document: &Document, object: &Listed) -> Option<AgentName> {
 }
 
 /// Gives operations the advised time limits, and adds those that have none of their own yet.
-fn advise(document: &mut Document, element: NodeId, id: &str, metadata: &AgentMetadata) {
-    let is_promotable = document.parent(element).is_some_and(|parent| {
-        document.name(parent) == "master"
-            || document.subtree(parent).any(|one| document.attribute(one, "name") == Some("promotable"))
-    });
+fn advise(configuration: &mut Configuration, element: NodeId, metadata: &AgentMetadata) {
     let mut wanted = vec!["start", "stop"];
-    if is_promotable {
+    if clone_around(configuration, element).is_some_and(|it| is_promotable(configuration, it)) {
         wanted.extend(["promote", "demote"]);
     }
     let timeout = |name: &str, role: Option<&str>| {
@@ -66,9 +65,8 @@ fn advise(document: &mut Document, element: NodeId, id: &str, metadata: &AgentMe
             actions.iter().find(|action| role.is_some() && value(action, "role").as_deref() == role);
         for_role.or(actions.first()).and_then(|action| value(action, "timeout"))
     };
-    let operations: Vec<NodeId> =
-        document.descendants(element).filter(|one| document.name(*one) == "op").collect();
-    for operation in operations {
+    for operation in elements(configuration, element) {
+        let document = &mut configuration.document;
         let name = document.attribute(operation, "name").unwrap_or_default().to_owned();
         if !wanted.contains(&name.as_str()) && name != "monitor" {
             continue;
@@ -80,13 +78,10 @@ fn advise(document: &mut Document, element: NodeId, id: &str, metadata: &AgentMe
     }
     for name in wanted {
         let Some(timeout) = timeout(name, None) else { continue };
-        let list = document
-            .child(element, "operations")
-            .unwrap_or_else(|| document.append_element(element, "operations"));
-        let operation = document.append_element(list, "op");
-        let own = format!("{id}-{name}-0");
-        let attributes = [("name", name), ("timeout", &timeout), ("interval", "0"), ("id", &own)];
-        attributes.iter().for_each(|(name, value)| document.set_attribute(operation, name, value));
+        let mut operation = Operation::named(name);
+        operation.set("timeout", &timeout);
+        operation.set("interval", "0");
+        operation.write(configuration, element, Layout::Crm);
     }
 }
 

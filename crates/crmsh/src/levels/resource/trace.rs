@@ -1,5 +1,8 @@
 //! Agents that write down what they do, an operation at a time.
 
+use change::operations::{Operation, remove};
+use change::sets::Place;
+use change::{Configuration, Layout};
 use xml::{Document, NodeId};
 
 use crate::shell::{Done, Given, Shell, Trouble};
@@ -68,14 +71,15 @@ pub fn trace(shell: &mut Shell, given: &Given<'_>) -> Done {
     let mut work = Work::open()?;
     let element = primitive(shell, &work.edited, id)?;
     let mut found = operations(&work.edited, element, &wanted);
+    let mut edited = Configuration::new(work.edited);
     let is_probe = wanted.interval.is_none_or(|interval| cib::value::parse_interval(interval) == Some(0));
     match wanted.operation {
         None => {
             let mut added = 0;
             for name in ["start", "stop"] {
-                let is_there = found.iter().any(|one| work.edited.attribute(*one, "name") == Some(name));
+                let is_there = found.iter().any(|one| edited.document.attribute(*one, "name") == Some(name));
                 if !is_there {
-                    found.insert(added, add(&mut work.edited, element, id, name));
+                    found.insert(added, add(&mut edited, element, name));
                     added += 1;
                 }
             }
@@ -83,7 +87,7 @@ pub fn trace(shell: &mut Shell, given: &Given<'_>) -> Done {
         Some("monitor") if found.is_empty() && wanted.interval.is_none() => {
             return Err(Trouble::new(format!("No monitor operation configured for {id}")));
         }
-        Some(name) if found.is_empty() && is_probe => found.push(add(&mut work.edited, element, id, name)),
+        Some(name) if found.is_empty() && is_probe => found.push(add(&mut edited, element, name)),
         Some(name) if found.is_empty() => {
             let interval = wanted.interval.unwrap_or_default();
             return Err(Trouble::new(format!("Operation {name} with interval {interval} not found in {id}")));
@@ -92,15 +96,15 @@ pub fn trace(shell: &mut Shell, given: &Given<'_>) -> Done {
     }
     for operation in found {
         // the crm shell lists what it has changed last
-        if let Some(list) = work.edited.parent(operation) {
-            work.edited.move_to(operation, list, None);
+        if let Some(list) = edited.document.parent(operation) {
+            edited.document.move_to(operation, list, None);
         }
-        set(&mut work.edited, operation, "trace_ra", "1");
-        if let Some(folder) = wanted.folder {
-            set(&mut work.edited, operation, "trace_dir", folder);
-        }
+        let marks = [("trace_ra", "1")].into_iter().chain(wanted.folder.map(|folder| ("trace_dir", folder)));
+        let marks: Vec<_> = marks.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+        edited.put_values(operation, "instance_attributes", Place::Last, &marks);
     }
-    let agent = work.edited.attribute(element, "type").unwrap_or_default().to_owned();
+    let agent = edited.document.attribute(element, "type").unwrap_or_default().to_owned();
+    work.edited = edited.document;
     work.write(shell)?;
     let operation = wanted.operation.map(|name| format!(":{name}")).unwrap_or_default();
     let folder = wanted.folder.unwrap_or(FOLDER);
@@ -113,31 +117,10 @@ pub fn trace(shell: &mut Shell, given: &Given<'_>) -> Done {
     Ok(())
 }
 
-fn add(document: &mut Document, element: NodeId, id: &str, name: &str) -> NodeId {
-    let list = document
-        .child(element, "operations")
-        .unwrap_or_else(|| document.append_element(element, "operations"));
-    let operation = document.append_element(list, "op");
-    let own = format!("{id}-{name}-0");
-    for (name, value) in [("name", name), ("interval", "0"), ("id", &own)] {
-        document.set_attribute(operation, name, value);
-    }
-    operation
-}
-
-fn set(document: &mut Document, operation: NodeId, name: &str, value: &str) {
-    let own = document.attribute(operation, "id").unwrap_or_default().to_owned();
-    let set = document.child(operation, "instance_attributes").unwrap_or_else(|| {
-        let set = document.append_element(operation, "instance_attributes");
-        document.set_attribute(set, "id", &format!("{own}-instance_attributes"));
-        set
-    });
-    let known = document.children(set).find(|pair| document.attribute(*pair, "name") == Some(name));
-    let pair = known.unwrap_or_else(|| document.append_element(set, "nvpair"));
-    let id = format!("{}-{name}", document.attribute(set, "id").unwrap_or_default());
-    for (name, value) in [("name", name), ("value", value), ("id", &id)] {
-        document.set_attribute(pair, name, value);
-    }
+fn add(configuration: &mut Configuration, primitive: NodeId, name: &str) -> NodeId {
+    let mut operation = Operation::named(name);
+    operation.set("interval", "0");
+    operation.write(configuration, primitive, Layout::Crm)
 }
 
 pub fn untrace(shell: &mut Shell, given: &Given<'_>) -> Done {
@@ -151,7 +134,9 @@ pub fn untrace(shell: &mut Shell, given: &Given<'_>) -> Done {
             wanted.interval.map(|interval| format!(" with interval {interval}")).unwrap_or_default();
         return Err(Trouble::new(format!("Operation {name}{interval} not found in {id}")));
     }
-    found.into_iter().for_each(|operation| forget(&mut work.edited, operation));
+    let mut edited = Configuration::new(work.edited);
+    found.into_iter().for_each(|operation| forget(&mut edited, operation));
+    work.edited = edited.document;
     work.write(shell)?;
     let operation = wanted.operation.map(|name| format!(" for operation {name}")).unwrap_or_default();
     shell.say.info(format!("Stop tracing {id}{operation}"));
@@ -159,7 +144,8 @@ pub fn untrace(shell: &mut Shell, given: &Given<'_>) -> Done {
 }
 
 /// Removes the marks, and operations that were there for them only.
-fn forget(document: &mut Document, operation: NodeId) {
+fn forget(configuration: &mut Configuration, operation: NodeId) {
+    let document = &mut configuration.document;
     let Some(set) = document.child(operation, "instance_attributes") else { return };
     let is_mark = |pair: &NodeId| matches!(document.attribute(*pair, "name"), Some("trace_ra" | "trace_dir"));
     let marks: Vec<NodeId> = document.children(set).filter(is_mark).collect();
@@ -174,9 +160,7 @@ fn forget(document: &mut Document, operation: NodeId) {
         document.attributes(operation).all(|(name, _)| matches!(name, "id" | "name" | "interval"))
             && document.children(operation).next().is_none()
             && document.attribute(operation, "interval").and_then(cib::value::parse_interval) == Some(0);
-    let Some(list) = document.parent(operation).filter(|_| says_nothing) else { return };
-    document.remove(operation);
-    if document.children(list).next().is_none() {
-        document.remove(list);
+    if says_nothing {
+        remove(configuration, operation, Layout::Crm);
     }
 }
