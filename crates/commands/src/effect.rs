@@ -52,8 +52,9 @@ impl Effect {
             | Effect::ChangesCib
             | Effect::ActsOnCluster
             | Effect::Local
+            | Effect::ReadsHost
             | Effect::StartsOrStopsNodes => true,
-            Effect::ReadsHost | Effect::ChangesHost | Effect::ChangesHostByPlan => false,
+            Effect::ChangesHost | Effect::ChangesHostByPlan => false,
         }
     }
 
@@ -105,6 +106,9 @@ impl Declared {
                  done. 'systole demo --help' has what can be done to its nodes; for the real host, use another terminal",
                 self.name
             ));
+        }
+        if self.effect == Effect::ReadsHost && !is_on_file && Place::shown().is_some() {
+            eprintln!("Note: '{}' reads this real host, not a node of the demo", self.name);
         }
         Ok(None)
     }

@@ -27,15 +27,18 @@ fn the_real_host_is_not_changed() {
     let tools = beside_demo();
     // each would do no harm if it were carried out
     for line in [
-        "pcs cluster uidgid",
-        "pcs qdevice status net",
+        "pcs cluster uidgid delete uid=no-such-user",
+        "pcs qdevice stop no-such-model",
         "$S crm corosync set no.such",
-        "$S host status",
+        "$S host forget no-such-host",
         "pcs cluster node add-remote",
         "$S crm corosync link add",
     ] {
         let answer = run(&tools, line);
         assert!(answer.code == 1 && answer.err.contains("would act on this real host"), "{line}: {answer:?}");
+    }
+    for line in ["pcs cluster config", "$S crm corosync get totem.token"] {
+        assert!(run(&tools, line).err.contains("reads this real host"), "{line}");
     }
     let on_paper = run(&tools, "pcs cluster setup c a addr=127.0.0.1 --corosync_conf=c.conf");
     assert!(tools.path("c.conf").exists(), "{on_paper:?}");
