@@ -13,6 +13,15 @@ pub struct Change {
     /// Who was logged in, if that is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub user: Option<String>,
+    /// The agent or hook that made the change, if that is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub agent: Option<String>,
+    /// How many earlier updates of the same values by that agent this entry includes.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub folded: u64,
+    /// How many differences are not listed, because the entry was too large to be copied to this node.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub omitted: usize,
     /// The program that asked.
     pub program: String,
     /// Its whole command, if it told that; passwords are left out.
@@ -27,6 +36,10 @@ pub struct Change {
     /// Patch sets (`diff` elements), if they were asked for and are kept.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub patches: Option<Patches>,
+}
+
+fn is_zero<T: Default + PartialEq>(number: &T) -> bool {
+    *number == T::default()
 }
 
 /// One difference between two configurations.

@@ -33,6 +33,12 @@ pub const COMMAND_HEADER: &str = "x-command";
 /// Header with the name of who logged in, from a program that root runs.
 pub const LOGIN_HEADER: &str = "x-login";
 
+/// Header that names the agent on whose behalf a program writes, encoded like [`COMMAND_HEADER`].
+pub const AGENT_HEADER: &str = "x-agent";
+
+/// Header with a unique text for one run of a command. Its writes become one entry of the history.
+pub const INVOCATION_HEADER: &str = "x-invocation";
+
 /// Longest request body a node accepts, in bytes. A ten-thousand-resource configuration is about a third of it.
 pub const MAX_BODY: usize = 32 << 20;
 
@@ -482,6 +488,11 @@ pub struct Event {
 }
 
 impl Event {
+    /// Whether its field `what`, which is finer than its kind, has this value.
+    pub fn is(&self, what: &str) -> bool {
+        self.fields.get("what").is_some_and(|it| it == what)
+    }
+
     /// Whether this is the notice with the timeline of a finished failover.
     pub fn is_failover_summary(&self) -> bool {
         self.fields.get("topic").map_or_else(|| legacy::is_failover_summary(self), |it| it == "failover")

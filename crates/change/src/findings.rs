@@ -30,9 +30,10 @@ pub fn findings(document: &xml::Document, now: DateTime) -> Vec<Diagnostic> {
         .collect();
     let (cib, mut notices) = cib::Cib::from_document(document);
     notices.extend(cib::verify::verify(&cib, now));
+    let mut known: std::collections::BTreeSet<String> = found.iter().map(|it| it.text.clone()).collect();
     for notice in notices.iter().filter(|notice| cib::verify::counts(notice)) {
         let text = format!("{}: {}", notice.place, notice.text);
-        if !found.iter().any(|known| known.text == text) {
+        if known.insert(text.clone()) {
             let is_error = notice.severity == cib::Severity::Error;
             found.push(Diagnostic { is_error, text, plain: notice.text.clone() });
         }

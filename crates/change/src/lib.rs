@@ -23,6 +23,7 @@ pub mod node_names;
 mod nodes;
 pub mod note;
 pub mod operations;
+pub mod preserve;
 pub mod properties;
 pub mod references;
 pub mod resources;

@@ -1,14 +1,16 @@
 //! Takes one change back in a configuration that has changed since. What was not touched by it stays; what was touched
 //! again is a conflict, which is named and not guessed at.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use cib::origin::Origins;
 use cib::patchset::Patchset;
 use xml::diff::{AttributeChange, Change, find};
 use xml::{Document, NodeId};
 
 use crate::Configuration;
+use crate::preserve::{Kept, Preserve};
 
 /// Why a change cannot be taken back by itself.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -63,7 +65,7 @@ const HOLDERS: [&str; 12] = [
 /// Attributes that name another element.
 const REFERENCES: [&str; 7] = ["rsc", "with-rsc", "first", "then", "id-ref", "template", "reference"];
 
-/// Takes back what leads `forward`, and whose opposite is `backward`.
+/// Takes back what leads `forward`, and whose opposite is `backward`. With `agents`, their values are left alone and listed.
 ///
 /// # Errors
 /// All conflicts. The configuration is half changed then: work on a copy.
@@ -71,35 +73,58 @@ pub fn undo(
     configuration: &mut Configuration,
     forward: &Patchset,
     backward: &Patchset,
-) -> Result<(), Vec<Conflict>> {
+    agents: Option<&Origins>,
+) -> Result<Vec<Kept>, Vec<Conflict>> {
     let document = &mut configuration.document;
     let dangling = dangling(document);
-    let mut undo = Undo { document, conflicts: BTreeSet::new() };
+    let (before, preserve) = (agents.map(|_| document.clone()), Preserve { agents, ..Preserve::default() });
+    let ids = own_ids(document, document.child(document.root(), "configuration").unwrap_or(document.root()))
+        .map(str::to_owned)
+        .collect();
+    let mut undo = Undo { document, ids, preserve, kept: BTreeSet::new(), conflicts: BTreeSet::new() };
+    let mut results = BTreeMap::new();
     for change in &forward.changes {
-        if let Change::Create { path, subtree, .. } = change {
-            undo.take_out(path, subtree);
+        match change {
+            Change::Create { path, subtree, .. } => undo.take_out(path, subtree),
+            Change::Modify { path, result, .. } => _ = results.insert(path, result.as_slice()),
+            _ => {}
         }
     }
     for change in &backward.changes {
         match change {
             Change::Create { path, position, subtree } => undo.put_back(path, *position, subtree),
-            Change::Modify { path, changes, .. } => undo.restore(path, changes, forward),
+            Change::Modify { path, changes, .. } => {
+                undo.restore(path, changes, results.get(path).copied().unwrap_or_default())
+            }
             Change::Move { path, position } => undo.move_back(path, *position),
             Change::Delete { .. } => {}
         }
     }
-    let mut conflicts = undo.conflicts;
+    let Undo { mut conflicts, mut kept, .. } = undo;
+    kept.extend(before.iter().flat_map(|before| preserve.restore(before, document)));
     // what was wrong before is nobody's fault here
     conflicts.extend(self::dangling(document).difference(&dangling).cloned());
-    if conflicts.is_empty() { Ok(()) } else { Err(conflicts.into_iter().collect()) }
+    if conflicts.is_empty() { Ok(kept.into_iter().collect()) } else { Err(conflicts.into_iter().collect()) }
 }
 
 struct Undo<'d> {
     document: &'d mut Document,
+    /// The ids that are taken.
+    ids: BTreeSet<String>,
+    preserve: Preserve<'d>,
+    kept: BTreeSet<Kept>,
     conflicts: BTreeSet<Conflict>,
 }
 
 impl Undo<'_> {
+    /// An agent's later write is no conflict, because its value stays anyway.
+    fn changed_again(&mut self, element: NodeId) {
+        match self.preserve.owned(self.document.element(element)) {
+            Some(kept) => self.kept.insert(kept),
+            None => self.conflicts.insert(Conflict::Changed { id: name(self.document, element) }),
+        };
+    }
+
     /// Removes what the change has added below `path`.
     fn take_out(&mut self, path: &str, added: &Document) {
         if let Some(parent) = find(self.document, path) {
@@ -113,19 +138,19 @@ impl Undo<'_> {
             self.document.name(*child) == added.name(element) && self.document.attribute(*child, "id") == id
         };
         let Some(found) = self.document.children(parent).find(is_it) else {
-            if let Some(id) = id.filter(|id| has_id(self.document, id)) {
+            if let Some(id) = id.filter(|id| self.ids.contains(*id)) {
                 self.conflicts.insert(Conflict::Changed { id: id.to_owned() });
             }
             return;
         };
         if self.document.same(found, added, element) {
+            own_ids(added, element).for_each(|id| _ = self.ids.remove(id));
             self.document.remove(found);
         } else if HOLDERS.contains(&added.name(element)) {
             let inside: Vec<NodeId> = added.children(element).collect();
             inside.into_iter().for_each(|child| self.take_out_of(found, added, child));
         } else {
-            let id = name(self.document, found);
-            self.conflicts.insert(Conflict::Changed { id });
+            self.changed_again(found);
         }
     }
 
@@ -136,17 +161,26 @@ impl Undo<'_> {
             self.conflicts.insert(Conflict::Gone { id: last_id(path) });
             return;
         };
-        let ids = removed.subtree(removed.root()).filter_map(|it| removed.attribute(it, "id"));
-        if let Some(taken) = ids.into_iter().find(|id| has_id(self.document, id)) {
+        let root = removed.root_element();
+        if self
+            .document
+            .element(parent)
+            .children_named("acl_target")
+            .any(|it| it.name() == root.name() && it.attr("id") == root.attr("id"))
+        {
+            self.conflicts.insert(Conflict::Taken { id });
+            return;
+        }
+        if let Some(taken) = own_ids(removed, removed.root()).find(|id| self.ids.contains(*id)) {
             self.conflicts.insert(Conflict::Taken { id: if taken == id { id } else { taken.to_owned() } });
             return;
         }
-        let last = self.document.children(parent).count();
-        self.document.import(parent, Some(position.min(last)), removed, removed.root());
+        self.ids.extend(own_ids(removed, removed.root()).map(str::to_owned));
+        self.document.import(parent, Some(position), removed, removed.root());
     }
 
     /// Gives attributes their old values, if they still have those that the change gave them.
-    fn restore(&mut self, path: &str, old: &[AttributeChange], forward: &Patchset) {
+    fn restore(&mut self, path: &str, old: &[AttributeChange], given: &[(String, String)]) {
         // the versions of the document
         if path == "/cib" {
             return;
@@ -155,19 +189,13 @@ impl Undo<'_> {
             self.conflicts.insert(Conflict::Gone { id: last_id(path) });
             return;
         };
-        let given = forward.changes.iter().find_map(|change| match change {
-            Change::Modify { path: known, result, .. } if known == path => Some(result.as_slice()),
-            _ => None,
-        });
-        let given = given.unwrap_or_default();
         for change in old {
             let (AttributeChange::Set { name: attribute, .. } | AttributeChange::Unset { name: attribute }) =
                 change;
             let expected =
                 given.iter().find(|(known, _)| known == attribute).map(|(_, value)| value.as_str());
             if self.document.attribute(element, attribute) != expected {
-                let id = name(self.document, element);
-                self.conflicts.insert(Conflict::Changed { id });
+                self.changed_again(element);
                 continue;
             }
             match change {
@@ -187,13 +215,11 @@ impl Undo<'_> {
     }
 }
 
-fn has_id(document: &Document, id: &str) -> bool {
-    let configuration = document.child(document.root(), "configuration");
-    configuration.is_some_and(|top| {
-        document
-            .subtree(top)
-            .any(|it| document.attribute(it, "id") == Some(id) && !is_reference(document, it))
-    })
+/// The ids in and below an element that must be unique. That of a user need not be.
+fn own_ids(document: &Document, top: NodeId) -> impl Iterator<Item = &str> {
+    let named =
+        document.subtree(top).filter(|it| !is_reference(document, *it) && document.name(*it) != "acl_target");
+    named.filter_map(|it| document.attribute(it, "id"))
 }
 
 fn is_reference(document: &Document, element: NodeId) -> bool {
@@ -255,7 +281,7 @@ mod tests {
     fn without(before: &Document, after: &Document, now: &Document) -> Result<String, Vec<Conflict>> {
         let patch = |from, to| Patchset::compare(from, to, Options::default()).expect("a difference");
         let mut configuration = Configuration::new(now.clone());
-        undo(&mut configuration, &patch(before, after), &patch(after, before))?;
+        undo(&mut configuration, &patch(before, after), &patch(after, before), Some(&Origins::default()))?;
         Ok(configuration.document.to_string())
     }
 
@@ -286,6 +312,22 @@ mod tests {
         let now = cib(&role("Stopped", more), "");
         let left = without(&cib(DB, ""), &cib(&role("Stopped", ""), ""), &now).expect("no conflict");
         assert!(left.contains("priority") && !left.contains("target-role"), "{left}");
+    }
+
+    #[test]
+    fn a_constraint_with_a_resource_set_comes_back() {
+        let before = cib(
+            DB,
+            "<rsc_order id='o'><resource_set id='s'><resource_ref id='db'/></resource_set></rsc_order>",
+        );
+        assert_eq!(without(&before, &cib(DB, ""), &cib(DB, "")), Ok(before.to_string()));
+    }
+
+    #[test]
+    fn the_constraint_of_a_hook_stays() {
+        let fence = BAN.replace("'ban'", "'drbd-fence-by-handler-db'");
+        let after = cib(DB, &format!("{BAN}{fence}"));
+        assert_eq!(without(&cib(DB, ""), &after, &after), Ok(cib(DB, &fence).to_string()));
     }
 
     #[test]

@@ -1,216 +1,128 @@
 //! Brings a configuration to what a file says, and changes nothing that says the same already.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod parts;
+mod resources;
+mod settings;
 
-use cib::difference::says_the_same;
-use xml::{Document, NodeId};
+use std::collections::BTreeMap;
 
+use cib::maintenance;
+use xml::{Document, Element, NodeId};
+
+use self::parts::{Editor, Others};
+pub use self::settings::overridden;
+use crate::Configuration;
 use crate::configuration::RESOURCE_TAGS;
-use crate::properties::is_of_cluster;
-use crate::{Configuration, Pair};
 
-/// Sections that are settings by name.
-const SETTINGS: [(&str, &str, &str); 3] = [
-    ("crm_config", "cluster_property_set", "cib-bootstrap-options"),
-    ("rsc_defaults", "meta_attributes", "rsc_defaults-meta_attributes"),
-    ("op_defaults", "meta_attributes", "op_defaults-meta_attributes"),
-];
+/// Sections that hold sets of values.
+const SETTINGS: [&str; 3] = ["crm_config", "rsc_defaults", "op_defaults"];
 
 /// Sections whose elements have ids of their own.
 const OBJECTS: [&str; 6] = ["resources", "constraints", "fencing-topology", "acls", "tags", "alerts"];
-
-/// Elements whose ids are made up, or mean nothing to people.
-const PARTS: [&str; 6] =
-    ["fencing-level", "instance_attributes", "meta_attributes", "utilization", "nvpair", "op"];
 
 /// Describes a file for which [`is_blank`] holds.
 pub const BLANK: &str = "the file defines no resources, constraints or options";
 
 /// Whether a CIB configures nothing but nodes. A failed or truncated export looks like that.
 pub fn is_blank(cib: &Document) -> bool {
-    let mut sections = cib.root_element().children_named("configuration").flat_map(xml::Element::children);
-    sections.all(|section| match section.name() {
+    sections(cib).all(|section| match section.name() {
         name if OBJECTS.contains(&name) => section.children().next().is_none(),
-        name if SETTINGS.iter().any(|it| it.0 == name) => {
-            section.descendants().all(|it| it.name() != "nvpair")
-        }
+        name if SETTINGS.contains(&name) => section.descendants().all(|it| it.name() != "nvpair"),
         _ => true,
     })
 }
 
-/// Makes all that `wanted` has; with `prune` what it does not have goes, but for nodes and what the cluster itself writes.
+/// Makes all that `wanted` has. With `prune`, what it does not have is removed, except for nodes and their attributes.
+/// Follow it with [`crate::preserve::Preserve::restore`].
 ///
 /// # Errors
-/// The file names nodes that are not there.
+/// The file has an unknown section, or attributes of an unknown node.
 pub fn reach(configuration: &mut Configuration, wanted: &Document, prune: bool) -> Result<(), String> {
-    let mut wanted = Configuration::new(wanted.clone());
-    avoid_taken_ids(&mut wanted.document, &configuration.document);
-    reach_nodes(configuration, &wanted)?;
-    for section in OBJECTS {
-        reach_objects(configuration, &wanted, section, prune);
-    }
-    for (section, set, id) in SETTINGS {
-        reach_settings(configuration, &wanted, (section, set, id), prune);
-    }
-    Ok(())
-}
-
-/// A part whose id names another kind of element in the cluster gets a number, the same one each time.
-fn avoid_taken_ids(wanted: &mut Document, cluster: &Document) {
-    let values = |document: &Document, name: &str| -> Vec<(String, NodeId)> {
-        let all = document.root_element().descendants();
-        all.filter_map(|it| Some((it.attr(name)?.to_owned(), it.id()))).collect()
-    };
-    let tags: BTreeMap<String, &str> =
-        values(cluster, "id").into_iter().map(|(id, it)| (id, cluster.name(it))).collect();
-    let referred: BTreeSet<String> = values(wanted, "id-ref").into_iter().map(|(id, _)| id).collect();
-    let elements = values(wanted, "id");
-    let mut own: BTreeSet<String> = elements.iter().map(|(id, _)| id.clone()).collect();
-    for (id, element) in elements {
-        let tag = wanted.name(element);
-        let is_taken = |id: &String| tags.get(id).is_some_and(|other| *other != tag);
-        if !PARTS.contains(&tag) || !is_taken(&id) || referred.contains(&id) {
-            continue;
+    let mut given = BTreeMap::new();
+    for section in sections(wanted).filter(|it| it.children().next().is_some()) {
+        let name = section.name();
+        let is_known = name == "nodes" || OBJECTS.contains(&name) || SETTINGS.contains(&name);
+        if !is_known || given.insert(name, section).is_some() {
+            return Err(format!("line {}: the section <{name}> is unknown or repeated", section.line()));
         }
-        let mut numbered = (1..=tags.len() + own.len()).map(|number| format!("{id}-{number}"));
-        if let Some(free) = numbered.find(|it| !is_taken(it) && !own.contains(it)) {
-            wanted.set_attribute(element, "id", &free);
-            own.insert(free);
-        }
+        configuration.section_or_new(name);
     }
-}
-
-fn reach_nodes(configuration: &mut Configuration, wanted: &Configuration) -> Result<(), String> {
-    let nodes = wanted.section("nodes").map(|section| wanted.children(section)).unwrap_or_default();
-    for node in nodes {
-        let name = wanted.attribute(node, "uname");
-        let sets = wanted.children(node);
-        let Some(found) = configuration.node(name) else {
-            // nodes come by themselves; only what is said about one needs it
-            match sets.is_empty() {
-                true => continue,
-                false => {
-                    return Err(format!("the file has attributes of the node '{name}', which is not there"));
-                }
-            }
-        };
-        for set in sets.into_iter().filter(|set| wanted.child(*set, "rule").is_none()) {
-            let (tag, id) = (wanted.name(set).to_owned(), wanted.id(set).to_owned());
-            let pairs = changed(configuration, found, &tag, wanted.pairs(set));
-            configuration.set_values(found, &tag, &id, &pairs);
+    let present: Vec<NodeId> = sections(&configuration.document).map(Element::id).collect();
+    let mut editor = Editor::new(&mut configuration.document, wanted);
+    let objects = sections(wanted).filter(|it| it.name() != "fencing-topology").flat_map(Element::children);
+    let members = sections(wanted).flat_map(Element::descendants).filter(|it| is_resource(*it));
+    objects.chain(members).for_each(|it| editor.reserve(id(it)));
+    let others = if prune { Others::Remove } else { Others::Keep };
+    for section in present {
+        let empty = Document::new(editor.document.name(section));
+        let wanted = given.get(editor.document.name(section)).copied().unwrap_or(empty.root_element());
+        match wanted.name() {
+            "nodes" => wanted.children().try_for_each(|node| reach_node(&mut editor, section, node))?,
+            "resources" => resources::reach(&mut editor, section, wanted, prune),
+            "fencing-topology" => editor.update_parts(section, wanted, others),
+            name if SETTINGS.contains(&name) => settings::reach(&mut editor, section, wanted, others),
+            _ => reach_objects(&mut editor, section, wanted, prune),
         }
     }
     Ok(())
 }
 
-/// The pairs that the first set with this tag does not have like that.
-fn changed(configuration: &Configuration, owner: NodeId, tag: &str, pairs: Vec<Pair>) -> Vec<Pair> {
-    let known = configuration.child(owner, tag).map(|set| configuration.pairs(set)).unwrap_or_default();
-    pairs.into_iter().filter(|pair| !known.contains(pair)).collect()
+fn sections(cib: &Document) -> impl Iterator<Item = Element<'_>> {
+    cib.root_element().children_named("configuration").flat_map(Element::children)
 }
 
-fn reach_objects(configuration: &mut Configuration, wanted: &Configuration, section: &str, prune: bool) {
-    let objects = wanted.section(section).map(|it| wanted.children(it)).unwrap_or_default();
-    put_objects(configuration, wanted, section, &objects, prune);
-    let Some(there) = configuration.section(section).filter(|_| prune) else { return };
-    let ids: BTreeSet<&str> = objects.iter().map(|object| wanted.id(*object)).collect();
-    for old in configuration.children(there) {
-        if !ids.contains(configuration.id(old)) {
-            configuration.document.remove(old);
-        }
-    }
+fn id(element: Element<'_>) -> &str {
+    element.attr("id").unwrap_or_default()
 }
 
-/// Each object takes the place of the one with its id; resources in it leave where they were. Without `prune` the file may be
-/// a part of the configuration, so a resource that it names alone stays in its group or clone.
-fn put_objects(
-    configuration: &mut Configuration,
-    wanted: &Configuration,
-    section: &str,
-    objects: &[NodeId],
-    prune: bool,
-) {
-    if objects.is_empty() {
-        return;
+fn is_resource(element: Element<'_>) -> bool {
+    RESOURCE_TAGS.contains(&element.name()) || element.name() == "template"
+}
+
+fn reach_node(editor: &mut Editor<'_>, section: NodeId, new: Element<'_>) -> Result<(), String> {
+    let name = new.attr("uname").unwrap_or_default();
+    let nodes = editor.document.element(section).children();
+    let named = nodes.filter(|it| it.attr("uname").is_some_and(|it| it.eq_ignore_ascii_case(name)));
+    match named.min_by_key(|it| id(*it) != id(new)).map(Element::id) {
+        Some(old) => update_node(editor, old, new),
+        // cluster nodes appear when they join
+        None if new.children().next().is_none() => {}
+        None if new.attr("type") == Some("remote") => _ = editor.add(section, None, new),
+        None => return Err(format!("the file has attributes of the node '{name}', which is not there")),
     }
-    let there = configuration.section_or_new(section);
-    let resources = if section == "resources" { configuration.resources() } else { Vec::new() };
-    let known = configuration.children(there).into_iter().chain(resources);
-    let known: BTreeMap<String, NodeId> = known.map(|it| (configuration.id(it).to_owned(), it)).collect();
-    let find = |document: &Document, id: &str| known.get(id).copied().filter(|it| document.contains(*it));
-    for &object in objects {
-        let document = &configuration.document;
-        let old =
-            find(document, wanted.id(object)).filter(|old| !prune || document.parent(*old) == Some(there));
-        if old.is_some_and(|old| says_the_same(document, old, &wanted.document, object)) {
-            continue;
-        }
-        let parent = old.and_then(|old| document.parent(old)).unwrap_or(there);
-        let position = old.and_then(|old| document.children(parent).position(|it| it == old));
-        let inner =
-            wanted.descendants(object).into_iter().filter(|it| RESOURCE_TAGS.contains(&wanted.name(*it)));
-        let taken: BTreeSet<&str> = inner.map(|it| wanted.id(it)).collect();
-        if let Some(old) = old {
-            remove_keeping_members(configuration, old, there, &taken);
-        }
-        for id in &taken {
-            if let Some(elsewhere) = find(&configuration.document, id) {
-                remove_keeping_members(configuration, elsewhere, there, &taken);
+    Ok(())
+}
+
+fn update_node(editor: &mut Editor<'_>, old: NodeId, new: Element<'_>) {
+    fn switch(node: Element<'_>) -> Option<&str> {
+        let sets = node.children().filter(|set| !maintenance::is_reserved(*set));
+        sets.flat_map(Element::children).find(|it| it.attr("name") == Some(maintenance::NAME))?.attr("value")
+    }
+    // a maintenance session would override the new value
+    if switch(new).is_some() && switch(new) != switch(editor.document.element(old)) {
+        maintenance::release(editor.document, old, maintenance::NAME);
+    }
+    for (name, value) in new.attributes().filter(|(name, _)| matches!(*name, "description" | "score")) {
+        editor.document.set_attribute(old, name, value);
+    }
+    editor.update_parts(old, new, Others::Keep);
+}
+
+fn reach_objects(editor: &mut Editor<'_>, section: NodeId, wanted: Element<'_>, prune: bool) {
+    // a user may have the name of a role
+    let key = |it: Element<'_>| (it.name() == "acl_target", id(it).to_owned());
+    let mut known: BTreeMap<_, _> =
+        editor.document.element(section).children().map(|it| (key(it), it.id())).collect();
+    for new in wanted.children() {
+        match known.remove(&key(new)) {
+            Some(old) => {
+                editor.document.set_name(old, new.name());
+                editor.update(old, new, Others::Remove);
             }
-        }
-        let parent = if configuration.document.contains(parent) { parent } else { there };
-        let position = position.map(|it| configuration.document.children(parent).take(it).count());
-        configuration.document.import(parent, position, &wanted.document, object);
-    }
-}
-
-/// Members that are not `taken` go to the top of `section`: only pruning deletes a resource.
-fn remove_keeping_members(
-    configuration: &mut Configuration,
-    old: NodeId,
-    section: NodeId,
-    taken: &BTreeSet<&str>,
-) {
-    for member in configuration.children(old) {
-        if !RESOURCE_TAGS.contains(&configuration.name(member)) {
-            continue;
-        }
-        if taken.contains(configuration.id(member)) {
-            remove_keeping_members(configuration, member, section, taken);
-        } else {
-            configuration.document.move_to(member, section, None);
+            None => _ = editor.add(section, None, new),
         }
     }
-    configuration.document.remove(old);
-}
-
-fn reach_settings(
-    configuration: &mut Configuration,
-    wanted: &Configuration,
-    (section, tag, id): (&str, &str, &str),
-    prune: bool,
-) {
-    let sets = wanted.section(section).map(|it| wanted.children(it)).unwrap_or_default();
-    let (ruled, plain): (Vec<NodeId>, Vec<NodeId>) =
-        sets.into_iter().partition(|set| wanted.child(*set, "rule").is_some());
-    put_objects(configuration, wanted, section, &ruled, prune);
-    let pairs: Vec<Pair> = plain.into_iter().flat_map(|set| wanted.pairs(set)).collect();
-    let Some(owner) = configuration
-        .section(section)
-        .or_else(|| (!pairs.is_empty()).then(|| configuration.section_or_new(section)))
-    else {
-        return;
-    };
-    let is_ours = |name: &str| section != "crm_config" || !is_of_cluster(name);
-    let known = configuration.child(owner, tag).map(|set| configuration.pairs(set)).unwrap_or_default();
-    let gone = known.iter().filter(|(name, _)| prune && !pairs.iter().any(|(other, _)| other == name));
-    let gone = gone.map(|(name, _)| (name.clone(), String::new()));
-    let changes: Vec<Pair> =
-        changed(configuration, owner, tag, pairs.clone()).into_iter().chain(gone).collect();
-    let changes: Vec<Pair> = changes.into_iter().filter(|(name, _)| is_ours(name)).collect();
-    if !changes.is_empty() {
-        configuration.set_values(owner, tag, id, &changes);
-    }
+    known.into_values().filter(|_| prune).for_each(|it| editor.document.remove(it));
 }
 
 #[cfg(test)]
@@ -229,6 +141,8 @@ mod tests {
     fn reached(now: &Document, wanted: &Document, prune: bool) -> String {
         let mut configuration = Configuration::new(now.clone());
         reach(&mut configuration, wanted, prune).expect("all nodes are there");
+        crate::preserve::Preserve { cluster: true, ..Default::default() }
+            .restore(now, &mut configuration.document);
         configuration.document.to_string()
     }
 
@@ -253,16 +167,16 @@ mod tests {
     }
 
     #[test]
-    fn what_differs_is_replaced_where_it_is() {
+    fn what_differs_is_changed_where_it_is() {
         let now = cib(&(db("a", "Started") + OLD), VERSION);
         let wanted = cib(&db("b", "Stopped"), "");
-        assert_eq!(reached(&now, &wanted, false), cib(&(db("b", "Stopped") + OLD), VERSION).to_string());
+        assert_eq!(reached(&now, &wanted, false), cib(&(db("a", "Stopped") + OLD), VERSION).to_string());
     }
 
     #[test]
     fn a_resource_goes_into_its_group() {
         let now = cib(&(db("a", "Started") + OLD), "");
-        let group = format!("<group id='g'>{}</group>", db("b", "Started"));
+        let group = format!("<group id='g'>{}</group>", db("a", "Started"));
         assert_eq!(reached(&now, &cib(&group, ""), false), cib(&format!("{OLD}{group}"), "").to_string());
     }
 

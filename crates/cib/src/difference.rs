@@ -62,8 +62,8 @@ const SETTINGS: [(&str, &str); 3] = [
     ("op_defaults", "operation defaults"),
 ];
 
-/// An object's kind and id, and its settings by name.
-type Objects = BTreeMap<(String, String), BTreeMap<String, String>>;
+/// An object's kind and id, and its settings by name. A name may occur several times: in several sets, or as several monitors.
+type Objects = BTreeMap<(String, String), BTreeMap<String, Vec<String>>>;
 
 /// All differences between the configurations of two CIBs: what went, what came, what changed.
 pub fn differences(before: &Document, after: &Document) -> Vec<Difference> {
@@ -83,23 +83,25 @@ pub fn differences(before: &Document, after: &Document) -> Vec<Difference> {
         let (was, is) = (old.get(key).unwrap_or(&none), new.get(key).unwrap_or(&none));
         let names = was.keys().chain(is.keys().filter(|name| !was.contains_key(*name)));
         for name in names.filter(|name| was.get(*name) != is.get(*name)) {
-            let (before, after) = (was.get(name).cloned(), is.get(name).cloned());
-            let what = What::Setting { name: name.clone(), before, after };
-            found.push(Difference { kind: key.0.clone(), id: key.1.clone(), what });
+            let [was, is] = [was, is].map(|it| it.get(name).map_or(&[][..], Vec::as_slice));
+            for (before, after) in changed_values(was, is) {
+                let what = What::Setting { name: name.clone(), before, after };
+                found.push(Difference { kind: key.0.clone(), id: key.1.clone(), what });
+            }
         }
     }
     found.iter_mut().for_each(|it| it.hide_values(sounds_secret));
     found
 }
 
-/// Whether two elements say the same to the cluster, whatever the ids of their parts are.
-pub fn says_the_same(one: &Document, element: NodeId, other: &Document, other_element: NodeId) -> bool {
-    let said = |document: &Document, element: NodeId| {
-        let mut objects = Objects::new();
-        gather(document, element, Some(&Default::default()), &mut objects);
-        objects
-    };
-    one.name(element) == other.name(other_element) && said(one, element) == said(other, other_element)
+/// The values of one name that differ, each before and after.
+fn changed_values(was: &[String], is: &[String]) -> Vec<(Option<String>, Option<String>)> {
+    let (mut was, mut is) = (was.to_vec(), is.to_vec());
+    if was.len() != is.len() {
+        was.retain(|old| is.iter().position(|new| new == old).map(|index| is.remove(index)).is_none());
+    }
+    let all = (0..was.len().max(is.len())).map(|index| (was.get(index).cloned(), is.get(index).cloned()));
+    all.filter(|(before, after)| before != after).collect()
 }
 
 /// The objects of a configuration, but for those that the other one has in just the same way.
@@ -108,10 +110,12 @@ fn objects(document: &Document, other: &Document) -> Objects {
         document.child(document.root(), "configuration").into_iter().flat_map(|top| document.children(top))
     }
     let in_other = sections(other).flat_map(|section| other.children(section));
-    let in_other: BTreeMap<&str, NodeId> =
-        in_other.filter_map(|element| Some((other.attribute(element, "id")?, element))).collect();
+    let in_other: BTreeMap<(&str, &str), NodeId> = in_other
+        .filter_map(|element| Some(((other.name(element), other.attribute(element, "id")?), element)))
+        .collect();
     let is_untouched = |element: NodeId| {
-        let twin = document.attribute(element, "id").and_then(|id| in_other.get(id));
+        let twin =
+            document.attribute(element, "id").and_then(|id| in_other.get(&(document.name(element), id)));
         OBJECTS.contains(&document.name(element))
             && twin.is_some_and(|twin| document.same(element, other, *twin))
     };
@@ -131,8 +135,8 @@ fn objects(document: &Document, other: &Document) -> Objects {
 fn gather(document: &Document, element: NodeId, owner: Option<&(String, String)>, objects: &mut Objects) {
     let name = document.name(element);
     if !OBJECTS.contains(&name) {
-        // what a rule asks for is told by what is in it
-        if let Some(owner) = owner.filter(|_| name != "rule") {
+        // the score of a rule matters only in a constraint
+        if let Some(owner) = owner.filter(|(kind, _)| name != "rule" || kind == "rsc_location") {
             note(document, element, owner, objects);
         }
         return document.children(element).for_each(|child| gather(document, child, owner, objects));
@@ -141,14 +145,14 @@ fn gather(document: &Document, element: NodeId, owner: Option<&(String, String)>
     let key = (name.to_owned(), id.to_owned());
     let settings = objects.entry(key.clone()).or_default();
     let own = document.attributes(element).filter(|(name, _)| *name != "id");
-    settings.extend(own.map(|(name, value)| (name.to_owned(), value.to_owned())));
+    settings.extend(own.map(|(name, value)| (name.to_owned(), vec![value.to_owned()])));
     let members: Vec<&str> = document
         .children(element)
         .filter(|inner| OBJECTS.contains(&document.name(*inner)))
         .filter_map(|inner| document.attribute(inner, "id"))
         .collect();
     if !members.is_empty() {
-        settings.insert("members".to_owned(), members.join(" "));
+        settings.insert("members".to_owned(), vec![members.join(" ")]);
     }
     document.children(element).for_each(|child| gather(document, child, Some(&key), objects));
 }
@@ -158,7 +162,7 @@ fn note(document: &Document, element: NodeId, owner: &(String, String), objects:
     let value = |name| document.attribute(element, name);
     let settings = objects.entry(owner.clone()).or_default();
     if let Some((name, text)) = value("name").zip(value("value")) {
-        settings.insert(name.to_owned(), text.to_owned());
+        settings.entry(name.to_owned()).or_default().push(text.to_owned());
         return;
     }
     let said: Vec<String> = document
@@ -168,15 +172,10 @@ fn note(document: &Document, element: NodeId, owner: &(String, String), objects:
         .collect();
     let tag = document.name(element);
     // sets say nothing by themselves
-    if !said.is_empty() || ["resource_ref", "obj_ref"].contains(&tag) {
+    if !said.is_empty() || ["resource_ref", "obj_ref", "role"].contains(&tag) {
         let name = format!("{tag} {}", value("name").or(value("id")).unwrap_or_default());
         let said = if said.is_empty() { "there".to_owned() } else { said.join(" ") };
-        // a resource has several monitors
-        let mut free = name.trim_end().to_owned();
-        while settings.contains_key(&free) {
-            free.push('\'');
-        }
-        settings.insert(free, said);
+        settings.entry(name.trim_end().to_owned()).or_default().push(said);
     }
 }
 
@@ -190,32 +189,45 @@ impl Difference {
         }
     }
 
-    /// What it is about, for people.
-    fn subject(&self) -> String {
-        match SETTINGS.iter().find(|(known, _)| *known == self.kind) {
-            Some((_, words)) => (*words).to_owned(),
-            None if self.kind == "node" => format!("node {}", self.id),
-            None => self.id.clone(),
-        }
+    /// The object or setting that differs.
+    pub fn item(&self) -> crate::origin::Item<'_> {
+        let setting = match &self.what {
+            What::Setting { name, .. } => Some(name.as_str()),
+            _ => None,
+        };
+        crate::origin::Item { kind: &self.kind, id: &self.id, setting }
+    }
+}
+
+/// The owner of a setting, for people.
+pub(crate) fn subject(kind: &str, id: &str) -> String {
+    match SETTINGS.iter().find(|(known, _)| *known == kind) {
+        Some((_, words)) => (*words).to_owned(),
+        None if kind == "node" => format!("node {id}"),
+        None => id.to_owned(),
+    }
+}
+
+pub(crate) fn kind_in_words(kind: &str) -> &str {
+    match kind {
+        "rsc_location" => "location constraint",
+        "rsc_order" => "order constraint",
+        "rsc_colocation" => "colocation constraint",
+        "rsc_ticket" => "ticket constraint",
+        other => other,
     }
 }
 
 impl fmt::Display for Difference {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let kind = match self.kind.as_str() {
-            "rsc_location" => "location constraint",
-            "rsc_order" => "order constraint",
-            "rsc_colocation" => "colocation constraint",
-            "rsc_ticket" => "ticket constraint",
-            other => other,
-        };
+        let kind = kind_in_words(&self.kind);
         match &self.what {
             What::Added => write!(f, "{kind} {} added", self.id),
             What::Removed => write!(f, "{kind} {} removed", self.id),
             What::Setting { name, before, after } => {
-                let subject = self.subject();
+                let subject = subject(&self.kind, &self.id);
                 match (before, after) {
-                    (Some(before), Some(after)) if before == after => {
+                    (Some(before), Some(after)) if before == SECRET && after == SECRET => {
                         write!(f, "{subject}: {name}={after} (was another)")
                     }
                     (Some(before), Some(after)) => write!(f, "{subject}: {name}={after} (was {before})"),
@@ -285,8 +297,11 @@ mod tests {
         };
         assert_eq!(told("<resources><primitive id='f'/></resources>", &with("a")), ["f: passwd=(secret)"]);
         assert_eq!(told(&with("a"), &with("b")), ["f: passwd=(secret) (was another)"]);
-        let document = |word| Document::parse(&with(word)).unwrap();
-        let (old, new) = (document("a"), document("b"));
-        assert!(!says_the_same(&old, old.root(), &new, new.root()), "a new password is a change");
+    }
+
+    #[test]
+    fn a_user_may_have_the_id_of_a_resource() {
+        let web = "<resources><primitive id='web'/></resources>";
+        assert_eq!(told(web, &format!("{web}<acls><acl_target id='web'/></acls>")), ["acl_target web added"]);
     }
 }

@@ -52,6 +52,23 @@ impl<'a> Item<'a> {
     }
 }
 
+impl std::fmt::Display for Item<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self.setting {
+            Some(name) => write!(f, "{}: {name}", crate::difference::subject(self.kind, self.id)),
+            None => write!(f, "{} {}", crate::difference::kind_in_words(self.kind), self.id),
+        }
+    }
+}
+
+/// Whether a write looks like that of a hook. They use the low-level tools as root; SAP HANA's use `sudo` as `SIDadm`.
+pub fn may_be_hook(user: Option<&str>, program: &str) -> bool {
+    let is_service =
+        |user: &str| matches!(user, "root" | "hacluster") || user.len() == 6 && user.ends_with("adm");
+    program == "pacemaker-remoted"
+        || matches!(program, "crm_attribute" | "cibadmin") && user.is_none_or(is_service)
+}
+
 /// The last writer of each item. The default has no history, and answers from the table alone.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Origins {
@@ -60,6 +77,25 @@ pub struct Origins {
 }
 
 impl Origins {
+    /// From the history, oldest change first.
+    pub fn of(changes: &[api::Change]) -> Origins {
+        let mut origins = Origins::default();
+        for change in changes {
+            let writer = match (&change.agent, change.user.as_deref()) {
+                (Some(agent), _) => Writer::Agent(agent.clone()),
+                (None, user) if user.is_none() || may_be_hook(user, &change.program) => Writer::Unknown,
+                _ => Writer::Person,
+            };
+            for it in &change.differences {
+                origins.record(
+                    Item { kind: &it.kind, id: &it.id, setting: it.setting.as_deref() },
+                    writer.clone(),
+                );
+            }
+        }
+        origins
+    }
+
     /// Records a write. Call it in the order of the history.
     pub fn record(&mut self, item: Item<'_>, writer: Writer) {
         let settings = self.recorded.entry((item.kind.to_owned(), item.id.to_owned())).or_default();

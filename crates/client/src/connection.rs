@@ -151,6 +151,9 @@ impl Connection {
             if let Some(command) = self.command.clone().or_else(crate::command::line) {
                 request = request.header(api::COMMAND_HEADER, command);
             }
+            if let Some((name, value)) = crate::invocation::header() {
+                request = request.header(name, value);
+            }
             if let Some(login) = crate::command::login() {
                 request = request.header(api::LOGIN_HEADER, login);
             }

@@ -92,3 +92,18 @@ impl Iterator for Events {
         self.next_before(None).transpose()
     }
 }
+
+/// The stored events together with those of the running daemon, oldest first, each once.
+pub(crate) fn merge_events(mut stored: Vec<api::Event>, recent: Vec<api::Event>) -> Vec<api::Event> {
+    let known: std::collections::BTreeSet<_> =
+        recent.iter().map(|it| (it.time_ms, it.sequence, &it.node)).collect();
+    stored.retain(|it| !known.contains(&(it.time_ms, it.sequence, &it.node)));
+    // the daemon's own order holds even if the clock was set back
+    let (mut stored, mut all) = (stored.into_iter().peekable(), Vec::new());
+    for event in recent {
+        all.extend(std::iter::from_fn(|| stored.next_if(|it| it.time_ms <= event.time_ms)));
+        all.push(event);
+    }
+    all.extend(stored);
+    all
+}

@@ -7,6 +7,7 @@
 mod command;
 mod connection;
 mod events;
+pub mod invocation;
 mod shell;
 mod stand_in;
 
@@ -119,6 +120,16 @@ impl Client {
     /// Notable events that the node has on disk, oldest first.
     pub fn stored_events(&mut self) -> Result<Vec<api::Event>> {
         self.get("/events/stored", &[])
+    }
+
+    /// All events so far, stored ones included, and the sequence number from which [`Client::events`] continues.
+    pub fn past_events(mut self) -> Result<(Vec<api::Event>, u64)> {
+        // refused for users who may not read everything
+        let stored = self.stored_events().unwrap_or_default();
+        let recent: Vec<_> =
+            self.events(&api::EventQuery { after: Some(0), no_follow: true })?.collect::<Result<_>>()?;
+        let last = recent.last().map_or(0, |it| it.sequence);
+        Ok((events::merge_events(stored, recent), last))
     }
 
     /// The saved input of a plan, such as `pe-input-7.bz2`, as XML text.

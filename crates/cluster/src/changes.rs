@@ -1,12 +1,15 @@
 //! The history of the configuration: who changed what, when, from where and by which command. Every node has the same, for
 //! all of them carry out every change; a join round gives the history together with the CIB that wins it.
 
+mod fold;
+mod limits;
 mod secrets;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 
 use cib::difference::{Difference, differences};
+use cib::origin::may_be_hook;
 use cib::patchset::{Options, Patchset};
 use serde::{Deserialize, Serialize};
 use xml::Document;
@@ -22,6 +25,18 @@ pub struct ConfigurationChange {
     pub at: i64,
     /// Who was logged in, whatever rights the command had.
     pub user: Option<String>,
+    /// The agent or hook that made it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub agent: Option<String>,
+    /// See [`Client::invocation`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub invocation: Option<String>,
+    /// How many earlier updates by the agent it includes.
+    #[serde(default)]
+    pub folded: u64,
+    /// How many differences are not listed; see [`Changes::for_copy`].
+    #[serde(default)]
+    pub omitted: usize,
     pub program: String,
     /// The whole command, if the client told it.
     pub command: Option<String>,
@@ -30,7 +45,7 @@ pub struct ConfigurationChange {
     /// Of the CIB after it.
     pub version: String,
     pub differences: Vec<Difference>,
-    /// Patch sets that repeat the change, and that take it back; none if they were too long to be kept.
+    /// Patch sets that repeat the change, and that take it back; none if they were too long to be copied.
     pub patches: Option<Patches>,
 }
 
@@ -50,14 +65,8 @@ pub struct Changes {
 /// What tells two histories apart: number, time and version of the last change.
 pub type Mark = (u64, i64, String);
 
-/// So many changes are remembered at most, with so many bytes of patches together and of one.
-const MOST_ENTRIES: usize = 500;
-const MOST_BYTES: usize = 1 << 20;
-const LONGEST_PATCH: usize = 128 << 10;
-/// So many differences of one change are told.
-const MOST_DIFFERENCES: usize = 100;
-
 /// A change that was made just now.
+#[derive(Clone)]
 pub struct Made<'m> {
     pub before: &'m Document,
     pub after: &'m Document,
@@ -65,32 +74,56 @@ pub struct Made<'m> {
     pub node: &'m str,
     pub at: i64,
     pub version: String,
+    /// The cluster's protocol level.
+    pub level: u16,
+}
+
+impl ConfigurationChange {
+    /// The entry for a change, not yet numbered, and whether anything has changed.
+    fn of(made: &Made<'_>) -> (ConfigurationChange, bool) {
+        let empty = || Patchset { source: None, target: None, digest: None, changes: Vec::new() };
+        let patches = [(made.before, made.after), (made.after, made.before)]
+            .map(|(from, to)| Patchset::compare(from, to, Options::default()));
+        let is_change = patches.iter().all(Option::is_some);
+        let [forward, backward] = patches.map(|it| it.unwrap_or_else(empty).to_document().to_string());
+        let mut entry = ConfigurationChange {
+            number: 0,
+            at: made.at,
+            user: made.client.login.clone().or_else(|| made.client.user.clone()),
+            agent: None,
+            invocation: made.client.invocation.clone(),
+            folded: 0,
+            omitted: 0,
+            program: made.client.program.clone(),
+            command: made.client.command.as_ref().map(|it| secrets::mask_command(it, made)),
+            node: made.node.to_owned(),
+            version: made.version.clone(),
+            differences: differences(made.before, made.after),
+            patches: Some(Patches { forward, backward }),
+        };
+        entry.agent = made.client.agent.clone().or_else(|| entry.probable_hook());
+        (entry, is_change)
+    }
+
+    /// A hook does not identify itself, but writes only well-known names.
+    fn probable_hook(&self) -> Option<String> {
+        let known: Vec<_> =
+            self.differences.iter().map(|it| it.item().well_known()).collect::<Option<_>>()?;
+        let first = known.first().filter(|_| may_be_hook(self.user.as_deref(), &self.program))?;
+        Some(format!("probably {}", first.writer))
+    }
 }
 
 impl Changes {
     /// Remembers a change, unless the configuration is the same as before.
     pub fn note(&mut self, made: &Made<'_>) -> bool {
-        let compare = |from, to| Patchset::compare(from, to, Options::default());
-        let (Some(forward), Some(backward)) =
-            (compare(made.before, made.after), compare(made.after, made.before))
-        else {
-            return false;
-        };
-        let [forward, backward] = [forward, backward].map(|patch| patch.to_document().to_string());
-        let is_short = forward.len() + backward.len() <= LONGEST_PATCH;
-        let mut differences = differences(made.before, made.after);
-        differences.truncate(MOST_DIFFERENCES);
-        self.entries.push_back(Arc::new(ConfigurationChange {
-            number: self.entries.back().map_or(1, |last| last.number + 1),
-            at: made.at,
-            user: made.client.login.clone().or_else(|| made.client.user.clone()),
-            program: made.client.program.clone(),
-            command: made.client.command.as_ref().map(|it| secrets::mask_command(it, made)),
-            node: made.node.to_owned(),
-            version: made.version.clone(),
-            differences,
-            patches: is_short.then_some(Patches { forward, backward }),
-        }));
+        let (mut entry, true) = ConfigurationChange::of(made) else { return false };
+        entry.number = self.entries.back().map_or(1, |last| last.number + 1);
+        if made.level >= 3 {
+            entry = self.continue_command(&entry, made).unwrap_or(entry);
+            self.fold_update(&mut entry);
+        }
+        self.entries.push_back(Arc::new(entry));
         for stashed in secrets::newly_stashed(made) {
             self.entries.iter_mut().for_each(|entry| stashed.remove_from(Arc::make_mut(entry)));
         }
@@ -98,15 +131,14 @@ impl Changes {
         true
     }
 
-    fn forget_oldest(&mut self) {
-        let size = |it: &Arc<ConfigurationChange>| {
-            it.patches.as_ref().map_or(0, |patches| patches.forward.len() + patches.backward.len())
+    /// Removes the changes that a stored CIB of this version does not have, and returns them, newest first.
+    pub fn remove_newer_than(&mut self, stored: cib::Version) -> Vec<Arc<ConfigurationChange>> {
+        let is_newer = |it: &&Arc<ConfigurationChange>| {
+            let epochs = it.version.split('.').take(2).map(|number| number.parse().unwrap_or(0));
+            epochs.gt([stored.admin_epoch, stored.epoch])
         };
-        let mut bytes: usize = self.entries.iter().map(size).sum();
-        while self.entries.len() > MOST_ENTRIES || bytes > MOST_BYTES {
-            let Some(oldest) = self.entries.pop_front() else { return };
-            bytes -= size(&oldest);
-        }
+        let count = self.entries.iter().rev().take_while(is_newer).count();
+        self.entries.drain(self.entries.len() - count..).rev().collect()
     }
 
     #[must_use]
@@ -122,6 +154,7 @@ impl Changes {
 
 #[cfg(test)]
 mod tests {
+    use super::limits::MOST_ENTRIES;
     use super::*;
 
     fn cib(value: usize, more: &str) -> Document {
@@ -139,8 +172,12 @@ mod tests {
             command: Some("pcs property set x=1".to_owned()),
             ..Client::default()
         };
+        note_by(changes, &client, before, after)
+    }
+
+    fn note_by(changes: &mut Changes, client: &Client, before: &Document, after: &Document) -> bool {
         let version = "0.5.0".to_owned();
-        changes.note(&Made { before, after, client: &client, node: "node1", at: 7, version })
+        changes.note(&Made { before, after, client, node: "node1", at: 7, version, level: 3 })
     }
 
     #[test]
@@ -157,10 +194,49 @@ mod tests {
     }
 
     #[test]
-    fn long_changes_are_remembered_without_patches() {
+    fn a_huge_change_is_kept_whole_but_not_copied() {
         let mut changes = Changes::default();
-        let long = format!("<tags><tag id='{}'/></tags>", "t".repeat(LONGEST_PATCH));
-        assert!(note(&mut changes, &cib(0, ""), &cib(0, &long)));
-        assert!(changes.after(0).all(|it| it.patches.is_none()));
+        let long = format!("<tags><tag id='t' description='{}'/></tags>", "t".repeat(9 << 20));
+        note(&mut changes, &cib(1, ""), &cib(0, ""));
+        note(&mut changes, &cib(0, ""), &cib(0, &long));
+        let whole = |changes: &Changes| changes.after(0).map(|it| it.patches.is_some()).collect::<Vec<_>>();
+        assert_eq!((whole(&changes), whole(&changes.for_copy())), (vec![true, true], vec![true, false]));
+    }
+
+    const TAG: &str = "<tags><tag id='t'/></tags>";
+
+    fn tool(agent: Option<&str>) -> Client {
+        Client { program: "crm_attribute".to_owned(), agent: agent.map(str::to_owned), ..Client::default() }
+    }
+
+    fn listed(changes: &Changes) -> Vec<String> {
+        changes
+            .after(0)
+            .flat_map(|it| it.differences.iter().map(|text| format!("{} {text}", it.number)))
+            .collect()
+    }
+
+    #[test]
+    fn agents_and_unknown_hooks_push_out_nobody_else() {
+        for (agent, count, last) in [(Some("an agent"), 2, "x=520 (was 0)"), (None, 501, "x=520 (was 519)")] {
+            let mut changes = Changes::default();
+            note(&mut changes, &cib(0, ""), &cib(0, TAG));
+            (0..520).for_each(|it| _ = note_by(&mut changes, &tool(agent), &cib(it, TAG), &cib(it + 1, TAG)));
+            let listed = listed(&changes);
+            assert_eq!((listed.len(), &*listed[0]), (count, "1 tag t added"));
+            assert_eq!(listed[count - 1], format!("521 cluster options: {last}"));
+        }
+    }
+
+    #[test]
+    fn a_command_is_one_entry_even_if_an_agent_writes_in_between() {
+        let mut changes = Changes::default();
+        let client = Client { invocation: Some("1".to_owned()), ..Client::default() };
+        note_by(&mut changes, &client, &cib(0, ""), &cib(0, TAG));
+        note_by(&mut changes, &tool(Some("an agent")), &cib(0, TAG), &cib(1, TAG));
+        note_by(&mut changes, &client, &cib(1, TAG), &cib(1, &TAG.replace("'t'", "'u'")));
+        assert_eq!(listed(&changes), ["2 cluster options: x=1 (was 0)", "3 tag u added"]);
+        assert!(changes.remove_newer_than(cib::Version::new(0, 5, 0)).is_empty());
+        assert_eq!(changes.remove_newer_than(cib::Version::new(0, 4, 9)).len(), 2);
     }
 }

@@ -100,6 +100,9 @@ pub enum EventKind {
         operation: String,
         resource: Option<String>,
         node: Option<String>,
+        /// The operation is a `monitor` that runs once.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        probe: bool,
     },
     /// A resource operation ended (also those of recurring monitors whose result changed).
     OperationDone {

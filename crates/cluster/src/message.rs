@@ -105,6 +105,8 @@ pub enum Body {
     RemoteMaintenance { nodes: Vec<(String, bool)> },
     /// From level 3 on.
     Interlock(InterlockMessage),
+    /// From level 3 on: a JSON list of stored events, for the nodes that were away. They change no node's state.
+    PastEvents { events: String },
 }
 
 /// None of these outlives its round.

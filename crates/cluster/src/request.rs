@@ -33,6 +33,12 @@ pub struct Client {
     /// The whole command, for the history.
     #[serde(default)]
     pub command: Option<String>,
+    /// The agent that runs the program, such as "the agent of db".
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub agent: Option<String>,
+    /// The same for all writes of one run of a command.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub invocation: Option<String>,
 }
 
 impl Client {

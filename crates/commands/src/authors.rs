@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use api::Change;
-use cib::origin::{Item, Origins, Writer};
+use cib::origin::Origins;
 
 use crate::clock;
 
@@ -14,7 +14,7 @@ pub type Authors = BTreeMap<(String, String), String>;
 pub fn authors(changes: &[Change]) -> Authors {
     let mut authors = Authors::new();
     for change in changes {
-        let Some(user) = &change.user else { continue };
+        let Some(user) = change.agent.as_ref().or(change.user.as_ref()) else { continue };
         let author = format!("{user}, {}", clock::short(change.at));
         for it in &change.differences {
             let key = (
@@ -29,13 +29,5 @@ pub fn authors(changes: &[Change]) -> Authors {
 
 /// Whether a person or an agent wrote each value; `changes` are in the order in which they were made.
 pub fn origins(changes: &[Change]) -> Origins {
-    let mut origins = Origins::default();
-    for change in changes {
-        let writer = if change.user.is_some() { Writer::Person } else { Writer::Unknown };
-        for it in &change.differences {
-            origins
-                .record(Item { kind: &it.kind, id: &it.id, setting: it.setting.as_deref() }, writer.clone());
-        }
-    }
-    origins
+    Origins::of(changes)
 }

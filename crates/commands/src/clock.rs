@@ -55,3 +55,26 @@ pub fn time_of_day(time_ms: u64) -> String {
         .map(|at| at.to_zoned(zone::local()).strftime("%H:%M:%S%.3f").to_string())
         .unwrap_or_default()
 }
+
+/// Reads the argument of an option such as `--since`, as milliseconds since the epoch.
+pub fn moment(text: &str) -> Result<i64, String> {
+    let now = jiff::Zoned::now();
+    let local = |time: jiff::civil::DateTime| time.to_zoned(now.time_zone().clone()).ok();
+    let last = |time| {
+        let today = local(now.date().to_datetime(time))?;
+        if today > now { today.yesterday().ok() } else { Some(today) }
+    };
+    let zoned = (text.parse().ok().and_then(local))
+        .or_else(|| last(text.parse().ok()?))
+        .or_else(|| now.checked_sub(text.parse::<jiff::Span>().ok()?.abs()).ok());
+    let found = text.parse::<jiff::Timestamp>().ok().or(zoned.map(|time| time.timestamp()));
+    found
+        .map(|time| time.as_millisecond())
+        .ok_or_else(|| "write 03:10, '2026-12-24 03:10' or '20m ago'".to_owned())
+}
+
+/// The local date of an event.
+pub fn day(time_ms: u64) -> String {
+    let at = i64::try_from(time_ms).ok().and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
+    at.map(|at| at.to_zoned(zone::local()).date().to_string()).unwrap_or_default()
+}

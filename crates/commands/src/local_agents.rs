@@ -4,7 +4,8 @@ use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use agents::{Agent, Agents, Class, Control, MetadataError, Run, SearchPath, Systemd};
+use agents::metadata::MetadataError;
+use agents::{Agent, Agents, Class, Control, Run, SearchPath, Systemd};
 
 use change::catalog::{AdvertisedAction, AgentMetadata, AgentName, Catalog, NoMetadata, Parameter};
 

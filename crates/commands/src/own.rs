@@ -15,6 +15,7 @@ fn command(name: &str, words: &[&str]) -> std::io::Result<Command> {
     let mut command = itself::command()?;
     command.arg(name).args(words);
     trial::hand_over(&mut command);
+    client::invocation::share(&mut command);
     Ok(command)
 }
 

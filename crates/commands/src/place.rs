@@ -296,7 +296,8 @@ impl Place {
 /// The files of the daemon that this process talks to.
 pub fn node_paths() -> platform::Paths {
     let socket = Client::default_socket();
-    let below = socket.parent().filter(|parent| parent.join("daemon.pid").exists());
+    let below =
+        socket.parent().filter(|parent| parent.join("daemon.pid").exists() || parent.join("cib").is_dir());
     below.map_or_else(platform::Paths::system, platform::Paths::below)
 }
 

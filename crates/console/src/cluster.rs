@@ -107,7 +107,7 @@ impl Cluster {
         });
         let live = client.status()?;
         let picture = cache.picture(&mut client, &live)?;
-        let events = cache.journal.update(client, &live)?;
+        let events = cache.journal.update(|| self.client(), &live)?;
         Ok(Scene { picture, live: Some(live), rights, events })
     }
 

@@ -22,24 +22,27 @@ pub struct Journal {
 
 impl Journal {
     /// Fetches what has happened since the last call.
-    pub fn update(&mut self, mut client: Client, live: &api::Status) -> Result<Events, Problem> {
+    pub fn update(
+        &mut self,
+        connect: impl Fn() -> Result<Client, Problem>,
+        live: &api::Status,
+    ) -> Result<Events, Problem> {
         let run = (live.node.clone(), live.pid);
-        if self.run != run {
-            // refused for users who may not read everything
-            let mut events = client.stored_events().unwrap_or_default();
-            let recent = after(client, 0)?;
-            let first = recent.first().map_or(u64::MAX, |event| event.time_ms);
-            events.retain(|event| event.time_ms < first);
-            *self = Journal { run, last: 0, events: Arc::new(events.into_iter().map(Arc::new).collect()) };
-            self.extend(recent, live);
-        } else if self.last < live.last_event {
-            self.extend(after(client, self.last)?, live);
+        let has_news = self.run == run && self.last < live.last_event;
+        let mut new = if has_news { after(connect()?, self.last)? } else { Vec::new() };
+        let mut last = new.last().map_or(self.last, |event| event.sequence);
+        if self.run != run || new.iter().any(|it| it.is("events_received")) {
+            (new, last) = connect()?.past_events()?;
+            *self = Journal { run, ..Journal::default() };
+        }
+        self.last = last.max(live.last_event);
+        if !new.is_empty() {
+            self.extend(new);
         }
         Ok(self.events.clone())
     }
 
-    fn extend(&mut self, new: Vec<Event>, live: &api::Status) {
-        self.last = new.last().map_or(0, |event| event.sequence).max(live.last_event);
+    fn extend(&mut self, new: Vec<Event>) {
         let events = Arc::make_mut(&mut self.events);
         let wanted = new.into_iter().filter(|it| it.severity > Severity::Debug || it.kind == "plan-input");
         events.extend(wanted.map(Arc::new));

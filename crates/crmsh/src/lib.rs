@@ -27,6 +27,7 @@ use std::process::ExitCode;
 use commands::own;
 use xml::Document;
 
+pub use checks::severity;
 pub use levels::{Command, Level, ROOT, described};
 
 /// The configuration that a text in the configure language describes, or the same as YAML, in a CIB that has nothing else
@@ -40,10 +41,7 @@ pub fn configuration(text: &str, cluster: &Document, is_part: bool) -> Result<Do
     let statements = read.map_err(|fault| fault.to_string())?;
     let objects = statements.iter().map(|statement| language::object(statement, &agents));
     let objects = objects.collect::<Result<Vec<_>, _>>().map_err(|fault| fault.to_string())?;
-    let mut document = language::surroundings(cluster, if is_part { &objects } else { &[] });
-    language::put_all(&mut document, objects, language::Existing::Replace)
-        .map_err(|fault| fault.to_string())?;
-    Ok(document)
+    language::standalone(cluster, objects, is_part).map_err(|fault| fault.to_string())
 }
 
 /// What can stand at the end of a command line (without the word `crm`).

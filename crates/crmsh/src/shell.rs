@@ -367,6 +367,7 @@ impl Shell {
         if given.words.len() < command.least || given.words.len() > command.most() {
             return Err(Trouble::new(format!("{path}: usage: {}", levels::usage(level, command))));
         }
+        client::invocation::begin();
         (command.run)(self, given).map_err(|trouble| match trouble.is_general {
             true => trouble,
             false => Trouble::new(format!("{path}: {}", trouble.message)),

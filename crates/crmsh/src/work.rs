@@ -46,9 +46,6 @@ impl Work {
     /// Puts objects into the copy, those first that others are made of: all of them or none.
     pub fn put_objects(&mut self, new: Vec<Object>, existing: Existing, shell: &Shell) -> Result<(), Fault> {
         let mut copy = self.edited.clone();
-        if existing != Existing::Refuse {
-            new.iter().for_each(|object| language::release(&mut copy, object));
-        }
         let notes = put_all(&mut copy, new, existing)?;
         notes.iter().for_each(|note| shell.say.info(&note.0));
         self.edited = copy;

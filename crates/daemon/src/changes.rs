@@ -37,6 +37,18 @@ pub fn read(state: &Path) -> Result<Changes, String> {
     })
 }
 
+/// Removes the changes that the stored CIB lacks, as when an earlier copy has replaced a damaged file. Returns a warning for
+/// each. If another node has them, they come back with its CIB.
+pub fn remove_lost(changes: &mut Changes, cib: &str) -> Vec<String> {
+    let Ok(cib) = xml::Document::parse(cib) else { return Vec::new() };
+    let lost = changes.remove_newer_than(cib::Version::of(&cib));
+    let warning = |it: &cluster::ConfigurationChange| {
+        let command = it.command.as_ref().unwrap_or(&it.program);
+        format!("change {} ({command}) is missing from this node's stored configuration", it.number)
+    };
+    lost.iter().rev().map(|it| warning(it)).collect()
+}
+
 fn parse(text: &str) -> Result<Changes, String> {
     #[derive(Deserialize)]
     struct Marked {

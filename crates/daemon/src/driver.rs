@@ -35,6 +35,8 @@ pub(crate) enum Command {
     Shutdown { escalate: bool },
     /// The supervisor's question whether this thread still works.
     Ping(oneshot::Sender<()>),
+    /// A JSON list of stored events, for nodes that have returned.
+    ShareEvents(String),
 }
 
 /// Work for the storage thread.
@@ -76,6 +78,8 @@ pub(crate) struct Driver {
     pub orders: mpsc::UnboundedSender<Job>,
     pub alerts: Arc<Alerts>,
     pub saves: blocking::Sender<Save>,
+    /// Takes the events that other nodes share.
+    pub past_events: crate::event_log::Inbox,
     pub start: Instant,
     pub waiting: BTreeMap<RequestId, oneshot::Sender<Reply>>,
     pub next_request: u64,
@@ -180,6 +184,10 @@ impl Driver {
         match event {
             Some(Event::View(view)) => Some(Input::View(view)),
             Some(Event::Message { from, payload }) => match self.wire.decode(from, &payload) {
+                Ok(Message { body: cluster::Body::PastEvents { events }, .. }) => {
+                    self.past_events.offer(events);
+                    None
+                }
                 Ok(message) if message.from == from => {
                     self.wire.keep(payload);
                     Some(Input::Message(message))
@@ -250,6 +258,13 @@ impl Driver {
                 Some(Input::Request { id, client, request })
             }
             Command::Shutdown { escalate } => Some(Input::Shutdown { escalate }),
+            Command::ShareEvents(events) => {
+                let mut outbox = Vec::new();
+                self.node.share_events(events, &mut outbox);
+                // the node can go on if this message is lost
+                outbox.into_iter().for_each(|output| _ = self.perform(output));
+                None
+            }
             Command::Ping(reply) => {
                 // the supervisor may have given up
                 let _ = reply.send(());

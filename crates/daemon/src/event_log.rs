@@ -1,18 +1,19 @@
 //! The journal's notable events on disk, so that an incident can be looked at after the daemon was restarted.
 //!
-//! A file starts with a line that names its format; every other line is an [`Event`] as JSON. Nothing is synced: after a
-//! loss of power the last lines may be missing or cut, and the other nodes have them.
+//! A file starts with a line that names its format; every other line is an [`Event`] as JSON. After a loss of power the
+//! last lines may be missing or cut. The other nodes have them, and send them when this one returns.
+
+mod gaps;
+mod writer;
 
 use std::fs::{self, File};
 use std::io::{self, Read, Write};
 use std::os::unix::fs::OpenOptionsExt;
-use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use std::time::Duration;
+use std::path::Path;
 
 use api::Event;
 
-use crate::journal::Journal;
+pub(crate) use self::writer::{Inbox, Writer};
 
 const CURRENT: &str = "events.jsonl";
 const PREVIOUS: &str = "events.1.jsonl";
@@ -20,27 +21,6 @@ const FORMAT: &str = "{\"format\":1}";
 
 /// Size at which the current file replaces the previous one.
 const MAX_BYTES: u64 = 2 << 20;
-
-/// Events are collected for this long and written together.
-const BATCH: Duration = Duration::from_millis(500);
-
-/// Writes new events to the state directory until the runtime ends.
-pub(crate) async fn keep(journal: Arc<Journal>, state: PathBuf) {
-    let (mut newest, mut last, mut is_failing) = (journal.watch(), 0, false);
-    while newest.wait_for(|newest| *newest > last).await.is_ok() {
-        tokio::time::sleep(BATCH).await;
-        let (journal, state) = (journal.clone(), state.clone());
-        let written = tokio::task::spawn_blocking(move || {
-            let (events, last) = journal.notable_after(last);
-            (append(&state, &events), last)
-        });
-        let Ok((outcome, reached)) = written.await else { return };
-        if let (Err(error), false) = (&outcome, is_failing) {
-            tracing::warn!(%error, "events are not stored");
-        }
-        (last, is_failing) = (reached, outcome.is_err());
-    }
-}
 
 fn append(state: &Path, events: &[Event]) -> io::Result<()> {
     if events.is_empty() {
@@ -56,7 +36,10 @@ fn append(state: &Path, events: &[Event]) -> io::Result<()> {
         text.push(b'\n');
         serde_json::to_writer(&mut text, event)?;
     }
-    File::options().create(true).append(true).mode(0o600).open(&path)?.write_all(&text)
+    let mut file = File::options().create(true).append(true).mode(0o600).open(&path)?;
+    file.write_all(&text)?;
+    // fencing may follow
+    if events.iter().any(|it| it.severity >= api::Severity::Warning) { file.sync_data() } else { Ok(()) }
 }
 
 fn takes_more(mut file: File) -> bool {
@@ -66,7 +49,13 @@ fn takes_more(mut file: File) -> bool {
 }
 
 /// All stored events, oldest first. Damaged lines and files of another format are skipped.
-pub(crate) fn read(state: &Path) -> Vec<Event> {
+pub fn read(state: &Path) -> Vec<Event> {
+    let mut events = read_as_written(state);
+    events.sort_by_key(|it| it.time_ms);
+    events
+}
+
+fn read_as_written(state: &Path) -> Vec<Event> {
     let mut events = Vec::new();
     for name in [PREVIOUS, CURRENT] {
         let bytes = fs::read(state.join(name)).unwrap_or_default();

@@ -55,6 +55,11 @@ pub(crate) struct Entry {
 enum Content {
     /// Of the daemon itself.
     Text(String),
+    /// Another node has sent events that this one missed.
+    Received {
+        from: String,
+        count: usize,
+    },
     PlanInput {
         transition: u64,
         file: String,
@@ -83,6 +88,7 @@ impl Content {
     fn message(&self) -> String {
         match self {
             Content::Text(text) => text.clone(),
+            Content::Received { from, count } => format!("missed events received from {from}: {count}"),
             Content::PlanInput { transition, file } => format!("the input of plan {transition} is {file}"),
             Content::Event { kind, why: Some(why) } => format!("{} ({why})", words(kind)),
             Content::Event { kind, why: None } => words(kind),
@@ -93,6 +99,9 @@ impl Content {
         if let Content::PlanInput { transition, file } = self {
             return [("transition".to_owned(), transition.to_string()), ("file".to_owned(), file.clone())]
                 .into();
+        }
+        if let Content::Received { .. } = self {
+            return [("what".to_owned(), "events_received".to_owned())].into();
         }
         let Content::Event { kind, why } = self else { return BTreeMap::new() };
         let mut fields = fields(kind);
@@ -211,6 +220,21 @@ impl Journal {
     /// Adds an entry of the daemon itself.
     pub(crate) fn daemon(&self, severity: Severity, message: impl Into<String>) {
         self.add(severity, severity, "daemon", Content::Text(message.into()), now_ms());
+    }
+
+    pub(crate) fn name(&self) -> &str {
+        &self.node
+    }
+
+    /// Notes that events of another node were added to the stored ones.
+    pub(crate) fn received(&self, from: &str, count: usize) {
+        self.add(
+            Severity::Info,
+            Severity::Info,
+            "daemon",
+            Content::Received { from: from.to_owned(), count },
+            now_ms(),
+        );
     }
 
     /// Notes the file in which the input of a plan is saved.
@@ -365,9 +389,10 @@ fn words(kind: &EventKind) -> String {
         }
         EventKind::Planned { transition, actions, summary } => match summary.as_slice() {
             [] => format!("plan {transition}: {actions} actions"),
-            lines => format!("plan {transition}: {}", lines.join("; ")),
+            lines => format!("plan {transition}: {}", without_repeats(lines)),
         },
-        EventKind::ActionStarted { operation, resource, node, .. } => {
+        EventKind::ActionStarted { operation, resource, node, probe, .. } => {
+            let operation = if *probe { "probe" } else { operation };
             let subject = resource.as_ref().map(|name| format!(" {name}")).unwrap_or_default();
             let place = node.as_ref().map(|name| format!(" on {name}")).unwrap_or_default();
             format!("{operation}{subject}{place}")
@@ -391,6 +416,18 @@ fn words(kind: &EventKind) -> String {
         EventKind::Notice { text, .. } => text.clone(),
         EventKind::Ended { reason } => format!("this node ends: {reason}"),
     }
+}
+
+/// A plan notifies the same instance before and after each of its steps.
+fn without_repeats(lines: &[String]) -> String {
+    let mut counts: BTreeMap<&String, usize> = BTreeMap::new();
+    lines.iter().for_each(|line| *counts.entry(line).or_default() += 1);
+    let first = |line| {
+        counts
+            .remove(line)
+            .map(|count| if count == 1 { String::clone(line) } else { format!("{line} ({count} times)") })
+    };
+    lines.iter().filter_map(first).collect::<Vec<_>>().join("; ")
 }
 
 fn operation(kind: &EventKind) -> String {
@@ -502,6 +539,7 @@ mod tests {
             operation: "start".into(),
             resource: Some("WEB".into()),
             node: Some(node.into()),
+            probe: false,
         };
         let journal = Journal::new("node1");
         assert!(journal.is_routine_elsewhere(&started("node2"), Severity::Info));
@@ -511,6 +549,14 @@ mod tests {
         journal.node(cluster::Event { id, at: 0, kind, why: None, causes: Vec::new() });
         let event = journal.tell(&journal.after(0)[0], None).unwrap();
         assert_eq!((&*event.message, event.severity), ("start WEB on node2", Severity::Info));
+    }
+
+    #[test]
+    fn a_plan_lists_a_repeated_action_once() {
+        assert_eq!(
+            without_repeats(&["notify", "stop", "notify"].map(str::to_owned)),
+            "notify (2 times); stop"
+        );
     }
 
     #[test]

@@ -17,7 +17,7 @@ mod changes;
 mod directory;
 mod driver;
 mod end;
-mod event_log;
+pub mod event_log;
 mod journal;
 mod load;
 mod memory;

@@ -64,6 +64,9 @@ pub(crate) fn start_storage(
 /// The history of the configuration is written whole, so in a burst of changes only once in this time.
 const BETWEEN_HISTORIES: Duration = Duration::from_millis(100);
 
+/// The time after a failed write, as on a full disk, until the next attempt.
+const RETRY: Duration = Duration::from_secs(10);
+
 struct HistoryWriter {
     /// The newest, which has the earlier ones in it.
     unwritten: Option<Changes>,
@@ -73,16 +76,22 @@ struct HistoryWriter {
 impl HistoryWriter {
     /// Waits for something to save, and writes the history meanwhile when that is due. Nothing at the daemon's end.
     fn next_save(&mut self, saves: &blocking::Receiver<Save>, state: &Path) -> Option<Save> {
-        let pause =
-            self.not_before.checked_duration_since(Instant::now()).filter(|_| self.unwritten.is_some());
-        if let Some(save) = pause.and_then(|pause| saves.recv_timeout(pause).ok()) {
-            return Some(save);
-        }
-        if let Some(changes) = self.unwritten.take() {
-            if let Err(error) = crate::changes::keep(state, changes) {
-                tracing::warn!("the history of the configuration was not stored: {error}");
+        while let Some(changes) = &self.unwritten {
+            let pause = self.not_before.checked_duration_since(Instant::now());
+            let is_end = match pause.map(|pause| saves.recv_timeout(pause)) {
+                Some(Ok(save)) => return Some(save),
+                other => matches!(other, Some(Err(blocking::RecvTimeoutError::Disconnected))),
+            };
+            match crate::changes::keep(state, changes.clone()) {
+                Ok(()) => (self.unwritten, self.not_before) = (None, Instant::now() + BETWEEN_HISTORIES),
+                Err(error) => {
+                    tracing::warn!("the history of the configuration was not stored: {error}");
+                    self.not_before = Instant::now() + RETRY;
+                }
             }
-            self.not_before = Instant::now() + BETWEEN_HISTORIES;
+            if is_end {
+                return None;
+            }
         }
         saves.recv().ok()
     }
@@ -157,6 +166,20 @@ fn take_plan(plans: &mut PlanInputs, input: PlanInput, journal: &Journal) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_failed_write_is_repeated() {
+        let state = tempfile::tempdir().unwrap();
+        let mut history =
+            HistoryWriter { unwritten: Some(Changes::default()), not_before: Instant::now() - RETRY };
+        let (sender, saves) = blocking::channel();
+        sender.send(Save::QuorumRound(1)).unwrap();
+        drop(sender);
+        assert!(history.next_save(&saves, &state.path().join("missing")).is_some());
+        assert!(
+            history.next_save(&saves, state.path()).is_none() && state.path().join("changes.json").exists()
+        );
+    }
 
     #[test]
     fn a_history_that_waits_is_written_at_the_end_and_holds_up_nothing_else() {

@@ -223,8 +223,12 @@ async fn serve(
         cluster::Changes::default()
     });
     // `pcs cluster destroy` of other makers removes the CIB, and does not know of its history (rule 6.5.4)
-    let changes = if found.text.is_some() { changes } else { cluster::Changes::default() };
-    for notice in &found.notices {
+    let mut changes = if found.text.is_some() { changes } else { cluster::Changes::default() };
+    let warnings = match found.is_unsigned {
+        true => vec![format!("{} has no signature file", paths.cib.join("cib.xml").display())],
+        false => crate::changes::remove_lost(&mut changes, found.text.as_deref().unwrap_or_default()),
+    };
+    for notice in found.notices.iter().chain(&warnings) {
         journal.daemon(Severity::Warning, notice.clone());
     }
     let problems = found.notices.clone();
@@ -250,7 +254,9 @@ async fn serve(
     }
     tokio::spawn(executor.serve(orders));
     let storage = crate::saving::start_storage(paths, saves, results_in.clone(), journal.clone())?;
-    tokio::spawn(crate::event_log::keep(journal.clone(), paths.state.clone()));
+    let event_log =
+        crate::event_log::Writer::start(journal.clone(), paths.state.clone(), commands_in.clone());
+    let past_events = event_log.inbox();
 
     let pacemaker =
         crate::pacemaker::Guard::start(engine.clone(), journal.clone(), commands_in.clone(), results_in);
@@ -288,6 +294,7 @@ async fn serve(
             orders: orders_in,
             alerts,
             saves: saves_in,
+            past_events,
             start,
             waiting: BTreeMap::new(),
             next_request: 0,
@@ -299,6 +306,9 @@ async fn serve(
         }
     };
     let ending = drive(begin, Sources { events, results, commands }, paths).await?;
+    if matches!(ending, Ending::Left { .. }) {
+        event_log.flush().await;
+    }
     Ok(finish(config, ending, storage, &journal).await)
 }
 

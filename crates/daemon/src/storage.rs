@@ -25,6 +25,8 @@ pub struct Found {
     pub text: Option<String>,
     /// What had to be done to find it, for people.
     pub notices: Vec<String>,
+    /// It has no signature file, as after a restore. That is not a problem: the next write adds one.
+    pub is_unsigned: bool,
 }
 
 /// Why a configuration was not written.
@@ -98,9 +100,7 @@ impl Storage {
         let mut found = Found::default();
         match self.present() {
             Candidate::Good { text, signed } => {
-                if !signed {
-                    found.notices.push(format!("{} has no signature file", self.file().display()));
-                }
+                found.is_unsigned = !signed;
                 found.text = Some(text);
                 return found;
             }
@@ -418,7 +418,7 @@ mod tests {
     #[test]
     fn what_was_written_is_found() {
         let (_directory, storage) = stored(3);
-        assert_eq!(storage.read(), Found { text: Some(cib(3).0), notices: vec![] });
+        assert_eq!(storage.read(), Found { text: Some(cib(3).0), notices: vec![], is_unsigned: false });
         assert_eq!(stored(0).1.read(), Found::default());
     }
 
@@ -441,7 +441,7 @@ mod tests {
         fs::write(directory.path().join("cib.xml.sig.new"), digest).unwrap();
         assert_eq!(storage.read().text, Some(cib(2).0), "the signature alone changes nothing");
         fs::write(storage.file(), &text).unwrap();
-        assert_eq!(storage.read(), Found { text: Some(text), notices: vec![] });
+        assert_eq!(storage.read(), Found { text: Some(text), notices: vec![], is_unsigned: false });
         assert!(directory.path().join("cib.xml.sig").exists() && !storage.coming_signature().exists());
     }
 
@@ -458,7 +458,7 @@ mod tests {
         let (directory, storage) = stored(1);
         fs::remove_file(directory.path().join("cib.xml.sig")).unwrap();
         let found = storage.read();
-        assert_eq!((found.text, found.notices.len()), (Some(cib(1).0), 1));
+        assert_eq!(found, Found { text: Some(cib(1).0), notices: vec![], is_unsigned: true });
     }
 
     #[test]

@@ -13,16 +13,19 @@ pub(super) struct Ids {
 }
 
 impl Ids {
-    /// All ids of the configuration but those below `except`, which is about to be written anew.
-    pub fn of(document: &Document, except: Option<NodeId>) -> Ids {
-        let within = |element: NodeId| {
-            except.is_some_and(|top| element == top || document.ancestors(element).any(|above| above == top))
-        };
-        let elements = document.subtree(document.root()).filter(|element| !within(*element));
-        let named = elements.filter(|element| !REFERENCES.contains(&document.name(*element)));
-        let taken =
-            named.filter_map(|element| document.attribute(element, "id").map(str::to_owned)).collect();
-        Ids { taken }
+    /// All ids of the CIB.
+    pub fn of(document: &Document) -> Ids {
+        Ids { taken: within(document, document.root()).map(str::to_owned).collect() }
+    }
+
+    /// Takes the ids in and below an element.
+    pub fn take(&mut self, document: &Document, top: NodeId) {
+        self.taken.extend(within(document, top).map(str::to_owned));
+    }
+
+    /// Frees the ids in and below an element that is about to be replaced.
+    pub fn release(&mut self, document: &Document, top: NodeId) {
+        within(document, top).for_each(|id| _ = self.taken.remove(id));
     }
 
     /// `base`, or `base-0`, `base-1`… if that is taken.
@@ -35,7 +38,7 @@ impl Ids {
     /// Gives an id to each element below `top` that needs one and has none.
     pub fn fill(&mut self, document: &mut Document, top: NodeId) {
         let own = document.attribute(top, "id").unwrap_or_default().to_owned();
-        self.taken.insert(own.clone());
+        self.take(document, top);
         let owner = match document.name(top) {
             "node" => document.attribute(top, "uname").unwrap_or_default().to_owned(),
             _ => own,
@@ -52,12 +55,7 @@ impl Ids {
                 continue;
             }
             let id = match (given, base(document, child, &name, owner)) {
-                (Some(given), _) => {
-                    if !REFERENCES.contains(&name.as_str()) {
-                        self.taken.insert(given.clone());
-                    }
-                    given
-                }
+                (Some(given), _) => given,
                 (None, Some(base)) => {
                     let id = self.free(&base);
                     if name == "recipient" {
@@ -72,6 +70,11 @@ impl Ids {
             self.below(document, child, &id);
         }
     }
+}
+
+fn within(document: &Document, top: NodeId) -> impl Iterator<Item = &str> {
+    let named = document.descendants(top).filter(|it| !REFERENCES.contains(&document.name(*it)));
+    named.filter_map(|it| document.attribute(it, "id"))
 }
 
 /// Gives the parts of a new element the ids that their likes have in the old one, so that only what is different

@@ -5,6 +5,7 @@
 mod constraints;
 mod edits;
 mod ids;
+mod index;
 mod merge;
 mod parse;
 mod put;
@@ -19,7 +20,7 @@ use std::fmt;
 pub use edits::{delete, erase, erase_nodes, rename};
 pub use merge::merge;
 pub use parse::{Agents, Object, Target, is_statement, object};
-pub use put::{Existing, Note, put, put_all, release, surroundings};
+pub use put::{Existing, Note, put, put_all, refuse_repeated, standalone};
 pub use select::{fits, select};
 pub use show::{Listed, objects, show};
 pub use words::{Statement, Word, statements};

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use xml::{Document, NodeId};
 
 use super::ids::{Ids, inherit, set_first};
+use super::index::{Index, namespace};
 use super::parse::{Object, Target};
-use super::show::objects;
 use super::{Fault, Place, Word, constraints, roles};
 
 /// Something that was changed beside the object itself, in the words of the field.
@@ -23,15 +23,24 @@ pub enum Existing {
 }
 
 /// Puts the object into the CIB. After a fault the document is not to be used any more.
-pub fn put(document: &mut Document, mut object: Object, existing: Existing) -> Result<Vec<Note>, Fault> {
+pub fn put(document: &mut Document, object: Object, existing: Existing) -> Result<Vec<Note>, Fault> {
+    put_all(document, vec![object], existing)
+}
+
+fn put_one(
+    document: &mut Document,
+    index: &mut Index,
+    mut object: Object,
+    existing: Existing,
+) -> Result<Vec<Note>, Fault> {
     let mut notes: Vec<Note> = object.notes.iter().cloned().map(Note).collect();
     roles::settle(document, &mut object.element, &mut notes);
-    references(document, &mut object.element);
+    references(document, index, &mut object.element);
     match object.target {
-        Target::Settings => settings(document, &object, existing),
-        Target::Section => topology(document, &object, existing)?,
-        Target::Operation => operation(document, &object)?,
-        Target::Object => place(document, &object, existing, &mut notes)?,
+        Target::Settings => settings(document, &mut index.ids, &object, existing),
+        Target::Section => topology(document, &mut index.ids, &object, existing)?,
+        Target::Operation => operation(document, index, &object)?,
+        Target::Object => place(document, index, &object, existing, &mut notes)?,
     }
     Ok(notes)
 }
@@ -42,19 +51,62 @@ pub fn put_all(
     mut objects: Vec<Object>,
     existing: Existing,
 ) -> Result<Vec<Note>, Fault> {
+    let mut index = Index::of(document);
+    if existing != Existing::Refuse {
+        objects.iter().for_each(|object| release(document, &index, object));
+    }
     objects.sort_by_key(rank);
     let mut notes = Vec::new();
+    let mut sets = BTreeSet::new();
     for object in objects {
-        notes.extend(put(document, object, existing)?);
+        let continues_set = object.target == Target::Settings && !sets.insert(object.id().map(str::to_owned));
+        let existing = if continues_set { Existing::Merge } else { existing };
+        notes.extend(put_one(document, &mut index, object, existing)?);
     }
     Ok(notes)
 }
 
+/// Refuses a text that defines an object twice. Several statements may add to one set of properties or defaults.
+pub fn refuse_repeated(objects: &[Object]) -> Result<(), Fault> {
+    let mut known = BTreeSet::new();
+    for object in objects.iter().filter(|it| it.target != Target::Settings) {
+        let namespace = namespace(object.element.root_element().name());
+        if let Some(id) = object.id().filter(|id| !known.insert((namespace, *id))) {
+            return Err(Fault::new(object.place, format!("{id} is there twice")));
+        }
+    }
+    Ok(())
+}
+
+/// A CIB with only these objects and the nodes of `cluster`. `is_part`: they may have members that only `cluster` defines.
+pub fn standalone(cluster: &Document, mut objects: Vec<Object>, is_part: bool) -> Result<Document, Fault> {
+    refuse_repeated(&objects)?;
+    let mut document = surroundings(cluster, if is_part { &objects } else { &[] });
+    // a set without a name must not end up in a named one that happens to come first
+    let mut ruled = 0;
+    for object in objects.iter_mut().filter(|it| it.target == Target::Settings) {
+        let set = object.element.root_element();
+        if set.attr("id").or(set.attr("id-ref")).is_none() {
+            let mut id = object.id().unwrap_or_default().to_owned();
+            if set.child("rule").is_some() {
+                ruled += 1;
+                id = format!("{id}-{ruled}");
+            }
+            object.element.set_attribute(object.element.root(), "id", &id);
+        }
+    }
+    put_all(&mut document, objects, Existing::Merge)?;
+    Ok(document)
+}
+
 /// A CIB into which objects can be put apart from a cluster's own: with the names of its nodes, and with those of its
 /// resources that the objects have as members and do not define.
-#[must_use]
-pub fn surroundings(cluster: &Document, objects: &[Object]) -> Document {
+fn surroundings(cluster: &Document, objects: &[Object]) -> Document {
     let mut document = Document::new("cib");
+    // older schemas accept the old forms
+    if roles::schema(cluster) >= Some((4, 0)) {
+        document.set_attribute(document.root(), "validate-with", "pacemaker-4.0");
+    }
     let [_, nodes, resources, _] =
         ["crm_config", "nodes", "resources", "constraints"].map(|name| section(&mut document, name));
     for name in configured_nodes(cluster) {
@@ -63,23 +115,30 @@ pub fn surroundings(cluster: &Document, objects: &[Object]) -> Document {
     }
     let defined: BTreeSet<&str> = objects.iter().filter_map(Object::id).collect();
     let members = objects.iter().flat_map(|object| &object.members).map(|word| word.text.as_str());
+    let (known, mut copied) = (Index::of(cluster), Index::of(&document));
     for id in members.filter(|id| !defined.contains(id)) {
-        if let Some(member) = resource(cluster, id).filter(|_| resource(&document, id).is_none()) {
-            document.import(resources, None, cluster, member);
+        if let Some(member) = known.resource(cluster, id).filter(|_| copied.resource(&document, id).is_none())
+        {
+            let copy = document.import(resources, None, cluster, member);
+            copied.add(&document, copy);
         }
     }
     document
 }
 
 /// `$id-ref=` may name an object: its own set of that kind is meant.
-fn references(document: &Document, element: &mut Document) {
+fn references(document: &Document, index: &Index, element: &mut Document) {
     let referring: Vec<NodeId> =
         element.subtree(element.root()).filter(|one| element.attribute(*one, "id-ref").is_some()).collect();
     for one in referring {
         let id = element.attribute(one, "id-ref").unwrap_or_default();
-        let Some(named) = objects(document).into_iter().find(|object| object.id == id) else { continue };
-        let meant =
-            document.descendants(named.element).find(|part| document.name(*part) == element.name(one));
+        let Some(named) = ["node", "primitive", "rsc_location", "alert"]
+            .iter()
+            .find_map(|tag| index.find(document, tag, id))
+        else {
+            continue;
+        };
+        let meant = document.descendants(named).find(|part| document.name(*part) == element.name(one));
         if let Some(meant) = meant.and_then(|meant| document.attribute(meant, "id")).map(str::to_owned) {
             element.set_attribute(one, "id-ref", &meant);
         }
@@ -99,22 +158,13 @@ pub(super) fn section(document: &mut Document, name: &str) -> NodeId {
     document.append_element(configuration, name)
 }
 
-/// The resource with this id.
-pub(super) fn resource(document: &Document, id: &str) -> Option<NodeId> {
-    let configuration = document.child(document.root(), "configuration")?;
-    let resources = document.child(configuration, "resources")?;
-    let is_resource =
-        |name: &str| matches!(name, "primitive" | "template" | "group" | "clone" | "master" | "bundle");
-    document.subtree(resources).find(|element| {
-        is_resource(document.name(*element)) && document.attribute(*element, "id") == Some(id)
-    })
-}
-
 /// The object of a section with this id.
-fn find(document: &Document, section: &str, object: &Document) -> Option<NodeId> {
+fn find(document: &Document, index: &Index, section: &str, object: &Document) -> Option<NodeId> {
     let id = object.attribute(object.root(), "id");
-    if section == "resources" {
-        return resource(document, id?);
+    if let Some(tag) =
+        Some(object.name(object.root())).filter(|tag| *tag != "node" && namespace(tag).is_some())
+    {
+        return index.find(document, tag, id?);
     }
     let configuration = document.child(document.root(), "configuration")?;
     let section = document.child(configuration, section)?;
@@ -127,26 +177,28 @@ fn find(document: &Document, section: &str, object: &Document) -> Option<NodeId>
 
 fn place(
     document: &mut Document,
+    index: &mut Index,
     object: &Object,
     existing: Existing,
     notes: &mut Vec<Note>,
 ) -> Result<(), Fault> {
     let id = object.element.attribute(object.element.root(), "id").unwrap_or_default().to_owned();
-    let old = find(document, object.section, &object.element);
+    let old = find(document, index, object.section, &object.element);
     if let Some(old) = old.filter(|_| existing == Existing::Refuse && object.section != "nodes") {
         let (new, old) =
             (statement_of(object.element.name(object.element.root())), statement_of(document.name(old)));
         let message = format!("Cannot create {new} with ID '{id}': Found existing {old} with same ID.");
         return Err(Fault::new(object.place, message));
     }
-    let members = members(document, object, old)?;
+    let members = members(document, index, object, old)?;
     let section = section(document, object.section);
     if let Some(node) = old.filter(|_| existing == Existing::Refuse) {
         merge(document, node, &object.element);
+        index.ids.fill(document, node);
         return Ok(());
     }
-    displace(document, old, &object.element);
-    let mut ids = Ids::of(document, old);
+    displace(document, index, old, &object.element);
+    old.into_iter().for_each(|old| index.ids.release(document, old));
     let element = match old {
         Some(old) => replace(document, old, object, &members),
         None => document.import(section, None, &object.element, object.element.root()),
@@ -161,7 +213,8 @@ fn place(
     for member in &members {
         document.move_to(*member, element, None);
     }
-    ids.fill(document, element);
+    index.ids.fill(document, element);
+    index.add(document, element);
     if old.is_none() && !members.is_empty() {
         let ids = members.iter().filter_map(|member| document.attribute(*member, "id").map(str::to_owned));
         let ids: Vec<String> = ids.collect();
@@ -171,11 +224,12 @@ fn place(
 }
 
 /// An object that was written as XML holds its members itself; they are not there twice.
-fn displace(document: &mut Document, old: Option<NodeId>, new: &Document) {
+fn displace(document: &mut Document, index: &Index, old: Option<NodeId>, new: &Document) {
     let is_resource = |one: &NodeId| matches!(new.name(*one), "primitive" | "group");
     let inner = new.descendants(new.root()).skip(1).filter(is_resource);
     for id in inner.filter_map(|one| new.attribute(one, "id")) {
-        let twin = resource(document, id)
+        let twin = index
+            .resource(document, id)
             .filter(|twin| old.is_none_or(|old| !document.ancestors(*twin).any(|above| above == old)));
         if let Some(twin) = twin {
             document.remove(twin);
@@ -184,13 +238,18 @@ fn displace(document: &mut Document, old: Option<NodeId>, new: &Document) {
 }
 
 /// The resources that shall stand inside the object.
-fn members(document: &Document, object: &Object, old: Option<NodeId>) -> Result<Vec<NodeId>, Fault> {
+fn members(
+    document: &Document,
+    index: &Index,
+    object: &Object,
+    old: Option<NodeId>,
+) -> Result<Vec<NodeId>, Fault> {
     let root = object.element.root();
     let (kind, id) = (object.element.name(root), object.element.attribute(root, "id").unwrap_or_default());
     let mut found = Vec::new();
     for word in &object.members {
         let refused = |message: String| Err(Fault::new(word.place, message));
-        let Some(member) = resource(document, &word.text) else {
+        let Some(member) = index.resource(document, &word.text) else {
             return refused(format!("{id} refers to missing object {}", word.text));
         };
         let tag = document.name(member);
@@ -218,8 +277,8 @@ fn members(document: &Document, object: &Object, old: Option<NodeId>) -> Result<
 }
 
 /// Members that a container of the same id will not have any more are free for others.
-pub fn release(document: &mut Document, new: &Object) {
-    let Some(old) = find(document, new.section, &new.element) else { return };
+fn release(document: &mut Document, index: &Index, new: &Object) {
+    let Some(old) = find(document, index, new.section, &new.element) else { return };
     let stays = |id: &str| new.members.iter().any(|member| member.text == id);
     let gone = document.children(old).filter(|child| {
         matches!(document.name(*child), "primitive" | "group")
@@ -249,7 +308,6 @@ fn merge(document: &mut Document, node: NodeId, new: &Document) {
             }
         }
     }
-    Ids::of(document, None).fill(document, node);
 }
 
 fn merge_pairs(document: &mut Document, old: NodeId, new: &Document, set: NodeId) {
@@ -270,8 +328,7 @@ fn merge_pairs(document: &mut Document, old: NodeId, new: &Document, set: NodeId
 /// other resources.
 fn replace(document: &mut Document, old: NodeId, object: &Object, members: &[NodeId]) -> NodeId {
     let parent = document.parent(old).unwrap_or_else(|| document.root());
-    let position = document.children(parent).position(|child| child == old).unwrap_or(0);
-    let new = document.import(parent, Some(position), &object.element, object.element.root());
+    let new = document.import_before(parent, Some(old), &object.element, object.element.root());
     inherit(document, new, old);
     let inside: Vec<NodeId> = document
         .children(old)
@@ -304,25 +361,34 @@ pub(super) fn statement_of(element: &str) -> &str {
     }
 }
 
-/// Merges pairs into the set that is meant: the named one, else the first, else a new one with the customary id.
-fn settings(document: &mut Document, object: &Object, existing: Existing) {
+/// Merges pairs into the set that is meant: the named one, else the customary or the first one without a rule, else a new one with the customary id.
+fn settings(document: &mut Document, ids: &mut Ids, object: &Object, existing: Existing) {
     let source = &object.element;
     let root = source.root();
     let section = section(document, object.section);
     let id = source.attribute(root, "id");
     let sets: Vec<NodeId> = document.children(section).collect();
-    let named = |set: &&NodeId| document.attribute(**set, "id") == id;
+    let named = |set: &&NodeId| document.attribute(**set, "id") == object.id();
+    let plain = || sets.iter().filter(|set| document.child(**set, "rule").is_none());
     let has_rule = source.child(root, "rule").is_some();
-    let old =
-        if id.is_some() { sets.iter().find(named) } else { sets.first().filter(|_| !has_rule) }.copied();
+    let old = if id.is_some() {
+        sets.iter().find(named)
+    } else {
+        plain().find(named).or_else(|| plain().next()).filter(|_| !has_rule)
+    }
+    .copied();
     let comment = |document: &mut Document, set: NodeId| {
         for (index, comment) in object.comments.iter().enumerate() {
             document.insert_comment(set, index, comment);
         }
     };
     let Some(set) = old.filter(|_| !has_rule) else {
-        let mut ids = Ids::of(document, None);
-        let set = document.import(section, None, source, root);
+        let set = document.import_before(section, old, source, root);
+        if let Some(old) = old {
+            ids.release(document, old);
+            inherit(document, set, old);
+            document.remove(old);
+        }
         if id.is_none() {
             let usual = match object.section {
                 "crm_config" => "cib-bootstrap-options",
@@ -337,20 +403,27 @@ fn settings(document: &mut Document, object: &Object, existing: Existing) {
         return ids.fill(document, set);
     };
     if existing == Existing::Replace {
+        ids.release(document, set);
         document.clear_children(set);
     }
     comment(document, set);
     merge_pairs(document, set, source, root);
-    Ids::of(document, None).fill(document, set);
+    ids.fill(document, set);
 }
 
 /// The whole topology; levels without a target are written for every node.
-fn topology(document: &mut Document, object: &Object, existing: Existing) -> Result<(), Fault> {
+fn topology(
+    document: &mut Document,
+    ids: &mut Ids,
+    object: &Object,
+    existing: Existing,
+) -> Result<(), Fault> {
     let section = section(document, "fencing-topology");
     if existing == Existing::Refuse && document.children(section).next().is_some() {
         let message = "Cannot create fencing_topology with ID 'fencing_topology': Found existing fencing_topology with same ID.";
         return Err(Fault::new(object.place, message));
     }
+    ids.release(document, section);
     document.clear_children(section);
     let source = &object.element;
     let nodes: Vec<String> = configured_nodes(document);
@@ -372,7 +445,6 @@ fn topology(document: &mut Document, object: &Object, existing: Existing) -> Res
     for (index, comment) in object.comments.iter().enumerate() {
         document.insert_comment(section, index, comment);
     }
-    let mut ids = Ids::of(document, Some(section));
     ids.fill(document, section);
     Ok(())
 }
@@ -384,14 +456,15 @@ pub(super) fn configured_nodes(document: &Document) -> Vec<String> {
 }
 
 /// One more monitor of a resource.
-fn operation(document: &mut Document, object: &Object) -> Result<(), Fault> {
+fn operation(document: &mut Document, index: &mut Index, object: &Object) -> Result<(), Fault> {
     let nowhere = Place { line: 1, column: 1 };
     let word = object.members.first().cloned().unwrap_or(Word {
         text: String::new(),
         place: nowhere,
         quoted: false,
     });
-    let Some(resource) = resource(document, &word.text).filter(|found| document.name(*found) == "primitive")
+    let Some(resource) =
+        index.resource(document, &word.text).filter(|found| document.name(*found) == "primitive")
     else {
         return Err(Fault::new(word.place, format!("object {} does not exist", word.text)));
     };
@@ -414,7 +487,7 @@ fn operation(document: &mut Document, object: &Object) -> Result<(), Fault> {
     }
     // its id is made from the resource's, also where the list has one
     let new = document.import(resource, None, &object.element, object.element.root());
-    Ids::of(document, None).fill(document, resource);
+    index.ids.fill(document, resource);
     document.move_to(new, operations, None);
     Ok(())
 }

@@ -18,6 +18,9 @@ pub(super) fn settle(document: &Document, element: &mut Document, notes: &mut Ve
         Some(version) if version >= (4, 0) => (true, ""),
         _ => return,
     };
+    if from_old {
+        master_to_clone(element);
+    }
     let elements: Vec<NodeId> = element.subtree(element.root()).collect();
     for one in elements {
         for name in ATTRIBUTES {
@@ -37,7 +40,26 @@ pub(super) fn settle(document: &Document, element: &mut Document, notes: &mut Ve
     }
 }
 
-fn schema(document: &Document) -> Option<(u32, u32)> {
+/// Since schema 4.0, `ms` can only be written as a promotable clone.
+fn master_to_clone(element: &mut Document) {
+    let root = element.root();
+    if element.name(root) != "master" {
+        return;
+    }
+    element.set_name(root, "clone");
+    if element.descendants(root).any(|it| element.attribute(it, "name") == Some("promotable")) {
+        return;
+    }
+    let sets = element.root_element().children_named("meta_attributes");
+    let plain =
+        sets.filter(|it| it.child("rule").is_none() && it.attr("id-ref").is_none()).map(|it| it.id()).next();
+    let set = plain.unwrap_or_else(|| element.append_element(root, "meta_attributes"));
+    let pair = element.append_element(set, "nvpair");
+    element.set_attribute(pair, "name", "promotable");
+    element.set_attribute(pair, "value", "true");
+}
+
+pub(super) fn schema(document: &Document) -> Option<(u32, u32)> {
     let name = document.attribute(document.root(), "validate-with")?;
     let (major, minor) = name.strip_prefix("pacemaker-")?.split_once('.')?;
     Some((major.parse().ok()?, minor.parse().ok()?))

@@ -1,5 +1,7 @@
 //! Which objects `show`, `edit`, `save` and `filter` are about (rule 5e.5.3).
 
+use std::collections::BTreeMap;
+
 use xml::{Document, NodeId};
 
 use super::show::{Listed, objects};
@@ -50,7 +52,10 @@ fn add(
     };
     if term == "changed" {
         let before = objects(original);
-        mark(&|object| !before.iter().any(|old| is_same(document, object, original, old)));
+        let before: BTreeMap<_, _> = before.iter().map(|it| ((&it.kind, &it.id), it.element)).collect();
+        mark(&|it| {
+            before.get(&(&it.kind, &it.id)).is_none_or(|old| !document.same(it.element, original, *old))
+        });
     } else if let Some(kind) = term.strip_prefix("type:") {
         mark(&|object| object.kind == kind);
     } else if let Some(tag) = term.strip_prefix("tag:") {
@@ -66,10 +71,6 @@ fn add(
         return Err(term.to_owned());
     }
     Ok(())
-}
-
-fn is_same(document: &Document, object: &Listed, original: &Document, old: &Listed) -> bool {
-    old.id == object.id && old.kind == object.kind && document.same(object.element, original, old.element)
 }
 
 fn members_of_tag(document: &Document, all: &[Listed], tag: &str) -> Vec<String> {

@@ -1,5 +1,7 @@
 //! What is shown makes the same configuration when it is read again.
 
+mod apply;
+
 use language::{Agents, Existing, object, objects, put, show, statements};
 use test_data::scheduler::Input;
 use xml::Document;

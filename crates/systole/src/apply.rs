@@ -1,11 +1,13 @@
 //! `systole apply`: brings the configuration to what a file says.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::ExitCode;
 
 use change::catalog::Catalog;
-use change::wanted::{BLANK, is_blank, reach};
-use change::{Configuration, Finding, Note, Review, Severity, findings};
+use change::preserve::{Kept, Preserve};
+use change::wanted::{BLANK, is_blank, overridden, reach};
+use change::{Configuration, Finding, Review, Severity, findings};
 use cib::difference::{Difference, What, differences};
 use commands::colour::{self, Colour};
 use commands::files::read_file;
@@ -13,11 +15,11 @@ use commands::local_agents::LocalAgents;
 use commands::{Problem, Session, clock, exit};
 use xml::Document;
 
-use crate::trial;
+use crate::{agent_values, trial};
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole apply cluster.xml --dry-run    what would be different, and what it does to services\n  systole apply cluster.crm              the language of the crm shell\n  systole apply cluster.xml --prune      also remove what the file does not have\n  cibadmin -Q | systole apply -          (nothing to do)\n\nThe file is XML (a CIB, or its configuration), what 'crm configure show' prints, or the same as YAML.\nWhat the cluster has already, under whatever ids, is not touched. Nodes, and options that the cluster writes, always stay."
+    after_help = "Examples:\n  systole apply cluster.xml --dry-run    what would be different, and what it does to services\n  systole apply cluster.crm              the language of the crm shell\n  systole apply cluster.xml --prune      also remove what the file does not have\n  cibadmin -Q | systole apply -          (nothing to do)\n\nThe file is XML (a CIB, or its configuration), what 'crm configure show' prints, or the same as YAML.\nWhat the cluster has already, under whatever ids, is not touched. Nodes, and values that agents or the cluster write, stay."
 )]
 pub struct Arguments {
     /// The wanted configuration; '-' is standard input
@@ -28,6 +30,11 @@ pub struct Arguments {
     /// End with 3 if there was nothing to do
     #[arg(long)]
     exit_code: bool,
+    /// Accept missing agents, and unknown, missing or duplicate parameters
+    #[arg(long)]
+    force: bool,
+    #[command(flatten)]
+    agent_values: agent_values::Protection,
     #[command(flatten)]
     _options: trial::Options,
 }
@@ -43,14 +50,7 @@ const NOTHING_TO_DO: u8 = 3;
 
 pub fn run(arguments: &Arguments) -> ExitCode {
     match apply(arguments) {
-        Ok(changes) if changes.is_empty() => {
-            println!("Nothing to do: the cluster has all that {} says.", arguments.file);
-            ExitCode::from(if arguments.exit_code { NOTHING_TO_DO } else { 0 })
-        }
-        Ok(changes) => {
-            changes.iter().for_each(|it| println!("{}", line(it)));
-            ExitCode::SUCCESS
-        }
+        Ok(outcome) => outcome.report(arguments),
         Err(problem) => {
             eprintln!("systole apply: {problem}");
             ExitCode::from(problem.code)
@@ -58,73 +58,98 @@ pub fn run(arguments: &Arguments) -> ExitCode {
     }
 }
 
-/// What was different, and is not any more.
-fn apply(arguments: &Arguments) -> Result<Vec<Difference>, Problem> {
+struct Outcome {
+    /// `None` if nothing was changed.
+    changes: Option<Vec<Difference>>,
+    kept: Vec<Kept>,
+    warnings: Vec<String>,
+}
+
+impl Outcome {
+    fn report(&self, arguments: &Arguments) -> ExitCode {
+        self.warnings.iter().for_each(|text| eprintln!("Warning: {text}"));
+        agent_values::report(&self.kept);
+        match self.changes.as_deref() {
+            None if self.kept.is_empty() => {
+                println!("Nothing to do: the cluster has all that {} says.", arguments.file)
+            }
+            None => println!("Nothing to do: the cluster has everything else that {} says.", arguments.file),
+            Some([]) => println!("~ the order or structure of sets or rules changed"),
+            Some(changes) => changes.iter().for_each(|it| println!("{}", line(it))),
+        }
+        ExitCode::from(if arguments.exit_code && self.changes.is_none() { NOTHING_TO_DO } else { 0 })
+    }
+}
+
+fn apply(arguments: &Arguments) -> Result<Outcome, Problem> {
     let text = read_file(Path::new(&arguments.file))?;
-    let (changes, before, after) =
-        Session::open(None)?.strict().edit("systole", |configuration: &mut Configuration| {
-            let before = configuration.document.clone();
-            let mut wanted = wanted(arguments, &text, &before)?;
-            if arguments.prune && is_blank(&wanted) {
-                return Err(arguments.unusable(format!("{BLANK}, so --prune would remove everything")));
-            }
-            cib::unmask::document(&before, &mut wanted)
-                .map_err(|refusal| arguments.unusable(refusal.message))?;
-            reach(configuration, &wanted, arguments.prune).map_err(|text| Problem::new(exit::DATA, text))?;
-            refuse_errors(&before, &configuration.document)?;
-            let changes = differences(&before, &configuration.document);
-            if changes.is_empty() {
-                configuration.document = before.clone();
-            }
-            Ok::<_, Problem>((changes, Configuration::new(before), configuration.clone()))
-        })?;
-    warnings(&before, &after).iter().for_each(|note| eprintln!("Warning: {note}"));
-    Ok(changes)
+    Session::open(None)?.strict().edit("systole", |configuration: &mut Configuration| {
+        // read after the CIB, so that it covers every value in it
+        let origins = arguments.agent_values.origins(&mut Session::open(None)?);
+        let preserve = Preserve { agents: origins.as_ref(), state: !arguments.prune, cluster: true };
+        edit(arguments, &text, preserve, configuration)
+    })
 }
 
-fn warnings(before: &Configuration, after: &Configuration) -> Vec<Note> {
-    let agents = LocalAgents::default();
-    let mut review = Review::with_policy(severity, false).with_agents(|agent| agents.metadata(agent));
+fn edit(
+    arguments: &Arguments,
+    text: &str,
+    preserve: Preserve<'_>,
+    after: &mut Configuration,
+) -> Result<Outcome, Problem> {
+    let before = after.clone();
+    let mut wanted = wanted(arguments, text, &before.document)?;
+    if arguments.prune && is_blank(&wanted) {
+        return Err(arguments.unusable(format!("{BLANK}, so --prune would remove everything")));
+    }
+    cib::unmask::document(&before.document, &mut wanted)
+        .map_err(|refusal| arguments.unusable(refusal.message))?;
+    reach(after, &wanted, arguments.prune).map_err(|text| arguments.unusable(text))?;
+    let mut warnings = cib::fit::fit(&before.document, &mut after.document);
+    let kept = preserve.restore(&before.document, &mut after.document);
+    if after.document == before.document {
+        return Ok(Outcome { changes: None, kept, warnings });
+    }
+    warnings.extend(check(&before, after, arguments.force)?);
+    Ok(Outcome { changes: Some(differences(&before.document, &after.document)), kept, warnings })
+}
+
+/// Refuses all new errors at once, and returns the new warnings.
+fn check(before: &Configuration, after: &Configuration, force: bool) -> Result<Vec<String>, Problem> {
+    let new = |find: fn(&Document) -> Vec<String>| -> Vec<String> {
+        let known = BTreeSet::from_iter(find(&before.document));
+        find(&after.document).into_iter().filter(|text| !known.contains(text)).collect()
+    };
+    let is_asymmetric = change::properties::configured(after)
+        .iter()
+        .any(|(name, value)| name == "symmetric-cluster" && !cib::value::is_true(Some(value)));
+    let (agents, policy) =
+        (LocalAgents::default(), if is_asymmetric { asymmetric_severity } else { crmsh::severity });
+    let mut review = Review::with_policy(policy, force).with_agents(|agent| agents.metadata(agent));
     change::checks::changes(before, after, &mut review);
-    review.into_notes()
+    let (mut errors, mut warnings) = (new(errors), new(overridden));
+    for (severity, note) in review.notes() {
+        match severity {
+            Severity::Error => errors.push(note.to_string()),
+            Severity::Forceable => errors.push(format!("{note} (use --force to override)")),
+            Severity::Warning | Severity::Ignored => warnings.push(note.to_string()),
+        }
+    }
+    match errors.is_empty() {
+        true => Ok(warnings),
+        false => Err(Problem::new(exit::CONFIG, format!("nothing was changed:\n  {}", errors.join("\n  ")))),
+    }
 }
 
-/// No finding is an error: `apply` has no `--force`, and [`refuse_errors`] covers what the cluster cannot run.
-fn severity(finding: &Finding) -> Severity {
-    use Finding::*;
+fn errors(cib: &Document) -> Vec<String> {
+    findings::findings(cib, clock::now()).into_iter().filter(|it| it.is_error).map(|it| it.text).collect()
+}
+
+/// In an asymmetric cluster an agent need not be installed on this node.
+fn asymmetric_severity(finding: &Finding) -> Severity {
     match finding {
-        AgentUnavailable { .. }
-        | UnknownParameter { is_generic: false, .. }
-        | MissingParameter { fallback: None, .. }
-        | DeprecatedParameter { .. }
-        | FixedFenceAction
-        | SharedValue { .. }
-        | UnknownOptions { .. }
-        | UnknownAction { is_built_in: false, .. }
-        | InvalidValue { .. }
-        | TwoDelays
-        | DuplicateOperation { .. }
-        | MonitorRunsOnce { .. }
-        | RecurringAction { .. }
-        | ShortTimeout { .. }
-        | NeedsOcf { .. }
-        | NoPromoteAction { .. }
-        | ClonedFenceDevice
-        | LastFenceDevice { .. }
-        | UnreachableInBundle { .. } => Severity::Warning,
-        EmptyParameter { .. }
-        | UnknownParameter { .. }
-        | MissingParameter { .. }
-        | NotUnique { .. }
-        | UnknownAction { .. }
-        | UnlistedValue { .. }
-        | DeprecatedRole { .. }
-        | SimilarOperation { .. }
-        | GroupedFenceDevice
-        | InOtherGroup { .. }
-        | GroupDissolved
-        | NotPromotable { .. }
-        | MoveOfInstances { .. } => Severity::Ignored,
+        Finding::AgentUnavailable { .. } => Severity::Warning,
+        _ => crmsh::severity(finding),
     }
 }
 
@@ -144,20 +169,6 @@ fn wanted(arguments: &Arguments, text: &str, cluster: &Document) -> Result<Docum
             Ok(cib)
         }
         other => Err(unusable(format!("it begins with <{other}>, and <cib> or <configuration> is expected"))),
-    }
-}
-
-/// New errors, all at once, before the cluster is asked.
-fn refuse_errors(before: &Document, after: &Document) -> Result<(), Problem> {
-    let errors = |document: &Document| -> Vec<String> {
-        let found = findings::findings(document, clock::now()).into_iter().filter(|it| it.is_error);
-        found.map(|it| it.text).collect()
-    };
-    let known = errors(before);
-    let new: Vec<String> = errors(after).into_iter().filter(|text| !known.contains(text)).collect();
-    match new.is_empty() {
-        true => Ok(()),
-        false => Err(Problem::new(exit::CONFIG, format!("nothing was changed:\n  {}", new.join("\n  ")))),
     }
 }
 

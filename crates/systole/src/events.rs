@@ -1,15 +1,14 @@
 //! `systole events`: the node's journal, what happened and why.
 
 use std::process::ExitCode;
-use std::time::Duration;
 
 use client::Client;
 use commands::colour::{self, Colour};
-use commands::{Problem, clock};
+use commands::{Problem, Session, clock};
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole events                  what happened so far\n  systole events --follow         and go on as it happens\n  systole events --severity warning\n  systole events --json | jq .fields"
+    after_help = "Examples:\n  systole events                  what happened so far\n  systole events --follow         and go on as it happens\n  systole events --severity warning\n  systole events --since 03:00 --node node2\n  systole events --since '2h ago' --resource Website\n  systole events --json | jq .fields"
 )]
 pub struct Arguments {
     /// Go on and show new events as they happen
@@ -18,6 +17,18 @@ pub struct Arguments {
     /// Show only this and what is worse: debug, info, notice, warning, error
     #[arg(long, default_value = "info", value_parser = severity)]
     severity: api::Severity,
+    /// Show only events from this time on: 03:10, '2026-12-24 03:10' or '20m ago'
+    #[arg(long, value_name = "TIME", value_parser = clock::moment)]
+    since: Option<i64>,
+    /// Show only events up to this time
+    #[arg(long, value_name = "TIME", value_parser = clock::moment, conflicts_with = "follow")]
+    until: Option<i64>,
+    /// Show only events that name this resource, or a member of it
+    #[arg(short, long, value_name = "ID")]
+    resource: Vec<String>,
+    /// Show only events that name this node
+    #[arg(short = 'N', long, value_name = "NAME")]
+    node: Vec<String>,
     /// Show each event as a line of JSON
     #[arg(long)]
     json: bool,
@@ -51,17 +62,75 @@ fn colour(event: &api::Event) -> Option<Colour> {
 }
 
 fn show(arguments: &Arguments) -> Result<(), Problem> {
-    let client = Client::connect(Client::default_socket())?;
-    let mut events = client.events(&api::EventQuery { after: Some(0), no_follow: !arguments.follow })?;
-    loop {
-        match events.next_within(Duration::from_secs(3600))? {
-            Some(event) if event.severity >= arguments.severity => print(&event, arguments.json),
-            Some(_) => {}
-            None if events.ended() => return Ok(()),
-            None if !arguments.follow => return Ok(()),
-            None => {}
+    let connect = || Client::connect(Client::default_socket());
+    let mut listing =
+        Listing { arguments, resources: with_members(&arguments.resource), node: None, is_empty: true };
+    let mut client = connect().inspect_err(|_| {
+        // a fenced host may have come back without its daemon
+        daemon::event_log::read(&commands::place::node_paths().state)
+            .into_iter()
+            .for_each(|it| listing.show(it));
+    })?;
+    listing.node = client.status().ok().map(|it| it.node);
+    let (past, last) = client.past_events()?;
+    past.into_iter().for_each(|it| listing.show(it));
+    if arguments.follow {
+        for event in connect()?.events(&api::EventQuery { after: Some(last), no_follow: false })? {
+            listing.show(event?);
         }
+    } else if listing.is_empty {
+        commands::hint::tell("no event matches");
     }
+    Ok(())
+}
+
+/// Events name the primitives of a group or clone. A resource that has been deleted stands for itself.
+fn with_members(ids: &[String]) -> Vec<String> {
+    let cib = ids.first().and_then(|_| Session::open(None).ok()?.cib().ok());
+    let Some(cib) = cib.map(change::Configuration::new) else { return ids.to_vec() };
+    let members = ids.iter().filter_map(|id| cib.resource(id)).flat_map(|it| cib.primitives(it));
+    members.map(|it| cib.id(it).to_owned()).chain(ids.iter().cloned()).collect()
+}
+
+struct Listing<'a> {
+    arguments: &'a Arguments,
+    resources: Vec<String>,
+    /// The node that is asked.
+    node: Option<String>,
+    is_empty: bool,
+}
+
+impl Listing<'_> {
+    fn show(&mut self, mut event: api::Event) {
+        let Arguments { severity, since, until, node, json, .. } = self.arguments;
+        let is_in_time =
+            (since.unwrap_or(0)..=until.unwrap_or(i64::MAX)).contains(&event.time_ms.cast_signed());
+        if event.severity < *severity
+            || !is_in_time
+            || !names(&event, "node", node)
+            || !names(&event, "resource", &self.resources)
+        {
+            return;
+        }
+        self.is_empty = false;
+        if !json {
+            let day = clock::day(event.time_ms);
+            if day != clock::day(clock::now().timestamp().unsigned_abs() * 1000) {
+                print!("{day} ");
+            }
+            if self.node.as_ref().is_some_and(|own| *own != event.node) {
+                event.message += &format!(" [recorded by {}]", event.node);
+            }
+        }
+        print(&event, *json);
+    }
+}
+
+/// Whether an event is about one of `wanted`, if any are given. Plans and notices have names only in their text.
+fn names(event: &api::Event, field: &str, wanted: &[String]) -> bool {
+    let text = event.fields.get(field).unwrap_or(&event.message);
+    let mut words = text.split(|it: char| !it.is_alphanumeric() && !"-_.".contains(it));
+    wanted.is_empty() || words.any(|word| wanted.iter().any(|it| it == word.trim_end_matches('.')))
 }
 
 pub fn print(event: &api::Event, json: bool) {

@@ -22,6 +22,9 @@ pub struct Arguments {
     /// Only the last so many
     #[arg(short = 'n', long, value_name = "NUMBER")]
     last: Option<usize>,
+    /// Also list the changes that agents and hooks made; --json always has them
+    #[arg(short, long)]
+    all: bool,
     #[command(flatten)]
     format: Format,
 }
@@ -76,17 +79,22 @@ fn show(arguments: &Arguments) -> Result<(), Problem> {
         found
             .retain(|change| names(change, about) || change.differences.iter().any(|it| is_about(it, about)));
     }
+    let shows_agents = arguments.all || arguments.about.is_some() || arguments.format.is_json();
+    let hidden = found.extract_if(.., |it| !shows_agents && it.agent.is_some()).count();
     let first = found.len().saturating_sub(arguments.last.unwrap_or(usize::MAX));
     let found = &found[first..];
     if arguments.format.is_json() {
         println!("{:#}", serde_json::to_value(found).unwrap_or_default());
         return Ok(());
     }
-    if found.is_empty() {
+    if found.is_empty() && hidden == 0 {
         let what = arguments.about.as_ref().map(|about| format!(" of {about}")).unwrap_or_default();
         println!("No change{what} is on record.");
     }
     found.iter().for_each(print);
+    if hidden > 0 {
+        println!("Changes by agents and hooks: {hidden} (--all lists them)");
+    }
     Ok(())
 }
 
@@ -110,8 +118,14 @@ fn print(change: &Change) {
     for it in change.differences.iter().take(SHOWN) {
         println!("        {}", paint(Colour::Dim, view::plain::plain(&it.text).into_owned()));
     }
+    if change.folded > 0 {
+        println!("        in {} updates", change.folded + 1);
+    }
     match change.differences.len() {
-        0 => println!("        only order or ids are different"),
+        0 if change.omitted > 0 => {
+            println!("        {} differences, which are not stored on this node", change.omitted)
+        }
+        0 => println!("        no value is different afterwards"),
         number if number > SHOWN => println!("        and {} more", number - SHOWN),
         _ => {}
     }
@@ -119,11 +133,9 @@ fn print(change: &Change) {
 
 /// `Tue 14:02  alice on node1: pcs resource ban db`.
 pub fn title(change: &Change) -> String {
-    let user = change.user.as_deref().unwrap_or(if change.command.is_none() && change.program == "systole" {
-        "the cluster"
-    } else {
-        "somebody"
-    });
+    let user = change.agent.as_deref().or(change.user.as_deref()).unwrap_or(
+        if change.command.is_none() && change.program == "systole" { "the cluster" } else { "somebody" },
+    );
     let command = change.command.as_deref().unwrap_or(&change.program);
     format!("{}  {user} on {}: {command}", clock::short(change.at), change.node)
 }
@@ -143,6 +155,12 @@ fn compare(arguments: &DiffArguments) -> Result<(), Problem> {
         return Err(Problem::new(exit::NO_SUCH, text));
     }
     let between = all.iter().filter(|it| it.number > from && it.number <= to);
+    let missing = to - from - between.clone().filter(|it| it.omitted == 0).count() as u64;
+    if missing > 0 {
+        eprintln!(
+            "Note: {missing} of these changes were combined with later ones or dropped, so the list may be incomplete"
+        );
+    }
     let lines = net(between.flat_map(|it| &it.differences));
     if arguments.format.is_json() {
         println!("{:#}", serde_json::to_value(&lines).unwrap_or_default());

@@ -1,6 +1,7 @@
 //! The one binary `systole`; by the name it is called with it is also `pcs`, `crm_mon`, `cibadmin` and others.
 
 mod adopt;
+mod agent_values;
 mod apply;
 mod backup;
 mod cluster;
@@ -219,6 +220,9 @@ fn main() -> ExitCode {
         client::called(name);
     }
     let _guard = commands::place::Place::shown().map(|_| host::guard::Guard::new(host::guard::Reason::Demo));
+    if is_classic(name) || matches!(name, "fence" | "restore") {
+        client::invocation::begin();
+    }
     trial::guard(name, rest, |rest| classic(name, rest).unwrap_or_else(|| own(name, rest)))
 }
 

@@ -19,10 +19,10 @@ pub struct Arguments {
     /// A recording or a directory of them; else this node's
     path: Option<PathBuf>,
     /// Show nothing before this time
-    #[arg(long, value_name = "TIME", value_parser = moment)]
+    #[arg(long, value_name = "TIME", value_parser = commands::clock::moment)]
     since: Option<i64>,
     /// End at this time
-    #[arg(long, value_name = "TIME", value_parser = moment)]
+    #[arg(long, value_name = "TIME", value_parser = commands::clock::moment)]
     until: Option<i64>,
     /// Wait for Enter after each plan
     #[arg(long)]
@@ -36,23 +36,6 @@ pub struct Arguments {
     /// Show each event as a line of JSON
     #[arg(long)]
     json: bool,
-}
-
-/// Epoch milliseconds.
-fn moment(text: &str) -> Result<i64, String> {
-    let now = jiff::Zoned::now();
-    let local = |time: jiff::civil::DateTime| time.to_zoned(now.time_zone().clone()).ok();
-    let last = |time| {
-        let today = local(now.date().to_datetime(time))?;
-        if today > now { today.yesterday().ok() } else { Some(today) }
-    };
-    let zoned = (text.parse().ok().and_then(local))
-        .or_else(|| last(text.parse().ok()?))
-        .or_else(|| now.checked_sub(text.parse::<jiff::Span>().ok()?.abs()).ok());
-    let found = text.parse::<jiff::Timestamp>().ok().or(zoned.map(|time| time.timestamp()));
-    found
-        .map(|time| time.as_millisecond())
-        .ok_or_else(|| "write 03:10, '2026-12-24 03:10' or '20m ago'".to_owned())
 }
 
 pub fn run(arguments: &Arguments) -> ExitCode {

@@ -10,7 +10,7 @@ use commands::files::well_formed;
 use commands::{Problem, Session, exit};
 
 use crate::history::{changes, title};
-use crate::trial;
+use crate::{agent_values, trial};
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -20,11 +20,13 @@ pub struct Arguments {
     /// Number of the change, from 'systole history'
     number: u64,
     #[command(flatten)]
+    agent_values: agent_values::Protection,
+    #[command(flatten)]
     _options: trial::Options,
 }
 
 pub fn run(arguments: &Arguments) -> ExitCode {
-    match take_back(arguments.number) {
+    match take_back(arguments.number, &arguments.agent_values) {
         Ok(text) => {
             println!("{text}");
             ExitCode::SUCCESS
@@ -36,7 +38,7 @@ pub fn run(arguments: &Arguments) -> ExitCode {
     }
 }
 
-fn take_back(number: u64) -> Result<String, Problem> {
+fn take_back(number: u64, options: &agent_values::Protection) -> Result<String, Problem> {
     let mut session = Session::open(None)?;
     let known = changes(&mut session, number.saturating_sub(1), true)?;
     let (found, later) = match known.split_first() {
@@ -49,17 +51,26 @@ fn take_back(number: u64) -> Result<String, Problem> {
     let patches = found.patches.as_ref().ok_or_else(|| {
         Problem::new(
             exit::ERROR,
-            format!("change {number} was too large to be kept: it cannot be taken back"),
+            format!("change {number} is not stored in full on this node: try a node that was online when it was made"),
         )
     })?;
     let (forward, backward) = (patch(&patches.forward)?, patch(&patches.backward)?);
-    let is_changed = session.edit("systole", |configuration: &mut Configuration| {
+    let origins = options.origins(&mut session);
+    let (is_changed, kept) = session.edit("systole", |configuration: &mut Configuration| {
         let before = configuration.document.clone();
-        undo(configuration, &forward, &backward).map_err(|conflicts| refusal(number, &conflicts, later))?;
+        let kept = undo(configuration, &forward, &backward, origins.as_ref())
+            .map_err(|conflicts| refusal(number, &conflicts, later))?;
         let after = &configuration.document;
-        Ok::<bool, Problem>(!before.same(before.root(), after, after.root()))
+        Ok::<_, Problem>((before != *after, kept))
     })?;
     let what = format!("change {number} ({})", title(found));
+    agent_values::report(&kept);
+    if !is_changed && !kept.is_empty() {
+        return Err(Problem::new(
+            exit::ERROR,
+            format!("{what} has only values of agents; nothing was changed"),
+        ));
+    }
     Ok(if is_changed { format!("Taken back: {what}") } else { format!("Nothing is left of {what}") })
 }
 

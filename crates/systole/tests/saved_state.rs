@@ -95,3 +95,25 @@ test_data::needs_shared!(
         });
     }
 );
+
+#[test]
+fn a_node_that_was_down_has_the_events_of_that_time() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut bus = Command::new(three_nodes::PROGRAM);
+    assert!(
+        bus.args(["bus", "create", "bus", "test", "node1", "node2", "node3"])
+            .current_dir(&directory)
+            .status()
+            .unwrap()
+            .success()
+    );
+    let mut cluster = Cluster::start(directory.path());
+    cluster.run("pcs property set stonith-enabled=false");
+    cluster.kill_node(1);
+    cluster.wait_for_members(2, 2);
+    cluster.start_node(1);
+    cluster.wait_for_members(1, 3);
+    three_nodes::wait("the missed events", || cluster.run("events").contains("missed events received"));
+    let events = cluster.run("events --node node1");
+    assert_eq!(events.matches("lost: node1; quorum [recorded by node2]").count(), 1, "{events}");
+}

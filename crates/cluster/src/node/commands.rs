@@ -91,6 +91,8 @@ impl Node {
             Body::FenceWithdrawn { operations } => self.on_fence_withdrawn(&operations, out),
             Body::FenceDone(record) => self.on_fence_done(record, out),
             Body::Interlock(message) => self.on_interlock(from, message, out),
+            // the daemon stores them
+            Body::PastEvents { .. } => {}
             Body::PowerChecked(check) => self.on_power_checked(check, out),
             Body::Load(load) => {
                 self.members.set_load(from, load);
@@ -203,7 +205,7 @@ impl Node {
 
     fn remember_change(&mut self, before: &Document, client: &Client, node: &str, at: i64, out: &mut Outbox) {
         let (after, version) = (self.replica.configuration(), self.replica.version().to_string());
-        let made = Made { before, after: &after, client, node, at, version };
+        let made = Made { before, after: &after, client, node, at, version, level: self.level() };
         if self.changes.note(&made) {
             out.push(Output::KeepChanges(self.changes.clone()));
         }
@@ -439,7 +441,10 @@ impl Node {
             Task::Cancel { resource, key } => (format!("cancel {key}"), Some(resource.clone())),
             Task::Shutdown => ("shutdown".to_owned(), None),
         };
-        let kind = EventKind::ActionStarted { transition, action: item.action, operation, resource, node };
+        let probe =
+            matches!(&item.task, Task::Run(order) if order.operation == Op::Monitor && order.interval == 0);
+        let kind =
+            EventKind::ActionStarted { transition, action: item.action, operation, resource, node, probe };
         let event = self.event(kind, item.reason.clone(), self.journal.plan(), out);
         if let Task::Run(order) = &item.task {
             self.journal.operation_started(in_flight_key(&item.node, order), event);

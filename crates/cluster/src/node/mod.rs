@@ -328,6 +328,13 @@ impl Node {
         .min()
     }
 
+    /// Sends stored events to the other members, if all of them know that message.
+    pub fn share_events(&mut self, events: String, out: &mut Outbox) {
+        if self.level() >= 3 {
+            self.broadcast(Body::PastEvents { events }, out);
+        }
+    }
+
     /// The CIB as this node has it, as XML text: for tests, the simulator and local readers.
     #[must_use]
     pub fn cib_text(&self) -> String {

@@ -132,14 +132,14 @@ impl Node {
     }
 
     fn ask_for_tool(&mut self, node: &str, said: Said, form: Form, mut request: Request, out: &mut Outbox) {
-        let (program, command) = match &form {
-            Form::Native(client) => (client.program.clone(), client.command.clone()),
-            _ => ("pacemaker-remoted".to_owned(), None),
+        let Client { program, command, agent, invocation, .. } = match &form {
+            Form::Native(client) => Client::clone(client),
+            _ => Client { program: "pacemaker-remoted".to_owned(), ..Client::default() },
         };
         if let Request::UpdateAttribute(update) = &mut request {
             update.node.get_or_insert_with(|| node.to_owned());
         }
-        let client = Client { program, command, ..client_of(node) };
+        let client = Client { program, command, agent, invocation, ..client_of(node) };
         self.tools.last += 1;
         let id = FIRST + self.tools.last;
         self.tools.waiting.insert(id, Waiting { node: node.to_owned(), said, form });

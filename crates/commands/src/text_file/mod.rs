@@ -39,7 +39,8 @@ pub fn replace(path: &Path, text: &str) -> Result<(), Problem> {
     replace_file(path, &bytes)
 }
 
-fn packed_like(path: &Path, text: &str) -> io::Result<Vec<u8>> {
+/// A text, compressed as the file at `path` is.
+pub fn packed_like(path: &Path, text: &str) -> io::Result<Vec<u8>> {
     let mut beginning = Vec::new();
     // a file that is not there yet is plain
     if let Ok(file) = std::fs::File::open(path) {

@@ -57,7 +57,9 @@ pub fn edit(configuration: &mut Configuration, wish: &Wish, cluster: &Cluster) -
         }
         Wish::Undo { number } => {
             let changes = cluster.changes_from(*number)?;
-            versions::undo(configuration, versions::numbered(&changes, *number)?)?;
+            let origins = commands::authors::origins(&changes);
+            let kept = versions::undo(configuration, versions::numbered(&changes, *number)?, Some(&origins))?;
+            return Ok(kept.iter().map(ToString::to_string).collect());
         }
         Wish::ForgetFailures { .. }
         | Wish::LookAgain { .. }

@@ -1,8 +1,10 @@
 //! The history of the configuration: who changed what, and what the configuration was then.
 
 use change::Configuration;
+use change::preserve::Kept;
 use cib::difference::{Difference, What};
 use cib::mask::Mask;
+use cib::origin::Origins;
 use cib::patchset::Patchset;
 use commands::Problem;
 use serde::Serialize;
@@ -58,12 +60,16 @@ pub fn after(today: &Configuration, changes: &[api::Change], number: u64) -> Res
     numbered(changes, number)?;
     let mut configuration = today.clone();
     let mut later = changes.iter().rev().take_while(|change| change.number > number);
-    later.try_for_each(|change| undo(&mut configuration, change))?;
+    later.try_for_each(|change| undo(&mut configuration, change, None).map(drop))?;
     Ok(configuration)
 }
 
 /// Takes a change back, or says what is in the way.
-pub fn undo(configuration: &mut Configuration, change: &api::Change) -> Result<(), Problem> {
+pub fn undo(
+    configuration: &mut Configuration,
+    change: &api::Change,
+    agents: Option<&Origins>,
+) -> Result<Vec<Kept>, Problem> {
     let refuse =
         |reason: String| Problem::new(1, format!("Change {} cannot be taken back: {reason}.", change.number));
     let patches = change.patches.as_ref().ok_or_else(|| refuse("it was too large to be kept".to_owned()))?;
@@ -71,6 +77,6 @@ pub fn undo(configuration: &mut Configuration, change: &api::Change) -> Result<(
         let document = xml::Document::parse(text).map_err(|error| refuse(error.to_string()))?;
         Patchset::parse(&document).map_err(|error| refuse(error.to_string()))
     };
-    change::undo::undo(configuration, &read(&patches.forward)?, &read(&patches.backward)?)
+    change::undo::undo(configuration, &read(&patches.forward)?, &read(&patches.backward)?, agents)
         .map_err(|conflicts| refuse(conflicts.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")))
 }

@@ -4,7 +4,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::{COMMAND_HEADER, LOGIN_HEADER, Problem, SESSION_HEADER, USER_HEADER, plain};
+use api::{
+    AGENT_HEADER, COMMAND_HEADER, INVOCATION_HEADER, LOGIN_HEADER, Problem, SESSION_HEADER, USER_HEADER,
+    plain,
+};
 use axum::extract::FromRequestParts;
 use axum::http::header::USER_AGENT;
 use axum::http::request::Parts;
@@ -70,8 +73,10 @@ impl FromRequestParts<Locked> for Caller {
         let mut client = peer.on_behalf_of(header(USER_HEADER)).await.client(program.to_owned());
         let told = |name, most| header(name).map(plain).filter(|text| !text.is_empty() && text.len() <= most);
         client.command = told(COMMAND_HEADER, MAX_COMMAND);
+        client.invocation = told(INVOCATION_HEADER, MAX_PROGRAM);
         // others could blame somebody
         client.login = told(LOGIN_HEADER, MAX_PROGRAM).filter(|_| !client.restricted);
+        client.agent = told(AGENT_HEADER, MAX_COMMAND).filter(|_| !client.restricted);
         Ok(Caller { client, context: locked.context.clone(), followers })
     }
 }

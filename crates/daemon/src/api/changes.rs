@@ -4,6 +4,7 @@ use api::{ChangesQuery, CibChange, CibChanged, CibOperation, DifferenceKind, Pro
 use axum::Json;
 use change::Configuration;
 use cib::difference::What;
+use cib::origin::Origins;
 use cib::patchset::{Options, Patchset};
 use cluster::{ConfigurationChange, Reply};
 use xml::Document;
@@ -28,7 +29,8 @@ pub(super) async fn changes(
     responses((status = 200, body = CibChanged), (status = 403, body = Problem), (status = 404, body = Problem),
               (status = 409, body = Problem)))]
 pub(super) async fn undo(caller: Caller, Sent(undo): Sent<Undo>) -> Answer<Json<CibChanged>> {
-    let all = known(&caller, undo.number.saturating_sub(1)).await?;
+    let all = known(&caller, 0).await?;
+    let all: Vec<_> = all.into_iter().map(|it| told(it, true)).collect();
     let Some(found) = all.iter().find(|it| it.number == undo.number) else {
         let text = format!("the history has no change {}", undo.number);
         return Err(Problem::new("no-such-object", 105, text).into());
@@ -40,9 +42,12 @@ pub(super) async fn undo(caller: Caller, Sent(undo): Sent<Undo>) -> Answer<Json<
     let mut change = CibChange::new(CibOperation::Patch);
     let now = Document::parse(&text).map_err(|error| Problem::new("failed", 70, error.to_string()))?;
     change.expect = Some(cib::Version::of(&now).into());
-    change.xml = Some(without(now, found)?);
+    let (patch, kept) = without(now, found, &Origins::of(&all))?;
+    change.xml = Some(patch);
     change.dry_run = undo.dry_run;
-    change_cib(caller, Sent(change)).await
+    let mut answer = change_cib(caller, Sent(change)).await?;
+    answer.warnings.extend(kept);
+    Ok(answer)
 }
 
 async fn known(caller: &Caller, after: u64) -> Result<Vec<ConfigurationChange>, Failure> {
@@ -52,8 +57,8 @@ async fn known(caller: &Caller, after: u64) -> Result<Vec<ConfigurationChange>, 
     }
 }
 
-/// The patch set that takes the change back from this CIB.
-fn without(now: Document, change: &ConfigurationChange) -> Result<String, Problem> {
+/// The patch set that takes the change back from this CIB, and the values of agents that it leaves alone.
+fn without(now: Document, change: &api::Change, origins: &Origins) -> Result<(String, Vec<String>), Problem> {
     let conflict = |text: String| Problem::new("patch-failed", 1, text);
     let parse = |text: &str| Document::parse(text).map_err(|error| conflict(error.to_string()));
     let patch = |text: &str| Patchset::parse(&parse(text)?).map_err(|refusal| conflict(refusal.to_string()));
@@ -61,16 +66,23 @@ fn without(now: Document, change: &ConfigurationChange) -> Result<String, Proble
         conflict(format!("change {} was too large to be kept: it cannot be taken back", change.number))
     })?;
     let mut configuration = Configuration::new(now.clone());
-    let undone =
-        change::undo::undo(&mut configuration, &patch(&patches.forward)?, &patch(&patches.backward)?);
-    undone.map_err(|conflicts| {
+    let undone = change::undo::undo(
+        &mut configuration,
+        &patch(&patches.forward)?,
+        &patch(&patches.backward)?,
+        Some(origins),
+    );
+    let kept = undone.map_err(|conflicts| {
         let text = format!("change {} cannot be taken back by itself", change.number);
         Problem { details: conflicts.iter().map(ToString::to_string).collect(), ..conflict(text) }
     })?;
+    let kept: Vec<String> = kept.iter().map(ToString::to_string).collect();
     let difference = Patchset::compare(&now, &configuration.document, Options::default());
-    let difference =
-        difference.ok_or_else(|| conflict(format!("nothing is left of change {}", change.number)))?;
-    Ok(difference.to_document().to_string())
+    let difference = difference.ok_or_else(|| Problem {
+        details: kept.clone(),
+        ..conflict(format!("nothing is left of change {}", change.number))
+    })?;
+    Ok((difference.to_document().to_string(), kept))
 }
 
 fn told(change: ConfigurationChange, with_patches: bool) -> api::Change {
@@ -79,6 +91,9 @@ fn told(change: ConfigurationChange, with_patches: bool) -> api::Change {
         number: change.number,
         at: change.at,
         user: change.user,
+        agent: change.agent,
+        folded: change.folded,
+        omitted: change.omitted,
         program: change.program,
         command: change.command,
         node: change.node,

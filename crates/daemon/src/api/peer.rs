@@ -141,9 +141,8 @@ impl Peer {
 
     /// As what the cluster knows this peer, using this program.
     pub(super) fn client(self, program: String) -> cluster::Client {
-        let (login, command) = Default::default();
         let (user, groups) = (self.user, self.groups);
-        cluster::Client { program, user, groups, restricted: !self.privileged, login, command }
+        cluster::Client { program, user, groups, restricted: !self.privileged, ..Default::default() }
     }
 }
 

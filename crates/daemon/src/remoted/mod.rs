@@ -170,7 +170,7 @@ impl Driver {
                 self.listener.abort();
                 self.server.shut_down(now_since(self.start), out);
             }
-            Command::Ping(_) => {}
+            Command::Ping(_) | Command::ShareEvents(_) => {}
         }
     }
 

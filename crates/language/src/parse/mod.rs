@@ -11,7 +11,7 @@ mod topology;
 
 use xml::{Document, NodeId};
 
-use super::{Fault, Listed, Place, Statement, Word};
+use super::{Fault, Place, Statement, Word};
 
 /// Where agents are looked up that a statement names by their type alone.
 pub trait Agents {
@@ -60,12 +60,6 @@ impl Object {
             "fencing-topology" => Some("fencing_topology"),
             _ => None,
         })
-    }
-
-    /// Whether it is to take the place of an object that is there.
-    pub fn names(&self, object: &Listed) -> bool {
-        let is_node = self.section == "nodes";
-        is_node == (object.kind == "node") && self.id().is_some_and(|id| object.is_named(id))
     }
 }
 

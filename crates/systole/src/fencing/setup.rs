@@ -162,7 +162,10 @@ fn self_fencing(method: &str, parameters: &[&str], restart: bool) -> Result<(), 
 
 /// Runs a command of this program, which says itself what goes wrong. `values` may be secret.
 fn own(command: &str, values: &[&str]) -> Result<(), Problem> {
-    let status = itself::command().and_then(|mut own| own.args(command.split(' ')).args(values).status());
+    let status = itself::command().and_then(|mut own| {
+        client::invocation::share(&mut own);
+        own.args(command.split(' ')).args(values).status()
+    });
     match status.is_ok_and(|status| status.success()) {
         true => Ok(()),
         false => Err(Problem::new(

@@ -81,7 +81,11 @@ fn a_file_is_reached_once() {
     says(&run(&host, "systole apply part.crm"), 0, "+ group G added");
     says(&run(&host, "systole apply wanted.yaml --exit-code"), 3, "Nothing to do");
     host.tools.write("part.crm", "primitive F stonith:fence_sample\nfencing_topology F\n");
-    says(&run(&host, "systole apply part.crm && cibadmin -Q -o fencing-topology"), 0, "target=\"node1\"");
+    says(
+        &run(&host, "systole apply part.crm --force && cibadmin -Q -o fencing-topology"),
+        0,
+        "target=\"node1\"",
+    );
     // an option has the id that the level would get
     says(&run(&host, "systole apply part.crm --exit-code"), 3, "Nothing to do");
     let options = "property stonith-enabled=false stop-all-resources=true";

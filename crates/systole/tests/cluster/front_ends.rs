@@ -68,7 +68,7 @@ const CASES: &[Case] = &[
         wish: r#"{"do":"add","id":"x","agent":"ocf:sample:full"}"#,
         result: "//primitive[@id='x']",
         reason: "address",
-        verdicts: [Refused, Refused, Warned, Refused],
+        verdicts: [Refused, Refused, Refused, Refused],
     },
     Case {
         pcs: "resource create x ocf:sample:plain typo=1",
@@ -76,7 +76,7 @@ const CASES: &[Case] = &[
         wish: r#"{"do":"add","id":"x","agent":"ocf:sample:plain","parameters":[["typo","1"]]}"#,
         result: "//primitive[@id='x']",
         reason: "typo",
-        verdicts: [Refused, Refused, Warned, Refused],
+        verdicts: [Refused, Refused, Refused, Refused],
     },
     Case {
         pcs: "resource create x ocf:sample:full address=a",
@@ -84,7 +84,7 @@ const CASES: &[Case] = &[
         wish: r#"{"do":"add","id":"x","agent":"ocf:sample:full","parameters":[["address","a"]]}"#,
         result: "//primitive[@id='x']",
         reason: "address",
-        verdicts: [Refused, Refused, Warned, Refused],
+        verdicts: [Refused, Refused, Refused, Refused],
     },
     Case {
         pcs: "resource create x ocf:sample:absent",
@@ -92,7 +92,7 @@ const CASES: &[Case] = &[
         wish: r#"{"do":"add","id":"x","agent":"ocf:sample:absent"}"#,
         result: "//primitive[@id='x']",
         reason: "absent",
-        verdicts: [Refused, Refused, Warned, Warned],
+        verdicts: [Refused, Refused, Refused, Warned],
     },
     Case {
         pcs: "resource op add ip stop timeout=20ms",
@@ -200,7 +200,7 @@ fn all_front_ends_make_and_check_the_same_edits() {
     let host = Host::start(CONFIGURATION);
     std::os::unix::fs::symlink(AGENTS, host.tools.path("agents")).unwrap();
     host.tools.write("edit", BASE);
-    says(&run(&host, "systole apply edit"), 0, "");
+    says(&run(&host, "SYSTOLE_AGENTS=$HOME/agents systole apply edit"), 0, "");
     let configuration = || host.run("cibadmin --query --scope configuration").out;
     let (base, console, mut wrong) = (configuration(), Console::start(&host), Vec::new());
     let command = |line: &str| {

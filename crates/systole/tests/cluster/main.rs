@@ -8,6 +8,7 @@ mod changes;
 mod demo;
 mod fencing;
 mod front_ends;
+mod history;
 mod host;
 mod kills;
 mod maintenance;

@@ -14,7 +14,7 @@ rsc_defaults password=pw-default
 fn host() -> Host {
     let host = Host::start(CONFIGURATION);
     host.tools.write("passwords", PASSWORDS);
-    let setup = "systole apply passwords && pcs resource create made ocf:pacemaker:Dummy passwd=pw-pcs --force \
+    let setup = "systole apply --force passwords && pcs resource create made ocf:pacemaker:Dummy passwd=pw-pcs --force \
                  && attrd_updater -n password -U pw-transient && systole crm configure show >f.crm \
                  && systole crm configure show xml >f.xml && ! grep pw- f.crm f.xml";
     says(&run(&host, setup), 0, "");

@@ -3,9 +3,11 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::time::SystemTime;
 
-use api::EventQuery;
 use client::Client;
+use commands::place::node_paths;
+use commands::text_file;
 use commands::{Problem, Session};
 
 use super::super::secret::Store;
@@ -22,6 +24,9 @@ const LOGS: [&str; 4] = [
 
 /// Longest part of a log file that is taken, from its end.
 const LONGEST: u64 = 50 << 20;
+
+/// Most inputs of plans that are taken, the newest first.
+const MOST_PLANS: usize = 500;
 
 /// Files of the system that say how it is set up.
 const SETTINGS: [&str; 6] = [
@@ -75,6 +80,7 @@ pub fn node(
     if let Some(status) = status {
         collector.save("node.json", &status);
     }
+    collector.plan_inputs();
     collector.events();
     collector.settings();
     if !no_search {
@@ -125,25 +131,51 @@ impl Collector<'_> {
     }
 
     fn on_disk(&self) -> Option<xml::Document> {
-        let socket = Client::default_socket();
-        let below = socket.parent().filter(|parent| parent.join("cib").is_dir());
-        let paths = below.map_or_else(platform::Paths::system, platform::Paths::below);
-        xml::Document::parse(&fs::read_to_string(paths.cib.join("cib.xml")).ok()?).ok()
+        xml::Document::parse(&fs::read_to_string(node_paths().cib.join("cib.xml")).ok()?).ok()
+    }
+
+    /// The inputs of the plans that this node made as DC, for `crm_simulate` and `crm history`.
+    fn plan_inputs(&mut self) {
+        let entries = fs::read_dir(node_paths().plans).into_iter().flatten().flatten();
+        let mut files: Vec<_> =
+            entries.filter_map(|it| Some((it.metadata().ok()?.modified().ok()?, it.path()))).collect();
+        files.retain(|(time, path)| {
+            let age = time.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+            self.window.has(age.as_secs() * 1000) && path.extension().is_some_and(|it| it == "bz2")
+        });
+        files.sort();
+        if files.len() > MOST_PLANS {
+            self.note(
+                "pengine",
+                format!("only the newest {MOST_PLANS} of {} inputs; choose a shorter time", files.len()),
+            );
+        }
+        for (time, path) in files.iter().rev().take(MOST_PLANS) {
+            if let Err(error) = self.plan_input(path, *time) {
+                self.note(&path.to_string_lossy(), error);
+            }
+        }
+    }
+
+    /// The copy is masked, and keeps the time by which `crm history` orders it.
+    fn plan_input(&mut self, path: &Path, time: SystemTime) -> std::io::Result<()> {
+        let mut document = xml::Document::parse(&text_file::read(path)?).map_err(std::io::Error::other)?;
+        self.mask.configuration(&mut document);
+        let folder = self.folder.join("pengine");
+        fs::create_dir_all(&folder)?;
+        let copy = folder.join(path.file_name().unwrap_or_default());
+        fs::write(&copy, text_file::packed_like(path, &self.mask.text(&document.to_pretty()))?)?;
+        fs::File::open(copy)?.set_modified(time)
     }
 
     /// The node's own record of what happened, for programs and for people.
     fn events(&mut self) {
-        let query = EventQuery { after: Some(0), no_follow: true };
-        let mut events =
-            match Client::connect(Client::default_socket()).and_then(|client| client.events(&query)) {
-                Ok(events) => events,
-                Err(error) => return self.note("events", error),
-            };
+        let events = match Client::connect(Client::default_socket()).and_then(Client::past_events) {
+            Ok((events, _)) => events,
+            Err(error) => return self.note("events", error),
+        };
         let (mut lines, mut words) = (String::new(), String::new());
-        while let Ok(Some(event)) = events.next_within(std::time::Duration::from_secs(5)) {
-            if !self.window.has(event.time_ms) {
-                continue;
-            }
+        for event in events.iter().filter(|it| self.window.has(it.time_ms)) {
             lines.push_str(&serde_json::to_string(&event).unwrap_or_default());
             lines.push('\n');
             let at = i64::try_from(event.time_ms / 1000).map(commands::clock::ctime).unwrap_or_default();

@@ -67,13 +67,13 @@ fn from_xml(work: &mut Work, shell: &Shell, old: &[Listed], text: &str) -> Done 
     }
     let configuration = new.child(new.root(), "configuration");
     let configuration = configuration.ok_or_else(|| Trouble::new("<cib> or <configuration> is expected"))?;
-    let staying = language::objects(&new);
-    let is_among = |all: &[Listed], it: &Listed| {
-        all.iter().any(|one| one.id == it.id && (one.kind == "node") == (it.kind == "node"))
-    };
+    let key = |it: &Listed| (it.kind == "node", it.id.clone());
+    let [old, staying] =
+        [old, &language::objects(&new)].map(|all| all.iter().map(key).collect::<BTreeSet<_>>());
     language::merge(&mut work.edited, &new, configuration);
     let now = language::objects(&work.edited);
-    let gone: Vec<&Listed> = now.iter().filter(|it| is_among(old, it) && !is_among(&staying, it)).collect();
+    let gone: Vec<&Listed> =
+        now.iter().filter(|it| old.contains(&key(it)) && !staying.contains(&key(it))).collect();
     refuse_running(work, &gone)?;
     work.delete(&gone, shell)
 }
@@ -110,14 +110,8 @@ fn objects(text: &str, shell: &Shell) -> Result<Vec<Object>, Trouble> {
     let statements = statements(text)?;
     let objects = statements.iter().map(|statement| language::object(statement, &shell.agents));
     let objects = objects.collect::<Result<Vec<Object>, _>>()?;
-    let mut ids = BTreeSet::new();
-    for object in &objects {
-        if let Some(id) = object.id().filter(|id| !ids.insert((object.section == "nodes", (*id).to_owned())))
-        {
-            let line = object.place.line;
-            return Err(Trouble::new(format!("line {line}: {id} is there twice")));
-        }
-    }
+    language::refuse_repeated(&objects)
+        .map_err(|it| Trouble::new(format!("line {}: {}", it.place.line, it.message)))?;
     Ok(objects)
 }
 
@@ -149,7 +143,9 @@ pub fn instead(work: &mut Work, shell: &Shell, chosen: &[Listed], text: &str) ->
 }
 
 fn exchange(work: &mut Work, shell: &Shell, old: &[Listed], new: Vec<Object>, existing: Existing) -> Done {
-    let stays = |object: &Listed| new.iter().any(|new| new.names(object));
+    let named: BTreeSet<_> = new.iter().filter_map(|it| Some((it.section == "nodes", it.id()?))).collect();
+    let stays =
+        |it: &Listed| it.name.iter().chain([&it.id]).any(|id| named.contains(&(it.kind == "node", id)));
     let gone: Vec<&Listed> = old.iter().filter(|object| !stays(object)).collect();
     refuse_running(work, &gone)?;
     // what holds others goes first, so that they are free for other places

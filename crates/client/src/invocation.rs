@@ -1,0 +1,34 @@
+//! Tells the history which writes belong to one command, and whether an agent runs it.
+
+use std::sync::{Mutex, PoisonError};
+use std::time::{SystemTime, UNIX_EPOCH};
+
+const VARIABLE: &str = "SYSTOLE_INVOCATION";
+
+static CURRENT: Mutex<Option<String>> = Mutex::new(None);
+
+/// The writes from now on are one entry of the history. Servers never call this, so each of their writes is an entry.
+pub fn begin() {
+    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_nanos();
+    let id = std::env::var(VARIABLE).unwrap_or_else(|_| format!("{:x}-{now:x}", std::process::id()));
+    *CURRENT.lock().unwrap_or_else(PoisonError::into_inner) = Some(id);
+}
+
+/// Makes a child process a part of the present command.
+pub fn share(child: &mut std::process::Command) {
+    child.envs(current().map(|id| (VARIABLE, id)));
+}
+
+fn current() -> Option<String> {
+    CURRENT.lock().unwrap_or_else(PoisonError::into_inner).clone()
+}
+
+/// The name and value of the header for a write.
+pub(crate) fn header() -> Option<(&'static str, String)> {
+    let variable = |name| std::env::var(name).ok().filter(|it| !it.is_empty());
+    let resource = variable("OCF_RESOURCE_INSTANCE").map(|id| format!("the agent of {id}"));
+    match resource.or_else(|| variable("CRM_alert_kind").map(|_| "an alert agent".to_owned())) {
+        Some(agent) => Some((api::AGENT_HEADER, api::encoded(&agent))),
+        None => Some((api::INVOCATION_HEADER, api::encoded(&current()?))),
+    }
+}

@@ -1,0 +1,165 @@
+//! Which events a returning node has missed. Both sides work that out from their stored events, so it survives restarts.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
+
+use api::{Event, Severity};
+
+/// A node stops recording some time before the others declare it lost.
+const BEFORE_LOSS_MS: u64 = 120_000;
+
+/// Events of two nodes with the same text are one event if their times are this close.
+const CLOCK_TOLERANCE_MS: u64 = 2_000;
+
+/// For one message.
+const MOST_BYTES: usize = 1 << 20;
+
+/// One of a node's own events, with the membership right after it.
+struct Seen<'e> {
+    event: &'e Event,
+    members: BTreeSet<&'e str>,
+    has_quorum: bool,
+}
+
+fn own_events<'e>(node: &'e str, stored: &'e [Event]) -> Vec<Seen<'e>> {
+    // the log may begin in the middle of a run
+    let (mut members, mut has_quorum, mut sequence) = (BTreeSet::from([node]), true, 1);
+    let seen = |event: &'e Event| {
+        if event.sequence <= std::mem::replace(&mut sequence, event.sequence) {
+            (members, has_quorum) = (BTreeSet::from([node]), false);
+        }
+        if event.is("joined") {
+            members = field(event, "members").lines().collect();
+        } else if event.is("view") {
+            members.retain(|name| field(event, "members").lines().any(|it| it == *name));
+            has_quorum = field(event, "quorate") == "true";
+        }
+        Seen { event, members: members.clone(), has_quorum }
+    };
+    stored.iter().filter(|it| it.node == node).map(seen).collect()
+}
+
+fn field<'e>(event: &'e Event, name: &str) -> &'e str {
+    event.fields.get(name).map_or("", String::as_str)
+}
+
+/// The events to send to the nodes that have joined during the last `new` of the stored events. Of the present members
+/// that saw an event, only the first sends it.
+pub(super) fn to_share(node: &str, stored: &[Event], new: usize) -> Vec<Event> {
+    let seen = own_events(node, stored);
+    let Some(present) = seen.last().map(|it| &it.members) else { return Vec::new() };
+    let away_since = |name: &str| {
+        let away =
+            seen.iter().rposition(|it| !it.members.contains(name)).filter(|at| at + 1 + new >= seen.len())?;
+        let together = seen[..away].iter().rposition(|it| it.members.contains(name));
+        Some(together.map_or(0, |at| seen[at + 1].event.time_ms.saturating_sub(BEFORE_LOSS_MS)))
+    };
+    let returned: BTreeMap<&str, u64> =
+        present.iter().filter_map(|it| Some((*it, away_since(it)?))).collect();
+    let Some(since) = returned.values().min() else { return Vec::new() };
+    let is_sender = |it: &Seen<'_>| {
+        it.members.intersection(present).find(|name| !returned.contains_key(*name)) == Some(&node)
+    };
+    let shared = seen.iter().filter(|it| it.event.time_ms >= *since && is_sender(it) && concerns_others(it));
+    within_limit(shared.map(|it| it.event).collect())
+}
+
+/// Not so a daemon's own affairs, or its wait for the others after a start.
+fn concerns_others(it: &Seen<'_>) -> bool {
+    match it.event.kind.as_str() {
+        "daemon" | "plan-input" => false,
+        "membership" | "join" | "settled" => it.has_quorum || !field(it.event, "lost").is_empty(),
+        _ => true,
+    }
+}
+
+/// Routine events are dropped first, the oldest first.
+fn within_limit(mut events: Vec<&Event>) -> Vec<Event> {
+    let size = |it: &Event| serde_json::to_vec(it).map_or(0, |text| text.len());
+    let mut bytes: usize = events.iter().map(|it| size(it)).sum();
+    for severity in [Severity::Info, Severity::Error] {
+        events.retain(|it| {
+            let is_dropped = bytes > MOST_BYTES && it.severity <= severity;
+            bytes -= if is_dropped { size(it) } else { 0 };
+            !is_dropped
+        });
+    }
+    events.into_iter().cloned().collect()
+}
+
+/// The offered events that this node does not have, from times when it was down or without quorum.
+pub(super) fn missed(node: &str, stored: &[Event], mut offered: Vec<Event>) -> Vec<Event> {
+    let covered = times_with_quorum(&own_events(node, stored));
+    let mut known: BTreeMap<&str, Vec<u64>> = BTreeMap::new();
+    stored.iter().for_each(|it| known.entry(&it.message).or_default().push(it.time_ms));
+    // each stored event accounts for one offered event
+    let mut take_twin = |event: &Event| {
+        let times = known.get_mut(event.message.as_str())?;
+        Some(times.remove(times.iter().position(|it| it.abs_diff(event.time_ms) <= CLOCK_TOLERANCE_MS)?))
+    };
+    offered.retain(|it| {
+        it.node != node && take_twin(it).is_none() && !covered.iter().any(|span| span.contains(&it.time_ms))
+    });
+    offered
+}
+
+fn times_with_quorum(seen: &[Seen<'_>]) -> Vec<RangeInclusive<u64>> {
+    let spans = seen
+        .chunk_by(|one, next| one.has_quorum == next.has_quorum && one.event.sequence < next.event.sequence);
+    let past =
+        spans.filter(|it| it[0].has_quorum).map(|it| it[0].event.time_ms..=it[it.len() - 1].event.time_ms);
+    past.chain(seen.last().filter(|it| it.has_quorum).map(|it| it.event.time_ms..=u64::MAX)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// From `MINUTE WHAT [MEMBERS]; …` for each run of the daemon. Two members have quorum.
+    fn log(node: &str, runs: &[&str]) -> Vec<Event> {
+        let event = |(line, sequence): (&str, u64)| {
+            let words: Vec<&str> = line.split(' ').collect();
+            let fields = [
+                ("what", words[1].to_owned()),
+                ("members", words[2..].join("\n")),
+                ("quorate", (words.len() > 3).to_string()),
+            ];
+            Event {
+                sequence,
+                time_ms: words[0].parse::<u64>().unwrap() * 60_000,
+                node: node.to_owned(),
+                severity: Severity::Info,
+                kind: "notice".to_owned(),
+                message: words[1..].join(" "),
+                fields: fields.map(|(name, value)| (name.to_owned(), value)).into(),
+            }
+        };
+        runs.iter().flat_map(|run| run.split("; ").zip(1..)).map(event).collect()
+    }
+
+    const START: &str = "1 view a b c; 1 joined a b c";
+    const LOSS: &str = "9 failed; 10 view a b; 10 joined a b; 11 fenced";
+    const RETURN: &str = "99 view a b c; 99 joined a b c";
+
+    #[test]
+    fn a_fenced_node_gets_its_gap_once_also_after_a_restart_of_all() {
+        let night = format!("{START}; {LOSS}");
+        for runs in [vec![&*format!("{night}; {RETURN}")], vec![&night, RETURN]] {
+            let mut stored = log("c", &[START, RETURN]);
+            for peer in ["a", "b"] {
+                stored.extend(missed("c", &stored, to_share(peer, &log(peer, &runs), 2)));
+            }
+            let messages: Vec<_> = stored[4..].iter().map(|it| &it.message).collect();
+            assert_eq!(messages, ["failed", "view a b", "joined a b", "fenced"]);
+        }
+    }
+
+    #[test]
+    fn the_majority_takes_nothing_from_a_node_that_was_cut_off() {
+        let offered = to_share("c", &log("c", &[&format!("{START}; 10 view c; {RETURN}")]), 2);
+        assert!(!offered.is_empty());
+        let majority = format!("{START}; {LOSS}; {RETURN}");
+        assert_eq!(missed("a", &log("a", &[&majority]), offered), []);
+        assert_eq!(to_share("b", &log("b", &[&majority]), 2), [], "a sends them");
+    }
+}
