@@ -1,9 +1,11 @@
 //! Clusters of virtual machines. Each test is a [`script`] in `crates/system-tests/vms`, and finds the built packages in
 //! `target/dist`. The directives are `off`, `wait` (for a boot), `on`, `freeze` and `thaw` with a host, and `cut` and `heal`
-//! with a host and a network.
+//! with a host and a network. Commands before `boot all` run in a chroot on each machine's disk. The host `qemu:node1` is the
+//! monitor of that machine's QEMU.
 
 use std::path::Path;
-use std::time::Instant;
+use std::process::{ExitStatus, Output};
+use std::time::{Duration, Instant};
 use std::{fs, io};
 
 use test_support::report::Report;
@@ -25,34 +27,63 @@ pub fn run(row: &str, count: usize, binary: &Path, report: &mut Report) {
 fn play(row: &str, count: usize, binary: &Path) -> io::Result<()> {
     let root = test_support::workspace_root();
     let text = fs::read_to_string(root.join(format!("crates/system-tests/vms/{row}.txt")))?;
-    let steps = script::parse(&text)?;
     let packages = setup::build(&root, binary, false).map_err(io::Error::other)?;
-    let vms = Vms::boot(count)?;
+    let vms = Vms::create(count)?;
     for package in fs::read_dir(&packages)? {
         let package = package?.path();
         vms.all().iter().try_for_each(|vm| vm.copy(&package, "/root/target/dist"))?;
     }
     vms.with_switch(|| {
-        for (title, lines) in &steps {
-            let begun = Instant::now();
-            if let Err(error) = lines.iter().try_for_each(|line| obey(&vms, line)) {
-                println!("  FAILED: {title}: {error}");
-                show_state(&vms);
-                return Err(io::Error::other(*title));
-            }
-            println!("  ok: {title} ({:.0} s)", begun.elapsed().as_secs_f64());
-        }
-        Ok(())
+        play_script(&vms, &text).or_else(|error| {
+            show_state(&vms);
+            hold(&vms).and(Err(error))
+        })
     })
+}
+
+fn play_script(vms: &Vms, text: &str) -> io::Result<()> {
+    for (title, lines) in script::parse(text)? {
+        let begun = Instant::now();
+        if let Err(error) = lines.iter().try_for_each(|line| obey(vms, line)) {
+            println!("  FAILED: {title}: {error}");
+            return Err(io::Error::other(title));
+        }
+        println!("  ok: {title} ({:.0} s)", begun.elapsed().as_secs_f64());
+    }
+    Ok(())
+}
+
+/// With `LIVE_HOLD` set, keeps the machines up after a failure, and runs further scripts on them.
+fn hold(vms: &Vms) -> io::Result<()> {
+    if std::env::var_os("LIVE_HOLD").is_none() {
+        return Ok(());
+    }
+    let [hold, next] = ["hold", "next.txt"].map(|name| vms.folder().join(name));
+    fs::write(&hold, "")?;
+    println!("  move a script to {} to run it; remove {} to end", next.display(), hold.display());
+    while hold.exists() {
+        if let Ok(text) = fs::read_to_string(&next) {
+            fs::remove_file(&next)?;
+            println!("  next.txt has ended: {:?}", play_script(vms, &text));
+        }
+        std::thread::sleep(Duration::from_millis(500));
+    }
+    Ok(())
+}
+
+fn run_on(vms: &Vms, host: &str, command: &str) -> io::Result<Output> {
+    let Some(host) = host.strip_prefix("qemu:") else { return vms.get(host)?.run(command) };
+    let stdout = vms.get(host)?.monitor(command)?.into_bytes();
+    Ok(Output { status: ExitStatus::default(), stdout, stderr: Vec::new() })
 }
 
 fn obey(vms: &Vms, line: &Line) -> io::Result<()> {
     match line {
-        Line::Typed(typed) => script::at_once(&typed.hosts, |host| {
-            let vm = vms.get(host)?;
-            typed.check(host, || vm.run(&typed.command))
-        }),
+        Line::Typed(typed) => {
+            script::at_once(&typed.hosts, |host| typed.check(host, || run_on(vms, host, &typed.command)))
+        }
         Line::Directive(words) => match words[..] {
+            ["boot", "all"] => vms.boot(),
             ["off", host] => vms.get(host)?.power_off(),
             ["on", host] => vms.get(host)?.power_on(),
             ["wait", host] => vms.get(host)?.wait_until_up(),

@@ -3,7 +3,11 @@
 # Arguments: the Debian release, a new folder. Any change of this file makes a new image.
 set -eu
 suite=$1 out=$2 root=$2/root
-packages="linux-image-amd64 systemd-sysv udev dbus openssh-server iproute2 procps psmisc bzip2 corosync pacemaker-common resource-agents"
+packages="linux-image-amd64 systemd-sysv udev dbus openssh-server iproute2 procps psmisc bzip2 corosync pacemaker-common resource-agents
+    pacemaker-resource-agents python3 netbase iputils-arping libpam-runtime sbd corosync-qdevice corosync-qnetd
+    dlm-controld gfs2-utils lvm2 lvm2-lockd drbd-utils nfs-kernel-server fence-agents libpacemaker1"
+# The machines have no uplink, so what tests install later waits in apt's cache.
+cached="pacemaker pacemaker-cli-utils pcs"
 
 echo "  installing Debian's base system"
 mkdir "$out"
@@ -12,14 +16,17 @@ debootstrap --variant=minbase "$suite" "$root" >"$out/log" || { tail "$out/log";
 echo "  installing the kernel and the cluster's packages"
 printf '#!/bin/sh\nexit 101\n' | install /dev/stdin "$root/usr/sbin/policy-rc.d"
 echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/tests"
+printf 'APT::Install-Recommends "false";\nAPT::Get::Assume-Yes "true";\n' >"$root/etc/apt/apt.conf.d/90tests"
 mkdir -p "$root/etc/initramfs-tools/conf.d"
 printf 'MODULES=list\nRESUME=none\n' >"$root/etc/initramfs-tools/conf.d/tests"
 printf '%s\n' virtio_pci virtio_blk ext4 crc32c_generic >"$root/etc/initramfs-tools/modules"
 # without /sys, so that the packages' scripts do not see this machine's disks
 DEBIAN_FRONTEND=noninteractive LC_ALL=C unshare -mpf --mount-proc="$root/proc" chroot "$root" sh -ec "
-    apt-get -y --no-install-recommends install $packages
+    apt-get install ${packages//$'\n'/}
     apt-get clean
-    systemctl disable corosync" &>"$out/log" || { tail "$out/log"; exit 1; }
+    apt-get install --download-only $cached
+    systemctl disable corosync corosync-qdevice corosync-qnetd sbd dlm lvmlockd lvmlocks nfs-server nfs-blkmap nfs-client.target
+    rm -f /etc/systemd/system/*.wants/rpcbind.service" &>"$out/log" || { tail "$out/log"; exit 1; }
 rm "$root/usr/sbin/policy-rc.d" "$root/etc/hostname"
 : >"$root/etc/resolv.conf"
 : >"$root/etc/machine-id"
@@ -29,7 +36,7 @@ etc=$root/etc/systemd
 mkdir -p "$etc/system-generators" "$etc/system/systemd-udev-trigger.service.d"
 for name in "$root"/lib/systemd/system-generators/*; do ln -sf /dev/null "$etc/system-generators/${name##*/}"; done
 for name in {getty,timers}.target modprobe@{drm,efi_pstore,fuse,loop}.service {dev-hugepages,dev-mqueue,sys-kernel-tracing}.mount \
-    {e2scrub_reap,logd,systemd-{binfmt,pstore,random-seed,sysusers,update-utmp,update-utmp-runlevel}}.service; do
+    {e2scrub_reap,logd,lvm2-monitor,systemd-{binfmt,pstore,random-seed,sysusers,update-utmp,update-utmp-runlevel}}.service; do
     ln -sf /dev/null "$etc/system/$name"
 done
 printf '[Service]\nExecStart=\nExecStart=udevadm trigger --action=add --subsystem-match=block\n' \

@@ -2,9 +2,11 @@
 //! long timeouts.
 //!
 //! Machine `nodeK` is 10.88.0.K on the network `admin` (ssh and the power switch), 10.88.1.K on `ring` (its name), and
-//! 10.88.2.K on `data`. It has a watchdog, the empty disk `/dev/disk/by-id/virtio-local`, and `virtio-shared`, which all share.
+//! 10.88.2.K on `data`. It has a watchdog, the empty disk `/dev/disk/by-id/virtio-local`, and two that all share:
+//! `virtio-shared` and `virtio-sbd`.
 
 mod image;
+mod monitor;
 mod switch;
 
 use std::fs::{self, File};
@@ -13,6 +15,7 @@ use std::os::unix::fs::MetadataExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -38,6 +41,17 @@ ip netns del "$1"
 rm -rf --one-file-system -- "$2"
 "#;
 
+/// Runs a script on the disk in the current folder. Packages start no service. Arguments: the host's name, the script.
+const CHROOT: &str = r#"
+hostname "$1"
+mkdir -p root
+mount -o loop,nobarrier root.raw root
+mount -t proc proc root/proc
+printf '#!/bin/sh\nexit 101\n' | install /dev/stdin root/usr/sbin/policy-rc.d
+trap 'rm root/usr/sbin/policy-rc.d; umount -R root' EXIT
+chroot root env -i -C /root HOME=/root PATH=/usr/sbin:/usr/bin DEBIAN_FRONTEND=noninteractive bash -c "$2"
+"#;
+
 /// Installs what virtual machines need. The error says why this machine cannot have any.
 pub fn ready() -> Result<(), String> {
     if std::env::consts::ARCH != "x86_64" {
@@ -56,14 +70,16 @@ pub struct Vms {
 }
 
 impl Vms {
-    /// Boots up to nine machines, and waits until they answer.
-    pub fn boot(count: usize) -> io::Result<Vms> {
+    /// Makes up to nine machines. They are off.
+    pub fn create(count: usize) -> io::Result<Vms> {
         let image = image::folder()?;
         let network = format!("systole-vms-{}", std::process::id());
         let folder = Path::new("/var/tmp").join(&network);
         fs::create_dir(&folder)?;
         let guard = Guard::new(END, [network.as_ref(), folder.as_os_str()])?;
-        File::create(folder.join("shared.raw"))?.set_len(DISK_BYTES)?;
+        for disk in ["shared.raw", "sbd.raw"] {
+            File::create(folder.join(disk))?.set_len(DISK_BYTES)?;
+        }
         run("ip", &["netns", "add", &network])?;
         for (index, bridge) in NETWORKS.iter().enumerate() {
             ip(&network, &format!("link add {bridge} address 52:54:00:88:0{index}:fe up type bridge"))?;
@@ -72,10 +88,24 @@ impl Vms {
         let vms = (1..=count)
             .map(|number| Vm::create(number, &image, &network, &folder))
             .collect::<io::Result<Vec<_>>>()?;
-        println!("  booting {count} virtual machines");
-        vms.iter().try_for_each(Vm::power_on)?;
-        vms.iter().try_for_each(Vm::wait_until_up)?;
         Ok(Vms { vms, network, folder, _guard: guard })
+    }
+
+    /// Starts those that are off, and waits until all answer.
+    pub fn boot(&self) -> io::Result<()> {
+        println!("  booting {} virtual machines in {}", self.vms.len(), self.folder.display());
+        self.vms.iter().try_for_each(Vm::power_on)?;
+        self.vms.iter().try_for_each(Vm::wait_until_up)
+    }
+
+    /// It has a folder for each machine, with the log `console` and the script `shell`, which logs in.
+    pub fn folder(&self) -> &Path {
+        &self.folder
+    }
+
+    /// The network namespace in which this machine is 10.88.N.254.
+    pub fn network(&self) -> &str {
+        &self.network
     }
 
     pub fn all(&self) -> &[Vm] {
@@ -97,6 +127,7 @@ pub struct Vm {
     network: String,
     folder: PathBuf,
     qemu: Mutex<Option<Child>>,
+    has_booted: AtomicBool,
 }
 
 impl Vm {
@@ -111,14 +142,19 @@ impl Vm {
             ip(network, &format!("tuntap add {bridge}{number} mode tap"))?;
             ip(network, &format!("link set {bridge}{number} master {bridge} up"))?;
         }
-        Ok(Vm {
+        let vm = Vm {
             name,
             number,
             image: image.to_owned(),
             network: network.to_owned(),
             folder,
             qemu: Mutex::default(),
-        })
+            has_booted: AtomicBool::new(false),
+        };
+        let shell = vm.folder.join("shell");
+        fs::write(&shell, format!("#!/bin/sh\n{:?} \"$@\"\n", vm.ssh()))?;
+        crate::hosts::make_executable(&shell)?;
+        Ok(vm)
     }
 
     pub fn name(&self) -> &str {
@@ -133,6 +169,7 @@ impl Vm {
     pub fn power_on(&self) -> io::Result<()> {
         let mut qemu = self.qemu();
         if qemu.is_none() {
+            self.has_booted.store(true, Ordering::Relaxed);
             let console = File::options().create(true).append(true).open(self.folder.join("console"))?;
             *qemu = Some(self.qemu_command().stdout(console.try_clone()?).stderr(console).spawn()?);
         }
@@ -178,14 +215,22 @@ impl Vm {
 
     /// Runs a bash script as root. It stops at the first command that fails.
     pub fn run(&self, script: &str) -> io::Result<Output> {
-        self.ssh().arg(format!("set -e\n{script}")).output()
+        self.command(script).output()
+    }
+
+    /// The command for [`Vm::run`]. Before the first boot it uses a chroot on the machine's disk, which is not emulated and
+    /// so installs packages much faster.
+    pub fn command(&self, script: &str) -> Command {
+        let mut command = if self.has_booted.load(Ordering::Relaxed) { self.ssh() } else { self.chroot() };
+        command.arg(format!("set -e\n{script}"));
+        command
     }
 
     /// Copies a file of this machine into a folder there, with its permissions.
     pub fn copy(&self, file: &Path, folder: &str) -> io::Result<()> {
         let (name, mode) = (file.file_name().unwrap_or_default().display(), file.metadata()?.mode() & 0o777);
         let script = format!("install -D -m {mode:o} /dev/stdin '{folder}/{name}'");
-        let output = self.ssh().arg(&script).stdin(File::open(file)?).output()?;
+        let output = self.command(&script).stdin(File::open(file)?).output()?;
         if output.status.success() {
             return Ok(());
         }
@@ -215,8 +260,9 @@ impl Vm {
         qemu.args("-accel tcg -m 1024 -nodefaults -display none -serial stdio".split(' '));
         qemu.arg("-kernel").arg(self.image.join("vmlinux")).arg("-initrd").arg(self.image.join("initrd.img"));
         qemu.args(["-append", &format!("{KERNEL_OPTIONS} systemd.hostname={}", self.name)]);
+        qemu.args(["-monitor", "unix:monitor,server=on,wait=off"]);
         qemu.args(["-device", "i6300esb", "-device", "virtio-rng-pci"]);
-        for (folder, disk) in [(".", "root"), (".", "local"), ("..", "shared")] {
+        for (folder, disk) in [(".", "root"), (".", "local"), ("..", "shared"), ("..", "sbd")] {
             // this machine's page cache outlives QEMU, so nothing needs to be flushed
             qemu.args([
                 "-drive",
@@ -235,6 +281,12 @@ impl Vm {
             ]);
         }
         qemu
+    }
+
+    fn chroot(&self) -> Command {
+        let mut chroot = self.in_network("unshare");
+        chroot.args(["--mount", "--uts", "--pid", "--fork", "bash", "-ec", CHROOT, "chroot", &self.name]);
+        chroot
     }
 
     fn ssh(&self) -> Command {
