@@ -32,11 +32,21 @@ result=/usr/share/pacemaker/api/api-result.rng
 ln -sf /usr/share/systole/api-result.rng $result
 ln -s /usr/share/systole/schemas/*.rng /usr/share/pacemaker/ 2>/dev/null || :
 
+%triggerin -- dlm
+# DLM's own helper only works with Pacemaker's fencer
+[ -L /usr/sbin/dlm_stonith ] || mv /usr/sbin/dlm_stonith /usr/sbin/dlm_stonith.pacemaker
+ln -sf /usr/bin/systole /usr/sbin/dlm_stonith
+
+%triggerpostun -- dlm
+[ "$2" != 0 ] || rm -f /usr/sbin/dlm_stonith.pacemaker
+
 %preun
 [ "$1" = 0 ] || exit 0
 result=/usr/share/pacemaker/api/api-result.rng
 find /usr/share/pacemaker -lname '/usr/share/systole/*' -delete
-[ ! -e $result.pacemaker ] || mv $result.pacemaker $result
+for file in $result /usr/sbin/dlm_stonith; do
+    [ ! -e $file.pacemaker ] || mv $file.pacemaker $file
+done
 [ -d /run/systemd/system ] || exit 0
 systemctl stop pacemaker.service || :
 systemctl disable --quiet --now systole-host.service systole-console.service || :

@@ -22,6 +22,8 @@ pub enum RingEvent {
     NearMiss,
     /// An [`crate::Output::HurryRing`] was given up; the ring forms at its usual time.
     NotHurried { reason: String },
+    /// DLM has started or stopped. The messaging layer hurries no ring while it runs.
+    Dlm { runs: bool },
 }
 
 /// Corosync's timeouts.

@@ -200,6 +200,21 @@ impl Configuration {
         self.templates.iter().find(|template| *template.id == *id)
     }
 
+    /// A primitive that runs `dlm_controld`, if there is one.
+    pub fn lock_manager(&self) -> Option<&Resource> {
+        let mut pending: Vec<&Resource> = self.resources.iter().collect();
+        while let Some(resource) = pending.pop() {
+            let template = resource.as_primitive().and_then(|it| self.template(it.template.as_ref()?));
+            let agent = template.unwrap_or(resource).identity();
+            match (agent.class, agent.agent_type) {
+                (Some("ocf"), Some("controld"))
+                | (Some("systemd" | "service" | "lsb"), Some("dlm" | "dlm.service")) => return Some(resource),
+                _ => pending.extend(resource.children()),
+            }
+        }
+        None
+    }
+
     /// The resource with its template applied (rule 1.9.2); resources without template as they are.
     /// Members of groups and clones are not touched: expand each on its own.
     ///

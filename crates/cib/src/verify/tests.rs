@@ -241,6 +241,25 @@ fn a_word_behind_the_time_is_told() {
 }
 
 #[test]
+fn hurrying_has_no_effect_with_dlm() {
+    let warns = |hurry: bool, agent: &str| {
+        let text = format!(
+            "<cib validate-with='pacemaker-4.0'><configuration><crm_config><cluster_property_set id='o'>\
+             <nvpair id='p' name='early-fencing-hurry' value='{hurry}'/></cluster_property_set></crm_config><nodes/>\
+             <resources><template id='t' class='ocf' provider='pacemaker' type='controld'/>\
+             <clone id='c'><group id='g'><primitive id='locks' {agent}/></group></clone></resources>\
+             <constraints/></configuration><status/></cib>"
+        );
+        let (cib, _) = Cib::from_document(&xml::Document::parse(&text).unwrap());
+        super::typos(&cib, DateTime::EPOCH).texts().iter().any(|text| text.contains("'locks' runs DLM"))
+    };
+    for agent in ["class='ocf' provider='pacemaker' type='controld'", "class='systemd' type='dlm'", "template='t'"] {
+        assert!(warns(true, agent) && !warns(false, agent), "{agent}");
+    }
+    assert!(!warns(true, "class='systemd' type='nginx'"));
+}
+
+#[test]
 fn a_node_is_in_standby_or_not() {
     let typos = |name: &str, value: &str| {
         let text = format!(

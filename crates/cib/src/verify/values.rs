@@ -15,6 +15,7 @@ impl<'c> Check<'c> {
         let configuration = self.configuration;
         self.values(&configuration.cluster_properties, CLUSTER_OPTIONS, "cluster option");
         self.contradictions(&configuration.cluster_properties, CLUSTER_OPTIONS, Severity::Note);
+        self.hurry_with_dlm();
         for pair in configuration.nodes.iter().flat_map(|node| all_pairs(&node.instance_attributes)) {
             self.node_switch(pair);
         }
@@ -31,6 +32,20 @@ impl<'c> Check<'c> {
         }
         self.meta_attributes(&configuration.rsc_defaults);
         self.values(&configuration.op_defaults, OPERATION_ATTRIBUTES, "operation attribute");
+    }
+
+    fn hurry_with_dlm(&mut self) {
+        let configuration = self.configuration;
+        if self.options.early_fencing_hurry
+            && let Some(dlm) = configuration.lock_manager()
+            && let Some(pair) = all_pairs(&configuration.cluster_properties).find(|pair| &*pair.name == "early-fencing-hurry")
+        {
+            let text = format!(
+                "early-fencing-hurry has no effect: resource '{}' runs DLM, which needs Corosync's full timeout",
+                dlm.id
+            );
+            self.report_pair(Severity::Note, pair, text).kind = NoticeKind::NoEffect;
+        }
     }
 
     fn meta_attributes(&mut self, blocks: &[Block]) {

@@ -23,6 +23,9 @@ pub(super) struct Hearing {
     /// Silences that count if their host is still a member at that moment; one that rebooted is not.
     ended: Vec<(u64, NodeId, Silence)>,
     silences: Silences,
+    /// This lags by some seconds, so it serves only the forecast.
+    #[serde(default)]
+    pub dlm_runs: bool,
 }
 
 impl Hearing {
@@ -53,6 +56,7 @@ impl Node {
         match event {
             RingEvent::Times(times) => self.hearing.times = Some(times),
             RingEvent::QuorumDevice { timeout } => self.hearing.quorum_delay = timeout,
+            RingEvent::Dlm { runs } => self.hearing.dlm_runs = runs,
             RingEvent::Silent { host, length } => {
                 self.hearing.silent.insert(host, now.saturating_sub(length));
                 if self.view.members.contains(&host) {

@@ -26,6 +26,7 @@ impl Code {
     pub const NOT_EXIST: Code = Code(12);
     pub const NO_RESOURCES: Code = Code(18);
     pub const QUEUE_FULL: Code = Code(23);
+    pub const NO_SECTIONS: Code = Code(27);
     pub const SECURITY: Code = Code(100);
 
     pub fn result(self) -> Result<(), Code> {
@@ -108,6 +109,9 @@ library!(
     /// Closed process groups: total order and group membership.
     Cpg, "libcpg.so.4", "libcpg4", {
         model_initialize = b"cpg_model_initialize\0"(*mut Handle, c_uint, *mut CpgModel, *mut c_void);
+        initialize = b"cpg_initialize\0"(*mut Handle, *mut c_void);
+        iteration_initialize = b"cpg_iteration_initialize\0"(Handle, c_uint, *const CpgName, *mut Handle);
+        iteration_next = b"cpg_iteration_next\0"(Handle, *mut CpgMember);
         finalize = b"cpg_finalize\0"(Handle);
         fd_get = b"cpg_fd_get\0"(Handle, *mut c_int);
         dispatch = b"cpg_dispatch\0"(Handle, c_uint);
@@ -183,6 +187,8 @@ pub(super) const CMAP_ALL_BELOW: i32 = 1 | 2 | 4 | 8;
 pub(super) const CMAP_CONFIGURATION: c_int = 0;
 pub(super) const CMAP_STATISTICS: c_int = 1;
 
+/// `cpg_iteration_initialize`: each group once.
+pub(super) const CPG_NAMES: c_uint = 1;
 pub(super) const CPG_MODEL_V1: c_uint = 1;
 pub(super) const CPG_DELIVER_INITIAL_RING: c_uint = 1;
 /// Reasons of a change of the group that come with a change of the ring.
@@ -196,6 +202,13 @@ pub(super) const QUORUM_SET: u32 = 1;
 pub(super) struct CpgName {
     pub length: u32,
     pub value: [u8; 128],
+}
+
+#[repr(C)]
+pub(super) struct CpgMember {
+    pub group: CpgName,
+    pub node: u32,
+    pub pid: u32,
 }
 
 #[repr(C)]

@@ -14,6 +14,7 @@
 mod calls;
 mod configuration;
 mod diagnosis;
+mod dlm;
 mod ffi;
 mod fragments;
 mod group;

@@ -8,11 +8,11 @@ use std::time::{Duration, Instant};
 use cluster::NodeId;
 use cluster::ring::{DEFAULT_QUORUM_DEVICE_TIMEOUT, RingEvent, RingTimes};
 
-use super::Shared;
 use super::ffi::{self, Code};
 use super::hurry::{Hurry, Sample, Step};
 use super::keys::Keys;
 use super::pings::{Pace, Pings};
+use super::{Shared, dlm};
 
 /// How often the timeouts are read again.
 const REREAD: Duration = Duration::from_secs(20);
@@ -35,6 +35,7 @@ struct Settings {
     quorum_delay: u64,
     links: Vec<u8>,
     pace: Pace,
+    has_dlm: bool,
     read_at: Instant,
 }
 
@@ -64,6 +65,9 @@ impl RingWatch {
                 }
                 if known.as_ref().map_or(0, |known| known.quorum_delay) != settings.quorum_delay {
                     tell(RingEvent::QuorumDevice { timeout: settings.quorum_delay });
+                }
+                if settings.has_dlm != known.is_some_and(|known| known.has_dlm) {
+                    tell(RingEvent::Dlm { runs: settings.has_dlm });
                 }
                 known = Some(settings);
             }
@@ -106,7 +110,16 @@ impl RingWatch {
         let quorum_delay = self.keys.text("quorum.device.model").map_or(0, |_| {
             self.keys.number("quorum.device.sync_timeout").unwrap_or(DEFAULT_QUORUM_DEVICE_TIMEOUT)
         });
-        Some(Settings { times, quorum_delay, join: totem("join")?, links, pace, read_at: Instant::now() })
+        let has_dlm = dlm::is_seen_here();
+        Some(Settings {
+            times,
+            quorum_delay,
+            join: totem("join")?,
+            links,
+            pace,
+            has_dlm,
+            read_at: Instant::now(),
+        })
     }
 
     fn look(&mut self, waited: u64, settings: &Settings, shared: &Shared, tell: &impl Fn(RingEvent)) {
@@ -130,6 +143,9 @@ impl RingWatch {
         tell: &impl Fn(RingEvent),
     ) -> Result<(), &'static str> {
         const UNREADABLE: &str = "Corosync's counters cannot be read";
+        if dlm::runs().map_err(|_| "Corosync does not say whether DLM runs")? {
+            return Err("DLM runs");
+        }
         let begun = Instant::now();
         let first = self.sample(order, settings, begun).ok_or(UNREADABLE)?;
         self.check(order, shared)?;

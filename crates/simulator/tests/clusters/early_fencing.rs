@@ -84,6 +84,21 @@ fn a_host_without_power_is_replaced_as_soon_with_any_token() {
 }
 
 #[test]
+fn the_ring_is_not_hurried_with_dlm() {
+    let (mut world, times) = three(1650);
+    let dlm = "<resources><clone id='locking'>\
+               <primitive id='dlm' class='ocf' provider='pacemaker' type='controld'/></clone></resources>";
+    change(&mut world, "node1", modify(dlm));
+    world.run_ring(5000);
+    let reason = "node2 asks fence meanwhile, but the ring is not hurried in a cluster with DLM";
+    assert_eq!(forecast(&world), (times.timeout(), reason.to_owned()));
+    world.power_off("node1");
+    world.run_ring(times.timeout() + 2000);
+    active(&world, "WEB", &["node2"]);
+    assert_eq!((actions(&world), world.ring.hurried.len()), (vec!["on"], 0));
+}
+
+#[test]
 fn two_askers_make_one_operation_and_the_second_stands_in_for_the_first() {
     for first_dies in [false, true] {
         let (mut world, times) = three(1650);

@@ -1,5 +1,6 @@
 //! How soon the loss of each member would be noticed, and why (rule 4.64.9).
 
+use super::hurry::HAS_DLM;
 use crate::failover::{FailoverStatus, Forecast};
 use crate::fencing::power::{Power, PowerCheck, PowerLevel};
 use crate::membership::NodeId;
@@ -46,7 +47,7 @@ impl Node {
         if check.power != Power::On {
             return Err(format!("{devices} failed or was too slow when {asker} asked for the status"));
         }
-        if let Some(obstacle) = self.hurry_obstacle() {
+        if let Some(obstacle) = self.hurry_obstacle().or(self.hearing.dlm_runs.then_some(HAS_DLM)) {
             return Err(format!("{asker} asks {devices} meanwhile, but {obstacle}"));
         }
         let after = times.silence.unwrap_or(0) + check.took + HURRIED_RING;

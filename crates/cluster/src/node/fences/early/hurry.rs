@@ -11,6 +11,9 @@ use crate::membership::{NodeId, View};
 use crate::node::Node;
 use crate::ring::RingTimes;
 
+/// DLM would fence a host that is left out by mistake.
+pub(super) const HAS_DLM: &str = "the ring is not hurried in a cluster with DLM";
+
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Hurry {
     /// The hosts for which the present ring was hurried.
@@ -35,6 +38,9 @@ impl Node {
         let options = self.options();
         if !options.early_fencing_hurry {
             return Some("early-fencing-hurry is off");
+        }
+        if self.replica.configured().configuration.lock_manager().is_some() {
+            return Some(HAS_DLM);
         }
         // a host that is left out by mistake loses quorum, and its watchdog would not wait
         let has_watchdog =
