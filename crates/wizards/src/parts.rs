@@ -46,7 +46,7 @@ pub(crate) fn primitive(id: impl Into<String>, agent: &str) -> Draft {
     Draft(Primitive { id: id.into(), agent, ..Primitive::default() })
 }
 
-fn pairs(values: &[(&str, &str)]) -> Vec<Pair> {
+pub(crate) fn pairs(values: &[(&str, &str)]) -> Vec<Pair> {
     values.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect()
 }
 
@@ -144,20 +144,25 @@ pub(crate) fn promotable(answers: &Answers, service: Draft, meta: &[(&str, &str)
 
 /// A resource runs where the promoted instance of a clone is, after its promotion.
 pub(crate) fn with_promoted(follower: &str, clone: &str) -> [Change; 2] {
+    follows(follower, clone, Some("Promoted"), "promote")
+}
+
+/// A resource runs where a clone has this role, after this action of the clone.
+pub(crate) fn follows(follower: &str, clone: &str, role: Option<&str>, action: &str) -> [Change; 2] {
     [
         Change::AddColocation(Colocation {
             id: Some(format!("{follower}-with-{clone}")),
             dependent: follower.to_owned(),
             dependent_role: None,
             primary: clone.to_owned(),
-            primary_role: Some("Promoted".to_owned()),
+            primary_role: role.map(str::to_owned),
             score: "INFINITY".to_owned(),
             options: Vec::new(),
         }),
         Change::AddOrder(Order {
             id: Some(format!("{follower}-after-{clone}")),
             first: clone.to_owned(),
-            first_action: "promote".to_owned(),
+            first_action: action.to_owned(),
             then: follower.to_owned(),
             then_action: "start".to_owned(),
             kind: None,

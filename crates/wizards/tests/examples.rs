@@ -6,7 +6,7 @@ use xml::Document;
 
 const EMPTY: &str = r#"<cib validate-with="pacemaker-4.0" crm_feature_set="3.20.0" admin_epoch="0" epoch="1"
     num_updates="0"><configuration><crm_config><cluster_property_set id="o">
-    <nvpair id="f" name="fencing-enabled" value="false"/></cluster_property_set></crm_config>
+    <nvpair id="f" name="have-watchdog" value="true"/></cluster_property_set></crm_config>
     <nodes><node id="1" uname="node1"/><node id="2" uname="node2"/></nodes><resources/><constraints/></configuration>
     <status/></cib>"#;
 
@@ -25,7 +25,12 @@ fn made(changes: &[Change]) -> Result<Configuration, String> {
 #[test]
 fn examples_make_sound_configurations() {
     for wizard in ALL {
-        let changes = wizard.changes(&answers(wizard.example)).unwrap();
+        let first = find("dlm").filter(|_| wizard.parameter("locking").is_some());
+        let changes: Vec<Change> = first
+            .into_iter()
+            .chain([wizard])
+            .flat_map(|it| it.changes(&answers(it.example)).unwrap())
+            .collect();
         let configuration = made(&changes).unwrap_or_else(|error| panic!("{}: {error}", wizard.name));
         let now = cib::iso8601::Zone::UTC.at(1_700_000_000);
         let found: Vec<String> = findings::findings(&configuration.document, now)

@@ -21,7 +21,9 @@ pub static ALL: &[Wizard] = &[
     servers::HAPROXY,
     servers::NFS,
     servers::NGINX,
+    storage::DLM,
     storage::DRBD,
     storage::FILESYSTEM,
+    storage::GFS2,
     storage::LVM,
 ];

@@ -1,7 +1,7 @@
 //! Servers on one node at a time, with an address and a file system before them if these are wanted.
 
 use crate::parts::{
-    DEVICE, DIRECTORY, FSTYPE, ID, IP, NETMASK, optional, primitive, required, service, usual,
+    DEVICE, DIRECTORY, FSTYPE, ID, IP, NETMASK, optional, primitive, required, service, usual, with_promoted,
 };
 use crate::{Category, Kind, Wizard};
 
@@ -86,6 +86,7 @@ pub(super) const NFS: Wizard = Wizard {
         usual("clients", Kind::Text, "*", "who may mount it, such as 192.0.2.0/24"),
         usual("options", Kind::Text, "rw,no_root_squash", "options of the export"),
         usual("fsid", Kind::Number(0, 65535), "1", "number of the export, another one for each"),
+        optional("drbd", Kind::Id, "promotable clone that provides the device, if it is on DRBD"),
     ],
     example: &[
         ("id", "share"),
@@ -104,7 +105,9 @@ fn nfs(answers: &crate::Answers) -> Vec<change::Change> {
         .times("60s", "60s", "20s", "40s");
     let server = primitive(id, "ocf:heartbeat:nfsserver")
         .with("nfs_shared_infodir", &format!("{directory}/.nfsinfo"))
-        .times("40s", "20s", "10s", "20s");
+        // NFSv4 clients reclaim their locks only from a server with the same scope
+        .with("nfs_server_scope", answers.get("ip"))
+        .times("90s", "90s", "10s", "20s");
     let export = primitive(format!("{id}-export"), "ocf:heartbeat:exportfs")
         .with("clientspec", answers.get("clients"))
         .answers(answers, &["options", "directory", "fsid"])
@@ -114,5 +117,8 @@ fn nfs(answers: &crate::Answers) -> Vec<change::Change> {
         [files, server, export, address].into_iter().map(|part| part.change()).collect();
     let members = vec![format!("{id}-files"), id.to_owned(), format!("{id}-export"), format!("{id}-address")];
     changes.push(change::Change::AddGroup { id: format!("{id}-group"), members });
+    if answers.has("drbd") {
+        changes.extend(with_promoted(&format!("{id}-group"), answers.get("drbd")));
+    }
     changes
 }
