@@ -208,7 +208,9 @@ impl Configuration {
             let agent = template.unwrap_or(resource).identity();
             match (agent.class, agent.agent_type) {
                 (Some("ocf"), Some("controld"))
-                | (Some("systemd" | "service" | "lsb"), Some("dlm" | "dlm.service")) => return Some(resource),
+                | (Some("systemd" | "service" | "lsb"), Some("dlm" | "dlm.service")) => {
+                    return Some(resource);
+                }
                 _ => pending.extend(resource.children()),
             }
         }

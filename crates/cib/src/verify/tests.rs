@@ -253,7 +253,9 @@ fn hurrying_has_no_effect_with_dlm() {
         let (cib, _) = Cib::from_document(&xml::Document::parse(&text).unwrap());
         super::typos(&cib, DateTime::EPOCH).texts().iter().any(|text| text.contains("'locks' runs DLM"))
     };
-    for agent in ["class='ocf' provider='pacemaker' type='controld'", "class='systemd' type='dlm'", "template='t'"] {
+    for agent in
+        ["class='ocf' provider='pacemaker' type='controld'", "class='systemd' type='dlm'", "template='t'"]
+    {
         assert!(warns(true, agent) && !warns(false, agent), "{agent}");
     }
     assert!(!warns(true, "class='systemd' type='nginx'"));

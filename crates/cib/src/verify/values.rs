@@ -38,7 +38,8 @@ impl<'c> Check<'c> {
         let configuration = self.configuration;
         if self.options.early_fencing_hurry
             && let Some(dlm) = configuration.lock_manager()
-            && let Some(pair) = all_pairs(&configuration.cluster_properties).find(|pair| &*pair.name == "early-fencing-hurry")
+            && let Some(pair) =
+                all_pairs(&configuration.cluster_properties).find(|pair| &*pair.name == "early-fencing-hurry")
         {
             let text = format!(
                 "early-fencing-hurry has no effect: resource '{}' runs DLM, which needs Corosync's full timeout",

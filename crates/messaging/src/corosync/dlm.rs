@@ -24,7 +24,8 @@ pub(super) fn is_seen_here() -> bool {
 fn has_group(cpg: &ffi::Cpg, handle: Handle) -> Result<bool, Code> {
     let mut iteration = 0;
     // SAFETY: the pointer lives through the call; this kind of iteration takes no name
-    unsafe { (cpg.iteration_initialize)(handle, ffi::CPG_NAMES, std::ptr::null(), &mut iteration) }.result()?;
+    unsafe { (cpg.iteration_initialize)(handle, ffi::CPG_NAMES, std::ptr::null(), &mut iteration) }
+        .result()?;
     loop {
         let mut member = CpgMember { group: CpgName { length: 0, value: [0; 128] }, node: 0, pid: 0 };
         // SAFETY: the pointer lives through the call

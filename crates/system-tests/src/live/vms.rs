@@ -1,10 +1,12 @@
 //! Clusters of virtual machines. Each test is a [`script`] in `crates/system-tests/vms`, and finds the built packages in
 //! `target/dist`. The directives are `off`, `wait` (for a boot), `on`, `freeze` and `thaw` with a host, and `cut` and `heal`
 //! with a host and a network. Commands before `boot all` run in a chroot on each machine's disk. The host `qemu:node1` is the
-//! monitor of that machine's QEMU.
+//! monitor of that machine's QEMU. [`crate::reference`] describes `writes`.
+//!
+//! The folder's shell and Python files are copied to `/root/tests`. Each command first loads `/root/functions.sh`, if it exists.
 
 use std::path::Path;
-use std::process::{ExitStatus, Output};
+use std::process::{Command, ExitStatus, Output};
 use std::time::{Duration, Instant};
 use std::{fs, io};
 
@@ -13,9 +15,12 @@ use test_support::vms::{self, Vms};
 
 use super::script::{self, Line};
 use super::setup;
+use crate::reference::{Writes, guide};
+
+const FOLDER: &str = "crates/system-tests/vms";
 
 /// Scripts, with their numbers of machines.
-pub const ROWS: [(&str, usize); 1] = [("power-loss", 2)];
+pub const ROWS: [(&str, usize); 4] = [("power-loss", 2), ("drbd", 3), ("drbd-changeover", 3), ("gfs2", 2)];
 
 pub fn run(row: &str, count: usize, binary: &Path, report: &mut Report) {
     match vms::ready() {
@@ -26,25 +31,33 @@ pub fn run(row: &str, count: usize, binary: &Path, report: &mut Report) {
 
 fn play(row: &str, count: usize, binary: &Path) -> io::Result<()> {
     let root = test_support::workspace_root();
-    let text = fs::read_to_string(root.join(format!("crates/system-tests/vms/{row}.txt")))?;
     let packages = setup::build(&root, binary, false).map_err(io::Error::other)?;
     let vms = Vms::create(count)?;
-    for package in fs::read_dir(&packages)? {
-        let package = package?.path();
-        vms.all().iter().try_for_each(|vm| vm.copy(&package, "/root/target/dist"))?;
-    }
+    copy_files(&vms, packages.path(), &["deb"], "/root/target/dist")?;
+    copy_files(&vms, &root.join(FOLDER), &["sh", "py"], "/root/tests")?;
+    let writes = Writes::default();
     vms.with_switch(|| {
-        play_script(&vms, &text).or_else(|error| {
+        play_script(&vms, &writes, &root.join(FOLDER).join(format!("{row}.txt"))).or_else(|error| {
             show_state(&vms);
-            hold(&vms).and(Err(error))
+            hold(&vms, &writes).and(Err(error))
         })
     })
 }
 
-fn play_script(vms: &Vms, text: &str) -> io::Result<()> {
-    for (title, lines) in script::parse(text)? {
+fn copy_files(vms: &Vms, from: &Path, extensions: &[&str], to: &str) -> io::Result<()> {
+    for entry in fs::read_dir(from)? {
+        let file = entry?.path();
+        if file.extension().is_some_and(|own| extensions.iter().any(|wanted| own == *wanted)) {
+            script::at_once(vms.all(), |vm| vm.copy(&file, to))?;
+        }
+    }
+    Ok(())
+}
+
+fn play_script(vms: &Vms, writes: &Writes, file: &Path) -> io::Result<()> {
+    for (title, lines) in script::parse(&guide::load(file)?)? {
         let begun = Instant::now();
-        if let Err(error) = lines.iter().try_for_each(|line| obey(vms, line)) {
+        if let Err(error) = lines.iter().try_for_each(|line| obey(vms, writes, line)) {
             println!("  FAILED: {title}: {error}");
             return Err(io::Error::other(title));
         }
@@ -54,30 +67,34 @@ fn play_script(vms: &Vms, text: &str) -> io::Result<()> {
 }
 
 /// With `LIVE_HOLD` set, keeps the machines up after a failure, and runs further scripts on them.
-fn hold(vms: &Vms) -> io::Result<()> {
+fn hold(vms: &Vms, writes: &Writes) -> io::Result<()> {
     if std::env::var_os("LIVE_HOLD").is_none() {
         return Ok(());
     }
     let [hold, next] = ["hold", "next.txt"].map(|name| vms.folder().join(name));
     fs::write(&hold, "")?;
-    println!("  move a script to {} to run it; remove {} to end", next.display(), hold.display());
+    println!("  move or link a script to {} to run it; remove {} to end", next.display(), hold.display());
     while hold.exists() {
-        if let Ok(text) = fs::read_to_string(&next) {
+        if let Ok(file) = next.canonicalize() {
+            println!("  next.txt has ended: {:?}", play_script(vms, writes, &file));
             fs::remove_file(&next)?;
-            println!("  next.txt has ended: {:?}", play_script(vms, &text));
         }
         std::thread::sleep(Duration::from_millis(500));
     }
     Ok(())
 }
 
+fn shell(vms: &Vms, host: &str, line: &str) -> io::Result<Command> {
+    Ok(vms.get(host)?.command(&format!("[ ! -e functions.sh ] || . ./functions.sh\n{line}")))
+}
+
 fn run_on(vms: &Vms, host: &str, command: &str) -> io::Result<Output> {
-    let Some(host) = host.strip_prefix("qemu:") else { return vms.get(host)?.run(command) };
+    let Some(host) = host.strip_prefix("qemu:") else { return shell(vms, host, command)?.output() };
     let stdout = vms.get(host)?.monitor(command)?.into_bytes();
     Ok(Output { status: ExitStatus::default(), stdout, stderr: Vec::new() })
 }
 
-fn obey(vms: &Vms, line: &Line) -> io::Result<()> {
+fn obey(vms: &Vms, writes: &Writes, line: &Line) -> io::Result<()> {
     match line {
         Line::Typed(typed) => {
             script::at_once(&typed.hosts, |host| typed.check(host, || run_on(vms, host, &typed.command)))
@@ -91,6 +108,7 @@ fn obey(vms: &Vms, line: &Line) -> io::Result<()> {
             ["thaw", host] => vms.get(host)?.freeze(false),
             ["cut", host, network] => vms.get(host)?.cut(network),
             ["heal", host, network] => vms.get(host)?.heal(network),
+            ["writes", ref rest @ ..] => writes.run(rest, |host, line| shell(vms, host, line)),
             _ => Err(script::unknown(words)),
         },
     }

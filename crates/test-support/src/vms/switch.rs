@@ -18,7 +18,8 @@ impl Vms {
     pub fn with_switch(&self, work: impl FnOnce() -> io::Result<()>) -> io::Result<()> {
         let (address, port) = ADDRESS;
         let ask = format!(
-            "exec 3<>/dev/tcp/{address}/{port}; echo \"$action $node\" >&3; read -r code <&3; exit ${{code:-1}}"
+            "exec 3<>/dev/tcp/{address}/{port}; echo \"$action $node\" >&3; read -r code <&3
+    case $action$code in status0) echo Status: ON ;; status2) echo Status: OFF ;; esac; exit ${{code:-1}}"
         );
         let names: Vec<&str> = self.all().iter().map(|vm| vm.name()).collect();
         let cases = format!(

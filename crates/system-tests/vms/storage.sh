@@ -1,0 +1,65 @@
+# shellcheck shell=bash
+# Functions of the storage clusters' scripts.
+
+# await COMMAND...: repeats it for up to 15 minutes. The pause starts no process, which is expensive here.
+await() {
+    local end=$((SECONDS + 900)) never
+    exec {never}<> <(:)
+    until "$@"; do
+        if ((SECONDS > end)); then echo "timeout: $*"; return 1; fi
+        read -r -t 5 -u "$never" || true
+    done
+}
+
+# Adapts the guides to emulated machines: long timeouts, and monitors at a tenth of their rate.
+pcs() {
+    case "$1 $2" in
+    'cluster setup') set -- "$@" totem token=10000 ;;
+    'cluster cib-push') sed -Ei '/<op /{/timeout="601s"/!{s/ timeout="[^"]*"//; s/ interval="([1-9][0-9]*)/&0/; s/<op /&timeout="601s" /}}' "$3" ;;
+    esac
+    command pcs "$@"
+}
+
+add_fence_device() {
+    pcs property set interlock=enforce load-threshold=2000% stonith-timeout=180s
+    pcs stonith create power fence_vms pcmk_host_list='node1 node2' "$@" op start timeout=601s monitor interval=1h timeout=601s
+}
+
+# wizard_cib RESOURCE...: later commands edit new.xml, a copy of the CIB without these resources.
+wizard_cib() {
+    pcs cluster cib new.xml
+    for resource; do pcs -f new.xml resource delete "$resource" --force; done
+    export CIB_file=$PWD/new.xml
+}
+
+writer() { exec python3 -IS /root/tests/writer.py "$@"; }
+idle() { crm_resource --wait --timeout=900s; }
+shows() { [[ $(crm_mon -1) == *"$1"* ]]; }
+mounted() { [[ $(</proc/mounts) == *" $1 "* ]]; }
+
+no_failures() {
+    local status
+    status=$(crm_mon -1)
+    echo "$status"
+    [[ $status != *'Failed Resource Actions'* ]]
+}
+
+drbd_is() { [[ -e /proc/drbd && $(</proc/drbd) == *"$1"* ]]; }
+no_fence_constraint() { [[ $(cibadmin -Q -o constraints) != *drbd-fence-by-handler* ]]; }
+can_promote() { [[ $(crm_attribute -N "$1" -n master-disk -l reboot -Gq) == 10000 ]]; }
+
+# The last exit code of the fence handler: 4 if it found the peer alive, 7 if fenced, 5 if it gave up waiting.
+handler_result() { dmesg | grep 'fence-peer helper returned' | tail -n 1; }
+
+dlm_members() {
+    local members=(/sys/kernel/config/dlm/cluster/spaces/data/nodes/*)
+    [[ ${#members[@]} == "$1" ]]
+}
+
+# These use dpkg, because apt is slow here.
+install_Systole() { dpkg -i target/dist/{systole,systole-pcs}_*.deb; sync; }
+install_Pacemaker() {
+    dpkg -r pcs pacemaker pacemaker-cli-utils systole-pcs systole
+    dpkg -i /var/cache/apt/archives/pacemaker{,-cli-utils}_*.deb
+    sync
+}
