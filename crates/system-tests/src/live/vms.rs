@@ -1,5 +1,5 @@
 //! Clusters of virtual machines. Each test is a [`script`] in `crates/system-tests/vms`, and finds the built packages in
-//! `target/dist`. The directives are `off`, `wait` (for a boot), `on`, `freeze` and `thaw` with a host, and `cut` and `heal`
+//! `target/dist`. The directives are `off`, `is-off`, `wait` (for a boot), `on`, `freeze` and `thaw` with a host, and `cut` and `heal`
 //! with a host and a network. Commands before `boot all` run in a chroot on each machine's disk. The host `qemu:node1` is the
 //! monitor of that machine's QEMU. [`crate::reference`] describes `writes`.
 //!
@@ -20,7 +20,15 @@ use crate::reference::{Writes, guide};
 const FOLDER: &str = "crates/system-tests/vms";
 
 /// Scripts, with their numbers of machines.
-pub const ROWS: [(&str, usize); 4] = [("power-loss", 2), ("drbd", 3), ("drbd-changeover", 3), ("gfs2", 2)];
+pub const ROWS: [(&str, usize); 7] = [
+    ("power-loss", 2),
+    ("drbd", 3),
+    ("drbd-changeover", 3),
+    ("gfs2", 2),
+    ("sbd-disk", 3),
+    ("sbd-pacemaker", 3),
+    ("sbd-watchdog", 3),
+];
 
 pub fn run(row: &str, count: usize, binary: &Path, report: &mut Report) {
     match vms::ready() {
@@ -102,6 +110,10 @@ fn obey(vms: &Vms, writes: &Writes, line: &Line) -> io::Result<()> {
         Line::Directive(words) => match words[..] {
             ["boot", "all"] => vms.boot(),
             ["off", host] => vms.get(host)?.power_off(),
+            ["is-off", host] if vms.get(host)?.is_on() => {
+                Err(io::Error::other(format!("{host} is still on")))
+            }
+            ["is-off", _] => Ok(()),
             ["on", host] => vms.get(host)?.power_on(),
             ["wait", host] => vms.get(host)?.wait_until_up(),
             ["freeze", host] => vms.get(host)?.freeze(true),
