@@ -1,5 +1,7 @@
 //! Databases: on one node at a time, or on several that copy from the promoted one.
 
+use change::{Change, Order};
+
 use crate::parts::{
     DEVICE, FSTYPE, ID, IP, NETMASK, optional, primitive, promotable, required, service, usual,
 };
@@ -30,6 +32,46 @@ pub(super) const POSTGRESQL: Wizard = Wizard {
         service(answers, server)
     },
 };
+
+pub(super) const POSTGRESQL_PAF: Wizard = Wizard {
+    name: "postgresql-paf",
+    other_names: &["paf", "pgsqlms"],
+    category: Category::Database,
+    title: "PostgreSQL with replication",
+    about: "A PostgreSQL primary with standbys, and an address on the primary. Install resource-agents-paf and set up \
+            replication from that address first (docs/guides/postgresql.md). The default paths are those of Debian 12.",
+    parameters: &[
+        ID,
+        required("ip", Kind::Address, "address of the primary, for clients and standbys"),
+        NETMASK,
+        usual("bindir", Kind::Path, "/usr/lib/postgresql/15/bin", "directory of pg_ctl"),
+        usual("pgdata", Kind::Path, "/etc/postgresql/15/main", "directory of postgresql.conf"),
+        usual("datadir", Kind::Path, "/var/lib/postgresql/15/main", "data directory"),
+        usual("pghost", Kind::Path, "/var/run/postgresql", "directory of the server's socket"),
+    ],
+    example: &[("id", "accounts"), ("ip", "192.0.2.34")],
+    make: |answers| {
+        let server = primitive(answers.get("id"), "ocf:heartbeat:pgsqlms")
+            .answers(answers, &["bindir", "pgdata", "datadir", "pghost"])
+            .role_times("120s", ["10s", "16s"], "30s")
+            .operation("notify", &[("timeout", "60s")]);
+        let changes = promotable(answers, server, &[("resource-stickiness", "10")]);
+        changes.into_iter().flat_map(stop_after_demotion).collect()
+    },
+};
+
+/// Standbys receive the primary's last changes through its address, so the address must outlast the demotion.
+fn stop_after_demotion(change: Change) -> Vec<Change> {
+    let Change::AddOrder(order) = change else { return vec![change] };
+    let start = Order { options: vec![("symmetrical".to_owned(), "false".to_owned())], ..order };
+    let stop = Order {
+        id: Some(format!("{}-stop-after-{}", start.then, start.first)),
+        first_action: "demote".to_owned(),
+        then_action: "stop".to_owned(),
+        ..start.clone()
+    };
+    vec![Change::AddOrder(start), Change::AddOrder(stop)]
+}
 
 pub(super) const MARIADB: Wizard = Wizard {
     name: "mariadb",
@@ -70,7 +112,7 @@ pub(super) const GALERA: Wizard = Wizard {
     category: Category::Database,
     title: "Galera cluster",
     about: "MariaDB or MySQL with Galera on each node, all of which can be written. The wsrep provider must be \
-            configured.",
+            configured (docs/guides/galera.md).",
     parameters: &[
         ID,
         required("nodes", Kind::Names, "names of the nodes"),

@@ -16,6 +16,7 @@ pub static ALL: &[Wizard] = &[
     databases::GALERA,
     databases::MARIADB,
     databases::POSTGRESQL,
+    databases::POSTGRESQL_PAF,
     databases::REDIS,
     servers::APACHE,
     servers::HAPROXY,
