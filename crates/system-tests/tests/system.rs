@@ -47,7 +47,7 @@ fn tests() -> Vec<Trial> {
         test("machines::systemd", true, |binary, report| systemd::run(&workspace_root(), binary, report)),
     ];
     tests.extend(setup::ROWS.map(|(row, ..)| {
-        test(&format!("machines::{row}"), row == "setup", move |binary, report| {
+        test(&format!("machines::{row}"), setup::IN_CI.contains(&row), move |binary, report| {
             setup::run(row, &workspace_root(), binary, report)
         })
     }));

@@ -116,6 +116,9 @@ impl Container {
     }
 
     fn launch(&self) -> io::Result<Child> {
+        if let Some(freezer) = self.freezer() {
+            fs::write(freezer, "0")?;
+        }
         let output = fs::File::options().create(true).append(true).open(&self.console)?;
         // killed with this process until its first process is known
         Command::new("sh")
@@ -147,6 +150,19 @@ impl Container {
         while lives() && begun.elapsed() < Duration::from_secs(10) {
             sleep(Duration::from_millis(10));
         }
+    }
+
+    /// Stops all its processes until its next boot. The kernel still answers on its network.
+    pub fn freeze(&self) -> io::Result<()> {
+        fs::write(self.freezer().ok_or_else(|| io::Error::other("freezing needs cgroup v2"))?, "1")
+    }
+
+    fn freezer(&self) -> Option<PathBuf> {
+        let groups = cgroups(&self.name).ok()?;
+        groups
+            .split(' ')
+            .map(|group| Path::new(group).join("payload/cgroup.freeze"))
+            .find(|file| file.exists())
     }
 
     fn is_up(&self) -> bool {

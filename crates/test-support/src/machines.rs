@@ -151,19 +151,40 @@ impl Machines {
     /// Resets machines as fence agents want it, until `done`.
     pub fn serve_switch(&self, done: &AtomicBool) -> io::Result<()> {
         while !done.load(Ordering::Relaxed) {
-            for (name, machine) in &self.machines {
+            for (name, _) in &self.machines {
                 let wanted = self.shared.join("off").join(name);
                 if wanted.exists() {
-                    machine.cut();
-                    self.forget_addresses(name)?;
+                    self.power_off(name)?;
                     fs::remove_file(&wanted)?;
                     sleep(BOOT);
-                    machine.power_on()?;
+                    self.power_on(name)?;
                 }
             }
             sleep(Duration::from_millis(50));
         }
         Ok(())
+    }
+
+    /// A power loss. Unsynced writes survive it, because the kernel is this machine's.
+    pub fn power_off(&self, name: &str) -> io::Result<()> {
+        // first, or the kernel would tell its peers that their connections are closed
+        run("ip", &["-n", &self.lan(), "link", "set", &format!("p{}", number(name)), "nomaster"])?;
+        self.machine(name)?.cut();
+        self.forget_addresses(name)
+    }
+
+    /// Boots a machine that is off, and waits until it is up.
+    pub fn power_on(&self, name: &str) -> io::Result<()> {
+        run("ip", &["-n", &self.lan(), "link", "set", &format!("p{}", number(name)), "master", "br0"])?;
+        self.machine(name)?.power_on()
+    }
+
+    /// An orderly shutdown and a boot.
+    pub fn reboot(&self, name: &str) -> io::Result<()> {
+        self.line(name, "systemctl poweroff --no-block")?;
+        self.machine(name)?.wait_until_off()?;
+        self.power_off(name)?;
+        self.power_on(name)
     }
 
     /// Its network is this machine's, and would keep the addresses of its resources.

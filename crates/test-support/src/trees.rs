@@ -52,6 +52,15 @@ apt-get install -qy pacemaker pacemaker-cli-utils pacemaker-resource-agents pcs
 systemctl disable pcsd pcsd-ruby pacemaker corosync
 "#;
 
+/// Installs its arguments once, so that each machine finds the work done.
+const INSTALL: &str = r#"set -e
+export DEBIAN_FRONTEND=noninteractive LC_ALL=C
+printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d
+chmod +x /usr/sbin/policy-rc.d
+apt-get install -qy -o DPkg::Options::=--force-unsafe-io "$@"
+rm /usr/sbin/policy-rc.d
+"#;
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     /// Nothing of a cluster but what Debian's packages for Corosync bring.
@@ -60,6 +69,8 @@ pub enum Kind {
     Pacemaker,
     /// Fresh, of that release.
     Debian13,
+    /// Fresh, with the package of this database server.
+    Database(&'static str),
 }
 
 /// Machines that boot at once make it once.
@@ -72,7 +83,12 @@ pub fn tree(kind: Kind) -> io::Result<PathBuf> {
 }
 
 fn stock(kind: Kind, tree: &Path) -> io::Result<()> {
-    let wanted = format!("{STORE}{NEIGHBOURS}\n{}", if kind == Kind::Pacemaker { CLIENTS } else { "" });
+    let wanted = match kind {
+        Kind::Fresh | Kind::Debian13 => format!("{STORE}{NEIGHBOURS}\n"),
+        Kind::Pacemaker => format!("{STORE}{NEIGHBOURS}\n{CLIENTS}"),
+        // the rest was copied with the fresh tree
+        Kind::Database(_) => "resource-agents-paf iptables\n".to_owned(),
+    };
     let list = tree.join("var/cache/apt/store");
     if fs::read_to_string(&list).is_ok_and(|there| there == wanted) {
         return Ok(());
@@ -96,6 +112,7 @@ fn found_or_made(kind: Kind) -> io::Result<PathBuf> {
     let name = match kind {
         Kind::Fresh | Kind::Debian13 => "fresh",
         Kind::Pacemaker => "pacemaker",
+        Kind::Database(package) => package,
     };
     let tree = Path::new(CACHE).join(format!("{suite}-{name}-{EDITION}"));
     if tree.is_dir() {
@@ -121,6 +138,11 @@ fn make(kind: Kind, suite: &str, folder: &str) -> io::Result<()> {
         Kind::Pacemaker => {
             run("cp", &["-a", &found_or_made(Kind::Fresh)?.to_string_lossy(), folder])?;
             run("chroot", &[folder, "sh", "-c", PACEMAKER])
+        }
+        Kind::Database(package) => {
+            run("cp", &["-a", &found_or_made(Kind::Fresh)?.to_string_lossy(), folder])?;
+            let proc = format!("--mount-proc={folder}/proc");
+            run("unshare", &["-mpf", &proc, "chroot", folder, "sh", "-c", INSTALL, "install", package])
         }
     }
 }

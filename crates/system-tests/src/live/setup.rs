@@ -1,5 +1,7 @@
 //! Clusters of machines that start from the built packages. Each row is a script in `crates/system-tests/machines`; its hosts
-//! may also be `all`, or `here` for this machine.
+//! may also be `all`, or `here` for this machine, or an alias: a file in `/shared/names` that contains a host's name.
+//!
+//! The directives `off`, `on`, `reboot` and `freeze` take a host. [`crate::reference`] describes `writes`.
 
 use std::io;
 use std::path::Path;
@@ -14,11 +16,18 @@ use test_support::trees::{Kind, NEIGHBOURS};
 
 use super::script::{self, Line, Typed};
 use super::{adopt, documents};
+use crate::reference::{Writes, guide};
 
 const FOLDER: &str = "crates/system-tests/machines";
 
-/// Names, with the machines that each needs. Only the first is part of every test run.
-pub const ROWS: [(&str, Kind, usize); 15] = [
+const FUNCTIONS: &str = ". /shared/functions.sh; . /shared/databases.sh";
+const POSTGRESQL: Kind = Kind::Database("postgresql");
+
+/// The rows that are part of every test run.
+pub const IN_CI: [&str; 2] = ["setup", "postgresql"];
+
+/// Names, with the machines that each needs.
+pub const ROWS: [(&str, Kind, usize); 22] = [
     ("setup", Kind::Fresh, 3),
     ("documents", Kind::Fresh, 4),
     ("kills", Kind::Fresh, 3),
@@ -34,6 +43,13 @@ pub const ROWS: [(&str, Kind, usize); 15] = [
     ("apt", Kind::Pacemaker, 3),
     ("debian13", Kind::Debian13, 2),
     ("setup-time", Kind::Pacemaker, 3),
+    ("postgresql", POSTGRESQL, 4),
+    ("postgresql-faults", POSTGRESQL, 4),
+    ("postgresql-advice", POSTGRESQL, 4),
+    ("postgresql-two-nodes", POSTGRESQL, 4),
+    ("postgresql-changeover", POSTGRESQL, 4),
+    ("postgresql-downtime", POSTGRESQL, 4),
+    ("galera", Kind::Database("mariadb-server"), 4),
 ];
 
 pub fn run(row: &str, root: &Path, binary: &Path, report: &mut Report) {
@@ -46,7 +62,7 @@ pub fn run(row: &str, root: &Path, binary: &Path, report: &mut Report) {
         Ok(machines) => machines,
         Err(error) => return report.skip(format!("live {row}"), format!("no machines boot here: {error}")),
     };
-    let session = Session { root, machines: &machines };
+    let session = Session { root, machines: &machines, writes: Writes::default() };
     with_switch(&machines, || {
         if let Err(error) = session.play(row, report) {
             session.show_state();
@@ -92,17 +108,18 @@ impl Drop for End<'_> {
 struct Session<'a> {
     root: &'a Path,
     machines: &'a Machines,
+    writes: Writes,
 }
 
 impl Session<'_> {
     fn play(&self, row: &str, report: &mut Report) -> io::Result<()> {
         let folder = self.root.join(FOLDER);
-        for file in ["functions.sh", "sbd-shim.c"] {
+        for file in ["functions.sh", "databases.sh", "sbd-shim.c"] {
             std::fs::copy(folder.join(file), self.machines.shared().join(file))?;
         }
         std::fs::write(self.machines.shared().join("neighbours"), NEIGHBOURS)?;
         self.machines.everywhere(". /shared/functions.sh; prepare")?;
-        let text = std::fs::read_to_string(folder.join(format!("{row}.txt")))?;
+        let text = guide::load(&folder.join(format!("{row}.txt")))?;
         for (title, lines) in script::parse(&text)? {
             let begun = Instant::now();
             for line in &lines {
@@ -127,6 +144,14 @@ impl Session<'_> {
                 ["page", page] => documents::read(self.root, self.machines, page),
                 ["other", "pages"] => self.other_pages(),
                 ["start", "pacemaker"] => adopt::start(self.machines),
+                ["off", host] => self.machines.power_off(&self.resolve(host)),
+                ["on", host] => self.machines.power_on(&self.resolve(host)),
+                ["reboot", host] => self.machines.reboot(&self.resolve(host)),
+                ["freeze", host] => self.machines.machine(&self.resolve(host))?.freeze(),
+                ["writes", ref rest @ ..] => self.writes.run(rest, |host, line| {
+                    let machine = self.machines.machine(&self.resolve(host))?;
+                    Ok(machine.command(&["bash", "-c", &format!("{FUNCTIONS}; {line}")]))
+                }),
                 _ => Err(script::unknown(words)),
             },
             Line::Typed(typed) if typed.hosts == ["all"] => {
@@ -134,6 +159,11 @@ impl Session<'_> {
             }
             Line::Typed(typed) => script::at_once(&typed.hosts, |host| self.type_on(host, typed)),
         }
+    }
+
+    fn resolve(&self, host: &str) -> String {
+        let alias = std::fs::read_to_string(self.machines.shared().join("names").join(host));
+        alias.as_deref().map_or(host, str::trim).to_owned()
     }
 
     /// Pages that no script names, so that a new one is typed without further ado.
@@ -154,7 +184,7 @@ impl Session<'_> {
                 .args(["-ec", &typed.command])
                 .current_dir(self.machines.shared())
                 .output(),
-            _ => self.machines.line(host, &format!(". /shared/functions.sh; {}", typed.command)),
+            _ => self.machines.line(&self.resolve(host), &format!("{FUNCTIONS}; {}", typed.command)),
         })
     }
 
@@ -167,10 +197,23 @@ impl Session<'_> {
         let shell = |host: &String| Ok(format!("{:?}\n", self.machines.machine(host)?.command(&["bash"])));
         std::fs::write(&file, self.machines.names().iter().map(shell).collect::<io::Result<String>>()?)?;
         println!("  {} has a shell for each machine; remove it to go on", file.display());
+        let extra = self.machines.shared().join("try.txt");
         while file.exists() {
+            if extra.exists() {
+                self.try_script(&extra).unwrap_or_else(|error| println!("  FAILED: {error}"));
+                std::fs::remove_file(&extra)?;
+            }
             thread::sleep(Duration::from_millis(200));
         }
         Ok(true)
+    }
+
+    fn try_script(&self, path: &Path) -> io::Result<()> {
+        for (title, lines) in script::parse(&guide::load(path)?)? {
+            lines.iter().try_for_each(|line| self.obey(line))?;
+            println!("  ok: {title}");
+        }
+        Ok(())
     }
 
     /// What helps to understand a failure.

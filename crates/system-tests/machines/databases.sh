@@ -1,0 +1,86 @@
+# shellcheck shell=bash
+# Loaded before each command of a script, for the database clusters. Their clients run on node4.
+
+ADDRESS=192.168.0.120
+
+# name ALIAS HOST: scripts can then use the alias as a host.
+name() { mkdir -p /shared/names; echo "${2:?}" >"/shared/names/$1"; }
+named() { cat "/shared/names/$1"; }
+
+# name_roles SERVER: that node becomes 'old', and the two others 'next' and 'third'.
+name_roles() {
+    name old "$1"
+    name next "node$((${1#node} % 3 + 1))"
+    name third "node$(((${1#node} + 1) % 3 + 1))"
+}
+
+# postgresql [HOST], galera [HOST]: runs the SQL on standard input, and exits at the first error.
+postgresql() {
+    local options='sslmode=disable connect_timeout=10 tcp_user_timeout=1000 keepalives_idle=1 keepalives_interval=1'
+    exec /usr/lib/postgresql/15/bin/psql -XAtq -v ON_ERROR_STOP=1 "host=${1:-$ADDRESS} dbname=postgres user=app password=secret $options"
+}
+galera() { exec mariadb -nNB --skip-reconnect --skip-ssl --connect-timeout=10 -h "${1:-$ADDRESS}" -uapp -psecret app; }
+
+# sql DATABASE STATEMENT [HOST]
+sql() { echo "$2;" | "$1" "$3"; }
+records() { sql "$1" 'SELECT number FROM records' "$2"; }
+server() { sql "$1" 'SELECT host_name()'; }
+
+# The records that all three nodes have.
+galera_records() {
+    local node
+    for node in node1 node2 node3; do sql galera 'SET wsrep_sync_wait = 1; SELECT number FROM records' $node; done |
+        awk '++copies[$1] == 3'
+}
+
+# writer DATABASE [HOST]: a client for the directive 'writes'. It keeps its connection, and answers after the commit has returned.
+writer() {
+    local number answer pid='' port=5432 statement='SELECT add_record(N);' pipes
+    if [ "$1" = galera ]; then port=3306 statement="INSERT INTO records VALUES (N); SELECT concat('ok ', host_name());"; fi
+    pipes=$(mktemp -d)
+    trap '' PIPE
+    while read -r number; do
+        # short attempts, so that TCP's backoff does not count as downtime
+        if [ -z "$pid" ] && timeout 0.2 bash -c ": </dev/tcp/${2:-$ADDRESS}/$port"; then
+            rm -f "$pipes"/{in,out}
+            mkfifo "$pipes"/{in,out}
+            "$@" <"$pipes/in" >"$pipes/out" &
+            pid=$!
+            exec 3>"$pipes/in" 4<"$pipes/out"
+        fi
+        if [ -n "$pid" ] && echo "${statement/(N)/($number)}" >&3 && read -r -t 15 -u 4 answer; then
+            echo "$answer"
+        else
+            [ -z "$pid" ] || kill "$pid" || true
+            pid=''
+            echo "no connection"
+        fi
+    done
+}
+
+# replicating COUNT: that many standbys stream from the primary, and the agent has given them a score.
+replicating() {
+    test "$(sql postgresql "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'")" = "$1"
+    test "$(crm_mon -1A | grep -cE 'master-db\s*: (1000|990)\b')" = "$1"
+    crm_resource --wait --timeout=60s
+}
+
+# block PROTOCOL PORT: drops that traffic between this node and the others, until 'unblock'. It outlasts a reboot.
+block() {
+    local side
+    for side in --sport --dport; do
+        iptables -A INPUT -i eth0 ! -s node4 -p "$1" "$side" "$2" -j DROP
+        iptables -A OUTPUT -o eth0 ! -d node4 -p "$1" "$side" "$2" -j DROP
+    done
+}
+unblock() { iptables -F; }
+
+# After 'mark_boot', 'has_rebooted' succeeds once the next boot is complete.
+mark_boot() { touch /run/same-boot; }
+has_rebooted() { test ! -e /run/same-boot && systemctl is-active multi-user.target; }
+
+no_failures() { ! crm_mon -1 | grep -A20 'Failed .* Actions'; }
+
+postmaster() { head -1 /var/lib/postgresql/15/main/postmaster.pid; }
+
+back_to_pacemaker() { back_to pacemaker pacemaker-cli-utils pcs; }
