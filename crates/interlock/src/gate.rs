@@ -199,7 +199,8 @@ impl Gate {
     }
 
     /// K4: another partition may be using a remote host.
-    fn can_prove(&self, member: u32, host: &Host, policy: &impl Policy) -> bool {
+    #[must_use]
+    pub fn can_prove(&self, member: u32, host: &Host, policy: &impl Policy) -> bool {
         self.members.contains(&member)
             && (!host.is_remote() || self.is_trusted(member) || self.unfenced(policy).next().is_none())
     }
@@ -254,6 +255,12 @@ impl Gate {
         }
     }
 
+    /// Somebody else may have started the resource on a host where it was absent.
+    pub fn revoke(&mut self, resource: &str, host: &Host) {
+        let revoked = |it: Presence| if it == Presence::ABSENT { Presence::UNKNOWN } else { it };
+        self.table.record(host).update(resource, revoked);
+    }
+
     /// Frees the memory of a deleted resource. A claim stays, in case the resource is created again.
     pub fn forget(&mut self, resource: &str, host: &Host) {
         self.table.record(host).forget(resource);
@@ -270,11 +277,15 @@ impl Gate {
     /// migrations first, and the others once nothing can arrive there. With each host: whether the role is claimed there.
     #[must_use]
     pub fn worth_checking(&self, resource: &str, role: Role, policy: &impl Policy) -> Vec<(&Host, bool)> {
-        let helps = |(host, _): &(&Host, State)| {
-            self.table.may_send(resource, host, policy) || !self.table.may_arrive(resource, host, policy)
-        };
-        let hosts = self.unproven(resource, role, policy).filter(helps);
-        hosts.map(|(host, state)| (host, state != State::Unknown)).collect()
+        let settled = self
+            .unproven(resource, role, policy)
+            .filter(|(host, _)| !self.table.may_arrive(resource, host, policy));
+        // a source may be empty already: a member that missed its result brings the migration back in a join round
+        let sources = self.table.open_migrations(resource, policy).map(|migration| &migration.source);
+        let hosts: BTreeSet<&Host> = sources.chain(settled.map(|(host, _)| host)).collect();
+        let is_claimed =
+            |host| self.table.hosts.get(host).is_some_and(|it| it.get(resource).of(role) > State::Unknown);
+        hosts.into_iter().map(|host| (host, is_claimed(host))).collect()
     }
 
     /// Whether a migration from this host may still arrive somewhere.

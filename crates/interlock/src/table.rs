@@ -18,8 +18,8 @@ pub(crate) struct Table {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-struct Migration {
-    source: Host,
+pub(crate) struct Migration {
+    pub source: Host,
     /// `None`: one that may have begun before the cluster started, to any other host.
     target: Option<Host>,
 }
@@ -63,7 +63,7 @@ impl Table {
         self
     }
 
-    fn open_migrations(&self, resource: &str, policy: &impl Policy) -> impl Iterator<Item = &Migration> {
+    pub fn open_migrations(&self, resource: &str, policy: &impl Policy) -> impl Iterator<Item = &Migration> {
         self.migrations.get(resource).into_iter().flatten().filter(move |migration| {
             let needed = if migration.target.is_some() { Waiver::All } else { Waiver::Unknown };
             policy.waiver(Some(resource), &migration.source) < needed

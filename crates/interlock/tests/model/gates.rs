@@ -7,6 +7,7 @@ use interlock::{Action, Gate, Host, Inventory, Order, Outcome, Policy, Role, Ver
 use rustc_hash::FxHashMap;
 
 use crate::setup::{Broken, LAUNCHER, MAX_HOSTS, Setup};
+use crate::world::Set;
 
 const RESOURCES: [&str; 2] = ["service", "launcher"];
 
@@ -71,12 +72,13 @@ pub struct Gates {
     steps: FxHashMap<(GateId, Event), GateId>,
     joins: FxHashMap<[Option<GateId>; MAX_HOSTS], GateId>,
     answers: FxHashMap<(GateId, Job), Answer>,
+    checks: FxHashMap<GateId, Set>,
 }
 
 impl Gates {
     pub fn new(setup: Setup) -> Gates {
-        let (all, ids, steps, joins, answers) = Default::default();
-        let mut gates = Gates { setup, all, ids, steps, joins, answers };
+        let (all, ids, steps, joins, answers, checks) = Default::default();
+        let mut gates = Gates { setup, all, ids, steps, joins, answers, checks };
         gates.id(Gate::default());
         gates
     }
@@ -125,6 +127,20 @@ impl Gates {
         };
         self.answers.insert((id, job), answer);
         answer
+    }
+
+    /// The hosts that the DC would probe or fence for the service.
+    pub fn worth_checking(&mut self, id: GateId) -> Set {
+        if let Some(hosts) = self.checks.get(&id) {
+            return *hosts;
+        }
+        let (gate, policy) = (self.get(id), &self.setup);
+        let role = if policy.roles { Role::Promoted } else { Role::Active };
+        let named = gate.worth_checking(RESOURCES[0], role, policy).into_iter().map(|(host, _)| host);
+        let named: Vec<_> = named.chain(gate.unfenced(policy)).collect();
+        let hosts = policy.hosts().filter(|on| named.contains(&&self.host(*on))).map(|on| 1 << on).sum();
+        self.checks.insert(id, hosts);
+        hosts
     }
 
     pub fn apply(&mut self, id: GateId, event: Event) -> GateId {

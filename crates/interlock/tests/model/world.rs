@@ -7,7 +7,7 @@ use crate::gates::{Answer, Event, GateId, Gates, Job, Kind};
 use crate::setup::{Broken, LAUNCHER, MAX_HOSTS, SERVICE, Setup};
 
 /// A set of hosts.
-type Set = u8;
+pub type Set = u8;
 
 fn each(set: Set) -> impl Iterator<Item = u8> {
     (0..MAX_HOSTS as u8).filter(move |host| has(set, *host))
@@ -277,11 +277,14 @@ impl World {
             .all(|count| self.recovers_with(*s, (1 << count) - 1))
     }
 
-    /// Two passes of stops on reachable hosts and fencings of absent nodes must be enough.
+    /// Two passes of stops on reachable hosts and fencings of absent nodes must be enough, only where the gate asks for them.
     fn recovers_with(&mut self, mut s: State, members: Set) -> bool {
         self.round(&mut s, members, members);
         let mut gate = s.gates[0];
         for on in self.setup.hosts().chain(self.setup.hosts()) {
+            if !has(self.gates.worth_checking(gate), on) {
+                continue;
+            }
             let kind = if on < self.setup.nodes && !has(members, on) { Kind::Fence } else { Kind::Stop };
             let (by, resource) = (if has(members, on) { on } else { 0 }, SERVICE);
             let job = Job { by, on, resource, kind };
