@@ -167,7 +167,16 @@ fn drop_trigger(graph: &mut Graph, edge: &Edge) -> bool {
 /// that (on a guest that is about to be started again), it finds nothing that this would have to wait for.
 fn is_moot_in_cycle(model: &Model<'_>, edge: &Edge) -> bool {
     let (first, then) = (&model.actions[edge.first], &model.actions[edge.then]);
-    first.is_probe() && first.resource != then.resource && matches!(then.task, Task::Stop | Task::Demote)
+    // a guest counts as fenced once its launcher is probed, also on remote nodes, so their connections cannot wait for that
+    let connects = then.task == Task::Start
+        && then
+            .resource
+            .map(|it| &model.resources[it])
+            .is_some_and(|it| it.is_remote_connection && it.launcher.is_none());
+    first.task == Task::Fence && first.pseudo && connects
+        || first.is_probe()
+            && first.resource != then.resource
+            && matches!(then.task, Task::Stop | Task::Demote)
 }
 
 /// Whether nothing is lost if `then` does not wait for an action that is not going to happen, because the cluster

@@ -75,4 +75,10 @@ differences! {
     UnrecoveredFailure = "unrecovered-failure",
     /// `multiple-active=stop_only` lasts until a cleanup (rule 2.6.7).
     StopOnly = "stop-only",
+    /// The members of a cloned group stay together, whatever `collocated` says.
+    ClonedGroup = "cloned-group",
+    /// Without fencing, only the shutdown locks of an offline node count, not its history.
+    OfflineHistory = "offline-history",
+    /// A running container moves to a remote node only if a stopped one would start there.
+    ContainerMove = "container-move",
 }

@@ -175,7 +175,9 @@ pub(super) fn create<'a>(
             let flag = |name: &str| {
                 resource.meta.get(name).and_then(|text| value::parse_boolean(text)) != Some(false)
             };
-            let group = Group { ordered: flag("ordered"), colocated: flag("collocated") };
+            let is_instance =
+                position.instance.is_some() && model.applies(crate::model::Difference::ClonedGroup);
+            let group = Group { ordered: flag("ordered"), colocated: flag("collocated") || is_instance };
             let id = add(model, Resource { kind: ResourceKind::Group(group), ..resource });
             for member in members {
                 let position = Position { parent: Some(id), instance: position.instance };

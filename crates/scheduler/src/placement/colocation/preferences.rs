@@ -51,10 +51,33 @@ enum Onward {
 /// Merges the wishes of the colocation's dependent into the table of `primary` (rule 2.18.1).
 pub fn merge_dependent(model: &mut Model, id: ColocationId, primary: ResourceId) {
     if !has_influence(model, id, model.colocations[id].primary) {
-        return;
+        return avoid_remote_nodes(model, id, primary);
     }
     let mode = Mode { strict: true, non_negative: model.resources[primary].is_clone() };
     merge_into_table(model, id, primary, mode);
+}
+
+/// A bundle's connection steers a stopped container away from remote nodes. A running one must see them alike, or it is
+/// stopped for a move that the next plan takes back.
+fn avoid_remote_nodes(model: &mut Model, id: ColocationId, container: ResourceId) {
+    if !model.applies(crate::model::Difference::ContainerMove)
+        || !model.resources[model.colocations[id].dependent].allow_remote_nesting
+    {
+        return;
+    }
+    let penalty = Score::new(-i64::from(model.colocations[id].score.value()));
+    let it = &model.resources[container];
+    let is_remote = |node| model.nodes[node].is_pacemaker_remote();
+    let may_stay = |node: &_| {
+        !is_remote(*node) && it.allowed.get(*node).is_some_and(|entry| tables::is_usable(model, entry))
+    };
+    if !it.active_on.iter().all(may_stay) {
+        return;
+    }
+    let remote: Vec<_> = it.allowed.iter().map(|entry| entry.node).filter(|node| is_remote(*node)).collect();
+    for node in remote {
+        model.add_score_here(container, node, penalty, Cause::Colocation(id));
+    }
 }
 
 /// Merges the colocation's dependent into the table of `primary`, whether it has influence or not.

@@ -142,7 +142,9 @@ fn replay_resource<'a>(
     if model.options.shutdown_lock {
         apply_shutdown_lock(model, resource, node, history.shutdown_lock);
     }
-    if history.entries.is_empty() {
+    let is_given_up =
+        !model.options.fencing_enabled && !model.nodes[node].online && model.options.shutdown_lock;
+    if history.entries.is_empty() || is_given_up && model.applies(Difference::OfflineHistory) {
         return None;
     }
     let previous = std::mem::replace(&mut model.resources[resource].current_role, Role::Unknown);
