@@ -8,6 +8,28 @@ use crate::history::{self, Entry, History, ResourceHistory};
 use crate::membership::AnyNode;
 use crate::operation::{ExecutionStatus, ExitCode, Op};
 
+/// How far an open migration has come. The state follows from the source's history and pending operations, so all members
+/// agree on it after a join round.
+///
+/// | state | event | next |
+/// | --- | --- | --- |
+/// | | the DC dispatches `migrate_to` | `Ordered` |
+/// | `Ordered` | the agent reports success or failure | `Sent` |
+/// | `Ordered` | the order is refused, or the connection to a remote source is lost | `Unknown` |
+/// | `Ordered`, `Sent` | the source is lost or restarted | `Unknown` |
+/// | `Sent` | the source's history is refreshed | `Unknown` |
+/// | `Sent` | `migrate_from` or `stop` ends on the target | closed: the histories tell where it runs |
+/// | `Unknown` | | closed: the interlock has both ends probed or fenced |
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum MigrationState {
+    /// The agent runs, or will once all members have acknowledged the order.
+    Ordered,
+    /// The scheduler completes or recovers it.
+    Sent,
+    /// The resource may run on the target, although no history says so.
+    Unknown,
+}
+
 impl ResourceHistory {
     /// Whether it has the result of a migration away from its node.
     pub(crate) fn has_sent(&self, resource: &str) -> bool {
@@ -68,7 +90,7 @@ impl History {
             return Vec::new();
         }
         if matches!(entry.operation, Op::MigrateFrom | Op::Stop) {
-            self.note_arrival(node, resource);
+            self.close_migrations(MigrationState::Sent, |it| it.resource == resource && it.target == *node);
         }
         match entry.operation {
             Op::MigrateTo => self.put_target_before(resource, entry),
@@ -109,19 +131,43 @@ impl History {
         assert!(is_known, "every resource with a migration in its history is known to have migrated");
     }
 
-    /// Whether the source has told how a migration ended.
-    pub(crate) fn has_result(
+    pub(crate) fn state_of(
         &self,
         history::Migration { resource, source, .. }: &history::Migration,
-    ) -> bool {
-        self.resource(source, resource).is_some_and(|history| history.has_finished_sending(resource))
-            && self.pending(source, resource).all(|(_, it)| it.entry.operation != Op::MigrateTo)
+    ) -> MigrationState {
+        if self.pending(source, resource).any(|(_, it)| it.entry.operation == Op::MigrateTo) {
+            MigrationState::Ordered
+        } else if self
+            .resource(source, resource)
+            .is_some_and(|history| history.has_finished_sending(resource))
+        {
+            MigrationState::Sent
+        } else {
+            MigrationState::Unknown
+        }
     }
 
-    /// The history of `target` tells of the migrations there whose results are known.
-    fn note_arrival(&mut self, target: &AnyNode, resource: &str) {
+    /// Whether the node is an end of a migration that the scheduler can see.
+    pub(crate) fn is_migrating(&self, resource: &str, node: &AnyNode) -> bool {
+        let mut open = self
+            .migrations
+            .iter()
+            .filter(|it| it.resource == resource && [&it.source, &it.target].contains(&node));
+        open.any(|it| self.state_of(it) != MigrationState::Unknown)
+    }
+
+    /// Whether a migration to this node has no result yet.
+    pub(crate) fn awaits_arrival(&self, node: &AnyNode) -> bool {
+        self.migrations.iter().any(|it| it.target == *node && self.state_of(it) != MigrationState::Sent)
+    }
+
+    pub(crate) fn close_migrations(
+        &mut self,
+        state: MigrationState,
+        is_meant: impl Fn(&history::Migration) -> bool,
+    ) {
         let mut open = std::mem::take(&mut self.migrations);
-        open.retain(|it| !(it.resource == resource && it.target == *target && self.has_result(it)));
+        open.retain(|it| !(is_meant(it) && self.state_of(it) == state));
         self.migrations = open;
     }
 

@@ -37,6 +37,26 @@ pub struct Planned {
     /// Node attributes that are set before the plan is executed.
     pub failure_records: Vec<scheduler::state::FailureRecord>,
     pub dependencies: Arc<scheduler::Dependencies>,
+    pub unmanaged: Unmanaged,
+}
+
+/// What the administrator has put into maintenance or made unmanaged.
+#[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct Unmanaged {
+    /// By the names that executors use.
+    pub resources: BTreeSet<String>,
+    /// By id.
+    pub nodes: BTreeSet<String>,
+}
+
+impl Unmanaged {
+    fn of(model: &scheduler::model::Model<'_>) -> Unmanaged {
+        let resources = model.resources.values().filter(|it| it.is_primitive() && !it.managed && !it.blocked);
+        Unmanaged {
+            resources: resources.map(|it| it.printable_id().to_string()).collect(),
+            nodes: model.nodes.values().filter(|it| it.maintenance).map(|it| it.id.to_string()).collect(),
+        }
+    }
 }
 
 /// Makes plans. Production and simulator use the scheduler; scenario tests may use a simple one.
@@ -210,6 +230,7 @@ impl Planner for SchedulerPlanner {
             violations: violations.iter().map(ToString::to_string).collect(),
             remotes_in_reach: plan.remotes_in_reach(),
             migratable: plan.migratable(),
+            unmanaged: Unmanaged::of(&plan.model),
             dependencies: Arc::new(scheduler::Dependencies::of(&plan.model)),
             failure_records: scheduler::state::failure_records(&plan.model),
             graph: Arc::new(plan.graph),

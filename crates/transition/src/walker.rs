@@ -88,6 +88,8 @@ pub struct Walker {
     traits: Vec<Traits>,
     /// How many triggers of each synapse are not confirmed yet.
     unconfirmed: Vec<u32>,
+    /// How many of those triggers lie outside the graph, over all synapses.
+    outside: usize,
     /// Synapses some trigger of which failed.
     held_back: Vec<bool>,
     /// Synapse by action id.
@@ -135,6 +137,7 @@ impl Walker {
         Walker {
             states: vec![State::Waiting; count],
             traits,
+            outside: 0,
             held_back: vec![false; count],
             unconfirmed,
             position,
@@ -246,6 +249,21 @@ impl Walker {
         true
     }
 
+    /// Makes an action wait for one more input, which is not in the graph. Meanwhile it counts against no limit.
+    pub fn add_input(&mut self, id: u32) {
+        let Some(&index) = self.position.get(&id) else { return };
+        self.unconfirmed[index] += 1;
+        self.outside += 1;
+        self.unready(index);
+    }
+
+    /// Confirms one input of [`Walker::add_input`].
+    pub fn confirm_input(&mut self, id: u32) {
+        let Some(&index) = self.position.get(&id) else { return };
+        self.outside -= 1;
+        self.confirm(index, Outcome::Done);
+    }
+
     /// Undoes [`Walker::next`] for an action that was not begun after all.
     pub fn put_back(&mut self, id: u32) {
         let Some(&index) = self.position.get(&id).filter(|index| self.in_flight.remove(index)) else {
@@ -302,7 +320,7 @@ impl Walker {
     pub fn progress(&self) -> Progress {
         let mut ready = self.ready.iter().chain(self.later.iter().flatten());
         let mut startable = || ready.any(|index| self.outranks_abort(*index));
-        if !self.in_flight.is_empty() || startable() {
+        if !self.in_flight.is_empty() || startable() || self.outside > 0 && self.abort_priority == 0 {
             Progress::Active
         } else if self.abort_priority > 0 || self.states.contains(&State::Failed) {
             Progress::Aborted
@@ -346,17 +364,20 @@ impl Walker {
         self.unready(index);
         self.states[index] = if outcome == Outcome::Done { State::Done } else { State::Failed };
         for position in 0..self.followers[index].len() {
-            let follower = self.followers[index][position];
-            self.unconfirmed[follower] = self.unconfirmed[follower].saturating_sub(1);
-            if outcome == Outcome::Failed && self.graph.synapses[follower].priority < INFINITY {
-                self.held_back[follower] = true;
-            }
-            let ready = self.unconfirmed[follower] == 0 && !self.held_back[follower];
-            if ready && self.states[follower] == State::Waiting {
-                self.make_ready(follower);
-            } else {
-                self.unready(follower);
-            }
+            self.confirm(self.followers[index][position], outcome);
+        }
+    }
+
+    fn confirm(&mut self, follower: usize, outcome: Outcome) {
+        self.unconfirmed[follower] = self.unconfirmed[follower].saturating_sub(1);
+        if outcome == Outcome::Failed && self.graph.synapses[follower].priority < INFINITY {
+            self.held_back[follower] = true;
+        }
+        let ready = self.unconfirmed[follower] == 0 && !self.held_back[follower];
+        if ready && self.states[follower] == State::Waiting {
+            self.make_ready(follower);
+        } else {
+            self.unready(follower);
         }
     }
 

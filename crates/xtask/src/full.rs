@@ -30,6 +30,9 @@ const SELECTORS: [&str; 11] = [
 /// The first seed of the simulator's long runs.
 const LONG_SEEDS: u64 = 1_000_000_000;
 
+/// Arguments of the simulator's runner that test the interlock.
+const SEARCHES: [&str; 4] = ["wide 1 300", "routine 1 300", "bugs 1 15", "stories"];
+
 struct Part<'a> {
     name: String,
     run: Box<dyn FnOnce(&mut Report) + 'a>,
@@ -57,6 +60,13 @@ pub fn run(root: &Path) -> Result<Report, String> {
             soak::test_seeds(root, first..first + count, Duration::from_secs(3600), report)
         };
         parts.push(part(format!("{count} seeds from {first}"), run));
+    }
+    for search in SEARCHES {
+        parts.push(part(format!("seeds {search}"), move |report| match soak::play(root, search) {
+            Ok(true) => report.pass(1),
+            Ok(false) => report.fail(format!("seeds {search}: some runs failed"), 1),
+            Err(error) => report.fail(format!("seeds {search}: {error}"), 1),
+        }));
     }
     with_system_tests(root, parts, system::list(root, "")?)
 }

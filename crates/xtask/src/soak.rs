@@ -184,9 +184,12 @@ fn soak(root: &Path, tally: &mut Tally, last: u64, time: Duration) -> Result<()>
     Ok(())
 }
 
-/// Whether the runner ends well with this word.
-fn play(root: &Path, word: &str) -> Result<bool> {
-    Ok(Command::new(program::seeds(root).map_err(Error::other)?).arg(word).status()?.success())
+/// Whether the runner ends well with these arguments.
+pub fn play(root: &Path, arguments: &str) -> Result<bool> {
+    Ok(Command::new(program::seeds(root).map_err(Error::other)?)
+        .args(arguments.split(' '))
+        .status()?
+        .success())
 }
 
 /// Runs seeds up to one that breaks something, which is told with its timeline.

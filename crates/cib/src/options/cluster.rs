@@ -157,7 +157,7 @@ impl Default for ClusterOptions {
             fencing_max_attempts: 10,
             early_fencing: false,
             early_fencing_hurry: false,
-            interlock_enforced: false,
+            interlock_enforced: true,
             load_threshold: 80,
             node_action_limit: 0,
         }

@@ -496,9 +496,12 @@ impl Node {
             self.history.in_flight.remove(&key);
         }
         let known = self.already_recorded(&result);
-        if result.recorded && result.entry.status != ExecutionStatus::Cancelled && !self.is_late(&result) {
+        if result.recorded
+            && result.entry.status != ExecutionStatus::Cancelled
+            && !self.is_late(&result, was_in_flight)
+        {
             self.record(&result);
-            if !known {
+            if !known && !self.has_interlock() {
                 self.doubt_target(&result);
             }
         } else if was_in_flight && result.entry.exit_code == ExitCode::PENDING && result.entry.changes_state()
@@ -511,7 +514,7 @@ impl Node {
             self.show_history(&result.node, &result.resource);
         }
         self.take_proof_of_result(&result);
-        self.look_into_lost_migrations(out);
+        self.review_migrations(out);
         let event = self.journal_result(&key, &result, out);
         // where it ran, and not for a probe that found what it should (rule 4.11.5)
         let as_expected = result.entry.is_probe() && !result.entry.is_failure();
@@ -537,11 +540,15 @@ impl Node {
 
     /// Whether the recurring operation had been ended when its result was on its way: what it watched was forgotten, or
     /// its connection was taken over. Alone it would pass for the whole history, and nobody would watch the resource any more.
-    fn is_late(&self, result: &ResultMessage) -> bool {
+    fn is_late(&self, result: &ResultMessage, was_in_flight: bool) -> bool {
         let history = self.history.resource(&result.node, &result.resource);
         let is_left = || !result.entry.is_failure() && self.is_taken_from(&result.node, result.executor);
-        result.entry.interval > 0
-            && (is_left() || !history.is_some_and(|history| history.has_beginning(&result.resource)))
+        // a monitor with role=Stopped also runs where the resource is never probed
+        let stands_alone = self.level() >= 3
+            && result.entry.expected == ExitCode::NOT_RUNNING
+            && (was_in_flight || history.is_some());
+        let has_beginning = || stands_alone || history.is_some_and(|it| it.has_beginning(&result.resource));
+        result.entry.interval > 0 && (is_left() || !has_beginning())
     }
 
     fn record(&mut self, result: &ResultMessage) {

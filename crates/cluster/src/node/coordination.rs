@@ -17,7 +17,7 @@ use crate::event::{EventId, Severity};
 use crate::history::{Entry, InFlightKey};
 use crate::interface::{Outbox, Output};
 use crate::membership::{AnyNode, NodeId};
-use crate::message::{Body, Forget, ResultMessage};
+use crate::message::{Body, Forget, InterlockMessage, ResultMessage};
 use crate::operation::{ExecutionStatus, ExitCode, FenceAction, Op, OperationKey};
 use crate::planner::{InputEdits, Planned, in_flight_key};
 use crate::remote::host::is_connection;
@@ -233,7 +233,11 @@ impl Node {
             // check again: the pending notifications may just have proved unnecessary, and then no other event would
             // trigger planning
             self.flush_history();
-            self.plan(out);
+            let (planned, assumed) = self.plan_around_operations();
+            if self.revoke_proofs_after_maintenance(&planned.unmanaged, out) {
+                return;
+            }
+            self.begin_plan(planned, &assumed, out);
             self.advance(out);
             self.announce_idle(out);
         }
@@ -338,16 +342,17 @@ impl Node {
                     | Body::FenceStarted { .. }
                     | Body::FenceOffer { .. }
                     | Body::FenceExecute(_)
-            )
+            ) && !matches!(body, Body::Interlock(InterlockMessage::ManagedAgain(_)))
         };
         self.dc.as_ref().is_some_and(Dc::may_plan)
             && !self.awaits_missing()
             && self.outgoing.on_their_way().all(harmless)
     }
 
-    fn plan(&mut self, out: &mut Outbox) {
-        let (mut planned, assumed) = self.plan_around_operations();
-        self.doubts.note_plan(&planned.migratable, &self.history);
+    fn begin_plan(&mut self, mut planned: Planned, assumed: &[InFlightKey], out: &mut Outbox) {
+        if !self.has_interlock() {
+            self.doubts.note_plan(&planned.migratable, &self.history);
+        }
         let Some(dc) = &mut self.dc else { return };
         let because = dc.reasons();
         let triggers = std::mem::take(&mut dc.triggers);
@@ -365,7 +370,7 @@ impl Node {
                 "the plan would break an invariant and is not carried out: {}. Please report this with the saved input.",
                 planned.violations.join("; ")
             );
-            self.save_plan_input(&assumed, Severity::Error, out);
+            self.save_plan_input(assumed, Severity::Error, out);
             self.notice(Severity::Error, text, out);
             if let Some(dc) = &mut self.dc {
                 dc.runner = None;
@@ -383,7 +388,7 @@ impl Node {
         self.last_transition += 1;
         let transition = self.last_transition;
         if !planned.graph.is_empty() {
-            self.save_plan_input(&assumed, planned.severity.unwrap_or(Severity::Info), out);
+            self.save_plan_input(assumed, planned.severity.unwrap_or(Severity::Info), out);
         }
         if !planned.failure_records.is_empty() {
             let records = planned.failure_records.iter();

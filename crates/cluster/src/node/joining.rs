@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::Node;
 use super::commands::id_in_status;
 use super::coordination::Dc;
+use super::legacy::Doubts;
 use super::members::Members;
-use super::second_look::Doubts;
 use cib::options::NoQuorumPolicy;
 
 use cib::iso8601::DateTime;
@@ -359,7 +359,7 @@ impl Node {
         if dc.quorate {
             self.drop_stale_wishes(out);
         }
-        self.look_into_lost_migrations(out);
+        self.review_migrations(out);
     }
 
     /// No member knows what the last partition with quorum did: tickets and remote nodes are unknown, as after a start of the

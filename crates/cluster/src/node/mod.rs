@@ -18,18 +18,19 @@ mod interlock;
 mod joining;
 mod journal;
 mod leaving;
+mod legacy;
 mod losses;
-mod lost_migrations;
 mod members;
+mod migrating;
 mod notifying;
 mod outgoing;
+mod pending;
 mod pretended;
 mod quorum;
 mod remotes;
 mod repeats;
 mod round;
 mod runner;
-mod second_look;
 mod steps;
 mod tools;
 mod trigger;
@@ -65,15 +66,14 @@ use incompatible::Incompatible;
 use interlock::Interlock;
 use journal::Journal;
 use leaving::Leaving;
+use legacy::{Departures, Doubts};
 use losses::Losses;
-use lost_migrations::Departures;
 use members::Members;
 use outgoing::{BATCH_DELAY, Outgoing};
 use quorum::Quorum;
 use remotes::Remotes;
 use repeats::Repeats;
 use round::Round;
-use second_look::Doubts;
 use serde::{Deserialize, Serialize};
 use tools::Tools;
 
@@ -144,7 +144,7 @@ impl Node {
         let (replica, mut problems) = Replica::load(restored.cib.as_deref());
         let mut notices = restored.notices;
         notices.append(&mut problems);
-        let migrations = lost_migrations::left_over(&restored.leftovers, config.id, &replica);
+        let migrations = legacy::left_over(&restored.leftovers, config.id, &replica);
         Node {
             executor: Executor::new(&config.name, restored.leftovers),
             fencing: Fencing::new(config.seed),

@@ -70,11 +70,9 @@ impl Notifying {
         let clones: BTreeSet<&str> = notifications.filter_map(|it| resource(&it.action)).collect();
         let dependencies = &planned.dependencies;
         let graph = Arc::make_mut(&mut planned.graph);
-        let affects_all = |action: &Action| {
-            concerns_node(action) || resource(action).is_some_and(|it| !dependencies.covers(it))
-        };
-        let all_wait = clones.is_empty() || graph.actions().any(affects_all);
-        let is_free = |it: &str| clones.iter().all(|clone| dependencies.are_independent(it, clone));
+        let all_wait = clones.is_empty() || graph.actions().any(concerns_node);
+        let dependents = dependencies.dependents(clones);
+        let is_free = |it: &str| !dependents.contains(it);
         remove_with_followers(graph, |it| all_wait || !(it.is_pseudo() || resource(it).is_some_and(is_free)));
         if graph.actions().all(|it| it.is_pseudo()) {
             graph.synapses.clear();

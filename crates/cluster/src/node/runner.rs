@@ -8,9 +8,10 @@ use std::sync::Arc;
 
 use transition::{Action, Graph, Limits, Outcome, Progress, Walker, Work as Kind};
 
-use super::lost_migrations::OpenMigrations;
+use super::legacy::OpenMigrations;
 use super::members::{Member, Members};
 use super::outgoing::BATCH_DELAY;
+use super::pending::Assumed;
 use super::remotes::VACATED;
 use super::repeats::Repeats;
 use crate::executor::Job;
@@ -41,8 +42,8 @@ pub struct Runner {
     /// Actions by what is under way for them.
     awaited: BTreeMap<InFlightKey, u32>,
     /// Operations that the plan does not want: assumed to end as expected.
-    planned_around: BTreeSet<InFlightKey>,
-    /// Actions of resources whose operations are planned around.
+    planned_around: Assumed,
+    /// Actions that wait for a connection or for the last operations on a node.
     blocked: Vec<Action>,
     /// Actions that are confirmed by a command: kind, resource and node.
     commands: BTreeMap<(Command, String, NodeName), Vec<u32>>,
@@ -61,7 +62,6 @@ pub struct Runner {
     /// This node's own leave, which comes last.
     leave: Option<u32>,
     remotes_in_reach: BTreeSet<String>,
-    dependencies: Arc<scheduler::Dependencies>,
     ended: bool,
 }
 
@@ -80,7 +80,8 @@ pub struct Surroundings<'a> {
     pub repeats: &'a Repeats,
     /// Whether a resource has to be looked for again before it is started.
     pub is_doubted: &'a dyn Fn(&str) -> bool,
-    pub migrations: &'a OpenMigrations<'a>,
+    /// Only while a member has no interlock.
+    pub migrations: Option<&'a OpenMigrations<'a>>,
     /// `cluster-delay` in milliseconds.
     pub cluster_delay: u64,
     /// `node-action-limit`; 0: each node's own.
@@ -155,11 +156,12 @@ impl Runner {
             at: 0,
         };
         let adopted: BTreeMap<InFlightKey, u32> = adopted.into_iter().collect();
+        let mut walker = Walker::new(planned.graph.clone()).services_first();
         Runner {
             id,
-            walker: Walker::new(planned.graph.clone()).services_first(),
+            planned_around: Assumed::new(planned_around, &adopted, &planned.dependencies, &mut walker),
+            walker,
             notice,
-            planned_around: planned_around.into_iter().filter(|key| !adopted.contains_key(key)).collect(),
             awaited: adopted,
             blocked: Vec::new(),
             commands: BTreeMap::new(),
@@ -172,7 +174,6 @@ impl Runner {
             looked_at: None,
             leave: None,
             remotes_in_reach: planned.remotes_in_reach.clone(),
-            dependencies: planned.dependencies.clone(),
             ended: false,
         }
     }
@@ -212,7 +213,7 @@ impl Runner {
             self.finish(action, success);
             return Resolution::Awaited;
         }
-        if self.planned_around.remove(key) {
+        if self.planned_around.finish(key, &mut self.walker) {
             return Resolution::PlannedAround;
         }
         Resolution::Unknown
@@ -276,7 +277,7 @@ impl Runner {
         let mut taken: Vec<(Option<u32>, Option<InFlightKey>)> = taken.collect();
         // of those that no action waits for only what still holds up its resource matters
         let around = |key: &&InFlightKey| self.earlier.get(*key).is_some_and(|(at, _)| *at <= now);
-        let around: Vec<InFlightKey> = self.planned_around.iter().filter(around).cloned().collect();
+        let around: Vec<InFlightKey> = self.planned_around.keys().filter(around).cloned().collect();
         for key in around {
             self.earlier.remove(&key);
             taken.push((None, Some(key)));
@@ -313,7 +314,7 @@ impl Runner {
             .looked_at
             .into_iter()
             .flat_map(|looked| self.begun.values().map(|at| at + load::SLOW).filter(move |at| *at > looked));
-        let around = self.planned_around.iter().filter_map(|key| self.earlier.get(key)).map(|(at, _)| *at);
+        let around = self.planned_around.keys().filter_map(|key| self.earlier.get(key)).map(|(at, _)| *at);
         deadlines.chain(slow).chain(around).min()
     }
 
@@ -363,7 +364,9 @@ impl Runner {
     /// waited for may have failed. `is_under_way`: an operation ends without a result when its node is fenced.
     pub fn abort(&mut self, is_under_way: impl Fn(&InFlightKey) -> bool) {
         self.walker.abort(transition::INFINITY);
-        self.planned_around.retain(is_under_way);
+        for key in Vec::from_iter(self.planned_around.keys().filter(|key| !is_under_way(key)).cloned()) {
+            self.planned_around.finish(&key, &mut self.walker);
+        }
         self.paused_until = None;
         for action in self.blocked.drain(..).chain(self.paused.drain(..)) {
             self.begun.remove(&action.id);
@@ -436,18 +439,6 @@ impl Runner {
                 && self.walker.outcome(action.id).is_none()
                 && !synapse.triggers.iter().any(failed)
         })
-    }
-
-    /// Whether the action's resource has an operation under way that the plan does not want. A recurring one holds
-    /// up nothing: whatever changes the resource's state ends it (rule 4.10.5).
-    fn is_blocked(&self, action: &Action) -> bool {
-        let Some(primitive) = &action.primitive else { return false };
-        let node = action.node.as_ref().map(|node| AnyNode::from_id(&node.id));
-        let anonymous = is_anonymous(action);
-        self.planned_around
-            .iter()
-            .filter(|key| !key.recurs())
-            .any(|key| *key.resource == *primitive.id && (!anonymous || Some(&key.node) == node.as_ref()))
     }
 }
 
@@ -561,7 +552,8 @@ impl Runner {
             self.begun.entry(action.id).or_insert(around.now);
         }
         let node_name = action.node.as_ref().map(|node| node.name.to_string()).unwrap_or_default();
-        let awaits_migration = || around.migrations.hold_up(&action, &self.walker, &steps.guests_fenced);
+        let awaits_migration =
+            || around.migrations.is_some_and(|it| it.hold_up(&action, &self.walker, &steps.guests_fenced));
         if self.has_to_wait(&action, &node_name, around) || !self.is_adopted(&action) && awaits_migration() {
             self.blocked.push(action);
             return;
@@ -616,13 +608,9 @@ impl Runner {
         }
     }
 
-    /// Whether something else has to end first that the plan does not order. What is under way already waits for
-    /// nothing: held back, it would be done again after its result.
+    /// Whether something else has to end first that the plan does not order.
     fn has_to_wait(&self, action: &Action, node: &str, around: &Surroundings<'_>) -> bool {
         match action.work() {
-            Kind::Operation => {
-                !self.is_adopted(action) && (self.is_blocked(action) || self.awaits_change_of_role(action))
-            }
             Kind::Fence => {
                 let is_unfencing = FenceAction::of(action) == FenceAction::On;
                 is_unfencing
@@ -630,11 +618,8 @@ impl Runner {
                     && !around.history.is_connected(node)
                     && self.will_connect(node)
             }
-            Kind::Forget => self.is_blocked(action),
             // an aborted plan may not know yet what a probe has just found there
-            Kind::Shutdown => {
-                self.walker.abort_priority() > 0 || self.has_work_on(node) || self.has_unwanted_work(action)
-            }
+            Kind::Shutdown => self.walker.abort_priority() > 0 || self.has_work_on(node),
             _ => false,
         }
     }
@@ -643,31 +628,6 @@ impl Runner {
     fn will_connect(&self, node: &str) -> bool {
         let mut actions = self.walker.graph().actions();
         actions.any(|action| starts(action, node) && self.walker.outcome(action.id).is_none())
-    }
-
-    /// Whether the action may rely on a change of role that the plan takes for done and that is still under way. The plan
-    /// has no action for it, so every resource that is not independent of it waits.
-    fn awaits_change_of_role(&self, action: &Action) -> bool {
-        let awaited: &[Op] = match Op::of(action) {
-            Op::Start | Op::Promote | Op::MigrateTo => &[Op::Promote, Op::Demote, Op::Stop],
-            Op::Stop | Op::Demote => &[Op::Demote, Op::Stop],
-            _ => &[],
-        };
-        let is_independent = |key: &InFlightKey| {
-            action
-                .primitive
-                .as_ref()
-                .is_some_and(|it| self.dependencies.are_independent(&it.id, &key.resource))
-        };
-        let mut related = self.planned_around.iter().filter(|key| !is_independent(key));
-        related.any(|key| awaited.iter().any(|op| key.key.subject_of(op).is_some()))
-    }
-
-    /// Whether an operation that the plan does not want is under way on the action's node. A node that left meanwhile would
-    /// leave nobody who knows how it ended.
-    fn has_unwanted_work(&self, action: &Action) -> bool {
-        let node = action.node.as_ref().map(|node| AnyNode::from_id(&node.id));
-        self.planned_around.iter().any(|key| !key.recurs() && Some(&key.node) == node.as_ref())
     }
 
     /// Whether an earlier plan handed out the action's operation, and it has not ended.
@@ -723,7 +683,7 @@ impl Runner {
         };
         let is_done = |action: &Action| self.walker.outcome(action.id) == Some(Outcome::Done);
         self.remotes_in_reach.contains(name)
-            && !around.migrations.lead_to(name)
+            && !around.history.awaits_arrival(&AnyNode::Remote(name.to_owned()))
             && self.walker.graph().actions().filter(concerns).all(is_done)
     }
 
@@ -826,7 +786,7 @@ fn time_limit(own: Option<u32>, interval: u32) -> u64 {
 }
 
 /// An instance of a clone whose copies are interchangeable.
-fn is_anonymous(action: &Action) -> bool {
+pub fn is_anonymous(action: &Action) -> bool {
     action.meta("clone").is_some()
         && action.meta("globally_unique").is_none_or(|text| !cib::value::is_true(Some(text)))
 }

@@ -1,7 +1,7 @@
 //! What the DC does for the plan that is being carried out: sends work to its nodes, orders fencing, tells how it ended.
 
 use super::Node;
-use super::lost_migrations::OpenMigrations;
+use super::legacy::OpenMigrations;
 use super::runner::{Effect, Steps, Surroundings};
 use crate::FenceAction;
 use crate::event::{EventKind, Severity};
@@ -30,7 +30,7 @@ impl Node {
             history: &self.history,
             repeats: &self.repeats,
             is_doubted: &is_doubted,
-            migrations: &migrations,
+            migrations: (!self.has_interlock()).then_some(&migrations),
             cluster_delay,
             action_limit,
         };

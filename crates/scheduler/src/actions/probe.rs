@@ -19,18 +19,25 @@ pub(super) fn schedule(model: &mut Model<'_>) {
 fn probe_requested(model: &mut Model<'_>) {
     for status in &model.cib.status.nodes {
         let Some(names) = &status.reprobe else { continue };
-        let is_reached = |node: &NodeId| model.nodes[*node].online && !model.nodes[*node].unclean;
-        let Some(node) = state::find_node_by_id(model, &status.id).filter(is_reached) else { continue };
+        let Some(node) = state::find_node_by_id(model, &status.id) else { continue };
+        let is_reached = model.nodes[node].online && !model.nodes[node].unclean;
         for name in names.split(' ') {
             let Some(resource) = primitive_to_probe(model, name, node) else { continue };
-            let mut actions = model.resources[resource].actions.iter().map(|action| &model.actions[*action]);
-            if !actions.any(|it| it.is_probe() && it.node == Some(node))
+            if planned(model, resource, node).is_none()
                 && !follows_from_guest(model, resource, node)
+                && is_reached
             {
                 create(model, resource, node);
             }
+            let probe = planned(model, resource, node);
+            model.book.requested_probes.extend(probe);
         }
     }
+}
+
+fn planned(model: &Model<'_>, resource: ResourceId, node: NodeId) -> Option<crate::model::ActionId> {
+    let mut actions = model.resources[resource].actions.iter().copied();
+    actions.find(|id| model.actions[*id].is_probe() && model.actions[*id].node == Some(node))
 }
 
 /// The primitive, or the instance of an anonymous clone, that the node's executor knows by this name.
@@ -339,10 +346,7 @@ fn order_connection_probe(
     connection: ResourceId,
     node: NodeId,
 ) {
-    let is_it = |id: &&crate::model::ActionId| {
-        model.actions[**id].is_probe() && model.actions[**id].node == Some(node)
-    };
-    if let Some(probe) = model.resources[connection].actions.iter().find(is_it).copied() {
+    if let Some(probe) = planned(model, connection, node) {
         let (first, then) = (Side::task(container, Task::Start), Side::Action(probe));
         order(model, first, then, Properties::NESTED_PROBE, Cause::Launcher(container));
     }

@@ -16,6 +16,7 @@ mod invalid;
 pub mod nodes;
 mod probes;
 mod promotions;
+mod proofs;
 mod propagate;
 pub mod remote;
 mod rules;
@@ -61,4 +62,5 @@ pub fn apply(model: &mut Model<'_>) {
     }
     model.ordering.summaries = None;
     invalid::disable(model);
+    proofs::order(model);
 }

@@ -3,7 +3,7 @@
 //! Pacemaker orders promotions after demotions only through the pseudo-actions of the clone. When one of those cannot run,
 //! the ordering is lost. So this pass looks at the primitives themselves, after all states have settled.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::effects::{self, State};
 use super::{propagate, triggers};
@@ -54,7 +54,7 @@ fn limit_primitive(model: &mut Model<'_>, instances: &[ResourceId], most: usize)
             propagate::block_colocated(model, promotion);
             propagate::visit_followers(model, promotion);
         } else {
-            let awaited = awaited_by(model, promotion);
+            let awaited = triggers::awaited_by(model, promotion);
             for demotion in demotions.iter().filter(|it| !awaited.contains(it)) {
                 book::relate(model, *demotion, promotion, Properties::FIRST_GATES_THEN);
             }
@@ -71,20 +71,6 @@ fn promoted(model: &Model<'_>, instances: &[ResourceId]) -> Vec<(ResourceId, Nod
             it.needs_fencing() || (model.nodes[**node].online && !model.nodes[**node].unclean)
         };
         found.extend(it.active_on.iter().filter(counts).map(|node| (instance, *node)));
-    }
-    found
-}
-
-/// The actions that this one will wait for in the graph, directly or not.
-fn awaited_by(model: &Model<'_>, action: ActionId) -> BTreeSet<ActionId> {
-    let (mut found, mut open) = (BTreeSet::new(), vec![action]);
-    while let Some(then) = open.pop() {
-        for input in &model.actions[then].inputs {
-            let waits = triggers::enters(model, input.action) && triggers::would_trigger(model, then, input);
-            if waits && found.insert(input.action) {
-                open.push(input.action);
-            }
-        }
     }
     found
 }

@@ -1,5 +1,7 @@
 //! Which actions enter the graph, and which of their inputs become triggers (rules 3.41.1, 3.42).
 
+use std::collections::BTreeSet;
+
 use crate::model::{ActionId, Model, Properties, Relation, Task};
 
 /// Properties that let an input go when it cannot run.
@@ -74,4 +76,18 @@ fn is_lost_elsewhere(model: &Model<'_>, action: ActionId, first: ActionId) -> bo
     let Some(lost) = first.map(|resource| &model.resources[resource]) else { return false };
     let in_clone = then.is_some_and(|resource| model.resources[model.top_of(resource)].is_clone());
     first != then && lost.failed && !lost.managed && in_clone
+}
+
+/// The actions that this one will wait for in the graph, directly or not.
+pub(super) fn awaited_by(model: &Model<'_>, action: ActionId) -> BTreeSet<ActionId> {
+    let (mut found, mut open) = (BTreeSet::new(), vec![action]);
+    while let Some(then) = open.pop() {
+        for input in &model.actions[then].inputs {
+            let waits = enters(model, input.action) && would_trigger(model, then, input);
+            if waits && found.insert(input.action) {
+                open.push(input.action);
+            }
+        }
+    }
+    found
 }

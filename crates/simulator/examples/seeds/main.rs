@@ -49,7 +49,7 @@ fn main() -> ExitCode {
             ExitCode::from(2)
         }
         (["planted", names @ ..], _) => play_planted(names),
-        (["wide" | "stories" | "play", ..], _) => wide::main(&words),
+        (["wide" | "inspect" | "routine" | "bugs" | "stories" | "play", ..], _) => wide::main(&words),
         (["mended"], _) => play_mended(),
         (["scan", ..], [first, count]) => scan(*first, *count, 1),
         (["scan", ..], [first, count, step]) => scan(*first, *count, *step),

@@ -5,18 +5,22 @@ use std::error::Error;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use simulator::sabotage::Sabotage;
-use simulator::scenario::{Failure, Story, no_files, play_with};
-use simulator::wide::{generate, shrink};
+use simulator::scenario::{Failure, Story, no_files, play_with, timeline};
+use simulator::wide::{generate, shrink, without_faults};
 
 use super::PAUSE;
 
 pub const USAGE: &str = "\
 seeds wide FIRST COUNT   play the scenarios of these seeds
 seeds wide SEED          print one with its trace
+seeds routine FIRST COUNT  the same clusters without faults; a refusal by the interlock is a failure
+seeds bugs FIRST COUNT   play them with each injected bug in plans or status; a double start is a failure
 seeds stories [NAME...]  try every fault at every delivery of the stories in tests/stories
+seeds inspect FILE       print all events of a scenario, and write its plan inputs to the current folder
 seeds play FILE...       print scenario files with their traces
     --out FOLDER         shrink one scenario for each kind of failure, and write it there
     --with LINE          add a line before the start, such as 'property batch-limit=1'
@@ -34,6 +38,7 @@ struct Search {
     extra_lines: String,
     bug: Option<Sabotage>,
     every: usize,
+    is_routine: bool,
     runs: usize,
     reported: Option<Instant>,
     /// By kind: the first scenario, and the names of all runs.
@@ -66,6 +71,16 @@ fn run(mut arguments: &[&str]) -> Outcome<ExitCode> {
     }
     match arguments {
         ["wide", first, count] => search.seeds(number(first)?, number(count)?)?,
+        ["routine", first, count] => {
+            search.is_routine = true;
+            search.seeds(number(first)?, number(count)?)?;
+        }
+        ["bugs", first, count] => search.bugs(number(first)?, number(count)?)?,
+        ["routine", seed] => search.show(seed, &without_faults(number(seed)?))?,
+        ["inspect", file] => {
+            let text = timeline(&read(Path::new(file))?, search.bug, save_input);
+            println!("{}", text.map_err(|fault| format!("{file}: {fault}"))?);
+        }
         ["wide", seed] => search.show(seed, &generate(number(seed)?))?,
         ["stories", names @ ..] => search.stories(names)?,
         ["play", files @ ..] if !files.is_empty() => {
@@ -77,6 +92,14 @@ fn run(mut arguments: &[&str]) -> Outcome<ExitCode> {
     }
     search.report()?;
     Ok(ExitCode::from(u8::from(!search.failures.is_empty())))
+}
+
+fn save_input(input: &cluster::PlanInput) {
+    static SAVED: AtomicUsize = AtomicUsize::new(0);
+    let file = format!("pe-input-{}.xml", SAVED.fetch_add(1, Ordering::Relaxed));
+    if let Err(error) = fs::write(&file, input.text()) {
+        eprintln!("seeds: {file}: {error}");
+    }
 }
 
 fn number<T: std::str::FromStr>(text: &str) -> Result<T, String> {
@@ -102,18 +125,37 @@ impl Search {
         played.ok().and_then(Result::ok).map_or_else(|| scenario.to_owned(), |played| played.text)
     }
 
+    fn judge(&self, scenario: &str) -> Result<Option<Failure>, language::Fault> {
+        if self.is_routine { Failure::of_routine(scenario) } else { Failure::of(scenario, self.bug) }
+    }
+
     fn show(&mut self, name: &str, scenario: &str) -> Outcome<()> {
         print!("{}", self.traced(&self.extended(scenario)));
         self.play(name, scenario)
     }
 
     fn seeds(&mut self, first: u64, count: usize) -> Outcome<()> {
+        let generate = if self.is_routine { without_faults } else { generate };
         (first..).take(count).try_for_each(|seed| self.play(&seed.to_string(), &generate(seed)))
+    }
+
+    /// Each bug gets its own seeds.
+    fn bugs(&mut self, first: u64, count: usize) -> Outcome<()> {
+        let mut seeds = first..;
+        for bug in Sabotage::in_plans_or_status() {
+            for seed in seeds.by_ref().take(count) {
+                let scenario = self.extended(&generate(seed));
+                let failure =
+                    Failure::of(&scenario, Some(bug)).map_err(|fault| format!("{seed}: {fault}"))?;
+                self.count(&format!("{bug:?}-{seed}"), scenario, failure.filter(Failure::is_double_start));
+            }
+        }
+        Ok(())
     }
 
     fn play(&mut self, name: &str, scenario: &str) -> Outcome<()> {
         let scenario = self.extended(scenario);
-        let failure = Failure::of(&scenario, self.bug).map_err(|fault| format!("{name}: {fault}"))?;
+        let failure = self.judge(&scenario).map_err(|fault| format!("{name}: {fault}"))?;
         self.count(name, scenario, failure);
         Ok(())
     }
@@ -145,6 +187,7 @@ impl Search {
     fn count(&mut self, name: &str, scenario: String, failure: Option<Failure>) {
         self.runs += 1;
         if let Some(failure) = failure {
+            eprintln!("{name}: {}", failure.0);
             self.failures.entry(failure.kind()).or_insert((scenario, Vec::new())).1.push(name.to_owned());
         }
         if self.reported.get_or_insert_with(Instant::now).elapsed() >= PAUSE {
@@ -170,8 +213,7 @@ impl Search {
         for (kind, (scenario, names)) in &self.failures {
             let end = Instant::now() + SHRINK_TIMEOUT;
             let fails = |text: &str| {
-                Instant::now() < end
-                    && matches!(Failure::of(text, self.bug), Ok(Some(it)) if it.kind() == *kind)
+                Instant::now() < end && matches!(self.judge(text), Ok(Some(it)) if it.kind() == *kind)
             };
             let words: Vec<&str> =
                 kind.split(|one: char| !one.is_alphabetic()).filter(|it| !it.is_empty()).take(8).collect();

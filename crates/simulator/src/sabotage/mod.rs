@@ -144,6 +144,11 @@ planted! {
 }
 
 impl Sabotage {
+    /// The bugs in plans and status. The others break what the interlock assumes: true quorum and true results of agents.
+    pub fn in_plans_or_status() -> impl Iterator<Item = Sabotage> {
+        Sabotage::ALL.iter().copied().take_while(|bug| *bug != Sabotage::OldRingHasQuorum)
+    }
+
     /// A planner that makes the mistake.
     #[must_use]
     pub fn planner(self, sound: Box<dyn Planner>) -> Box<dyn Planner> {

@@ -2,9 +2,10 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use cluster::EventKind;
 use language::Fault;
 
-use super::{no_files, play_with};
+use super::{Player, no_files, parse, play_with};
 use crate::invariants::copies::TOO_MANY;
 use crate::sabotage::Sabotage;
 
@@ -16,6 +17,22 @@ impl Failure {
     /// Plays a scenario that names no files. The error is a mistake in its text.
     pub fn of(scenario: &str, bug: Option<Sabotage>) -> Result<Option<Failure>, Fault> {
         Failure::of_run(|| play_with(scenario, &no_files, bug).map(|played| played.violations))
+    }
+
+    /// The same for a scenario without faults, which must also need no refusal by the interlock.
+    pub fn of_routine(scenario: &str) -> Result<Option<Failure>, Fault> {
+        Failure::of_run(|| {
+            let (beginning, steps) = parse(scenario, &no_files)?;
+            let mut player = Player::new(&beginning, None);
+            player.play(&steps)?;
+            let refusals = player.world.events.iter().filter_map(|(.., event)| match &event.kind {
+                EventKind::Interlock(it) => {
+                    Some(format!("a refused {} of {}: {it}", it.operation, it.resource))
+                }
+                _ => None,
+            });
+            Ok(player.violations().iter().cloned().chain(refusals).collect())
+        })
     }
 
     pub(super) fn of_run(run: impl FnOnce() -> Result<Vec<String>, Fault>) -> Result<Option<Failure>, Fault> {

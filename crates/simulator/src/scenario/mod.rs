@@ -62,6 +62,15 @@ pub fn play_with(
     })
 }
 
+/// Every event of every node in a scenario, for debugging. `save` gets the input of each plan.
+pub fn timeline(text: &str, bug: Option<Sabotage>, save: fn(&cluster::PlanInput)) -> Result<String, Fault> {
+    let (beginning, steps) = parse(text, &no_files)?;
+    let mut player = Player::new(&beginning, bug);
+    player.world.on_plan_input = save;
+    player.play(&steps)?;
+    Ok(player.world.timeline_text())
+}
+
 /// The `read` for a scenario that must be complete in itself.
 pub fn no_files(_: &str) -> Result<String, String> {
     Err("this scenario cannot include files".to_owned())

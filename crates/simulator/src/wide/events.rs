@@ -78,6 +78,10 @@ const FAULTS: [(&str, &[&str]); 31] = [
     ("health", &["attribute NODE \"#health-disk=red\"|attribute NODE \"#health-disk=green\""]),
 ];
 
+/// The kinds in [`FAULTS`] in which nothing fails.
+const ROUTINE: [&str; 7] =
+    ["standby", "cleanup", "maintenance", "node maintenance", "unmanaged", "disabled", "connection moves"];
+
 /// Ordinary work, for faults to interrupt.
 const MOVES: &[&str] =
     &["MOVE", "MOVE", "attribute HOST master-STATEFUL=SCORE", "attribute REPLICA master-boxed=SCORE"];
@@ -166,10 +170,18 @@ fn speeds(cluster: &mut Cluster, random: &mut Random) -> Vec<String> {
 }
 
 /// All lines after the configuration. `late`: options that are set on the way.
-pub(super) fn draw(cluster: &mut Cluster, mut late: Vec<Setting>, random: &mut Random) -> Vec<String> {
+pub(super) fn draw(
+    cluster: &mut Cluster,
+    mut late: Vec<Setting>,
+    has_faults: bool,
+    random: &mut Random,
+) -> Vec<String> {
     let mut lines = speeds(cluster, random);
     lines.push("start".to_owned());
-    let mut possible: Vec<_> = FAULTS.iter().filter(|(_, it)| fill(it, cluster, random).is_some()).collect();
+    let mut possible: Vec<_> = FAULTS
+        .iter()
+        .filter(|(name, it)| (has_faults || ROUTINE.contains(name)) && fill(it, cluster, random).is_some())
+        .collect();
     let mut kinds = vec![MOVES];
     kinds.extend((0..random.between(2, 5)).map(|_| possible.remove(random.below(possible.len())).1));
     let (mut left, mut open) = (random.between(4, 10), Vec::<Sequence>::new());
@@ -199,7 +211,7 @@ pub(super) fn draw(cluster: &mut Cluster, mut late: Vec<Setting>, random: &mut R
         open.extend((!sequence.is_empty()).then_some(sequence));
     }
     let mut when = moment(random);
-    if random.chance(50) {
+    if has_faults && random.chance(50) {
         let mut nodes = cluster.nodes.clone();
         let count = random.count(1, ((nodes.len() - 1) / 2).max(1));
         let down: Vec<String> = (0..count).map(|_| nodes.remove(random.below(nodes.len()))).collect();

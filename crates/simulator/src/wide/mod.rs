@@ -14,6 +14,22 @@ pub use shrink::shrink;
 /// The scenario of a seed.
 #[must_use]
 pub fn generate(seed: u64) -> String {
+    scenario(seed, true)
+}
+
+/// The same cluster with routine work in place of faults.
+#[must_use]
+pub fn without_faults(seed: u64) -> String {
+    scenario(seed, false)
+}
+
+/// The scenario with an interlock that refuses nothing.
+#[must_use]
+pub fn without_interlock(scenario: &str) -> String {
+    scenario.replacen("\nstart", "\nproperty interlock=warn\nstart", 1)
+}
+
+fn scenario(seed: u64, has_faults: bool) -> String {
     let mut random = Random::new(seed);
     let mut cluster = Cluster::draw(&mut random);
     let (late, early): (Vec<_>, Vec<_>) = options::draw(seed).into_iter().partition(|it| it.is_late);
@@ -22,7 +38,7 @@ pub fn generate(seed: u64) -> String {
     }
     let mut lines = cluster.lines();
     lines.push("check copies".to_owned());
-    lines.extend(events::draw(&mut cluster, late, &mut random));
+    lines.extend(events::draw(&mut cluster, late, has_faults, &mut random));
     lines.join("\n") + "\n"
 }
 

@@ -10,7 +10,7 @@ use super::cluster::{Cluster, Kind, Resource, pairs};
 
 /// Options that no seed sets, with the reason. Those that the cluster writes itself are exempt too.
 const EXEMPT: [(&[&str], &str); 5] = [
-    (&["interlock"], "the same seeds are run with each of its values"),
+    (&["interlock"], "warn gives up the guarantee that the seeds check"),
     (&["name", "id", "description"], "they only label an operation"),
     (&["container", "internal_rsc"], "the scheduler sets them for guests and bundles"),
     (

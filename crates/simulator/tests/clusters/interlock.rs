@@ -3,16 +3,11 @@
 use cluster::{EventKind, Input, Levels, Request};
 use simulator::sabotage::Sabotage;
 use simulator::scenario::{Failure, no_files, play};
-use simulator::wide::generate;
+use simulator::wide::{generate, without_faults, without_interlock};
 use simulator::{World, demo};
 
 use super::wide::{SEEDS, scenarios};
 use super::{active, change, demo_cluster, modify, planner, property, settled, wait};
-
-fn enforced(scenario: &str) -> String {
-    assert!(scenario.contains("\nstart"), "{scenario}");
-    scenario.replacen("\nstart", "\nproperty interlock=enforce\nstart", 1)
-}
 
 fn count(world: &World, is_meant: impl Fn(&EventKind) -> bool) -> usize {
     world.events.iter().filter(|(.., event)| is_meant(&event.kind)).count()
@@ -27,16 +22,15 @@ fn leave(world: &mut World, name: &str) {
 #[test]
 fn a_planner_that_orders_at_random_starts_nothing_twice() {
     for seed in SEEDS {
-        let failure = Failure::of(&enforced(&generate(seed)), Some(Sabotage::RandomActions)).unwrap();
+        let failure = Failure::of(&generate(seed), Some(Sabotage::RandomActions)).unwrap();
         assert_eq!(failure, None, "seed {seed}");
     }
 }
 
 #[test]
-fn every_known_double_start_is_prevented() {
-    for (name, text) in scenarios("known-failures") {
-        let failure = Failure::of(&enforced(&text), None).unwrap();
-        assert!(failure.as_ref().is_none_or(|it| !it.is_double_start()), "{name}: {failure:?}");
+fn routine_work_needs_no_refusal() {
+    for seed in SEEDS.take(8) {
+        assert_eq!(Failure::of_routine(&without_faults(seed)).unwrap(), None, "seed {seed}");
     }
 }
 
@@ -44,7 +38,7 @@ fn every_known_double_start_is_prevented() {
 fn the_stories_need_no_refusal_and_no_extra_fencing() {
     for (name, text) in scenarios("stories") {
         let [without, with] =
-            [text.clone(), enforced(&text)].map(|text| play(&text, &no_files).unwrap().text);
+            [without_interlock(&text), text].map(|text| play(&text, &no_files).unwrap().text);
         assert!(!with.contains("the interlock"), "{name}:\n{with}");
         assert_eq!(with.matches("was fenced").count(), without.matches("was fenced").count(), "{name}");
     }
@@ -58,7 +52,6 @@ fn a_rolling_upgrade_restarts_nothing_and_fences_nobody() {
     settled(&mut world, 60_000);
     world.request("node1", demo::load(&demo::with_database()));
     settled(&mut world, 60_000);
-    property(&mut world, "interlock", "enforce");
     property(&mut world, "maintenance-mode", "true");
     settled(&mut world, 60_000);
     let disturbs = |kind: &EventKind| match kind {
@@ -81,7 +74,6 @@ fn a_rolling_upgrade_restarts_nothing_and_fences_nobody() {
 #[test]
 fn a_service_recovers_while_the_last_old_node_is_away() {
     let mut world = demo_cluster(3901);
-    property(&mut world, "interlock", "enforce");
     leave(&mut world, "node3");
     world.oldest_release.insert(world.id("node3"));
     world.start("node3");
@@ -96,7 +88,6 @@ fn a_service_recovers_while_the_last_old_node_is_away() {
 /// node1 has left with the services on it, and the status no longer says so. The test then switches it off.
 fn refusing_cluster(seed: u64) -> World {
     let mut world = demo_cluster(seed);
-    property(&mut world, "interlock", "enforce");
     property(&mut world, "maintenance-mode", "true");
     settled(&mut world, 60_000);
     leave(&mut world, "node1");

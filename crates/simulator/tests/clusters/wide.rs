@@ -1,4 +1,4 @@
-//! A small part of what `seeds wide` and `seeds stories` play, and the bugs that they have found.
+//! A small part of what `seeds wide` and `seeds stories` play.
 
 #![allow(clippy::disallowed_methods, reason = "scenarios are files")]
 
@@ -8,12 +8,9 @@ use std::path::Path;
 
 use simulator::sabotage::Sabotage;
 use simulator::scenario::{Failure, Story};
-use simulator::wide::generate;
+use simulator::wide::{generate, without_interlock};
 
 pub const SEEDS: Range<u64> = 1..21;
-
-/// Those of [`SEEDS`] that fail, each with its file in `known-failures`.
-const KNOWN: &[(u64, &str)] = &[];
 
 /// The names and texts of the scenarios in a folder of `tests`.
 pub fn scenarios(folder: &str) -> Vec<(String, String)> {
@@ -27,34 +24,19 @@ fn kind(scenario: &str) -> Option<String> {
     Failure::of(scenario, None).unwrap_or_else(|fault| panic!("{fault}\n{scenario}")).map(|it| it.kind())
 }
 
-fn stated_kind(scenario: &str) -> String {
-    let stated = scenario.lines().next().and_then(|line| line.strip_prefix("# fails with: "));
-    stated.expect("the first line says how it fails").to_owned()
-}
-
 #[test]
-fn known_failures_still_fail_as_stated() {
-    let changed = |(name, text): (String, String)| {
-        let found = kind(&text);
-        (found != Some(stated_kind(&text))).then_some((name, found))
-    };
-    let changed: Vec<_> = scenarios("known-failures").into_iter().filter_map(changed).collect();
-    assert!(changed.is_empty(), "move those that are fixed to tests/scenarios: {changed:#?}");
-}
-
-#[test]
-fn only_the_known_seeds_fail() {
-    let files = scenarios("known-failures");
-    let stated = |name: &str| stated_kind(&files.iter().find(|(file, _)| file == name).expect(name).1);
-    let expected: Vec<_> = KNOWN.iter().map(|(seed, name)| (*seed, stated(name))).collect();
+fn the_first_seeds_pass() {
     let found: Vec<_> = SEEDS.filter_map(|seed| Some((seed, kind(&generate(seed))?))).collect();
-    assert_eq!(found, expected, "`seeds wide SEED` shows one");
+    assert_eq!(found, [], "`seeds wide SEED` shows one");
 }
 
 #[test]
 fn a_planner_that_orders_at_random_causes_double_starts_and_promotions() {
-    let failures =
-        || SEEDS.filter_map(|seed| Failure::of(&generate(seed), Some(Sabotage::RandomActions)).unwrap());
+    let failures = || {
+        SEEDS.filter_map(|seed| {
+            Failure::of(&without_interlock(&generate(seed)), Some(Sabotage::RandomActions)).unwrap()
+        })
+    };
     for is_promotion in [false, true] {
         assert!(failures().any(|it| it.is_double_start() && it.kind().contains("promoted") == is_promotion));
     }
@@ -70,7 +52,9 @@ fn every_story_ends_well_without_a_fault() {
 }
 
 fn interrupted_move(bug: Option<Sabotage>) -> Story {
-    let mut story = Story::begin(include_str!("../stories/move.scenario"), bug).expect("it plays");
+    let text = include_str!("../stories/move.scenario");
+    let text = if bug.is_some() { without_interlock(text) } else { text.to_owned() };
+    let mut story = Story::begin(&text, bug).expect("it plays");
     assert!((0..5).all(|_| story.advance()));
     story
 }

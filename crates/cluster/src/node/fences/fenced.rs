@@ -268,7 +268,7 @@ impl Node {
         if !lost.is_empty() {
             self.write_histories(lost.iter().map(|(node, resource)| (node, resource.as_str())));
         }
-        self.look_into_lost_migrations(out);
+        self.review_migrations(out);
     }
 
     /// Others say this node was fenced, and yet it runs (rules 4.57.6, 4.58.2).

@@ -46,9 +46,11 @@ impl Node {
     pub(in crate::node) fn admit(&mut self, item: &Work, out: &mut Outbox) -> bool {
         let Task::Run(job) = &item.task else { return true };
         let is_enforced = self.options().interlock_enforced;
+        // even with `warn`, all members must know of a migration, or nobody would probe its target
+        let is_acknowledged_first = is_enforced || job.operation == Op::MigrateTo;
         let must_wait = match self.verdict(item, job) {
             Verdict::Admitted => false,
-            Verdict::AfterAcknowledgement => is_enforced,
+            Verdict::AfterAcknowledgement => is_acknowledged_first,
             Verdict::Refused(gaps) => {
                 let report = self.report(job, &gaps, is_enforced);
                 let reason = report.to_string();
@@ -57,7 +59,7 @@ impl Node {
                     self.refuse(&item.node, Job::clone(job), &reason);
                     return false;
                 }
-                false
+                is_acknowledged_first
             }
         };
         let waiting = &mut self.interlock.waiting;
@@ -88,7 +90,7 @@ impl Node {
         for (node, job) in self.interlock.waiting.take_acknowledged(self.interlock.gate.members()) {
             let pending = self.history.in_flight.get(&in_flight_key(&node, &job));
             let is_pending = pending.is_some_and(|it| it.entry.transition_key == job.transition_key);
-            let is_trusted = self.gate().is_some_and(|(gate, policy)| {
+            let is_trusted = self.enforced_gate().is_none_or(|(gate, policy)| {
                 gate.is_trusted(own.0) || !policy.requires_fencing(&job.resource)
             });
             if is_pending && is_trusted {

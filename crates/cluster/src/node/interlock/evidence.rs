@@ -33,14 +33,16 @@ impl Node {
         let ResultMessage { node, resource, entry, .. } = result;
         let Some(outcome) = outcome(entry) else { return };
         let Some((gate, policy)) = self.gate() else { return };
-        let was_source = gate.may_send(resource, &host(node), &policy);
+        let migrates = policy.limits.resources.get(resource).is_some_and(|it| it.migrates)
+            || gate.may_send(resource, &host(node), &policy);
+        let is_launcher = policy.limits.nodes.values().any(|it| it.launcher.as_ref() == Some(resource));
         gate.finished(&entry.transition_key, resource, &host(node), outcome);
         self.check_guests(Some(resource));
         if outcome != Outcome::NotRun {
             self.retry_refused();
         }
-        if was_source && self.is_dc() {
-            self.plan_second_probes(resource);
+        if migrates || is_launcher {
+            self.plan_second_probes((!is_launcher).then_some(resource));
         }
     }
 
@@ -64,7 +66,7 @@ impl Node {
         if self.is_joined() {
             self.await_proof_of_fencing(id, owner);
         } else {
-            self.interlock.early_fencings.push((id.to_owned(), owner));
+            self.interlock.deferred_fencings.push((id.to_owned(), owner));
         }
     }
 
@@ -82,6 +84,10 @@ impl Node {
 
     pub(in crate::node) fn take_proof_of_fencing(&mut self, id: &str, is_down: bool) {
         self.interlock.gate.fencing_finished(id, is_down);
+        if is_down {
+            self.check_guests(None);
+            self.plan_second_probes(None);
+        }
     }
 
     /// A node is ordered to leave, or the connection to a remote node is stopped.

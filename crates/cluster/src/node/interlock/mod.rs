@@ -3,6 +3,7 @@
 
 mod admission;
 mod evidence;
+mod maintenance;
 mod policy;
 mod repair;
 mod upgrade;
@@ -20,6 +21,7 @@ use super::Node;
 use super::commands::in_flight_key;
 use crate::join::Hello;
 use crate::message::InterlockMessage;
+use crate::planner::Unmanaged;
 use crate::{AnyNode, Body, NodeId, Outbox, Unproven};
 use policy::Configured;
 use waiting::Waiting;
@@ -37,10 +39,13 @@ pub(super) struct Interlock {
     /// This daemon was in a cluster without the interlock, and has not been trusted since.
     is_upgrading: bool,
     /// Fencings that were ordered during the join round, with their owners. The gate takes them at its end.
-    early_fencings: Vec<(String, NodeId)>,
+    deferred_fencings: Vec<(String, NodeId)>,
     waiting: Waiting,
     /// The operations that wait for a proof.
     refusals: Vec<Unproven>,
+    /// As of the last plan that this node made.
+    #[serde(default)]
+    unmanaged: Unmanaged,
 }
 
 impl Interlock {
@@ -73,9 +78,14 @@ fn any_node(host: &Host) -> AnyNode {
 }
 
 impl Node {
+    /// Whether all members are of a release with the interlock.
+    pub(super) fn has_interlock(&self) -> bool {
+        self.level() >= LEVEL
+    }
+
     /// The gate and its policy; `None` while a member is of a release without the interlock.
     fn gate(&mut self) -> Option<(&mut Gate, Configured<'_>)> {
-        if self.level() < LEVEL {
+        if !self.has_interlock() {
             return None;
         }
         let (Interlock { gate, limits, .. }, now) = (&mut self.interlock, self.now);
@@ -105,7 +115,7 @@ impl Node {
         }
         let proofs = self.interlock.gate.end_round(self.config.id.0, self.leaving.is_wanted());
         self.interlock.confirmed = None;
-        self.interlock.early_fencings.clear();
+        self.interlock.deferred_fencings.clear();
         Hello { proofs: Some(proofs), is_upgrading: self.interlock.is_upgrading, ..self.hello() }
     }
 
@@ -127,7 +137,7 @@ impl Node {
         if accepted.iter().any(|it| it.is_upgrading) && !summaries.values().any(|it| it.is_trusted()) {
             self.import_status(&inventory);
         }
-        for (id, owner) in std::mem::take(&mut self.interlock.early_fencings) {
+        for (id, owner) in std::mem::take(&mut self.interlock.deferred_fencings) {
             if self.fencing.record(&id).is_some_and(|record| self.member_id(&record.target).is_none()) {
                 self.await_proof_of_fencing(&id, owner);
             }
@@ -168,6 +178,7 @@ impl Node {
                 self.begin_acknowledged(out);
             }
             InterlockMessage::Acknowledge { .. } => {}
+            InterlockMessage::ManagedAgain(ended) => self.on_managed_again(&ended),
             InterlockMessage::Unproven(report) => self.on_unproven(report, out),
         }
     }

@@ -4,16 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use interlock::{Gate, Host, Policy, Role};
 
-use super::any_node;
 use super::policy::Configured;
-use crate::history::Migration;
+use super::{any_node, host};
 use crate::node::Node;
 use crate::node::joining::modify_status;
 use crate::node::trigger::Trigger;
 use crate::text::Fragment;
 use crate::{AnyNode, Body, Op, Outbox};
 
-/// The reachable hosts on which the gate knows less of a resource than the history does, so that no plan would probe or stop
+/// The hosts on which the gate knows less of a resource than the history does, so that no plan would probe or stop
 /// it there. `is_refused`: an operation waits for these proofs.
 fn hosts_to_probe(
     gate: &Gate,
@@ -22,30 +21,32 @@ fn hosts_to_probe(
     is_refused: bool,
 ) -> BTreeSet<AnyNode> {
     let mut nodes = BTreeSet::new();
-    // the plan for an unfinished migration stops the resource where that is needed
-    let has_begun = |it: &Migration| {
-        policy.history.has_result(it)
-            || policy.history.pending(&it.source, resource).any(|(_, it)| it.entry.operation == Op::MigrateTo)
-    };
-    if !is_refused && policy.history.migrations.iter().filter(|it| it.resource == resource).any(has_begun) {
-        return nodes;
-    }
     for role in policy.limited_roles(resource) {
         for (host, is_claimed) in gate.worth_checking(resource, role, policy) {
             let node = any_node(host);
+            // the plan for an unfinished migration stops the resource where that is needed
+            if !is_refused && policy.history.is_migrating(resource, &node) {
+                continue;
+            }
             let is_unexplained = match policy.history.resource(&node, resource) {
-                None => is_claimed || is_refused,
+                None => is_claimed || is_refused || gate.may_send(resource, host, policy),
                 Some(history) => {
                     history.highest_role(resource) < Some(role)
                         || if history.works(resource) {
-                            gate.may_send(resource, host, policy)
+                            // the gate may have lost the result of its migration in a join round
+                            gate.may_send(resource, host, policy) || is_refused && history.has_sent(resource)
                         } else {
                             is_refused
                         }
                 }
             };
             let is_busy = policy.history.pending(&node, resource).any(|(_, it)| it.entry.changes_state());
-            if is_unexplained && !is_busy && policy.is_reachable(host) {
+            // the plan may connect to a remote host first
+            let would_count = || match policy.history.executor_of(&node) {
+                Some(executor) => gate.can_prove(executor.0, host, policy),
+                None => true,
+            };
+            if is_unexplained && !is_busy && would_count() {
                 nodes.insert(node);
             }
         }
@@ -59,7 +60,7 @@ impl Node {
         let refused: BTreeSet<String> =
             self.interlock.refusals.iter().map(|it| it.resource.clone()).collect();
         let mut probes: BTreeMap<AnyNode, Vec<String>> = BTreeMap::new();
-        let Some((gate, policy)) = self.enforced_gate() else { return probes };
+        let Some((gate, policy)) = self.gate() else { return probes };
         for resource in policy.limits.resources.keys() {
             for node in hosts_to_probe(gate, &policy, resource, refused.contains(resource)) {
                 probes.entry(node).or_default().push(resource.clone());
@@ -68,12 +69,22 @@ impl Node {
         probes
     }
 
-    /// A host is no longer a possible source of migrations, so a second probe of the others may count now.
-    pub(super) fn plan_second_probes(&mut self, resource: &str) {
-        let is_refused = self.interlock.refusals.iter().any(|it| it.resource == resource);
-        let Some((gate, policy)) = self.enforced_gate() else { return };
-        let is_idle = |node: &AnyNode| policy.history.pending(node, resource).all(|(key, _)| key.recurs());
-        if hosts_to_probe(gate, &policy, resource, is_refused).iter().any(is_idle) {
+    /// After a result of this resource, or a fencing: a migration may have ended, so that a probe of its target counts now.
+    pub(super) fn plan_second_probes(&mut self, only: Option<&str>) {
+        if !self.is_dc() {
+            return;
+        }
+        let Some((gate, policy)) = self.gate() else { return };
+        let needs_probe = |resource: &str| {
+            let is_idle = |node: &AnyNode| {
+                policy.is_reachable(&host(node))
+                    && policy.history.resource(node, resource).is_some()
+                    && policy.history.pending(node, resource).all(|(key, _)| key.recurs())
+            };
+            hosts_to_probe(gate, &policy, resource, false).iter().any(is_idle)
+        };
+        let mut migratable = policy.limits.resources.iter().filter(|(_, it)| it.migrates);
+        if only.map_or_else(|| migratable.any(|(resource, _)| needs_probe(resource)), needs_probe) {
             self.trigger(Trigger::Reprobe, None);
         }
     }

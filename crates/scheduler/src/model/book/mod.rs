@@ -37,6 +37,8 @@ pub use runnable::adapt_to_no_node;
 /// What actions and relations are found by.
 #[derive(Default)]
 pub struct Book<'a> {
+    /// The probes that the interlock has asked for.
+    pub(crate) requested_probes: Vec<ActionId>,
     /// Settings by operation; they do not depend on the node but for fence devices.
     settings: Index<(ResourceId, Task, u32), Rc<settings::Settings>>,
     /// The meta-attributes that were evaluated last, by task and interval.

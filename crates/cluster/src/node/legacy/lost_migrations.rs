@@ -1,22 +1,22 @@
 //! Migrations of which the source tells no more, because it was fenced, restarted or refreshed: the resource may have
-//! arrived on a target whose history says that it is stopped (rule 1.14.11). So none begins before its target knows of it.
+//! arrived on a target whose history says that it is stopped (rule 1.14.12). So none begins before its target knows of it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use transition::{Action, Walker, Work as Kind};
 
-use super::Node;
-use super::commands::in_flight_key;
-use super::joining::modify_status;
-use super::outgoing::Outgoing;
-use super::trigger::Trigger;
 use crate::FenceRecord;
 use crate::config::Leftover;
-use crate::history::{History, InFlight, InFlightKey, Migration};
+use crate::history::{History, InFlightKey, Migration};
 use crate::interface::Outbox;
 use crate::membership::{AnyNode, NodeId};
 use crate::message::{Body, ResultMessage, Task, Work};
+use crate::node::Node;
+use crate::node::commands::in_flight_key;
+use crate::node::joining::modify_status;
+use crate::node::outgoing::Outgoing;
+use crate::node::trigger::Trigger;
 use crate::operation::{ExecutionStatus, ExitCode, Op};
 use crate::remote::host::is_connection;
 use crate::replica::Replica;
@@ -24,7 +24,9 @@ use crate::text::Fragment;
 
 /// Migrations that this node is to begin once their receivers know of them, with the transitions that ordered them.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Departures(#[serde(with = "crate::text::pairs")] BTreeMap<InFlightKey, (u64, Work)>);
+pub(in crate::node) struct Departures(
+    #[serde(with = "crate::text::pairs")] BTreeMap<InFlightKey, (u64, Work)>,
+);
 
 impl Departures {
     pub fn hold(&mut self, transition: u64, item: Work) {
@@ -52,7 +54,11 @@ impl Departures {
 }
 
 /// The migrations that agents of an earlier run of this node's daemon may still carry out. Where they lead is not known.
-pub(super) fn left_over(leftovers: &[Leftover], own: NodeId, replica: &Replica) -> BTreeSet<Migration> {
+pub(in crate::node) fn left_over(
+    leftovers: &[Leftover],
+    own: NodeId,
+    replica: &Replica,
+) -> BTreeSet<Migration> {
     let mut all = BTreeSet::new();
     for Leftover { resource, .. } in leftovers.iter().filter(|it| it.action == Op::MigrateTo) {
         let nodes = replica.all_nodes().into_iter().map(|(id, _)| AnyNode::from_id(&id));
@@ -64,18 +70,12 @@ pub(super) fn left_over(leftovers: &[Leftover], own: NodeId, replica: &Replica) 
 
 /// What a plan does not know of migrations.
 pub struct OpenMigrations<'a> {
-    pub(super) history: &'a History,
-    pub(super) outgoing: &'a Outgoing,
-    pub(super) fences: &'a [FenceRecord],
+    pub(in crate::node) history: &'a History,
+    pub(in crate::node) outgoing: &'a Outgoing,
+    pub(in crate::node) fences: &'a [FenceRecord],
 }
 
 impl OpenMigrations<'_> {
-    /// Whether a service may still arrive on this remote node.
-    pub fn lead_to(&self, remote: &str) -> bool {
-        let leads_there = |it: &&Migration| matches!(&it.target, AnyNode::Remote(name) if name == remote);
-        self.open().filter(leads_there).any(|it| !self.history.has_result(it))
-    }
-
     fn open(&self) -> impl Iterator<Item = &Migration> {
         self.history.migrations.iter()
     }
@@ -129,23 +129,10 @@ fn is_on(action: &Action, node: &AnyNode) -> bool {
 }
 
 impl Node {
-    /// Takes an operation that has been ordered.
-    pub(super) fn note_migration(&mut self, key: &InFlightKey, operation: &InFlight) {
-        let target = self.target_of_migration(operation);
-        let (resource, source) = (key.resource.clone(), key.node.clone());
-        self.history.migrations.extend(target.map(|target| Migration { resource, source, target }));
-    }
-
-    /// Where an operation takes a service, if it does.
-    fn target_of_migration(&self, operation: &InFlight) -> Option<AnyNode> {
-        let is_one = operation.entry.operation == Op::MigrateTo && !is_connection(&operation.agent);
-        self.any_node(&operation.entry.migration.as_ref().filter(|_| is_one)?.1)
-    }
-
-    /// The member that has to know of this work before it begins, if that is another than its executor (rule 1.14.11).
-    pub(super) fn receiver_of(&self, item: &Work) -> Option<NodeId> {
+    /// The member that has to know of this work before it begins, if that is another than its executor (rule 1.14.12).
+    pub(in crate::node) fn receiver_of(&self, item: &Work) -> Option<NodeId> {
         let order = match &item.task {
-            Task::Run(order) if order.operation == Op::MigrateTo => order,
+            Task::Run(order) if order.operation == Op::MigrateTo && !self.has_interlock() => order,
             _ => return None,
         };
         let target =
@@ -157,7 +144,7 @@ impl Node {
     }
 
     /// The receiver knows of a migration: it begins, if it is this node's and has not been given up meanwhile.
-    pub(super) fn on_migration_expected(&mut self, transition: u64, action: u32, out: &mut Outbox) {
+    pub(in crate::node) fn on_migration_expected(&mut self, transition: u64, action: u32, out: &mut Outbox) {
         let Some((key, item)) = self.departures.take(transition, action) else { return };
         if self.history.in_flight.contains_key(&key) {
             self.begin_task(item.node, item.task, out);
@@ -166,7 +153,7 @@ impl Node {
 
     /// The target of a migration may be back from a reset unnoticed: a remote one behind a connection that is dead, any if
     /// the order was long on its way to a remote source. So no fencing so far has ended a service that arrives there.
-    pub(super) fn doubt_target(&mut self, result: &ResultMessage) {
+    pub(in crate::node) fn doubt_target(&mut self, result: &ResultMessage) {
         let ResultMessage { node: source, resource, entry, .. } = result;
         let has_arrived = entry.operation == Op::MigrateTo
             && !is_connection(&result.agent)
@@ -192,7 +179,7 @@ impl Node {
     }
 
     /// Has the targets of such migrations probed, once nothing can arrive there any more.
-    pub(super) fn look_into_lost_migrations(&mut self, out: &mut Outbox) {
+    pub(in crate::node) fn look_into_lost_migrations(&mut self, out: &mut Outbox) {
         if self.history.migrations.is_empty() {
             return;
         }

@@ -1,20 +1,20 @@
 //! Probes are no snapshot: a migration that no member remembers can take a service from a node that is probed late to one
-//! that was probed early. So what can migrate and was found nowhere is looked for a second time (rule 1.14.11).
+//! that was probed early. So what can migrate and was found nowhere is looked for a second time (rule 1.14.12).
 
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::Node;
-use super::trigger::Trigger;
 use crate::Op;
 use crate::history::History;
 use crate::interface::Outbox;
 use crate::message::{Body, Forget};
+use crate::node::Node;
+use crate::node::trigger::Trigger;
 
 /// What the DC does not trust the probes about. Each join round begins anew.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Doubts {
+pub(in crate::node) struct Doubts {
     /// Resources that could migrate, and that nobody knew to have run, at the first plan. What is created later has not
     /// been migrating.
     resources: Option<BTreeSet<String>>,
@@ -64,7 +64,7 @@ fn is_missing(resource: &str, history: &History) -> bool {
 
 impl Node {
     /// Has the probes of these resources forgotten, so that the next plan has them again.
-    pub(super) fn look_again(&mut self, resources: Vec<String>, out: &mut Outbox) {
+    pub(in crate::node) fn look_again(&mut self, resources: Vec<String>, out: &mut Outbox) {
         let what =
             resources.into_iter().map(|it| Forget { node: None, ..Forget::planned(it, String::new()) });
         self.send(Body::Forget { what: what.collect(), at: self.now.epoch() }, out);
