@@ -135,3 +135,13 @@ fn ms_becomes_a_promotable_clone_in_a_new_cluster() {
     let expected = loaded("primitive d ocf:x:A\nclone m d meta notify=true promotable=true").unwrap();
     assert_eq!(shown(&read(&cluster, "primitive d ocf:x:A\nms m d meta notify=true")), shown(&expected));
 }
+
+#[test]
+fn every_value_of_the_reference_clusters_can_be_changed() {
+    let files = std::fs::read_dir("../test-data/reference").unwrap().map(|it| it.unwrap().path());
+    let files = files.filter(|it| it.extension().is_some_and(|it| it == "xml"));
+    let inputs: Vec<_> =
+        files.map(|it| Input { name: it.display().to_string(), text: test_data::read(&it) }).collect();
+    assert!(!inputs.is_empty());
+    check(&inputs, usize::MAX);
+}
