@@ -26,6 +26,11 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations: { summary: "A service or node is not as configured: see systole status" }
+      - alert: SystoleCannotFailOver
+        expr: max without (instance) (systole_service_failover{state="blocked"}) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.service }} cannot fail over: see systole why {{ $labels.service }}" }
       - alert: SystoleLastVote
         expr: systole_votes{kind="present"} == ignoring (kind) systole_votes{kind="needed"}
         for: 15m

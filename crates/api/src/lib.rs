@@ -284,6 +284,23 @@ pub struct Status {
     /// Operations that the interlock refuses until it has a proof. They are among the problems too.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub refusals: Vec<InterlockRefusal>,
+    /// Nodes that are fenced whenever they join.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub fencing_loops: Vec<FencingLoop>,
+}
+
+/// A node that was fenced repeatedly for one cause, each time right after joining.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct FencingLoop {
+    /// Its name.
+    pub node: String,
+    /// How many times in a row.
+    pub times: usize,
+    /// Why, with the agent's exit reason.
+    pub cause: String,
+    /// It may not join until its fencing history is cleaned up.
+    pub kept_out: bool,
 }
 
 /// An operation that waits for a proof that its resource is absent elsewhere.
@@ -380,6 +397,9 @@ pub struct Fencing {
     /// Its devices were reconfigured since it was requested.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub devices_changed: bool,
+    /// Why the cluster fenced the node; absent if a client asked for it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cause: Option<String>,
     /// Seconds since 1970-01-01 UTC of its end, of the request while pending.
     pub at: i64,
     /// The same in milliseconds.

@@ -21,12 +21,23 @@ pub struct Advice {
     pub colocation: Option<(String, String)>,
 }
 
+impl Advice {
+    fn new(topic: Topic, what: impl Into<String>, command: impl Into<String>) -> Advice {
+        Advice { topic, what: what.into(), command: command.into(), colocation: None }
+    }
+}
+
 /// What kind of trouble it makes. The numbers stay what they are, so that monitoring can leave one out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Topic {
     FenceRace,
     SplitBrain,
+    WatchdogWithoutQuorum,
+    UnusedPriorityDelay,
     LeftByMove,
+    /// The same of a ban on the promoted role, which may hold back a stale replica.
+    LeftPromotionBan,
+    PromotedUnwatched,
     Unwatched,
     ShortTimeout,
     MovesBack,
@@ -38,7 +49,10 @@ impl Topic {
         match self {
             Topic::FenceRace => 21,
             Topic::SplitBrain => 22,
-            Topic::LeftByMove => 31,
+            Topic::WatchdogWithoutQuorum => 25,
+            Topic::UnusedPriorityDelay => 26,
+            Topic::LeftByMove | Topic::LeftPromotionBan => 31,
+            Topic::PromotedUnwatched => 36,
             Topic::Unwatched => 32,
             Topic::ShortTimeout => 33,
             Topic::MovesBack => 34,
@@ -53,10 +67,14 @@ impl Topic {
             Topic::SplitBrain => {
                 "each part of a cluster that falls apart runs all services, on the same data"
             }
-            Topic::LeftByMove => {
+            Topic::WatchdogWithoutQuorum => {
+                "after a split neither node resets itself, and each takes the other for fenced"
+            }
+            Topic::UnusedPriorityDelay => "it delays nothing while all nodes have the same priority",
+            Topic::LeftByMove | Topic::LeftPromotionBan => {
                 "it was made by hand for a moment, and keeps the resource from going elsewhere when it must"
             }
-            Topic::Unwatched => "nobody notices when it dies",
+            Topic::Unwatched | Topic::PromotedUnwatched => "the cluster does not notice when it fails",
             Topic::ShortTimeout => {
                 "an operation that takes a little longer fails; after a failed stop the node is fenced"
             }
@@ -69,7 +87,7 @@ impl Topic {
 
     /// Whether a service is in danger, and not only somebody's time.
     pub fn is_grave(self) -> bool {
-        matches!(self, Topic::SplitBrain)
+        matches!(self, Topic::SplitBrain | Topic::WatchdogWithoutQuorum)
     }
 }
 
@@ -78,6 +96,9 @@ pub fn advice(configuration: &Configuration, is_over: impl Fn(NodeId) -> bool) -
     let mut found = Vec::new();
     found.extend(fence_race(configuration));
     found.extend(split_brain(configuration));
+    found.extend(watchdog_without_quorum(configuration));
+    found.extend(unused_priority_delay(configuration));
+    found.extend(promoted_unwatched(configuration));
     found.extend(left_by_moves(configuration, is_over));
     found.extend(unwatched(configuration));
     found.extend(short_timeouts(configuration));
@@ -97,7 +118,7 @@ fn primitives(configuration: &Configuration) -> impl Iterator<Item = NodeId> {
 
 fn fence_race(configuration: &Configuration) -> Option<Advice> {
     let nodes: [String; 2] = configuration.node_names().try_into().ok()?;
-    if option(configuration, &["priority-fencing-delay"]).and_then(|it| parse_interval(&it)) > Some(0) {
+    if has_priority_delay(configuration) && has_priorities(configuration) {
         return None;
     }
     let devices: Vec<NodeId> =
@@ -137,9 +158,94 @@ fn split_brain(configuration: &Configuration) -> Option<Advice> {
     })
 }
 
+fn watchdog_without_quorum(configuration: &Configuration) -> Option<Advice> {
+    let timeout = option(configuration, &["fencing-watchdog-timeout", "stonith-watchdog-timeout"])?;
+    let is_device =
+        |it| configuration.is_fence_device(it) && configuration.attribute(it, "type") != "fence_watchdog";
+    let applies = parse_interval(&timeout) != Some(0)
+        && option(configuration, &["no-quorum-policy"]).as_deref() == Some("ignore")
+        && configuration.node_names().len() == 2
+        && !primitives(configuration).any(is_device);
+    applies.then(|| {
+        Advice::new(
+            Topic::WatchdogWithoutQuorum,
+            "two nodes have only watchdog fencing, and no-quorum-policy is 'ignore'",
+            "add a fence device, or a quorum device with no-quorum-policy=stop (docs/two-nodes.md)",
+        )
+    })
+}
+
+fn has_priority_delay(configuration: &Configuration) -> bool {
+    option(configuration, &["priority-fencing-delay"]).and_then(|it| parse_interval(&it)) > Some(0)
+}
+
+fn has_priorities(configuration: &Configuration) -> bool {
+    let sections = ["resources", "rsc_defaults"].into_iter().filter_map(|name| configuration.section(name));
+    let sets = sections
+        .flat_map(|it| configuration.descendants(it))
+        .filter(|it| configuration.name(*it) == "meta_attributes");
+    sets.flat_map(|set| configuration.pairs(set)).any(|(name, value)| name == "priority" && value != "0")
+}
+
+fn unused_priority_delay(configuration: &Configuration) -> Option<Advice> {
+    (has_priority_delay(configuration) && !has_priorities(configuration)).then(|| {
+        Advice::new(
+            Topic::UnusedPriorityDelay,
+            "priority-fencing-delay is set, but no resource has a priority",
+            "pcs resource defaults update priority=1",
+        )
+    })
+}
+
+fn is_promoted(configuration: &Configuration, element: NodeId) -> bool {
+    cib::value::Role::parse(configuration.attribute(element, "role")) == Some(cib::value::Role::Promoted)
+}
+
+/// A monitor without a role covers only unpromoted instances.
+fn promoted_unwatched(configuration: &Configuration) -> Vec<Advice> {
+    let is_promotable = |it: NodeId| {
+        configuration.name(it) == "master"
+            || cib::value::is_true(configuration.meta(it, "promotable").as_deref())
+    };
+    let advice = |it: NodeId| {
+        std::iter::successors(configuration.container(it), |it| configuration.container(*it))
+            .find(|it| is_promotable(*it))?;
+        let mut monitors = operations(configuration, it);
+        monitors.retain(|it| configuration.attribute(*it, "name") == "monitor");
+        // two monitors cannot have the same interval
+        let longest = monitors
+            .iter()
+            .filter_map(|it| parse_interval(configuration.attribute(*it, "interval")))
+            .max()?;
+        let id = configuration.id(it);
+        (!monitors.iter().any(|it| is_promoted(configuration, *it))).then(|| {
+            Advice::new(
+                Topic::PromotedUnwatched,
+                format!("{id} has no monitor for the promoted role"),
+                format!("pcs resource op add {id} monitor interval={}s role=Promoted", longest / 1000 + 1),
+            )
+        })
+    };
+    primitives(configuration).filter_map(advice).collect()
+}
+
 fn constraints(configuration: &Configuration, tag: &str) -> Vec<NodeId> {
     let all = configuration.section("constraints").map(|section| configuration.children(section));
     all.unwrap_or_default().into_iter().filter(|it| configuration.name(*it) == tag).collect()
+}
+
+/// The advice for a constraint that [`bans_promotion`].
+pub const CHECK_REPLICATION: &str =
+    "promoting a replica that is behind loses data: check the replication before you clear the ban";
+
+/// Whether the constraint was made by a ban of the promoted role.
+pub fn bans_promotion(configuration: &Configuration, constraint: NodeId) -> bool {
+    crate::moves::Way::of(configuration.id(constraint)) == Some(crate::moves::Way::Ban)
+        && configuration
+            .children(constraint)
+            .into_iter()
+            .chain([constraint])
+            .any(|it| is_promoted(configuration, it))
 }
 
 fn left_by_moves(configuration: &Configuration, is_over: impl Fn(NodeId) -> bool) -> Vec<Advice> {
@@ -153,17 +259,10 @@ fn left_by_moves(configuration: &Configuration, is_over: impl Fn(NodeId) -> bool
     };
     let advice = |it: NodeId| {
         let (id, resource) = (configuration.id(it), configuration.attribute(it, "rsc"));
-        let caution = match configuration.attribute(it, "role") {
-            "Promoted" | "Master" => {
-                "promoting a replica that is behind loses data: check the replication, then: "
-            }
-            _ => "",
-        };
-        Advice {
-            topic: Topic::LeftByMove,
-            colocation: None,
-            what: format!("the constraint {id} is left from a move or ban of {resource}"),
-            command: format!("{caution}pcs resource clear {resource}"),
+        let what = format!("the constraint {id} is left from a move or ban of {resource}");
+        match bans_promotion(configuration, it) && !is_over(it) {
+            true => Advice::new(Topic::LeftPromotionBan, what, CHECK_REPLICATION),
+            false => Advice::new(Topic::LeftByMove, what, format!("pcs constraint delete {id}")),
         }
     };
     constraints(configuration, "rsc_location").into_iter().filter(is_left).map(advice).collect()
@@ -227,31 +326,48 @@ fn measured(configuration: &Configuration) -> BTreeMap<(String, String), u64> {
 /// Milliseconds that an operation may take that says nothing about it.
 const USUAL_TIMEOUT: u64 = 20_000;
 
-/// Milliseconds that an operation of a resource may take, as far as no rule says otherwise; `None` if there is no such
-/// resource.
-#[must_use]
-pub fn time_limit(
-    configuration: &Configuration,
-    resource: &str,
-    operation: &str,
-    interval: u64,
-) -> Option<u64> {
-    let primitive = configuration.resource(resource)?;
-    let time = |it: NodeId, name| parse_interval(configuration.attribute(it, name));
-    let own = operations(configuration, primitive).into_iter().find(|it| {
-        configuration.attribute(*it, "name") == operation && time(*it, "interval").unwrap_or(0) == interval
-    });
-    let all = configuration.section("op_defaults").map(|section| configuration.descendants(section));
-    let usual =
-        all.unwrap_or_default().into_iter().find(|it| configuration.attribute(*it, "name") == "timeout");
-    let limit = own.and_then(|it| time(it, "timeout")).or_else(|| time(usual?, "value"));
-    Some(limit.unwrap_or(USUAL_TIMEOUT))
+/// The timeouts of operations, as far as no rule says otherwise.
+pub struct Timeouts<'c> {
+    configuration: &'c Configuration,
+    resources: BTreeMap<&'c str, NodeId>,
+    default: u64,
+}
+
+impl<'c> Timeouts<'c> {
+    pub fn of(configuration: &'c Configuration) -> Timeouts<'c> {
+        let all = configuration.section("op_defaults").map(|section| configuration.descendants(section));
+        let pair =
+            all.unwrap_or_default().into_iter().find(|it| configuration.attribute(*it, "name") == "timeout");
+        let default = pair.and_then(|it| parse_interval(configuration.attribute(it, "value")));
+        Timeouts { configuration, resources: by_id(configuration), default: default.unwrap_or(USUAL_TIMEOUT) }
+    }
+
+    /// In milliseconds; `None` if there is no such resource.
+    pub fn get(&self, resource: &str, operation: &str, interval: u64) -> Option<u64> {
+        let (configuration, primitive) = (self.configuration, self.resources.get(resource)?);
+        let time = |it: NodeId, name| parse_interval(configuration.attribute(it, name));
+        let template = self.resources.get(configuration.attribute(*primitive, "template"));
+        let mut all =
+            std::iter::once(primitive).chain(template).flat_map(|it| operations(configuration, *it));
+        let own = all.find(|it| {
+            configuration.attribute(*it, "name") == operation
+                && time(*it, "interval").unwrap_or(0) == interval
+        });
+        Some(own.and_then(|it| time(it, "timeout")).unwrap_or(self.default))
+    }
+}
+
+/// Resources and templates.
+fn by_id(configuration: &Configuration) -> BTreeMap<&str, NodeId> {
+    let top = configuration.section("resources").map(|it| configuration.children(it)).unwrap_or_default();
+    top.into_iter().chain(configuration.resources()).map(|it| (configuration.id(it), it)).collect()
 }
 
 fn short_timeouts(configuration: &Configuration) -> Vec<Advice> {
+    let timeouts = Timeouts::of(configuration);
     let measured = measured(configuration).into_iter();
     let advice = |((id, operation), time): ((String, String), u64)| {
-        let limit = time_limit(configuration, &id, &operation, 0)?;
+        let limit = timeouts.get(&id, &operation, 0)?;
         // half of it taken once is too much for a bad day
         (time * 2 > limit).then(|| Advice {
             topic: Topic::ShortTimeout,
@@ -298,14 +414,15 @@ fn moves_back(configuration: &Configuration) -> Option<Advice> {
 }
 
 fn apart_though_ordered(configuration: &Configuration) -> Vec<Advice> {
+    let resources = by_id(configuration);
     // members are with their group, and a constraint on a clone is about the whole
     let top = |id: &str| {
-        let element = configuration.resource(id)?;
+        let element = *resources.get(id)?;
         let around = std::iter::successors(Some(element), |it| configuration.container(*it));
         around.filter(|it| RESOURCE_TAGS.contains(&configuration.name(*it))).last()
     };
     let pair = |it: NodeId, names: [&str; 2]| names.map(|name| top(configuration.attribute(it, name)));
-    let together: Vec<[Option<NodeId>; 2]> = constraints(configuration, "rsc_colocation")
+    let together: BTreeSet<[Option<NodeId>; 2]> = constraints(configuration, "rsc_colocation")
         .into_iter()
         .map(|it| pair(it, ["rsc", "with-rsc"]))
         .collect();
@@ -321,7 +438,8 @@ fn apart_though_ordered(configuration: &Configuration) -> Vec<Advice> {
             && first != then
             && !has_sets
             && configuration.attribute(it, "kind") != "Optional"
-            && !together.iter().any(|pair| pair.contains(&first) && pair.contains(&then));
+            && !together.contains(&[first, then])
+            && !together.contains(&[then, first]);
         let (first, then) = (configuration.id(first?), configuration.id(then?));
         is_apart.then(|| Advice {
             topic: Topic::ApartThoughOrdered,
@@ -380,7 +498,34 @@ mod tests {
     #[test]
     fn what_a_ban_left_is_told_with_what_clears_it() {
         let ban = "<constraints><rsc_location id='cli-ban-db-on-a' rsc='db' node='a' score='-INFINITY'/></constraints>";
-        assert_eq!(found(TWO, &db(""), ban), [(Topic::LeftByMove, "pcs resource clear db".to_owned())]);
+        assert_eq!(
+            found(TWO, &db(""), ban),
+            [(Topic::LeftByMove, "pcs constraint delete cli-ban-db-on-a".to_owned())]
+        );
+    }
+
+    #[test]
+    fn settings_that_do_not_protect_are_reported() {
+        let topics = |resources: &str, options: &[(&str, &str)]| {
+            let pairs: String = options
+                .iter()
+                .map(|(name, value)| format!("<nvpair name='{name}' value='{value}'/>"))
+                .collect();
+            let set =
+                format!("<cluster_property_set id='cib-bootstrap-options'>{pairs}</cluster_property_set>");
+            Vec::from_iter(
+                found(TWO, resources, &format!("<crm_config>{set}</crm_config>")).into_iter().map(|it| it.0),
+            )
+        };
+        let (device, delay) = ("<primitive id='f' class='stonith'/>", [("priority-fencing-delay", "15")]);
+        assert_eq!(topics(device, &delay), [Topic::FenceRace, Topic::UnusedPriorityDelay]);
+        let priority = db("<meta_attributes><nvpair name='priority' value='1'/></meta_attributes>");
+        assert_eq!(topics(&(priority + device), &delay), []);
+        let watchdog = [("stonith-watchdog-timeout", "10"), ("no-quorum-policy", "ignore")];
+        assert_eq!(topics("", &watchdog), [Topic::WatchdogWithoutQuorum]);
+        let promotable = format!("<master id='dbs'>{}</master>", db(""));
+        assert_eq!(topics(&promotable, &[]), [Topic::PromotedUnwatched]);
+        assert_eq!(topics(&promotable.replace("<op ", "<op role='Master' "), &[]), []);
     }
 
     #[test]

@@ -110,6 +110,9 @@ pub struct Hello {
     /// It comes from a cluster without the interlock.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_upgrading: bool,
+    /// Nodes in a fencing loop that may not join.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub kept_out: Vec<NodeName>,
 }
 
 /// Major and minor number of a schema; zeros for what has none.
@@ -167,6 +170,7 @@ impl Hello {
             levels: Levels::OWN,
             proofs: None,
             is_upgrading: false,
+            kept_out: Vec::new(),
             release: env!("CARGO_PKG_VERSION").to_owned(),
         }
     }
@@ -198,13 +202,16 @@ pub fn decide(hellos: &BTreeMap<NodeId, Hello>) -> Option<Decision> {
     // a newcomer of another major version must not lead those who were there before
     let age = |hello: &&Hello| (hello.fresh, !hello.was_quorate, hello.started, hello.id);
     let (major, _) = release(&hellos.values().filter(is_owner).min_by_key(age)?.feature_set);
-    let may_lead = |hello: &&Hello| is_owner(hello) && release(&hello.feature_set).0 == major;
+    let may_lead = |hello: &&Hello| {
+        is_owner(hello) && !is_kept_out(hello, hellos) && release(&hello.feature_set).0 == major
+    };
     let dc = hellos.values().filter(may_lead).min_by_key(|hello| preference(hello))?;
     let mut members = Vec::new();
     let mut refused = Vec::new();
     for hello in hellos.values() {
         let reason = match owners.get(&hello.name) {
             Some(owner) if *owner != hello.id => Some(name_taken(hello, *owner)),
+            _ if is_kept_out(hello, hellos) => Some(crate::fencing::loops::refusal(&hello.name)),
             _ => refusal(dc, hello).or_else(|| distance(dc, hello)),
         };
         match reason {
@@ -410,6 +417,13 @@ fn refusal(dc: &Hello, hello: &Hello) -> Option<String> {
             hello.feature_set, hello.name, dc.feature_set
         )
     })
+}
+
+/// Older releases do not know [`Hello::kept_out`], and all have to decide alike.
+fn is_kept_out(hello: &Hello, hellos: &BTreeMap<NodeId, Hello>) -> bool {
+    hello.fresh
+        && hellos.values().any(|other| other.kept_out.contains(&hello.name))
+        && hellos.values().all(|other| other.levels.newest >= 3)
 }
 
 #[cfg(test)]

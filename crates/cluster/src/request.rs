@@ -373,6 +373,8 @@ pub struct NodeStatus {
     /// Operations that the interlock refuses.
     #[serde(default)]
     pub refusals: Vec<crate::Unproven>,
+    #[serde(default)]
+    pub fencing_loops: Vec<crate::fencing::loops::FencingLoop>,
 }
 
 /// A node as another sees it.

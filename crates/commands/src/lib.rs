@@ -13,6 +13,7 @@ pub mod exit;
 pub mod fencing;
 pub mod files;
 mod frame;
+pub mod health;
 pub mod hint;
 pub mod itself;
 pub mod lifetime;

@@ -4,20 +4,20 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use change::Configuration;
-use change::checkup::time_limit;
+use change::checkup::Timeouts;
 use scheduler::model::NodeKind;
+use view::health::Health;
 use view::status::Status;
 use view::status::history::NodeHistory;
 use view::status::monitor::{FailCount, primitives};
+use view::why::Readiness;
 
 /// What the numbers are taken from.
 pub struct Sources<'s> {
     pub configuration: &'s Configuration,
     pub status: &'s Status,
     pub history: &'s [NodeHistory],
-    pub fail_counts: &'s [FailCount],
-    /// What is not as it should be, and nobody asked for.
-    pub problems: usize,
+    pub health: &'s Health,
     /// What the asked node says; none for a file.
     pub live: Option<&'s api::Status>,
 }
@@ -61,11 +61,16 @@ fn seconds(milliseconds: impl Into<i64>) -> String {
 #[must_use]
 pub fn text(sources: &Sources<'_>) -> String {
     let mut page = Page::default();
-    page.single("problems", "What is not as it should be, and nobody asked for.", sources.problems);
+    page.single(
+        "problems",
+        "What is not as it should be, and nobody asked for.",
+        sources.health.problem_count(),
+    );
+    services(&mut page, sources.health);
     nodes(&mut page, sources.status);
     connections(&mut page, sources.status);
     resources(&mut page, sources.status);
-    failures(&mut page, sources.fail_counts);
+    failures(&mut page, &sources.health.fail_counts);
     operations(&mut page, sources.configuration, sources.history);
     page.metric("ticket_granted", "Whether a ticket is granted.");
     for ticket in &sources.status.tickets {
@@ -90,6 +95,34 @@ pub fn unreachable() -> String {
     let mut page = Page::default();
     page.single("up", "Whether the cluster's manager answers on this node.", 0);
     page.0
+}
+
+fn services(page: &mut Page, health: &Health) {
+    page.metric("service_up", "Whether a service that should run is up.");
+    for it in health.services.iter().filter(|it| it.should_run()) {
+        page.sample("service_up", &[("service", &it.id)], u8::from(it.is_up()));
+    }
+    page.metric("service_failover", "Whether a running service could fail over now.");
+    for it in health.services.iter().filter(|it| it.is_up()) {
+        for state in ["ready", "unknown", "blocked"] {
+            page.sample(
+                "service_failover",
+                &[("service", &it.id), ("state", state)],
+                u8::from(it.failover.name() == Some(state)),
+            );
+        }
+    }
+    let blocked = health.services.iter().filter(|it| matches!(it.failover, Readiness::Blocked(_)));
+    page.single(
+        "failover_blocked",
+        "Number of running services that could not fail over now.",
+        blocked.count(),
+    );
+    page.single(
+        "fencing_loops",
+        "Number of nodes that are fenced whenever they join.",
+        health.facts.loops.len(),
+    );
 }
 
 fn nodes(page: &mut Page, status: &Status) {
@@ -199,11 +232,9 @@ fn operations(page: &mut Page, configuration: &Configuration, history: &[NodeHis
         of_run(page, "operation_seconds", *run, *time);
     }
     page.metric("operation_limit_seconds", "How long an operation may take.");
-    let mut limits = BTreeMap::new();
+    let timeouts = Timeouts::of(configuration);
     for run @ (_, resource, task, interval) in runs.into_keys() {
-        let limit = *limits
-            .entry((resource, task, interval))
-            .or_insert_with(|| time_limit(configuration, resource, task, interval.into()));
+        let limit = timeouts.get(resource, task, interval.into());
         if let Some(limit) = limit.and_then(|limit| i64::try_from(limit).ok()) {
             of_run(page, "operation_limit_seconds", run, limit);
         }

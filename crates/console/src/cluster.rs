@@ -55,6 +55,9 @@ struct Stamp {
     quorate: bool,
     members: Vec<api::Member>,
     problems: Vec<String>,
+    quorum: Option<api::Quorum>,
+    fencing: Vec<api::Fencing>,
+    fencing_loops: Vec<api::FencingLoop>,
 }
 
 impl Cluster {
@@ -145,6 +148,9 @@ impl Cache {
             quorate: live.quorate,
             members: live.members.clone(),
             problems: live.problems.clone(),
+            quorum: live.quorum.clone(),
+            fencing: live.fencing.clone(),
+            fencing_loops: live.fencing_loops.clone(),
         };
         let changes = match &self.picture {
             Some((known, picture)) if *known == stamp => return Ok(picture.clone()),

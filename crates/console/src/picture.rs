@@ -10,10 +10,11 @@ use cib::iso8601::Clock;
 use cib::mask::Mask;
 use cluster::fencing::devices::Devices;
 use commands::fencing::Fences;
+use view::health::Health;
 use view::status::Status;
 use view::status::history::NodeHistory;
 use view::status::monitor::FailCount;
-use view::why::{Facts, Glance};
+use view::why::Facts;
 use xml::Document;
 
 use crate::journal::Events;
@@ -29,8 +30,7 @@ pub struct Picture {
     pub mask: Mask,
     pub cib: Cib,
     pub status: Status,
-    pub glance: Glance,
-    pub facts: Facts,
+    pub health: Health,
     pub fencing: BTreeMap<String, FenceWays>,
     /// With their secrets.
     pub devices: Devices,
@@ -108,13 +108,12 @@ impl Picture {
         drop(model);
         let devices = Fences::of_cib(&cib).devices;
         let fencing = fence_ways(&devices, &status);
-        let by_node = fencing.iter().map(|(node, ways)| (node.clone(), ways.devices.concat())).collect();
         let facts = Facts {
             authors: commands::authors::authors(&changes),
-            ..commands::fencing::facts(by_node, live)
+            ..commands::health::facts(&configuration, &cib, live)
         };
-        let glance = view::why::glance(&cib, now, &facts);
-        status.annotate(&glance.notes().into_iter().map(|(id, note)| (id, mask.text(&note))).collect());
+        let health = view::health::assess(&cib, now, &facts);
+        status.annotate(&health.notes().into_iter().map(|(id, note)| (id, mask.text(&note))).collect());
         let losses = Mutex::default();
         Picture {
             configuration,
@@ -122,8 +121,7 @@ impl Picture {
             mask,
             cib,
             status,
-            glance,
-            facts,
+            health,
             fencing,
             devices,
             fail_counts,
@@ -177,8 +175,7 @@ impl Scene {
             configuration: &self.configuration,
             status: &self.status,
             history: &self.history,
-            fail_counts: &self.fail_counts,
-            problems: self.glance.how_many(),
+            health: &self.health,
             live: self.live.as_ref(),
         })
     }

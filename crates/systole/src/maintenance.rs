@@ -118,18 +118,20 @@ fn off(name: &str) -> Result<(), Problem> {
 }
 
 /// What is left alone now.
-fn present(configuration: &Configuration) -> Vec<Rest> {
+pub fn present(configuration: &Configuration) -> Vec<Rest> {
     maintenance::all(configuration, clock::now().into())
 }
 
 /// Lines for the status; none if nothing is left alone.
 pub fn lines(configuration: &Configuration) -> Vec<String> {
-    let line = |rest: Rest| {
-        let until = rest.until.map(|it| format!(" until {it}")).unwrap_or_default();
-        let reason = rest.reason.map(|it| format!(": {it}")).unwrap_or_default();
-        format!("{}{until}{reason}", rest.of)
-    };
-    present(configuration).into_iter().map(line).collect()
+    present(configuration).iter().map(line).collect()
+}
+
+/// Name, end and reason.
+pub fn line(rest: &Rest) -> String {
+    let until = rest.until.as_ref().map(|it| format!(" until {it}")).unwrap_or_default();
+    let reason = rest.reason.as_ref().map(|it| format!(": {it}")).unwrap_or_default();
+    format!("{}{until}{reason}", rest.of)
 }
 
 fn list(as_json: bool) -> Result<(), Problem> {

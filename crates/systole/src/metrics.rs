@@ -30,14 +30,13 @@ fn read() -> Result<String, Problem> {
     let mut session = Session::open(None)?;
     let configuration = Configuration::new(session.cib()?);
     let live = if session.is_live() { session.client()?.status().ok() } else { None };
-    let problems = crate::status::at_a_glance(&configuration, live.as_ref()).how_many();
+    let health = commands::health::assess(&configuration, live.as_ref());
     let (outlook, history) = Outlook::with_history(&configuration.document);
     Ok(metrics::text(&Sources {
         configuration: &configuration,
         status: &outlook.status,
         history: &history,
-        fail_counts: &outlook.fail_counts,
-        problems,
+        health: &health,
         live: live.as_ref(),
     }))
 }

@@ -10,7 +10,7 @@ use commands::{Problem, Session, clock, exit, text_file};
 use serde::Serialize;
 use simulator::rehearsal::{Conditions, Outage, Rehearsal};
 use view::preview::duration;
-use view::why::{Facts, glance};
+use view::why::Facts;
 
 /// Corosync's own value where its file has none.
 const USUAL_TOKEN: u64 = 3000;
@@ -164,7 +164,7 @@ fn reasons(cluster: &Rehearsal) -> Reasons {
     let text = cluster.cib().unwrap_or_default();
     let Ok(document) = xml::Document::parse(&text) else { return Reasons::default() };
     let (cib, _) = Cib::from_document(&document);
-    Reasons(glance(&cib, clock::now().into(), &Facts::default()).notes())
+    Reasons(view::health::assess(&cib, clock::now().into(), &Facts::default()).notes())
 }
 
 impl Reasons {

@@ -6,13 +6,13 @@ use change::Configuration;
 use change::moves::{Way, Wish};
 use commands::authors::Authors;
 use commands::{Problem, Session, clock, colour, exit};
+use view::health::{Finding, Health, Level, assess_with_status};
 use view::status::monitor::{self, Sections};
-use view::why::{Cause, Glance, glance, glance_with_status};
+use view::why::Cause;
 
 use crate::fencing::Overview;
 use crate::format::Format;
 use crate::history;
-use crate::why::facts;
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -31,7 +31,7 @@ pub struct Arguments {
     /// Instances one by one, technical words
     #[arg(short = 'R', long)]
     detail: bool,
-    /// Exit with 1 if something is not as it should be
+    /// Exit with 1 if there is a problem; a warning about failover is none
     #[arg(long)]
     exit_code: bool,
     #[command(flatten)]
@@ -48,7 +48,7 @@ pub fn run(arguments: &Arguments) -> ExitCode {
         ..Sections::default()
     };
     match show(&sections, arguments.format.is_json()) {
-        Ok(glance) if arguments.exit_code && !glance.is_well() => ExitCode::from(exit::ERROR),
+        Ok(health) if arguments.exit_code && health.level() == Level::Problem => ExitCode::from(exit::ERROR),
         Ok(_) => ExitCode::SUCCESS,
         Err(problem) => {
             eprintln!("systole status: {problem}");
@@ -62,42 +62,36 @@ pub fn run(arguments: &Arguments) -> ExitCode {
     }
 }
 
-/// Whether all is well, and else what is not.
-pub fn at_a_glance(configuration: &Configuration, live: Option<&api::Status>) -> Glance {
-    let (cib, _) = cib::Cib::from_document(&configuration.document);
-    let facts = facts(&Overview::of(configuration, &cib), live);
-    glance(&cib, clock::now().into(), &facts)
-}
-
 /// The whole status: one connection, one reading of the CIB, one interpretation of it.
-fn show(sections: &Sections, as_json: bool) -> Result<Glance, Problem> {
+fn show(sections: &Sections, as_json: bool) -> Result<Health, Problem> {
     let mut session = Session::open(None)?;
     let configuration = Configuration::new(session.cib()?);
     let live = if session.is_live() { session.client()?.status().ok() } else { None };
     let (cib, _) = cib::Cib::from_document(&configuration.document);
     let fencing = Overview::of(&configuration, &cib);
-    let (mut glance, mut status, fail_counts) =
-        glance_with_status(&cib, clock::now().into(), &facts(&fencing, live.as_ref()));
+    let facts = commands::health::facts(&configuration, &cib, live.as_ref());
+    let (mut health, mut status) = assess_with_status(&cib, clock::now().into(), &facts);
     let moves = moves_in_force(&configuration);
     // the history is long, and seldom needed
-    let wants_authors = glance.wants_authors() || !moves.is_empty();
+    let wants_authors = health.wants_authors() || !moves.is_empty();
     let authors = if wants_authors { history::authors(&mut session) } else { Authors::new() };
-    glance.set_authors(authors.clone());
+    health.facts.authors.clone_from(&authors);
     let failover = live.as_ref().and_then(|status| status.failover.as_ref());
     if as_json {
-        let mut json = view::status::json::json(&status, &glance);
+        let mut json = view::status::json::json(&status, &health);
         if let Some(failover) = failover {
             json["failover"] = serde_json::json!(failover);
         }
         println!("{json:#}");
-        return Ok(glance);
+        return Ok(health);
     }
-    status.annotate(&glance.notes());
+    status.annotate(&health.notes());
     let about = commands::status::facts(&configuration, live.as_ref().map(|status| status.node.clone()));
-    let screen = monitor::screen(&status, &about, &fail_counts, &[], sections, &clock::ctime);
-    let text = format!("{}\n\n{screen}", glance.verdict());
-    let mut paragraphs = Vec::from_iter(quorum(live.as_ref(), &glance).map(|line| format!("Quorum: {line}")));
-    paragraphs.extend(glance.complaints().iter().map(warning));
+    let screen = monitor::screen(&status, &about, &health.fail_counts, &[], sections, &clock::ctime);
+    let mut paragraphs = Vec::from_iter(quorum(live.as_ref(), &health).map(|line| format!("Quorum: {line}")));
+    paragraphs.extend(findings("Problems", &health.problems));
+    paragraphs.extend(findings("Cannot fail over", &health.failover_blocked));
+    paragraphs.extend(health.facts.complaints.iter().map(|it| warning(&it.text)));
     paragraphs.extend(list("Remote and guest nodes", view::status::remote::lines(&status)));
     paragraphs.extend(list("Maintenance", crate::maintenance::lines(&configuration)));
     paragraphs.extend(list("Moves and bans", moves.iter().map(|it| move_line(it, &authors)).collect()));
@@ -109,9 +103,32 @@ fn show(sections: &Sections, as_json: bool) -> Result<Glance, Problem> {
     paragraphs.push(fencing.lines(&status, &history).join("\n"));
     // what is missing is said last, where nobody overlooks it
     paragraphs.extend(fencing.warnings().iter().map(warning));
-    let text = if colour::wanted() { colour::status(&text) } else { text };
+    let text = match colour::wanted() {
+        true => format!(
+            "{}\n\n{}",
+            colour::paint(colour_of(health.level()), &health.verdict()),
+            colour::status(&screen)
+        ),
+        false => format!("{}\n\n{screen}", health.verdict()),
+    };
     println!("{text}\n{}", paragraphs.join("\n\n"));
-    Ok(glance)
+    Ok(health)
+}
+
+fn colour_of(level: Level) -> colour::Colour {
+    match level {
+        Level::Ok => colour::Colour::Green,
+        Level::Unknown | Level::Warning => colour::Colour::Yellow,
+        Level::Problem => colour::Colour::Red,
+    }
+}
+
+fn findings(title: &str, all: &[Finding]) -> Option<String> {
+    let line = |it: &Finding| match it.resources.is_empty() {
+        true => it.cause.sentence(),
+        false => format!("{}: {}", it.names(), it.cause.sentence()),
+    };
+    list(title, all.iter().map(line).collect())
 }
 
 fn warning(text: impl std::fmt::Display) -> String {
@@ -141,9 +158,9 @@ fn move_line(wish: &Wish, authors: &Authors) -> String {
 }
 
 /// What Corosync says, and what is missing; nothing on the embedded bus, and nothing for a file.
-fn quorum(live: Option<&api::Status>, glance: &Glance) -> Option<String> {
+fn quorum(live: Option<&api::Status>, health: &Health) -> Option<String> {
     let quorum = live?.quorum.as_ref()?;
-    let missing = glance.problems.iter().find(|it| matches!(it.cause, Cause::NoQuorum { .. }));
+    let missing = health.problems.iter().find(|it| matches!(it.cause, Cause::NoQuorum { .. }));
     Some(match missing {
         Some(it) => format!("{}: {}", it.cause.sentence(), it.cause.advice()),
         None => quorum.line(),

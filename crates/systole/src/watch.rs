@@ -73,7 +73,7 @@ fn print_once() -> Result<(), Problem> {
         &document,
         commands::status::Detail { full: false, inactive: true },
     );
-    let verdict = crate::status::at_a_glance(&Configuration::new(document), status.as_ref()).verdict();
+    let verdict = commands::health::assess(&Configuration::new(document), status.as_ref()).verdict();
     let mut out = std::io::stdout().lock();
     writeln!(out, "{verdict}\n\n{text}")
         .and_then(|()| out.flush())

@@ -7,9 +7,8 @@ use commands::authors::Authors;
 use commands::colour::{self, Colour};
 use commands::files::{parse, read_file};
 use commands::{Problem, Session};
-use view::why::Facts;
+use view::why::{Cause, Facts, Obstacle, Style};
 
-use crate::fencing::Overview;
 use crate::format::Format;
 use crate::history;
 
@@ -18,7 +17,7 @@ use crate::history;
     after_help = "Examples:\n  systole why Website            every node's score, and what it is made of\n  systole why Website node3      only that node\n  systole why Website -x cib.xml\n  systole why Website --json | jq '.[].obstacles[].command'"
 )]
 pub struct Arguments {
-    /// A primitive, group, clone or bundle
+    /// A primitive, group, clone or bundle; or a node
     resource: String,
     /// Only this node
     node: Option<String>,
@@ -64,40 +63,67 @@ fn answer(arguments: &Arguments) -> Result<String, Problem> {
         }
     }
     let (cib, _) = cib::Cib::from_document(&configuration.document);
-    let facts = Facts { authors, ..facts(&Overview::of(&configuration, &cib), live.as_ref()) };
+    let facts = Facts { authors, ..commands::health::facts(&configuration, &cib, live.as_ref()) };
+    if let Some(cause) = Cause::of_unsupported(&cib) {
+        return Err(Problem::new(78, format!("{}: {}", cause.sentence(), cause.advice())));
+    }
     let (id, node) = (arguments.resource.as_str(), arguments.node.as_deref());
-    let found = view::why::why_live(&cib, commands::clock::now().into(), id, node, &facts);
-    let mut why = found.ok_or_else(|| unknown(&configuration, id))?;
+    let now = commands::clock::now().into();
+    let Some(mut why) = view::health::explain(&cib, now, id, node, &facts) else {
+        let node = configuration.all_node_names().into_iter().find(|name| name.eq_ignore_ascii_case(id));
+        let node = node.ok_or_else(|| unknown(&configuration, id))?;
+        let fenced = live.and_then(|it| commands::fencing::history::last_cause(&it.fencing, &node));
+        return Ok(about_node(
+            &node,
+            &view::health::assess(&cib, now, &facts),
+            fenced,
+            arguments.format.is_json(),
+        ));
+    };
     if let Some(failover) = live.and_then(|status| status.failover) {
         crate::failover::explain(&mut why, &failover);
     }
     Ok(match arguments.format.is_json() {
         true => format!("{:#}\n", view::why::json(&why)),
-        false if colour::wanted() => colours(&view::why::text(&why)),
+        false if colour::wanted() => view::why::lines(&why).into_iter().map(coloured).collect(),
         false => view::why::text(&why),
     })
 }
 
-/// What only the running cluster and its fence devices tell.
-pub fn facts(fencing: &Overview, live: Option<&api::Status>) -> Facts {
-    commands::fencing::facts(fencing.devices(), live)
+/// What is wrong with a node, and why it was last fenced.
+fn about_node(node: &str, health: &view::health::Health, fenced: Option<String>, as_json: bool) -> String {
+    let causes =
+        health.problems.iter().chain(&health.wished).map(|it| &it.cause).filter(|it| it.node() == Some(node));
+    let obstacles: Vec<Obstacle> =
+        causes.map(|it| Obstacle { through: Vec::new(), cause: it.clone() }).collect();
+    let services = health.services.iter().filter(|it| it.hosts.iter().any(|host| host == node));
+    let services: Vec<&str> = services.map(|it| it.id.as_str()).collect();
+    if as_json {
+        let obstacles = view::why::obstacles_as_json(&obstacles);
+        let answer = serde_json::json!([{ "node": node, "services": services, "obstacles": obstacles, "fenced": fenced }]);
+        return format!("{answer:#}\n");
+    }
+    let mut text = format!(
+        "{node}: runs {}\n",
+        if services.is_empty() { "no service".to_owned() } else { services.join(", ") }
+    );
+    text.extend(fenced.map(|line| format!("  {line}\n")));
+    text.extend(
+        obstacles.iter().map(|it| format!("  ! {}\n    -> {}\n", it.sentence(), it.cause.labelled_advice())),
+    );
+    text
 }
 
-/// The answer with colours: the resource, the chosen node, what forbids, the words of the sum.
-fn colours(text: &str) -> String {
-    let line = |line: &str| {
-        let colour = match line {
-            line if !line.starts_with(' ') => Colour::Bold,
-            line if line.starts_with("  > ") || line.starts_with("  after that") => Colour::Green,
-            line if line.starts_with("    -> ") => Colour::Bold,
-            line if line.starts_with("  ! ") || line.starts_with("  next: ") => Colour::Yellow,
-            line if line.contains("-INFINITY") => Colour::Red,
-            line if line.starts_with("      ") => Colour::Dim,
-            _ => return format!("{line}\n"),
-        };
-        format!("{}\n", colour::paint(colour, line))
+fn coloured((style, line): (Style, String)) -> String {
+    let colour = match style {
+        Style::Plain => return line + "\n",
+        Style::Title | Style::Command => Colour::Bold,
+        Style::Good => Colour::Green,
+        Style::Notable => Colour::Yellow,
+        Style::Bad => Colour::Red,
+        Style::Detail => Colour::Dim,
     };
-    text.lines().map(line).collect()
+    colour::paint(colour, &line) + "\n"
 }
 
 fn unknown(configuration: &Configuration, id: &str) -> Problem {

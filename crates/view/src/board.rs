@@ -3,6 +3,7 @@
 
 use cib::value::Role;
 
+use crate::health::Level;
 use crate::status::monitor::FailCount;
 use crate::status::{
     BundleStatus, CloneStatus, Failure, NodeStatus, PrimitiveStatus, ResourceStatus, Status, words,
@@ -21,6 +22,16 @@ pub enum Tone {
     Bad,
     /// Details.
     Quiet,
+}
+
+impl From<Level> for Tone {
+    fn from(level: Level) -> Tone {
+        match level {
+            Level::Ok => Tone::Good,
+            Level::Unknown | Level::Warning => Tone::Notable,
+            Level::Problem => Tone::Bad,
+        }
+    }
 }
 
 /// A piece of a line.
@@ -163,6 +174,9 @@ fn state(it: &PrimitiveStatus) -> (Tone, String) {
     let role = it.role.name().to_lowercase();
     let pending = it.pending_task.as_deref().and_then(words::pending);
     match pending {
+        _ if it.nodes.iter().any(|node| it.unclean_nodes.contains(&node.name)) => {
+            (Tone::Bad, "LOST with".to_owned())
+        }
         _ if it.nodes.len() > 1 && it.pending_task.is_none() => (Tone::Bad, format!("SEVERAL TIMES {role}")),
         Some(word) => (Tone::Notable, word.to_lowercase()),
         None if it.common.failed => (Tone::Bad, format!("FAILED {role}")),

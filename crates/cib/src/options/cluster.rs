@@ -101,6 +101,8 @@ pub struct ClusterOptions {
     pub fencing_reaction_panic: bool,
     pub fencing_watchdog_timeout: i64,
     pub fencing_max_attempts: u32,
+    /// `fencing-loop-action=keep-out`.
+    pub fencing_loop_keeps_out: bool,
     /// `early-fencing=if-off`.
     pub early_fencing: bool,
     pub early_fencing_hurry: bool,
@@ -155,6 +157,7 @@ impl Default for ClusterOptions {
             fencing_reaction_panic: false,
             fencing_watchdog_timeout: 0,
             fencing_max_attempts: 10,
+            fencing_loop_keeps_out: false,
             early_fencing: false,
             early_fencing_hurry: false,
             interlock_enforced: true,

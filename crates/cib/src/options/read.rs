@@ -158,6 +158,11 @@ impl<'v> Checked<'v> {
                 .and_then(parse_with_unit)
                 .unwrap_or(0),
             fencing_max_attempts: self.integer("fencing-max-attempts").max(1) as u32,
+            fencing_loop_keeps_out: self.word(
+                "fencing-loop-action",
+                &[("keep-out", true), ("report", false)],
+                false,
+            ),
             early_fencing: self.word("early-fencing", &[("if-off", true), ("no", false)], false),
             early_fencing_hurry: self.boolean("early-fencing-hurry"),
             interlock_enforced: self.word("interlock", &[("enforce", true), ("warn", false)], true),

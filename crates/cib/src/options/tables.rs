@@ -181,6 +181,8 @@ pub static CLUSTER_OPTIONS: &[OptionInfo] = &[
         .legacy(&["stonith-watchdog-timeout"])
         .details("0 turns watchdog fencing off. A negative value means twice the watchdog timeout of the host. With a watchdog daemon running without disks, unseen nodes count as fenced after this time."),
     option("fencing-max-attempts", Positive, "10", "How many times fencing a target may fail before the cluster stops trying at once").legacy(&["stonith-max-attempts"]),
+    option("fencing-loop-action", SelectIgnoringCase(&["report", "keep-out"]), "report", "What to do with a node that is fenced twice in a row for the same cause right after joining")
+        .details("keep-out: it may not join again until 'pcs stonith history cleanup NODE'."),
     option("early-fencing", SelectIgnoringCase(&["no", "if-off"]), "no", "Ask the power switch of a silent host before Corosync gives the host up")
         .details("if-off: a silent host counts as fenced if its power switch or management board says that it is off, and recovery after a reboot begins as soon as the host is off. Needs 'systole fence test NODE' for each node."),
     option("early-fencing-hurry", Boolean, "false", "End Corosync's wait for a host that early fencing found off")

@@ -40,6 +40,12 @@ pub struct Device {
 }
 
 impl Device {
+    /// Whether it only waits for a message from a crash kernel, and so fails after any other kind of loss.
+    #[must_use]
+    pub fn only_listens(&self) -> bool {
+        self.agent == "fence_kdump"
+    }
+
     /// The device with these evaluated parameters; `banned`: nodes that may not use it.
     #[must_use]
     pub fn new(

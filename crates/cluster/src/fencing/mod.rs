@@ -12,6 +12,7 @@ pub mod devices;
 pub mod executor;
 pub mod history;
 pub mod inquiry;
+pub mod loops;
 pub mod outlook;
 pub mod owner;
 pub mod power;
@@ -80,6 +81,9 @@ pub struct FenceRecord {
     /// that by itself.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub devices_changed: bool,
+    /// Only if the DC asked for it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cause: Option<loops::FenceCause>,
 }
 
 impl FenceRecord {

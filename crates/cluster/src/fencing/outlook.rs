@@ -57,7 +57,9 @@ pub fn gaps(devices: &Devices, nodes: &[String], watchdog: bool, starts: bool) -
         .collect()
 }
 
-fn of_node(devices: &Devices, node: &str, nodes: &[String], watchdog: bool) -> NodeOutlook {
+/// How the node can be fenced by the others of `nodes`.
+#[must_use]
+pub fn of_node(devices: &Devices, node: &str, nodes: &[String], watchdog: bool) -> NodeOutlook {
     let mut found = NodeOutlook { node: node.to_owned(), ways: Vec::new(), missing: Vec::new() };
     let topology = devices.topology(node);
     let by_watchdog = watchdog && devices.watchdog_applies_to(node);
@@ -75,10 +77,18 @@ fn of_node(devices: &Devices, node: &str, nodes: &[String], watchdog: bool) -> N
             add(devices, level, node, nodes, by_watchdog, &mut found);
         }
     }
+    let listens = |id: &String| devices.get(id).is_some_and(super::device::Device::only_listens);
+    if !found.ways.is_empty() && !by_watchdog && found.ways.iter().all(|way| way.devices.iter().any(listens))
+    {
+        found.ways.clear();
+        found.missing.push(
+            "fence_kdump only detects a kernel crash, and needs a power device as the next level".to_owned(),
+        );
+    }
     if found.ways.is_empty() && found.missing.is_empty() {
         let configured: Vec<&str> = devices.devices.iter().map(|device| device.id.as_str()).collect();
         found.missing.push(match configured.is_empty() {
-            true => "no fence device is configured".to_owned(),
+            true => "no fence device is configured and enabled".to_owned(),
             false => format!("none of the fence devices ({}) lists it", configured.join(", ")),
         });
     }

@@ -83,6 +83,7 @@ impl<'a> Scenario<'a> {
             target_incarnation: None,
             survived: false,
             devices_changed: false,
+            cause: None,
         };
         let request = FenceRequest {
             target: "node3".into(),

@@ -263,6 +263,7 @@ impl Node {
         let mut problems = self.repeats.problems(self.now.monotonic, |key| self.name_of_any(&key.node));
         problems.extend(self.interlock.refusals().iter().map(crate::Unproven::with_advice));
         problems.extend(self.cib_file.problem().map(str::to_owned));
+        problems.extend(self.write_problems_of_peers());
         problems.extend(self.members.ids().filter_map(|id| self.refutation(id)));
         NodeStatus {
             id: self.config.id,
@@ -277,6 +278,7 @@ impl Node {
             settled: self.idle.is_idle(),
             fencing: self.fencing.records().to_vec(),
             failover: self.failover_status(),
+            fencing_loops: self.fencing_loops(),
             registered: self.fencing.registered(),
             running: self.executor.running(self.now),
             recurring: self.executor.recurring(),

@@ -3,6 +3,7 @@
 
 mod early;
 mod fenced;
+mod loops;
 mod own_devices;
 mod owned;
 mod scene;
@@ -46,6 +47,9 @@ pub(super) struct Fencing {
     waiting: BTreeMap<String, Vec<Waiting>>,
     /// How many operations this node has asked for.
     count: u64,
+    /// When the latest known daemon of each node started, in epoch milliseconds.
+    #[serde(default)]
+    starts: BTreeMap<crate::NodeName, i64>,
 }
 
 impl Fencing {
@@ -57,6 +61,7 @@ impl Fencing {
             early: Early::default(),
             waiting: BTreeMap::new(),
             count: 0,
+            starts: BTreeMap::new(),
         }
     }
 
@@ -144,6 +149,7 @@ impl Fencing {
             target_incarnation: scene.latest_run(&request.target),
             survived: false,
             devices_changed: false,
+            cause: None,
         }
     }
 
@@ -323,12 +329,14 @@ impl Node {
             self.fencing.add_waiting(id, waiting);
             return;
         }
+        let cause = self.fence_cause(&request, &reason).filter(|_| matches!(waiting, Waiting::Action(..)));
         let (fencing, (scene, _)) = self.fencing_parts();
         let owner = scene.owner(&request.target);
         let record = FenceRecord {
             origin: scene.members.name(owner),
             owner: scene.members.run(owner).cloned().unwrap_or_default(),
             reason,
+            cause,
             ..fencing.new_record(&request, user, &scene)
         };
         fencing.add_waiting(record.id.clone(), waiting);

@@ -178,6 +178,7 @@ impl Node {
     pub(super) fn hello(&self) -> Hello {
         Hello {
             started: self.started.unwrap_or(self.now.epoch_ms),
+            kept_out: self.kept_out(),
             fresh: self.fresh,
             is_dc: self.is_dc(),
             was_quorate: self.quorum.was_there(),

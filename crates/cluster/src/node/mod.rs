@@ -231,6 +231,7 @@ impl Node {
         self.use_free_devices(outbox);
         self.watch_hosts(outbox);
         self.announce_load(outbox);
+        self.announce_write_problem(outbox);
         self.flush_batched(outbox);
         self.coordinate(outbox);
         self.write_cib(outbox);

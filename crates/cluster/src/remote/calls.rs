@@ -405,6 +405,7 @@ pub fn status(name: String, membership: &Document, history: Option<&Document>) -
         failover: None,
         problems: Vec::new(),
         refusals: Vec::new(),
+        fencing_loops: Vec::new(),
     }
 }
 
@@ -428,6 +429,7 @@ fn fence_record(entry: Element<'_>) -> FenceRecord {
         target_incarnation: None,
         survived: false,
         devices_changed: false,
+        cause: None,
     }
 }
 

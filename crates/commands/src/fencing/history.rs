@@ -90,6 +90,16 @@ pub fn trouble(all: &[Fencing], node: &str) -> Option<String> {
     }
 }
 
+/// When and why the node was last fenced.
+pub fn last_cause(all: &[Fencing], node: &str) -> Option<String> {
+    let done = all
+        .iter()
+        .filter(|one| one.state == "done" && one.action != "on" && one.target.eq_ignore_ascii_case(node));
+    let last = done.max_by_key(|one| (one.at_ms, one.cause.is_some()))?;
+    let cause = last.cause.clone().unwrap_or_else(|| format!("requested by {}", last.client));
+    Some(format!("last fenced at {}: {}", crate::clock::ctime(last.at), view::plain::plain(&cause)))
+}
+
 /// `fence_event`.
 pub fn element(one: &Fencing, xml: &mut Markup) {
     let status = match one.state.as_str() {
@@ -135,6 +145,7 @@ mod tests {
             merged: false,
             survived: false,
             devices_changed: false,
+            cause: None,
             at: at_ms / 1000,
             at_ms,
             status: 0,

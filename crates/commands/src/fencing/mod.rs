@@ -7,7 +7,6 @@ pub mod record;
 pub mod waivers;
 
 use std::cell::OnceCell;
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use agents::Agent;
@@ -17,7 +16,6 @@ use cluster::fencing::device::{Device, HostCheck, parse_hosts};
 use cluster::fencing::devices::Devices;
 use cluster::fencing::inquiry::agent_run;
 use cluster::{AgentMetadata, OperationId, RegisteredDevice};
-use view::why::{Facts, Votes};
 
 use crate::local_agents::LocalAgents;
 use crate::{Problem, Session};
@@ -29,25 +27,6 @@ const PATIENCE: u64 = 60_000;
 pub fn connect() -> Result<Client, Problem> {
     Client::connect(Client::default_socket())
         .map_err(|error| Problem::from(error).context("Could not connect to fencer"))
-}
-
-/// What `why` can only know of a running cluster; `devices` by the node that they can fence.
-pub fn facts(devices: BTreeMap<String, Vec<String>>, live: Option<&api::Status>) -> Facts {
-    let quorum = live.filter(|status| !status.quorate).and_then(|status| status.quorum.as_ref());
-    let votes = quorum.map(|quorum| Votes {
-        present: quorum.total_votes,
-        needed: quorum.needed_votes,
-        expected: quorum.expected_votes,
-        // the votes would do: there is nothing else that it can wait for
-        wait_for_all: quorum.total_votes >= quorum.needed_votes,
-    });
-    let complaints = live.iter().flat_map(|status| {
-        let of_members = status.members.iter().filter_map(|member| member.problem.clone());
-        of_members.chain(status.problems.iter().cloned())
-    });
-    let refusals = live.iter().flat_map(|status| &status.refusals);
-    let refusals = refusals.map(|it| (it.resource.clone(), it.text.clone())).collect();
-    Facts { votes, devices, refusals, complaints: complaints.collect(), ..Facts::default() }
 }
 
 /// Fences a node at once, for whoever `asked_by` names. The cluster keeps the operation's limit.
@@ -67,6 +46,8 @@ pub fn fence_now(client: &mut Client, node: &str, action: &str, asked_by: &str) 
 /// The fence devices of a CIB, and the agents of this host.
 pub struct Fences {
     pub devices: Devices,
+    /// Milliseconds that a device may take to answer, unless it has a timeout of its own.
+    pub timeout: u64,
     /// Made when one of them is to be run.
     agents: OnceCell<LocalAgents>,
 }
@@ -90,7 +71,7 @@ impl Fences {
     pub fn of_cib(cib: &cib::Cib) -> Fences {
         let now = crate::clock::now();
         let devices = Devices::read(cib, &cib::rule::RuleInput::at(now));
-        Fences { devices, agents: OnceCell::new() }
+        Fences { devices, timeout: PATIENCE, agents: OnceCell::new() }
     }
 
     /// The devices of the live cluster: those of the CIB, and those that were registered with this node alone.
@@ -154,7 +135,7 @@ impl Fences {
     /// Has a device do something, on this host.
     pub fn ask(&self, device: &Device, action: &str, target: Option<&str>) -> Result<Answer, Problem> {
         let metadata = self.metadata(device);
-        let timeout = device.timeout(action, PATIENCE);
+        let timeout = device.timeout(action, self.timeout);
         let run = agent_run(device, metadata.as_ref(), OperationId(0), action, target, timeout);
         let run = agents::FenceRun {
             agent: run.agent,
@@ -173,7 +154,7 @@ impl Fences {
     }
 
     /// How it is found out whether a device fences a node (rule 4.8.2).
-    fn check(&self, device: &Device) -> HostCheck {
+    pub fn check(&self, device: &Device) -> HostCheck {
         let metadata = self.metadata(device);
         let offers = |name: &str| {
             metadata.as_ref().is_some_and(|known| known.actions.iter().any(|one| one.name == name))

@@ -4,19 +4,19 @@ use cib::options::NoQuorumPolicy;
 use cib::rule::RuleInput;
 use cluster::AnyNode;
 use cluster::fencing::devices::Devices;
-use scheduler::limits::{Limits, ResourceLimits};
+pub use scheduler::limits::Limits;
+use scheduler::limits::ResourceLimits;
 
 /// How many names a line lists.
 const LISTED: usize = 5;
 
 /// One line for each; none unless the interlock is enforced.
-pub fn in_force(document: &xml::Document) -> Vec<String> {
-    let (cib, now) = (cib::Cib::without_status(document), crate::clock::now());
+pub fn in_force(cib: &cib::Cib, limits: &Limits, devices: &Devices) -> Vec<String> {
+    let now = crate::clock::now();
     let options = cib.cluster_options(&RuleInput::at(now)).options;
     if !options.interlock_enforced {
         return Vec::new();
     }
-    let (limits, devices) = (Limits::read(&cib, now.into()), Devices::read(&cib, &RuleInput::at(now)));
     let hosts = limits.nodes.iter().filter(|(_, node)| node.launcher.is_none());
     let (remotes, nodes): (Vec<_>, Vec<_>) = hosts.clone().partition(|(id, _)| is_remote(id));
     let resources = |is_meant: &dyn Fn(&ResourceLimits) -> bool| {
@@ -41,9 +41,8 @@ pub fn in_force(document: &xml::Document) -> Vec<String> {
 }
 
 /// Their names, if fencing is enabled and there are any. Guests need no device.
-pub fn remotes_without_device(cib: &cib::Cib) -> Option<String> {
+pub fn remotes_without_device(cib: &cib::Cib, limits: &Limits, devices: &Devices) -> Option<String> {
     let now = crate::clock::now();
-    let (limits, devices) = (Limits::read(cib, now.into()), Devices::read(cib, &RuleInput::at(now)));
     let remotes = limits.nodes.iter().filter(|(id, node)| node.launcher.is_none() && is_remote(id));
     let is_fencing_on = cib.cluster_options(&RuleInput::at(now)).options.fencing_enabled;
     names(remotes.map(|(id, _)| id).filter(|id| is_fencing_on && !devices.has_device_for(id)))

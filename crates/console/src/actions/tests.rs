@@ -170,6 +170,8 @@ fn a_safeguard_gets_an_explanation_and_no_button() {
     let text = "location net a rule -inf: not_defined pingd";
     let problems =
         crate::pages::attention::problems(&after(&running(), json!([{ "do": "write", "text": text }])));
-    let [it] = &problems[..] else { panic!("{problems:?}") };
-    assert!(it.offer.is_none() && it.command.is_none() && it.explanation.is_some(), "{it:?}");
+    assert_eq!(problems.len(), running().status.nodes.len(), "one for each node: {problems:?}");
+    for it in problems {
+        assert!(it.offer.is_none() && it.command.is_none() && it.explanation.is_some(), "{it:?}");
+    }
 }

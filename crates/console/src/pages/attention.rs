@@ -2,11 +2,15 @@
 
 use change::checkup::{self, Advice, Topic};
 use serde::Serialize;
-use view::why::{Cause, Finding, NodeTrouble, Remedy};
+use view::health::Finding;
+use view::why::{Cause, FenceTrouble, NodeTrouble, Remedy, Risk};
 
 use super::{constraints, section};
 use crate::actions::{Owner, Wish};
 use crate::picture::Scene;
+
+pub const CANNOT_FAIL_OVER: &str = "Cannot fail over";
+pub const NOT_VERIFIED: &str = "Failover is not verified";
 
 #[derive(Debug, Default, Serialize)]
 pub struct Attention {
@@ -22,6 +26,7 @@ pub struct Attention {
     pub explanation: Option<String>,
     /// The fix is to add a fence device.
     pub needs_device: bool,
+    pub risk: Risk,
 }
 
 /// A button that opens a preview.
@@ -37,17 +42,22 @@ impl Attention {
         Attention { text: text.into(), ..Attention::default() }
     }
 
+    pub fn titled(self, title: &str) -> Attention {
+        Attention { text: format!("{title}: {}", self.text), ..self }
+    }
+
     pub fn of(cause: &Cause, scene: &Scene) -> Attention {
         let remedy = cause.remedy();
         let explanation = cause.explanation();
         let offer = offer(remedy.clone()).filter(|_| explanation.is_none());
-        let needs_device = matches!(remedy, Remedy::AddFenceDevice { .. });
+        let needs_device = matches!(
+            cause,
+            Cause::NoFenceDevice { .. } | Cause::Fencing { trouble: FenceTrouble::Impossible { .. }, .. }
+        );
         let is_answered = offer.is_some() || explanation.is_some() || needs_device || remedy == Remedy::Wait;
         Attention {
-            nodes: match cause {
-                Cause::Node { node, .. } | Cause::FencingAwaited { node, .. } => vec![node.clone()],
-                _ => Vec::new(),
-            },
+            nodes: Vec::from_iter(cause.node().map(str::to_owned)),
+            risk: cause.risk(),
             author: cause.set_by().and_then(|(id, setting)| author(scene, &id, &setting)),
             command: (!is_answered).then(|| cause.advice()),
             explanation,
@@ -75,24 +85,36 @@ fn finding(it: &Finding, scene: &Scene) -> Attention {
 
 /// What is wrong now.
 pub fn problems(scene: &Scene) -> Vec<Attention> {
-    let complaints = scene.glance.complaints().iter().map(|text| Attention::new(scene.mask.text(text)));
-    scene.glance.problems.iter().map(|it| finding(it, scene)).chain(complaints).collect()
+    let complaints = scene.health.facts.complaints.iter().map(|it| Attention::new(scene.mask.text(&it.text)));
+    scene.health.problems.iter().map(|it| finding(it, scene)).chain(complaints).collect()
 }
 
 /// What will hurt at the next failure.
 pub fn risks(scene: &Scene) -> Vec<Attention> {
-    let is_told = |id: &String| scene.glance.problems.iter().any(|it| it.resources.contains(id));
+    let is_told = |id: &String| scene.health.problems.iter().any(|it| it.resources.contains(id));
     let budgets = super::resource::budgets(scene).into_iter().filter(|it| !is_told(&it.resource));
     let failures = budgets.map(|it| Attention {
         offer: offer(Remedy::Cleanup { resource: it.resource.clone(), nodes: Vec::new() }),
         resources: vec![it.resource.clone()],
+        risk: Risk::Interrupts,
         ..Attention::new(format!("{}: {}", it.resource, it.text))
     });
-    fencing(scene).into_iter().chain(failures).collect()
+    failover(scene).chain(fencing(scene)).chain(failures).collect()
+}
+
+/// Problems and overrides are listed with their fixes already, and so are nodes whose fencing is untested.
+fn failover(scene: &Scene) -> impl Iterator<Item = Attention> {
+    let health = &scene.health;
+    let is_new =
+        |it: &&Finding| health.problems.iter().chain(&health.wished).all(|other| other.cause != it.cause);
+    let blocked =
+        health.failover_blocked.iter().filter(is_new).map(|it| finding(it, scene).titled(CANNOT_FAIL_OVER));
+    let unknown = health.failover_unknown.iter().filter(|it| !matches!(it.cause, Cause::Fencing { .. }));
+    blocked.chain(unknown.map(|it| finding(it, scene).titled(NOT_VERIFIED)))
 }
 
 fn fencing(scene: &Scene) -> Vec<Attention> {
-    let (without, mut with): (Vec<String>, Vec<String>) =
+    let (mut without, mut with): (Vec<String>, Vec<String>) =
         scene.fencing.keys().cloned().partition(|node| scene.fencing[node].devices.is_empty());
     if !scene.status.options.fencing_enabled {
         let values = change::properties::configured(&scene.shown).into_iter();
@@ -110,6 +132,13 @@ fn fencing(scene: &Scene) -> Vec<Attention> {
         let text = "Fencing is off: services may run twice when a node is cut off";
         return vec![Attention { needs_device: offer.is_none(), offer, ..Attention::new(text) }];
     }
+    without.retain(|name| {
+        !scene
+            .health
+            .problems
+            .iter()
+            .any(|it| matches!(&it.cause, Cause::Fencing { node, .. } if node == name))
+    });
     // a watchdog cannot be proven
     let has_device =
         |node: &String| scene.fencing[node].devices.concat() != [cluster::fencing::WATCHDOG_DEVICE];
@@ -123,14 +152,14 @@ fn fencing(scene: &Scene) -> Vec<Attention> {
 
 /// What somebody set for a while, and may have forgotten.
 pub fn leftovers(scene: &Scene) -> Vec<Attention> {
-    let mut all: Vec<Attention> = scene.glance.wished.iter().map(|it| finding(it, scene)).collect();
+    let mut all: Vec<Attention> = scene.health.wished.iter().map(|it| finding(it, scene)).collect();
     for resource in scene.shown.resources() {
         for (setting, value) in [("is-managed", false), ("maintenance", true)] {
             let cause =
                 Cause::Unmanaged { on: scene.shown.id(resource).to_owned(), setting: setting.to_owned() };
             let is_set = scene.shown.meta(resource, setting).and_then(|it| cib::value::parse_boolean(&it))
                 == Some(value);
-            if is_set && !scene.glance.wished.iter().any(|it| it.cause == cause) {
+            if is_set && !scene.health.wished.iter().any(|it| it.cause == cause) {
                 all.push(finding(
                     &Finding { cause, resources: vec![scene.shown.id(resource).to_owned()] },
                     scene,
@@ -139,7 +168,7 @@ pub fn leftovers(scene: &Scene) -> Vec<Attention> {
         }
     }
     if scene.status.maintenance_mode
-        && !scene.glance.wished.iter().any(|it| it.cause == Cause::ClusterMaintenance)
+        && !scene.health.wished.iter().any(|it| it.cause == Cause::ClusterMaintenance)
     {
         all.push(Attention::of(&Cause::ClusterMaintenance, scene));
     }
@@ -148,9 +177,14 @@ pub fn leftovers(scene: &Scene) -> Vec<Attention> {
     all.extend(moves.map(|element| {
         let it = constraints::sentence(element);
         let state = if commands::lifetime::is_over(element) { "Expired" } else { "Left by a move or ban" };
+        let bans_promotion =
+            checkup::bans_promotion(&scene.shown, element.id()) && !commands::lifetime::is_over(element);
         Attention {
             author: author(scene, &it.id, ""),
-            offer: offer(Remedy::RemoveConstraint { constraint: it.id, ban: None }),
+            offer: offer(Remedy::RemoveConstraint { constraint: it.id, ban: None })
+                .filter(|_| !bans_promotion),
+            explanation: bans_promotion.then(|| checkup::CHECK_REPLICATION.to_owned()),
+            risk: if bans_promotion { Risk::DataLoss } else { Risk::Interrupts },
             resources: it.resources,
             ..Attention::new(format!("{state}: {}", it.text))
         }
@@ -177,6 +211,7 @@ fn advised(advice: &Advice) -> Attention {
     });
     Attention {
         resources: pair.into_iter().flat_map(|(then, first)| [first, then]).map(str::to_owned).collect(),
+        risk: if offer.is_some() { Risk::Interrupts } else { Risk::Safe },
         command: offer.is_none().then(|| advice.command.clone()),
         offer,
         ..Attention::new(format!("{}: {}", advice.what, advice.topic.why()))
@@ -213,9 +248,6 @@ fn offer(remedy: Remedy) -> Option<Offer> {
             format!("Forget the failures on {node}"),
             Wish::ForgetFailures { resource: None, node: Some(node) },
         ),
-        Remedy::Node { node, state: NodeTrouble::Unclean } | Remedy::ConfirmFenced { node } => {
-            ("Confirm it is off", format!("Confirm that {node} is off"), Wish::ConfirmFenced { node })
-        }
         Remedy::Cleanup { resource, .. } => (
             "Forget failures",
             format!("Forget the failures of {resource}"),

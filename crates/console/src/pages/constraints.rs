@@ -41,7 +41,7 @@ pub fn sentence(it: Element<'_>) -> Sentence {
         it.attr("kind").unwrap_or(if it.attr("score") == Some("0") { "Optional" } else { "Mandatory" });
     let (kind, sentence, strength) = match it.name() {
         "rsc_location" => ("location", location(it, &who), score),
-        "rsc_colocation" => ("together", colocation(&stages, score), score),
+        "rsc_colocation" => ("together", colocation(&stages, score) + &by_attribute(it), score),
         "rsc_order" => ("order", order(&stages, order_kind), order_kind),
         _ => {
             let policy = it.attr("loss-policy").unwrap_or("stop");
@@ -146,6 +146,9 @@ fn location(it: Element<'_>, who: &str) -> String {
     let preference = |place: &str, score: &str| match weight(score) {
         (true, true) => format!("never runs {place}"),
         (true, false) => format!("avoids running {place} ({score})"),
+        (false, _) if it.attr("resource-discovery") == Some("exclusive") => {
+            format!("runs only {place}, or where another exclusive constraint allows it")
+        }
         (false, true) => format!("runs {place} whenever possible"),
         (false, false) => format!("prefers to run {place} ({score})"),
     };
@@ -157,6 +160,11 @@ fn location(it: Element<'_>, who: &str) -> String {
         qualified(&preference(&format!("where {}", rules::condition(rule)), &score), rule.attr("role"))
     });
     format!("{who} {}", by_node.into_iter().chain(by_rules).collect::<Vec<_>>().join(", and "))
+}
+
+fn by_attribute(colocation: Element<'_>) -> String {
+    let name = colocation.attr("node-attribute");
+    name.map(|name| format!("; nodes with the same {name} count as one")).unwrap_or_default()
 }
 
 fn is_pair(stages: &[Stage<'_>]) -> bool {

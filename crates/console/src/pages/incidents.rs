@@ -68,6 +68,10 @@ struct Reader<'e> {
 
 impl<'e> Reader<'e> {
     fn read(&mut self, event: &'e Event) {
+        // the cluster has given up, but the node's services are still down
+        if event.what() == "settled" && !self.outages.unfenced.is_empty() {
+            return;
+        }
         if let Some(incident) = self.incidents.last_mut().filter(|it| it.open && event.what() == "settled") {
             incident.stayed_down = self.outages.down_since.keys().map(|(id, _)| (*id).to_owned()).collect();
         }
@@ -225,6 +229,8 @@ struct Outages<'e> {
     down_since: BTreeMap<Service<'e>, u64>,
     /// Nodes lost since the cluster was last settled. Their services may still run, if only the daemon was restarted.
     lost: BTreeMap<&'e str, u64>,
+    /// Lost nodes whose fencing has failed.
+    unfenced: BTreeSet<&'e str>,
     /// Start of each fencing operation, by its id.
     fencing: BTreeMap<&'e str, u64>,
 }
@@ -233,10 +239,15 @@ impl<'e> Outages<'e> {
     /// Gives the length of the gap that this event ends.
     fn note(&mut self, event: &'e Event) -> Option<u64> {
         let (resource, node, now) = (event.resource(), event.field("node"), event.time_ms);
+        // a node that runs operations is back in service
+        if event.what() == "operation_done" && !event.has_failed() {
+            self.unfenced.remove(node);
+        }
         let begun = now.saturating_sub(event.number("executed"));
         match (event.what(), event.field("action")) {
             ("settled", _) => (self.lost, self.down_since) = Default::default(),
             ("view", _) => {
+                event.field("came").lines().for_each(|node| _ = self.unfenced.remove(node));
                 event.field("lost").lines().for_each(|node| _ = self.lost.entry(node).or_insert(now))
             }
             ("fence_started", "off" | "reboot") => {
@@ -245,6 +256,9 @@ impl<'e> Outages<'e> {
             }
             ("fence_done", "off" | "reboot") if !event.has_failed() => {
                 self.fenced(event.field("target"), now)
+            }
+            ("fence_done", "off" | "reboot") if event.field("client") == cluster::fencing::DC_CLIENT => {
+                self.unfenced.insert(event.field("target"));
             }
             ("operation_done", _) if event.has_failed() => self.ends((resource, false), node, now),
             ("operation_done", action @ ("stop" | "demote")) => {
@@ -261,6 +275,7 @@ impl<'e> Outages<'e> {
     }
 
     fn fenced(&mut self, node: &'e str, now: u64) {
+        self.unfenced.remove(node);
         let since = *self.lost.entry(node).or_insert(now);
         let there: Vec<Service<'e>> =
             self.nodes.iter().filter(|(_, nodes)| nodes.contains(node)).map(|(it, _)| *it).collect();
@@ -313,6 +328,18 @@ mod tests {
             9000 operation_done action=start resource=db node=node3
             9001 settled";
         assert_eq!(told(journal), [r#"node2 was lost {"db": 5000, "web": 4000} {"tape"}"#]);
+    }
+
+    #[test]
+    fn an_incident_lasts_until_a_failed_fencing_succeeds() {
+        let journal = "1 operation_done action=start resource=web node=node2
+            1000 view lost=node2
+            2000 fence_done id=f target=node2 action=off client=systole state=failed failed=true
+            2001 settled
+            8000 fence_done id=g target=node2 action=off devices=pdu
+            9000 operation_done action=start resource=web node=node1
+            9001 settled";
+        assert_eq!(told(journal), [r#"node2 was lost {"web": 8000} {}"#]);
     }
 
     #[test]

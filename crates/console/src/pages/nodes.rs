@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use change::Pair;
 use cib::base_name;
-use commands::fencing::record;
+use commands::fencing::{history, record};
 use scheduler::model::NodeKind;
 use serde::Serialize;
 use view::status::NodeStatus;
@@ -31,6 +31,8 @@ pub struct NodeRow {
     proof: Option<Proof>,
     /// The last attempt to fence it, if that failed or left it running.
     fencing_failure: Option<String>,
+    /// When and why it was last fenced.
+    last_fenced: Option<String>,
 }
 
 /// The last time that a node went down by its devices.
@@ -92,6 +94,7 @@ fn row(scene: &Scene, node: &NodeStatus) -> NodeRow {
             how: it.how,
         }),
         fencing_failure: failure,
+        last_fenced: history::last_cause(fence_history(scene), &node.name).map(|it| scene.mask.text(&it)),
     }
 }
 

@@ -1,14 +1,18 @@
 //! What every page has at hand: the state in one sentence, what needs attention, and what runs where.
 
+use std::collections::BTreeSet;
+
 use cib::options::NoQuorumPolicy;
 use serde::Serialize;
+use view::health::{Level, Service, State};
 use view::status::NodeStatus;
+use view::why::Readiness;
 
 use super::attention::{self, Attention};
 use super::notices::{self, Line, Notice};
 use super::objects::{Object, objects};
 use super::progress::{Progress, progress};
-use super::rows::{Mark, Row, Tone, rows};
+use super::rows::{Row, Tone, rows};
 use crate::picture::Scene;
 
 /// Lines of the journal that a page keeps, to show them if the manager stops answering.
@@ -33,6 +37,8 @@ pub struct Overview {
     votes: Option<String>,
     takes_changes: bool,
     fencing_enabled: bool,
+    /// For each running service: `ready`, `unknown` or `blocked`.
+    failover: Vec<&'static str>,
     problems: Vec<Attention>,
     pub risks: Vec<Attention>,
     leftovers: Vec<Attention>,
@@ -52,6 +58,7 @@ pub struct Node {
     state: &'static str,
     tone: Tone,
     dc: bool,
+    guest: bool,
 }
 
 pub fn overview(scene: &Scene, user: Option<String>, time_ms: u64) -> Overview {
@@ -78,6 +85,7 @@ pub fn overview(scene: &Scene, user: Option<String>, time_ms: u64) -> Overview {
         votes,
         takes_changes: scene.takes_changes(),
         fencing_enabled: scene.status.options.fencing_enabled,
+        failover: scene.health.services.iter().filter_map(|it| it.failover.name()).collect(),
         problems: attention::problems(scene),
         risks: attention::risks(scene),
         leftovers: attention::leftovers(scene),
@@ -92,10 +100,12 @@ pub fn overview(scene: &Scene, user: Option<String>, time_ms: u64) -> Overview {
 }
 
 fn verdict(scene: &Scene, rows: &[Row]) -> (Tone, String) {
-    let is_active =
-        |row: &Row| row.marks.values().any(|mark| ![Mark::Failed, Mark::FailedBefore].contains(mark));
-    let bad = || rows.iter().filter(|row| row.depth == 0 && row.tone == Tone::Bad);
-    let services = |active| Vec::from_iter(bad().filter(|row| is_active(row) == active).map(|row| &*row.id));
+    let health = &scene.health;
+    let tops = |is_wanted: fn(&Service) -> bool| -> BTreeSet<&str> {
+        health.services.iter().filter(|it| is_wanted(it)).map(|it| &*it.top).collect()
+    };
+    let (down, degraded) = (tops(Service::is_down), tops(|it| it.state == State::Degraded));
+    let blocked = tops(|it| matches!(it.failover, Readiness::Blocked(_)));
     let nodes = |state| {
         Vec::from_iter(scene.status.nodes.iter().filter(|it| node_state(it).1 == state).map(|it| &*it.name))
     };
@@ -106,23 +116,26 @@ fn verdict(scene: &Scene, rows: &[Row]) -> (Tone, String) {
         _ => Some(format!("{} {plural} are {state}", names.len())),
     };
     let bad = [
-        (services(false), "services", "down"),
-        (services(true), "services", "degraded"),
+        (Vec::from_iter(down.clone()), "services", "down"),
+        (Vec::from_iter(&degraded - &down), "services", "degraded"),
         (nodes("lost"), "nodes", "lost"),
         (nodes("offline"), "nodes", "offline"),
+        (Vec::from_iter(&blocked - &down), "services", "unable to fail over"),
     ];
     let bad: Vec<String> = bad.into_iter().filter_map(clause).collect();
-    let (tone, text) = match () {
-        () if !bad.is_empty() => return (Tone::Bad, format!("{}.", bad.join("; "))),
-        () if !scene.glance.is_well() => (Tone::Bad, "The cluster needs attention."),
-        () if scene.status.maintenance_mode => {
+    let (tone, text) = match health.level() {
+        Level::Problem if bad.is_empty() => (Tone::Bad, "The cluster needs attention."),
+        Level::Problem => return (Tone::Bad, format!("{}.", bad.join("; "))),
+        _ if scene.status.maintenance_mode => {
             (Tone::Notable, "The cluster is in maintenance: nothing is monitored or recovered.")
         }
-        () if rows.is_empty() => (Tone::Notable, "The cluster is up and has no resources."),
-        () if rows.iter().any(|row| row.tone == Tone::Notable) => {
+        _ if !bad.is_empty() => return (Tone::Notable, format!("{}.", bad.join("; "))),
+        _ if rows.is_empty() => (Tone::Notable, "The cluster is up and has no resources."),
+        _ if rows.iter().any(|row| row.tone == Tone::Notable) => {
             (Tone::Notable, "Services run as configured; some are stopped, unmanaged or changing.")
         }
-        () => (Tone::Good, "All services run."),
+        Level::Ok => (Tone::Good, "All services are running and can fail over."),
+        _ => (Tone::Notable, "All services are running; failover is not verified."),
     };
     (tone, text.to_owned())
 }
@@ -141,7 +154,7 @@ fn no_quorum(scene: &Scene, votes: Option<&str>) -> String {
 
 pub fn node(node: &NodeStatus) -> Node {
     let (tone, state) = node_state(node);
-    Node { name: node.name.clone(), state, tone, dc: node.is_dc }
+    Node { name: node.name.clone(), state, tone, dc: node.is_dc, guest: node.launcher.is_some() }
 }
 
 /// A node's state in a word or two.

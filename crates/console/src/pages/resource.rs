@@ -13,7 +13,7 @@ use super::constraints::{Sentence, sentences};
 use super::notices::{Line, timeline};
 use super::objects::{Object, object};
 use super::why::{Why, why};
-use super::{nodes, pairs, rules, text};
+use super::{nodes, pairs, rules, section, text};
 use crate::journal::Fields;
 use crate::picture::{Picture, Scene};
 
@@ -32,6 +32,8 @@ pub struct ResourcePage {
     parameters: Vec<Pair>,
     meta: Vec<Pair>,
     utilization: Vec<Pair>,
+    /// The same with what its template adds.
+    needs: Vec<Pair>,
     /// Nodes that have the capacity that it needs.
     fits_on: Vec<String>,
     /// Sets of values that the forms do not show, or that depend on a rule.
@@ -89,9 +91,11 @@ pub fn resource(scene: &Scene, id: &str) -> Option<ResourcePage> {
         element.descendants().filter(|it| RESOURCE_TAGS.contains(&it.name())).filter_map(|it| it.attr("id"));
     let parts: Vec<&str> = parts.chain([id]).collect();
     let is_own = |name: &str| parts.contains(&base_name(name));
-    let is_about =
-        |it: &Sentence| it.resources.iter().any(|name| is_own(name) || object.inside.contains(name));
+    let is_meant = |name: &str| is_own(name) || object.inside.iter().any(|it| it == name);
+    let aliases = aliases(scene, element, is_meant);
+    let is_about = |it: &Sentence| it.resources.iter().any(|name| is_meant(name) || aliases.contains(name));
     let (runs, utilization) = (runs(scene, |resource, _| is_own(resource)), pairs(element, "utilization"));
+    let needs = needs(scene, element);
     Some(ResourcePage {
         description: text(element, "description"),
         template: element.attr("template").map(str::to_owned),
@@ -99,7 +103,8 @@ pub fn resource(scene: &Scene, id: &str) -> Option<ResourcePage> {
         why: why(scene, id),
         parameters: pairs(element, "instance_attributes"),
         meta: pairs(element, "meta_attributes"),
-        fits_on: nodes::with_room_for(scene, id, &utilization),
+        fits_on: nodes::with_room_for(scene, id, &needs),
+        needs,
         utilization,
         other_sets: other_sets(element),
         policy: scene.policies.get(id).map(policy),
@@ -116,6 +121,20 @@ pub fn resource(scene: &Scene, id: &str) -> Option<ResourcePage> {
         timeline: timeline(scene, |event| is_own(event.resource())),
         object,
     })
+}
+
+/// The tags and templates by which constraints can refer to the resource.
+fn aliases(scene: &Scene, resource: Element<'_>, is_meant: impl Fn(&str) -> bool) -> Vec<String> {
+    let tags = section(&scene.shown, "tags")
+        .filter(|tag| tag.children().any(|it| it.attr("id").is_some_and(&is_meant)));
+    let templates = resource.descendants().chain([resource]).filter_map(|it| it.attr("template"));
+    tags.map(|it| text(it, "id")).chain(templates.map(str::to_owned)).collect()
+}
+
+fn needs(scene: &Scene, resource: Element<'_>) -> Vec<Pair> {
+    let template = section(&scene.shown, "resources").find(|it| it.attr("id") == resource.attr("template"));
+    let all = template.into_iter().chain([resource]).flat_map(|it| pairs(it, "utilization"));
+    Vec::from_iter(all.collect::<BTreeMap<_, _>>())
 }
 
 fn policy(it: &crate::picture::Policy) -> String {
@@ -225,13 +244,14 @@ pub fn runs(picture: &Picture, is_wanted: impl Fn(&str, &str) -> bool) -> Vec<Ru
     let mut all: Vec<_> =
         resources.flat_map(|(node, it)| it.operations.iter().map(move |run| (node, &it.id, run))).collect();
     all.sort_by_key(|(.., run)| std::cmp::Reverse(run.last_rc_change));
+    let timeouts = change::checkup::Timeouts::of(&picture.shown);
     let runs = all.into_iter().take(MAX_RUNS).map(|(node, id, run)| Run {
         resource: base_name(id).to_owned(),
         node: node.clone(),
         operation: operation_name(&run.task, run.interval),
         at: run.last_rc_change,
         took_ms: run.exec_time,
-        limit_ms: change::checkup::time_limit(&picture.shown, base_name(id), &run.task, run.interval.into()),
+        limit_ms: timeouts.get(base_name(id), &run.task, run.interval.into()),
         result: words::result(run.rc).to_lowercase(),
     });
     runs.collect()

@@ -137,7 +137,7 @@ impl Table<'_> {
 
     fn bundle(&self, it: &BundleStatus, depth: usize) -> Row {
         let containers: Vec<Row> =
-            it.replicas.iter().map(|replica| self.primitive(&replica.container, depth + 1)).collect();
+            it.replicas.iter().map(|it| self.replica(&it.container, it.child.as_ref(), depth + 1)).collect();
         let running = it.replicas.iter().filter(|replica| replica.container.role > Role::Stopped).count();
         Row {
             tone: containers.iter().map(|container| container.tone).max().unwrap_or(Tone::Good),
@@ -145,6 +145,18 @@ impl Table<'_> {
             marks: joined(containers.iter()),
             ..row(&it.common, "bundle", depth)
         }
+    }
+
+    /// The container, marked with the state of the resource inside it.
+    fn replica(&self, container: &PrimitiveStatus, inside: Option<&PrimitiveStatus>, depth: usize) -> Row {
+        let mut row = self.primitive(container, depth);
+        if let Some(inside) = inside.map(|it| self.primitive(it, depth)) {
+            row.tone = row.tone.max(inside.tone);
+            for mark in row.marks.values_mut().filter(|mark| **mark == Mark::Started) {
+                *mark = inside.marks.values().copied().fold(*mark, Mark::max);
+            }
+        }
+        row
     }
 
     fn marks(&self, it: &PrimitiveStatus) -> BTreeMap<usize, Mark> {
@@ -201,7 +213,9 @@ fn is_lost(it: &PrimitiveStatus) -> bool {
 fn state(it: &PrimitiveStatus) -> (Tone, String) {
     let role = it.role.name().to_lowercase();
     match it.pending_task.as_deref().and_then(words::pending) {
-        _ if it.nodes.len() > 1 && it.pending_task.is_none() => (Tone::Bad, format!("{role} several times")),
+        _ if it.nodes.len() > 1 && it.pending_task.is_none() => {
+            (Tone::Bad, "active on several nodes".to_owned())
+        }
         _ if is_lost(it) => (Tone::Bad, "on a lost node".to_owned()),
         Some(word) => (Tone::Notable, word.to_lowercase()),
         None if it.blocked => (Tone::Bad, format!("{role}, blocked")),

@@ -148,12 +148,22 @@ pub(super) fn status(status: NodeStatus, frame: Frame) -> api::Status {
         plans: frame.plans,
         problems: frame.problems.into_iter().chain(status.problems).collect(),
         refusals: status.refusals.iter().map(interlock_refusal).collect(),
+        fencing_loops: status.fencing_loops.iter().map(fencing_loop).collect(),
     }
 }
 
 fn interlock_refusal(report: &cluster::Unproven) -> api::InterlockRefusal {
     let hosts = report.missing.iter().map(|(host, _)| host.to_string()).collect();
     api::InterlockRefusal { resource: report.resource.clone(), hosts, text: report.with_advice() }
+}
+
+fn fencing_loop(it: &cluster::fencing::loops::FencingLoop) -> api::FencingLoop {
+    api::FencingLoop {
+        node: it.node.to_string(),
+        times: it.times,
+        cause: it.cause.to_string(),
+        kept_out: it.kept_out,
+    }
 }
 
 fn registered(device: RegisteredDevice) -> api::FenceDevice {
@@ -239,6 +249,7 @@ pub(super) fn fencing(record: cluster::FenceRecord) -> api::Fencing {
         merged: record.merged_into.is_some(),
         survived: record.survived,
         devices_changed: record.devices_changed,
+        cause: record.cause.as_ref().map(ToString::to_string),
         status: record.status,
         reason: record.reason,
     }

@@ -149,7 +149,8 @@ pub(crate) fn ticket(model: &mut Model, name: &str) -> TicketId {
 /// The newest feature set that this scheduler understands.
 pub const FEATURE_SET: &str = cib::version::FEATURE_SET;
 
-fn is_too_new(cib: &cib::Cib) -> bool {
+/// Whether the CIB has a newer feature set than this program, which then ignores it.
+pub fn is_too_new(cib: &cib::Cib) -> bool {
     let set = cib.root.feature_set.as_deref();
     set.is_some_and(|set| cib::value::compare_versions(set, FEATURE_SET).is_gt())
 }

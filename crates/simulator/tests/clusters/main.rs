@@ -10,6 +10,7 @@ mod deaths;
 mod early_fencing;
 mod fencing_aftermath;
 mod fencing_rules;
+mod health;
 mod histories;
 mod incompatible;
 mod interlock;

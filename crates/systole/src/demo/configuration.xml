@@ -15,6 +15,7 @@
     <primitive id="Power" class="stonith" type="fence_systole_demo">
       <instance_attributes id="Power-instance_attributes">
         <nvpair id="Power-instance_attributes-directory" name="directory" value="@DIRECTORY@"/>
+        <nvpair id="Power-instance_attributes-pcmk_host_list" name="pcmk_host_list" value="node1 node2 node3"/>
       </instance_attributes>
       <operations>
         <op id="Power-monitor-interval-60s" name="monitor" interval="60s"/>

@@ -51,5 +51,9 @@ fn status(as_json: bool) -> Result<ExitCode, Problem> {
         true => println!("{:#}", overview.json(&history)),
         false => println!("{}", overview.lines(&Outlook::of_cib(&cib).status, &history).join("\n")),
     }
-    Ok(ExitCode::from(if overview.warnings().is_empty() { 0 } else { exit::ERROR }))
+    Ok(ExitCode::from(if overview.warnings().is_empty() && !overview.has_failed(&history) {
+        0
+    } else {
+        exit::ERROR
+    }))
 }

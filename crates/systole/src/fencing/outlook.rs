@@ -1,7 +1,5 @@
 //! How each node can be fenced, when that was last proven, and what is missing.
 
-use std::collections::BTreeMap;
-
 use api::Fencing;
 use change::Configuration;
 use cluster::fencing::outlook::{NodeOutlook, Way, gaps, outlook};
@@ -42,12 +40,6 @@ impl<'a> Overview<'a> {
         }
     }
 
-    /// Fence devices by the node that they can fence, in the order in which they would be tried.
-    pub fn devices(&self) -> BTreeMap<String, Vec<String>> {
-        let all = outlook(&self.fences.devices, &self.nodes, self.watchdog).into_iter();
-        all.map(|one| (one.node, one.ways.into_iter().flat_map(|way| way.devices).collect())).collect()
-    }
-
     /// What an administrator must be told: nothing if every node can be fenced.
     pub fn warnings(&self) -> Vec<String> {
         if self.nodes.is_empty() {
@@ -60,7 +52,19 @@ impl<'a> Overview<'a> {
                 self.option
             )];
         }
+        let is_configured =
+            || self.configuration.resources().into_iter().any(|it| self.configuration.is_fence_device(it));
+        if self.fences.devices.devices.is_empty() && !self.watchdog && is_configured() {
+            return vec![
+                "every fence device is disabled: the resources of a lost node cannot be recovered".to_owned(),
+            ];
+        }
         gaps(&self.fences.devices, &self.nodes, self.watchdog, self.has_watchdog)
+    }
+
+    /// Whether the latest attempt to fence some node failed.
+    pub fn has_failed(&self, history: &[Fencing]) -> bool {
+        self.nodes.iter().any(|node| commands::health::failures(history, node).is_some())
     }
 
     /// The newest proof that the node can be fenced.
@@ -98,6 +102,7 @@ impl<'a> Overview<'a> {
         for one in outlook(&self.fences.devices, &self.nodes, self.watchdog) {
             lines.push(format!("  * {}: {}", one.node, ways(&one, &running)));
             lines.extend(history::trouble(history, &one.node).map(|text| format!("    * {text}")));
+            lines.extend(history::last_cause(history, &one.node).map(|text| format!("    * {text}")));
             lines.push(format!("    * {}", proofs(self, &one, history)));
             lines.extend(one.missing.iter().map(|text| format!("    * missing: {text}")));
         }

@@ -97,6 +97,10 @@ fn device(agent: &str, parameters: &[&str]) -> Result<(), Problem> {
     println!(
         "{id} reports that {node} is on. To prove that it can reset it, on another node: systole fence test {node}"
     );
+    println!("Fencing is enabled for the whole cluster (stonith-enabled=true).");
+    let configuration = Configuration::new(Session::open(None)?.cib()?);
+    let overview = super::Overview::of(&configuration, &cib::Cib::without_status(&configuration.document));
+    overview.warnings().iter().for_each(|text| println!("WARNING: {text}"));
     Ok(())
 }
 

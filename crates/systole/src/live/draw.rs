@@ -63,7 +63,13 @@ fn head(frame: &Frame<'_>, shown: &Shown, width: usize) -> Vec<Line<'static>> {
     }
     let trouble = shown.trouble.iter().map(|text| (Tone::Bad, format!("not up to date: {text}")));
     let complaints = shown.picture.complaints.iter().map(|text| (Tone::Notable, text.clone()));
-    lines.extend(trouble.chain(complaints).map(|(tone, text)| Line::styled(cut(&text, width), style(tone))));
+    let verdict = shown.picture.verdict.clone().filter(|_| shown.trouble.is_none());
+    lines.extend(
+        trouble
+            .chain(verdict)
+            .chain(complaints)
+            .map(|(tone, text)| Line::styled(cut(&text, width), style(tone))),
+    );
     lines.extend(wrapped(&board.nodes, width));
     lines
 }

@@ -141,7 +141,9 @@ fn picture(source: &Source) -> Result<Picture, Problem> {
         commands::clock::time_of_day(u64::try_from(seconds).unwrap_or(0) * 1000)[..8].to_owned()
     };
     let status = client.status()?;
+    let health = commands::health::assess(&change::Configuration::new(document), Some(&status));
     Ok(Picture {
+        verdict: Some((health.level().into(), health.verdict())),
         board: Board::of(&outlook.status, &outlook.fail_counts, &clock),
         plan: plan(&status),
         complaints: status.problems,

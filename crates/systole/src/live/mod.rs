@@ -38,6 +38,8 @@ pub enum Message {
 #[derive(Debug, Clone, Default)]
 pub struct Picture {
     pub board: Board,
+    /// The first line of `systole status`.
+    pub verdict: Option<(view::board::Tone, String)>,
     /// What is being carried out, if the node that was asked knows.
     pub plan: Option<String>,
     /// What the daemon that was asked complains about.

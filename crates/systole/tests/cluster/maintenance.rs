@@ -86,7 +86,11 @@ fn maintenance_is_reported_and_every_dialect_ends_it() {
             "--for 2h",
         );
         says(&run(&host, "systole status"), 0, "Maintenance is on: A in maintenance");
-        says(&run(&host, &format!("{end} && systole status")), 0, "All is well");
+        says(
+            &run(&host, &format!("{end} && systole status")),
+            0,
+            "Warning: A cannot fail over: no other node can take over",
+        );
         assert!(!host.cib().contains("A-maintenance"), "{end}");
     }
 }

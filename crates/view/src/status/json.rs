@@ -5,31 +5,48 @@ use serde_json::{Value, json};
 
 use super::monitor::primitives;
 use super::{NodeStatus, PrimitiveStatus, Status, text};
-use crate::why::{Finding, Glance, obstacles_as_json, shortfall_word};
-
-/// Where more is to be read of what the nodes say is wrong.
-const COMPLAINTS: &str = "systole events --severity warning";
+use crate::health::{Finding, Health, Service};
+use crate::why::{Complaint, Risk, obstacles_as_json, readiness_as_json, shortfall_word};
 
 /// Verdict, nodes and primitives; each that is not as wished with what is in its way and the commands that mend it.
-pub fn json(status: &Status, glance: &Glance) -> Value {
+pub fn json(status: &Status, health: &Health) -> Value {
     let findings = |findings: &[Finding]| findings.iter().map(finding).collect::<Vec<Value>>();
-    let complaint = |text: &String| json!({ "text": text, "resources": [], "command": COMPLAINTS });
+    let complaint = |it: &Complaint| json!({ "text": it.text, "resources": [], "command": Complaint::COMMAND, "risk": Risk::Safe });
     let problems: Vec<Value> =
-        findings(&glance.problems).into_iter().chain(glance.complaints().iter().map(complaint)).collect();
+        findings(&health.problems).into_iter().chain(health.facts.complaints.iter().map(complaint)).collect();
     json!({
-        "verdict": glance.verdict(),
-        "well": glance.is_well(),
+        "verdict": health.verdict(),
+        "well": health.problem_count() == 0,
+        "level": health.level().name(),
+        "can_fail_over": health.can_fail_over(),
+        "services": health.services.iter().map(service).collect::<Vec<Value>>(),
         "problems": problems,
-        "wished": findings(&glance.wished),
+        "wished": findings(&health.wished),
         "quorate": status.quorate,
         "dc": status.dc.as_ref().map(|dc| &dc.name),
         "nodes": status.nodes.iter().map(node).collect::<Vec<Value>>(),
-        "resources": primitives(status).into_iter().map(|it| primitive(it, glance)).collect::<Vec<Value>>(),
+        "resources": primitives(status).into_iter().map(|it| primitive(it, health)).collect::<Vec<Value>>(),
     })
 }
 
 fn finding(it: &Finding) -> Value {
-    json!({ "text": it.cause.short(), "resources": it.resources, "command": it.cause.advice() })
+    json!({
+        "text": it.cause.short(),
+        "detail": it.cause.sentence(),
+        "resources": it.resources,
+        "command": it.cause.advice(),
+        "risk": it.cause.risk(),
+    })
+}
+
+fn service(it: &Service) -> Value {
+    json!({
+        "id": it.id,
+        "state": it.state.name(),
+        "hosts": it.hosts,
+        "obstacles": obstacles_as_json(&it.obstacles),
+        "failover": readiness_as_json(&it.failover),
+    })
 }
 
 fn node(node: &NodeStatus) -> Value {
@@ -40,8 +57,8 @@ fn node(node: &NodeStatus) -> Value {
     value
 }
 
-fn primitive(it: &PrimitiveStatus, glance: &Glance) -> Value {
-    let short = glance.shortcomings.iter().find(|short| short.id == it.common.id);
+fn primitive(it: &PrimitiveStatus, health: &Health) -> Value {
+    let short = health.shortcomings.get(&it.common.id);
     json!({
         "id": it.common.id,
         "name": it.common.name,

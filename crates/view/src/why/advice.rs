@@ -1,7 +1,30 @@
 //! What users are told to do about a cause (rule 5b.17). A command is offered only if it is safe for the data.
 
 use super::words::list;
-use super::{Cause, Guard};
+use super::{Cause, FenceTrouble, Guard, NodeTrouble, Remedy};
+
+/// What a remedy can cost.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Risk {
+    #[default]
+    Safe,
+    /// Running services may move or restart.
+    Interrupts,
+    /// It is explained, and never offered as a command or button.
+    DataLoss,
+}
+
+impl Risk {
+    /// The advice with its risk. After a command that is a comment, so that the line can be pasted.
+    pub fn label(self, advice: &str) -> String {
+        match self {
+            Risk::Safe => advice.to_owned(),
+            Risk::Interrupts => format!("{advice}  # may interrupt a service"),
+            Risk::DataLoss => format!("[risk of data loss] {advice}"),
+        }
+    }
+}
 
 impl Cause {
     /// What to do: a command that is safe to run, or else the [explanation](Cause::explanation).
@@ -9,19 +32,83 @@ impl Cause {
         self.explanation().unwrap_or_else(|| self.remedy().command())
     }
 
-    /// What is shown instead of a command or button where forcing the obstacle away can lose data.
+    /// [`Cause::advice`] with its risk.
+    pub fn labelled_advice(&self) -> String {
+        self.risk().label(&self.advice())
+    }
+
+    /// The risk of removing the cause by hand.
+    pub fn risk(&self) -> Risk {
+        if self.data_warning().is_some() {
+            return Risk::DataLoss;
+        }
+        match (self, self.remedy()) {
+            (Cause::Fencing { trouble: FenceTrouble::Failed { .. }, .. } | Cause::FencingLoop { .. }, _) => {
+                Risk::Interrupts
+            }
+            (
+                Cause::StopAll | Cause::NoQuorum { .. } | Cause::Node { state: NodeTrouble::Joining, .. },
+                _,
+            )
+            | (_, Remedy::Wait | Remedy::Manual | Remedy::AddFenceDevice | Remedy::Enable { .. }) => {
+                Risk::Safe
+            }
+            // whatever opens a node to a resource can move it, or what depends on it
+            _ => Risk::Interrupts,
+        }
+    }
+
+    /// What is shown where there is no command or button.
     pub fn explanation(&self) -> Option<String> {
+        self.data_warning().or_else(|| self.manual_steps())
+    }
+
+    /// Work that no single command does.
+    fn manual_steps(&self) -> Option<String> {
+        Some(match self {
+            Cause::Banned { guard: Some(Guard::Attributes { values, .. }), node, .. } => format!(
+                "check what sets {} on {node}, and fix the condition that it reports; the rule follows the value",
+                list(&values.keys().cloned().collect::<Vec<_>>())
+            ),
+            Cause::Health { .. } => self.remedy().command(),
+            Cause::Fencing { node, trouble, .. } => repair_fencing(node, trouble),
+            Cause::FencingLoop { node, details } => format!(
+                "{}fix the cause on {node}. Then run 'pcs stonith history cleanup {node}' and start the cluster there",
+                if details.kept_out {
+                    ""
+                } else {
+                    "stop the loop with 'pcs property set fencing-loop-action=keep-out', and "
+                }
+            ),
+            Cause::QuorumUnknown => "run 'systole survive' to check this with corosync.conf".to_owned(),
+            Cause::NoOtherNode => "add a node that can run it".to_owned(),
+            Cause::NotAssessed => "run 'systole why RESOURCE' to assess a single service".to_owned(),
+            Cause::Unsupported { .. } => "upgrade Systole on this host".to_owned(),
+            Cause::Unexplained { resource } => {
+                format!("check the scores in 'systole why {resource}', and report this as a bug")
+            }
+            _ => return None,
+        })
+    }
+
+    /// Why forcing the obstacle away can lose data, and what to do instead. Whoever set an obstacle to a promotion may have
+    /// known that the replica is behind, so all of them count.
+    fn data_warning(&self) -> Option<String> {
         Some(match self {
             Cause::Banned { guard: Some(Guard::Drbd { current }), .. } => format!(
                 "promoting this copy can lose data, so leave the constraint in place. Bring back {} or the replication \
                  link; DRBD lifts the constraint by itself after the resync",
                 list(current)
             ),
-            Cause::Banned { guard: Some(Guard::Attributes { values }), node, .. } => format!(
-                "check what sets {} on {node}, and fix the condition that it reports; the rule follows the value",
-                list(&values.keys().cloned().collect::<Vec<_>>())
+            Cause::Banned { promoted: true, guard: Some(Guard::Attributes { .. }), .. } => {
+                format!("promoting a replica that is behind loses data; {}", self.manual_steps()?)
+            }
+            Cause::Fencing { node, needed: true, .. } => format!(
+                "fix the fence device, then run 'pcs stonith fence {node}'. Confirming the fencing by hand corrupts data \
+                 unless {node} is powered off (docs/trouble.md)"
             ),
             Cause::Banned { promoted: true, constraint, node, .. }
+            | Cause::Banned { guard: Some(Guard::Replica), constraint, node, .. }
             | Cause::Apart { promoted: true, constraint, node, .. }
             | Cause::Tied { constraint, node, .. } => format!(
                 "promoting a replica that is behind loses data. Find out why {constraint} was set, and whether {node} \
@@ -36,7 +123,11 @@ impl Cause {
                  primary or repair the replication of {resource}; the agent then raises the score"
             ),
             // these remedies have no command in any case
-            Cause::NoPromotionScore { .. } | Cause::Health { .. } | Cause::Ticket { .. } => {
+            Cause::NoPromotionScore { .. }
+            | Cause::Ticket { .. }
+            | Cause::FencingAwaited { .. }
+            | Cause::Node { state: NodeTrouble::Unclean, .. }
+            | Cause::NoQuorum { votes: Some(super::Votes { wait_for_all: true, .. }), .. } => {
                 self.remedy().command()
             }
             Cause::Full { unique: false, resource, .. } => format!(
@@ -45,5 +136,17 @@ impl Cause {
             ),
             _ => return None,
         })
+    }
+}
+
+fn repair_fencing(node: &str, trouble: &FenceTrouble) -> String {
+    match trouble {
+        FenceTrouble::Impossible { .. } => {
+            format!("add or enable a fence device for {node}; 'systole fence status' shows what is missing")
+        }
+        FenceTrouble::Failed { .. } => {
+            format!("fix the fence device, then run 'systole fence test {node}', which resets the node")
+        }
+        FenceTrouble::Unverified => format!("run 'systole fence test {node} --status-only'"),
     }
 }

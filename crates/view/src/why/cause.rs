@@ -3,6 +3,7 @@
 
 use serde::Serialize;
 
+use super::facts::{FenceTrouble, FencingLoop};
 use super::guard::Guard;
 use super::remedy::Remedy;
 
@@ -17,7 +18,7 @@ pub struct Obstacle {
 
 impl Obstacle {
     /// Whether the node has an instance already that is like this one.
-    pub(super) fn is_surplus(&self) -> bool {
+    pub fn is_surplus(&self) -> bool {
         matches!(self.cause, Cause::Full { unique: false, .. })
     }
 }
@@ -68,6 +69,14 @@ pub enum Cause {
     TargetRole { on: String, role: String },
     /// `is-managed` or `maintenance` of `on`.
     Unmanaged { on: String, setting: String },
+    /// Fencing of the node cannot be relied on. `needed`: it has to be fenced now.
+    Fencing { node: String, trouble: FenceTrouble, needed: bool },
+    /// The node is fenced whenever it joins.
+    FencingLoop {
+        node: String,
+        #[serde(flatten)]
+        details: FencingLoop,
+    },
     /// The state of a node.
     Node { node: String, state: NodeTrouble },
     /// The node must be fenced first; `devices` could do it.
@@ -84,6 +93,8 @@ pub enum Cause {
         node: String,
         /// What failed last, if the history still tells.
         operation: Option<String>,
+        /// The agent's exit reason, else the meaning of its exit code.
+        result: String,
         failures: i32,
         threshold: i32,
         /// When the failures are forgotten.
@@ -119,6 +130,24 @@ pub enum Cause {
     Full { resource: String, setting: String, value: i32, unique: bool },
     /// The next plan starts `resource`, which has to be up first.
     Starting { resource: String },
+    /// An operation failed, and the recovery has not finished.
+    Recovering { resource: String, node: String, operation: String, result: String },
+    /// A start or promotion is planned or running.
+    Pending { node: String, promote: bool },
+    /// Quorum would be lost with one more node.
+    LastVote { missing: Vec<String> },
+    /// Whether quorum survives the loss of a node depends on settings of Corosync that are not known here.
+    QuorumUnknown,
+    /// A group is placed on the guest node that one of its own members provides.
+    InsideOwnGuest { resource: String, node: String },
+    /// No other node could run it.
+    NoOtherNode,
+    /// The cluster is too large to assess the loss of every host.
+    NotAssessed,
+    /// The CIB was written by a newer version, so the scheduler ignores it.
+    Unsupported { feature_set: String },
+    /// The search for a cause found none.
+    Unexplained { resource: String },
 }
 
 /// A moment as people see it on this host's clock; programs get the seconds since the epoch.
@@ -162,6 +191,12 @@ pub struct Votes {
 }
 
 impl Cause {
+    /// The cause for a CIB that the scheduler ignores.
+    pub fn of_unsupported(cib: &cib::Cib) -> Option<Cause> {
+        let feature_set = cib.root.feature_set.as_deref().filter(|_| scheduler::state::is_too_new(cib))?;
+        Some(Cause::Unsupported { feature_set: feature_set.to_owned() })
+    }
+
     /// The object and its setting by which somebody made it so; no setting if it is the object itself, no object for
     /// options of the cluster.
     pub fn set_by(&self) -> Option<(String, String)> {
@@ -172,7 +207,7 @@ impl Cause {
             Cause::Unmanaged { on, setting } => (on.as_str(), setting.as_str()),
             Cause::Node { node, state: NodeTrouble::Standby } => (node.as_str(), "standby"),
             Cause::Node { node, state: NodeTrouble::Maintenance } => (node.as_str(), "maintenance"),
-            Cause::Banned { constraint, guard: None, .. }
+            Cause::Banned { constraint, guard: None | Some(Guard::Replica), .. }
             | Cause::Apart { constraint, .. }
             | Cause::Tied { constraint, .. } => (constraint.as_str(), ""),
             _ => return None,
@@ -183,7 +218,7 @@ impl Cause {
     /// The change that ends it. Users are shown [`Cause::advice`], because not every such change is safe to make by hand.
     pub fn remedy(&self) -> Remedy {
         match self.clone() {
-            Cause::NoFenceDevice { option } => Remedy::AddFenceDevice { option },
+            Cause::NoFenceDevice { .. } => Remedy::AddFenceDevice,
             Cause::ClusterMaintenance => Remedy::option("maintenance-mode", "false"),
             Cause::StopAll => Remedy::option("stop-all-resources", "false"),
             Cause::NoQuorum { missing, votes } => {
@@ -193,7 +228,9 @@ impl Cause {
             Cause::TargetRole { on, role } => Remedy::Enable { resource: on, promote: role != "Stopped" },
             Cause::Unmanaged { on, setting } => Remedy::Manage { resource: on, setting },
             Cause::Node { node, state } => Remedy::Node { node, state },
-            Cause::FencingAwaited { node, .. } => Remedy::ConfirmFenced { node },
+            Cause::FencingAwaited { node, .. } | Cause::Fencing { node, needed: true, .. } => {
+                Remedy::ConfirmFenced { node }
+            }
             Cause::Failed { resource, .. }
             | Cause::WasMultiplyActive { resource, .. }
             | Cause::Threshold { resource, .. }
@@ -213,11 +250,20 @@ impl Cause {
             Cause::NoPromotionScore { resource, node, attribute, .. } => {
                 Remedy::PromotionScore { resource, node, attribute }
             }
+            Cause::InsideOwnGuest { resource, node } => Remedy::Avoid { resource, node },
             Cause::Locked { resource, node } => Remedy::Unlock { resource, node },
             Cause::Full { resource, setting, value, .. } => {
                 Remedy::More { resource, setting, value: value + 1 }
             }
-            Cause::Starting { .. } => Remedy::Wait,
+            Cause::LastVote { missing } => Remedy::Quorum { missing, unblock: false },
+            Cause::Starting { .. } | Cause::Recovering { .. } | Cause::Pending { .. } => Remedy::Wait,
+            Cause::Fencing { .. }
+            | Cause::FencingLoop { .. }
+            | Cause::QuorumUnknown
+            | Cause::NoOtherNode
+            | Cause::NotAssessed
+            | Cause::Unsupported { .. }
+            | Cause::Unexplained { .. } => Remedy::Manual,
         }
     }
 }

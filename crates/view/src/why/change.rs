@@ -14,8 +14,8 @@ impl Remedy {
     /// Changes the CIB as the remedy does.
     pub fn apply(&self, cib: &mut Cib) {
         match self {
-            Remedy::Wait => {}
-            Remedy::AddFenceDevice { .. } => configuration(cib).resources.push(fence_device()),
+            Remedy::Wait | Remedy::Manual => {}
+            Remedy::AddFenceDevice => configuration(cib).resources.push(fence_device()),
             Remedy::Option { name, value } => set(&mut configuration(cib).cluster_properties, name, value),
             Remedy::Quorum { missing, unblock } => {
                 cib.root.have_quorum = true;
@@ -53,15 +53,22 @@ impl Remedy {
                 configuration(cib).constraints.retain(|it| **it.id() != **constraint);
             }
             Remedy::Allow { resource, node, exclusive } => {
-                configuration(cib).constraints.push(allowed(resource, node, *exclusive));
+                configuration(cib).constraints.push(location(resource, node, Score::ZERO, *exclusive));
+            }
+            Remedy::Avoid { resource, node } => {
+                configuration(cib).constraints.push(location(resource, node, Score::MINUS_INFINITY, false))
             }
             Remedy::Health { node, attributes } => {
                 attributes.iter().for_each(|name| remove_attribute(cib, node, name));
             }
             Remedy::PromotionScore { node, attribute, .. } => {
-                set(&mut state_of(cib, node).transient_attributes, attribute, "10");
+                set(&mut state_of(cib, node).transient_attributes, attribute, "INFINITY");
             }
-            Remedy::Unlock { resource, .. } => unlock(cib, resource),
+            Remedy::Unlock { resource, node } => {
+                unlock(cib, resource);
+                // the lock is renewed for as long as the node is shutting down
+                remove_attribute(cib, node, "shutdown");
+            }
             Remedy::More { resource, setting, value } => more_instances(cib, resource, setting, *value),
         }
     }
@@ -196,24 +203,32 @@ fn forget(state: &mut NodeState, resource: &str) {
 }
 
 fn add_capacity(cib: &mut Cib, node: &str, attribute: &str, more: i32) {
-    let mut nodes = configuration(cib).nodes.iter_mut();
-    let Some(found) = nodes.find(|it| it.uname.as_deref().unwrap_or(&it.id).eq_ignore_ascii_case(node))
-    else {
-        return;
-    };
+    let nodes = &mut configuration(cib).nodes;
+    let known = nodes.iter().position(|it| it.uname.as_deref().unwrap_or(&it.id).eq_ignore_ascii_case(node));
+    // a remote or guest node needs no entry until it has attributes
+    let position = known.unwrap_or_else(|| {
+        let (score, instance_attributes, utilization) = Default::default();
+        let (id, uname, kind) = (node.into(), Some(node.into()), cib::config::NodeKind::Remote);
+        nodes.insert(
+            0,
+            cib::config::Node { id, uname, kind, score, instance_attributes, utilization, line: 0 },
+        );
+        0
+    });
+    let found = &mut nodes[position];
     let pairs = found.utilization.iter().flat_map(|block| &block.pairs);
     let now = pairs.filter(|pair| *pair.name == *attribute).find_map(|pair| parse_integer(&pair.value));
     set(&mut found.utilization, attribute, &(now.unwrap_or(0) + i64::from(more)).to_string());
 }
 
-fn allowed(resource: &str, node: &str, exclusive: bool) -> Constraint {
+fn location(resource: &str, node: &str, score: Score, exclusive: bool) -> Constraint {
     Constraint::Location(LocationConstraint {
         id: format!("{resource}-on-{node}").into(),
         rsc: Some(resource.into()),
         rsc_pattern: None,
         role: None,
         node: Some(node.into()),
-        score: Some(ScoreText::Number(Score::ZERO)),
+        score: Some(ScoreText::Number(score)),
         rule: None,
         resource_discovery: exclusive.then(|| "exclusive".into()),
         sets: Vec::new(),

@@ -6,10 +6,10 @@ use cib::value::{Role, Score};
 use scheduler::model::{ActionId, Cause as Reason, Change, Id, Model, NodeId, ResourceId, Task};
 
 use super::reasons::{action, cause, origin_text};
-use super::run::{Run, host, leaves, planned, unavailable};
+use super::run::{Run, host, in_progress, leaves, planned, unavailable};
 use super::search::{Search, promotable_around, promoted_locations, promotion_score, shortfall};
 use super::text::state_text;
-use super::{ActionWhy, Contribution, NodeWhy, ResourceWhy};
+use super::{ActionWhy, Contribution, Guard, NodeWhy, Readiness, ResourceWhy, guard, words};
 use crate::status::remote::Whereabouts;
 
 impl Run<'_> {
@@ -58,6 +58,9 @@ impl Run<'_> {
             obstacles: self.obstacles(resource),
             elsewhere: Search::new(self).elsewhere(resource),
             prospect: None,
+            is_failed: !active_on.is_empty() && self.working[resource.index()].is_none(),
+            in_progress: in_progress(it).map(str::to_owned),
+            failover: Readiness::NotApplicable,
             active_on: active_on.into_iter().map(node_name).collect(),
             role,
             next_role: it.next_role,
@@ -77,7 +80,7 @@ impl Run<'_> {
         let mut contributions = Vec::new();
         let mut sum = Score::ZERO;
         for part in self.contributions_to(resource, node) {
-            let cause = cause(model, part.cause);
+            let cause = cause(model, part.cause) + &trigger(model, part.cause, node);
             match part.change {
                 Change::Add(amount) => {
                     sum += amount;
@@ -116,7 +119,11 @@ impl Run<'_> {
         let constraints = promoted_locations(model, resource, clone, node);
         let constraints = constraints.map(|(id, score)| Contribution {
             change: signed(score),
-            cause: format!("{}, for the promoted role", cause(model, Reason::Location(id))),
+            cause: format!(
+                "{}, for the promoted role{}",
+                cause(model, Reason::Location(id)),
+                trigger(model, Reason::Location(id), node)
+            ),
         });
         let mut parts: Vec<Contribution> = agent.into_iter().chain(constraints).collect();
         let mut around = std::iter::successors(Some(resource), |id| model.resources[*id].parent);
@@ -133,10 +140,18 @@ impl Run<'_> {
         let model = &self.model;
         // what cannot be done is told by the obstacles
         let falls_short = shortfall(model, resource).is_some();
+        // a plan repeats the steps of a recovery that precede the running one
+        let finished: &[Task] = match in_progress(&model.resources[resource]) {
+            _ if planned(model, resource) != model.resources[resource].pending_node => &[],
+            Some("start") => &[Task::Demote, Task::Stop],
+            Some("promote") => &[Task::Demote, Task::Stop, Task::Start],
+            _ => &[],
+        };
         let shown = |id: &&ActionId| {
             let it = &model.actions[**id];
             !it.optional
                 && !it.pseudo
+                && !finished.contains(&it.task)
                 && (it.runnable || !falls_short)
                 && !matches!(it.task, Task::Monitor | Task::Notify)
         };
@@ -189,6 +204,16 @@ impl Run<'_> {
         let planned = planned(&self.model, resource);
         let (now, then) = (state(*role, active_on), state(it.next_role, planned.as_slice()));
         (now != then).then(|| format!("{} is {now} and should be {then}", it.printable_id()))
+    }
+}
+
+/// What makes a location rule apply to the node, as the end of a sentence.
+fn trigger(model: &Model, reason: Reason, node: NodeId) -> String {
+    let Reason::Location(id) = reason else { return String::new() };
+    match guard::of(model, &model.locations[id], node) {
+        Some(Guard::Drbd { .. }) => ": DRBD has marked this copy as out of date".to_owned(),
+        Some(Guard::Attributes { values, .. }) => format!(": {}", words::attribute_values(&values)),
+        Some(Guard::Replica) | None => String::new(),
     }
 }
 

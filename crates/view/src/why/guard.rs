@@ -16,8 +16,10 @@ use super::Cause;
 pub enum Guard {
     /// DRBD's fence-peer handler wrote it: only the nodes or sites in `current` have up-to-date data.
     Drbd { current: Vec<String> },
-    /// Its rule reads these node attributes.
-    Attributes { values: BTreeMap<String, Option<String>> },
+    /// Its rule reads these node attributes. `reported`: one of them is transient, so an agent maintains it.
+    Attributes { values: BTreeMap<String, Option<String>>, reported: bool },
+    /// It keeps a replica from running, and was not made by a move or ban: the data there may be stale.
+    Replica,
 }
 
 /// Attributes that say which node it is, not what state it is in.
@@ -26,10 +28,10 @@ const IDENTITY: [&str; 5] = ["#uname", "#id", "#kind", "#cluster-name", "#site-n
 /// The cause for a location that keeps its resource off the node; `None` if no constraint made it.
 pub(super) fn ban(model: &Model, location: &Location, node: NodeId) -> Option<Cause> {
     let constraint = source(model, location)?;
-    let guard = match constraint {
-        Constraint::Location(it) => drbd(it).or_else(|| attributes(model, it, node)),
-        _ => None,
-    };
+    let is_replica =
+        model.resources[model.top_of(location.resource)].promotable && location.role != Role::Promoted;
+    let guard = of(model, location, node)
+        .or((is_replica && !constraint.id().starts_with("cli-")).then_some(Guard::Replica));
     Some(Cause::Banned {
         resource: model.resources[location.resource].configured_id.to_string(),
         node: model.nodes[node].name.to_string(),
@@ -39,8 +41,14 @@ pub(super) fn ban(model: &Model, location: &Location, node: NodeId) -> Option<Ca
     })
 }
 
+/// What makes the rule of a location apply to the node.
+pub(super) fn of(model: &Model, location: &Location, node: NodeId) -> Option<Guard> {
+    let Constraint::Location(it) = source(model, location)? else { return None };
+    drbd(it).or_else(|| attributes(model, it, node))
+}
+
 /// The copies that DRBD has marked as out of date. They cannot take over, even if no service is down yet.
-pub(super) fn outdated_copies(model: &Model) -> Vec<Cause> {
+pub(crate) fn outdated_copies(model: &Model) -> Vec<Cause> {
     let is_drbd =
         |it: &Location| matches!(source(model, it), Some(Constraint::Location(it)) if drbd(it).is_some());
     let bans = |it: &Location, node| it.nodes.iter().any(|(at, score)| *at == node && *score < Score::ZERO);
@@ -86,7 +94,9 @@ fn attributes(model: &Model, it: &LocationConstraint, node: NodeId) -> Option<Gu
     };
     let values: BTreeMap<_, _> =
         names.filter(|name| !IDENTITY.contains(name)).map(|name| (name.to_owned(), value(name))).collect();
-    (!values.is_empty()).then_some(Guard::Attributes { values })
+    let transient = model.cib.status.nodes.iter().flat_map(|it| &it.transient_attributes);
+    let reported = transient.flat_map(|set| &set.pairs).any(|pair| values.contains_key(&*pair.name));
+    (!values.is_empty()).then_some(Guard::Attributes { values, reported })
 }
 
 fn expressions(rule: &Rule) -> Vec<&AttributeCondition> {

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{Contribution, Obstacle, ResourceWhy, Shortfall, Why};
+use super::{Contribution, Obstacle, Readiness, ResourceWhy, Shortfall, Why};
 
 /// The answer as JSON: a list of resources, each with what is in its way and the commands that mend it.
 pub fn json(why: &Why) -> Value {
@@ -44,6 +44,7 @@ fn part(part: &ResourceWhy) -> Value {
             })
         }),
         "remarks": part.remarks,
+        "failover": readiness(&part.failover),
         "actions": actions.collect::<Vec<Value>>(),
         "nodes": nodes.collect::<Vec<Value>>(),
     })
@@ -60,6 +61,7 @@ pub fn obstacles(obstacles: &[Obstacle]) -> Vec<Value> {
         if let Value::Object(fields) = &mut value {
             fields.insert("text".to_owned(), it.sentence().into());
             fields.insert("command".to_owned(), it.cause.advice().into());
+            fields.insert("risk".to_owned(), json!(it.cause.risk()));
         }
         value
     };
@@ -74,4 +76,9 @@ pub fn shortfall(it: Shortfall) -> &'static str {
         Shortfall::Unpromoted => "unpromoted",
         Shortfall::Waiting => "waiting",
     }
+}
+
+/// Its state and obstacles; null for a service that is not up.
+pub fn readiness(it: &Readiness) -> Value {
+    json!(it.name().map(|state| json!({ "state": state, "obstacles": obstacles(it.obstacles()) })))
 }

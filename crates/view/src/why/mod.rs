@@ -9,27 +9,31 @@ mod advice;
 mod cause;
 mod change;
 mod explain;
-mod glance;
-mod guard;
+mod facts;
+pub(crate) mod guard;
 mod json;
+mod kinds;
 mod prospect;
+mod readiness;
 mod reasons;
 mod remedy;
-mod run;
-mod search;
+pub(crate) mod run;
+pub(crate) mod search;
 mod text;
 mod words;
 
+pub use advice::Risk;
 pub use cause::{Cause, Link, Moment, NodeTrouble, Obstacle, Relation, Votes};
-pub use glance::{Finding, Glance, glance, glance_with_status};
+pub use facts::{Complaint, Facts, FenceTrouble, FencingLoop, QuorumMargin};
 pub use guard::Guard;
-pub use json::{json, obstacles as obstacles_as_json, shortfall as shortfall_word};
+pub use json::{
+    json, obstacles as obstacles_as_json, readiness as readiness_as_json, shortfall as shortfall_word,
+};
 pub use prospect::{Prospect, prospect};
+pub use readiness::Readiness;
 pub use remedy::Remedy;
 pub use search::Shortfall;
-pub use text::text;
-
-use std::collections::BTreeMap;
+pub use text::{Style, lines, text};
 
 use cib::Cib;
 use cib::iso8601::Clock;
@@ -75,6 +79,12 @@ pub struct ResourceWhy {
     pub actions: Vec<ActionWhy>,
     /// What would make it move; empty where obstacles say what to do.
     pub outlook: String,
+    /// It is active, but has failed or its node is lost.
+    pub is_failed: bool,
+    /// The start, stop, promotion or demotion that is running now.
+    pub in_progress: Option<String>,
+    /// Of the whole service, on one of its instances; see [`crate::health::explain`].
+    pub failover: Readiness,
 }
 
 /// What speaks against another node.
@@ -117,27 +127,6 @@ pub struct Contribution {
     pub cause: String,
 }
 
-/// What only a running cluster knows.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct Facts {
-    pub votes: Option<Votes>,
-    /// Fence devices by the node that they can fence.
-    pub devices: BTreeMap<String, Vec<String>>,
-    /// Who set it so, and when, by object and setting: see [`Cause::set_by`].
-    pub authors: BTreeMap<(String, String), String>,
-    /// What the nodes say is wrong: `ff_start_0 on node1 failed 8 times in a row: …`.
-    pub complaints: Vec<String>,
-    /// Why the interlock refuses an operation, by resource.
-    pub refusals: BTreeMap<String, String>,
-}
-
-impl Facts {
-    /// `alice, Tue 14:02`: whose wish the cause is.
-    pub fn author(&self, cause: &Cause) -> Option<&str> {
-        self.authors.get(&cause.set_by()?).map(String::as_str)
-    }
-}
-
 /// Answers for `id` (a primitive, group, clone, bundle or an instance); `None` if there is no such resource.
 /// With `node`, only that node is looked at.
 pub fn why(cib: &Cib, now: Clock, id: &str, node: Option<&str>) -> Option<Why> {
@@ -146,8 +135,11 @@ pub fn why(cib: &Cib, now: Clock, id: &str, node: Option<&str>) -> Option<Why> {
 
 /// [`why`] for a running cluster.
 pub fn why_live(cib: &Cib, now: Clock, id: &str, node: Option<&str>, facts: &Facts) -> Option<Why> {
-    let mut run = Run::new(cib, now, facts);
-    let resources = meant(&run, id);
+    answer(&mut Run::new(cib, now, facts), id, node)
+}
+
+pub(crate) fn answer(run: &mut Run<'_>, id: &str, node: Option<&str>) -> Option<Why> {
+    let (resources, facts) = (meant(run, id), run.facts);
     if resources.is_empty() {
         return None;
     }
@@ -157,7 +149,7 @@ pub fn why_live(cib: &Cib, now: Clock, id: &str, node: Option<&str>, facts: &Fac
     for part in &mut parts {
         part.nodes.retain(|other| node.is_none_or(|node| node.eq_ignore_ascii_case(&other.name)));
         part.remarks.extend(facts.refusals.get(&part.name).cloned());
-        part.prospect = tried.of(&run, part);
+        part.prospect = tried.of(run, part);
         let authors =
             part.obstacles.iter().filter_map(|it| Some((it.cause.short(), facts.author(&it.cause)?)));
         part.remarks.extend(authors.map(|(what, author)| format!("{what}: {author}")).collect::<Vec<_>>());
@@ -201,7 +193,7 @@ pub fn shortcomings(cib: &Cib, now: Clock, facts: &Facts) -> Vec<Shortcoming> {
     all_shortcomings(&Run::new(cib, now, facts))
 }
 
-fn all_shortcomings(run: &Run<'_>) -> Vec<Shortcoming> {
+pub(crate) fn all_shortcomings(run: &Run<'_>) -> Vec<Shortcoming> {
     let primitives = run.model.resources.iter().filter(|(_, it)| it.is_primitive());
     let short = primitives.filter(|(id, _)| run.falls_short(*id));
     let found = short.filter_map(|(id, it)| {

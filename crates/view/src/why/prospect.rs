@@ -22,7 +22,7 @@ pub struct Prospect {
 }
 
 /// So many rounds of obstacles one behind the other are the most.
-const ROUNDS: usize = 8;
+const ROUNDS: usize = 16;
 
 /// Mends what keeps the resources `ids` from being as wished, and what shows after that, until fewer of them fall
 /// short or the cluster does the rest by itself; `None` if nothing comes of it.
@@ -47,7 +47,7 @@ pub fn prospect(cib: &Cib, now: Clock, ids: &BTreeSet<String>, first: &[Obstacle
             return Some(Prospect { planned_on: None, ..reached(&run, id, more) });
         }
         let next = resource_by_id(&run.model, id).map(|id| run.obstacles(id)).unwrap_or_default();
-        if next.iter().any(|it| open.contains(it)) {
+        if next == open && !shared {
             return None;
         }
         more.extend(next.iter().cloned());

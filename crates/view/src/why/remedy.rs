@@ -7,10 +7,9 @@ use super::cause::NodeTrouble;
 pub enum Remedy {
     /// The cluster does it by itself.
     Wait,
-    AddFenceDevice {
-        /// The option that enables fencing.
-        option: String,
-    },
+    /// Work outside the CIB, which [`super::Cause::explanation`] describes.
+    Manual,
+    AddFenceDevice,
     Option {
         name: String,
         value: String,
@@ -63,6 +62,10 @@ pub enum Remedy {
         node: String,
         exclusive: bool,
     },
+    Avoid {
+        resource: String,
+        node: String,
+    },
     Health {
         node: String,
         attributes: Vec<String>,
@@ -93,11 +96,8 @@ impl Remedy {
     pub(super) fn command(&self) -> String {
         match self {
             Remedy::Wait => "wait".to_owned(),
-            Remedy::AddFenceDevice { option } => {
-                format!(
-                    "pcs stonith create …; for a trial without shared data only: pcs property set {option}=false"
-                )
-            }
+            Remedy::Manual => "see docs/trouble.md".to_owned(),
+            Remedy::AddFenceDevice => "pcs stonith create …, or: systole fence setup".to_owned(),
             Remedy::Option { name, value } => format!("pcs property set {name}={value}"),
             Remedy::Quorum { missing, unblock } => quorum(missing, *unblock),
             Remedy::Ticket { ticket, standby: true } => format!(
@@ -117,9 +117,7 @@ impl Remedy {
             }
             Remedy::Manage { resource, .. } => format!("systole maintenance off {resource}"),
             Remedy::Node { node, state } => bring_back(node, *state),
-            Remedy::ConfirmFenced { node } => {
-                format!("wait; or {}", confirm(node))
-            }
+            Remedy::ConfirmFenced { node } => await_fencing(node),
             Remedy::Cleanup { resource, .. } => format!("pcs resource cleanup {resource}"),
             Remedy::Capacity { node, attribute, more } => {
                 format!("pcs node utilization {node} {attribute}=…, {more} more than now")
@@ -136,6 +134,7 @@ impl Remedy {
             Remedy::Allow { resource, node, exclusive: true } => format!(
                 "pcs constraint location add {resource}-on-{node} {resource} {node} 0 resource-discovery=exclusive"
             ),
+            Remedy::Avoid { resource, node } => format!("pcs constraint location {resource} avoids {node}"),
             Remedy::Health { node, attributes } => format!(
                 "fix the problem on {node} that is reported in {}; resources return when it is green again",
                 super::words::list(attributes)
@@ -162,16 +161,15 @@ fn quorum(missing: &[String], unblock: bool) -> String {
     };
     match unblock {
         true => format!(
-            "{start}; or make sure that every missing node is off (data is corrupted if one still runs), then: \
-             pcs quorum unblock"
+            "{start}. Unblocking quorum by hand corrupts data if a missing node still runs (docs/trouble.md)"
         ),
         false => start,
     }
 }
 
-fn confirm(node: &str) -> String {
+fn await_fencing(node: &str) -> String {
     format!(
-        "make sure that {node} is off (data is corrupted if it still runs), then: pcs stonith confirm {node}"
+        "wait until {node} is fenced. Confirming that by hand corrupts data if it still runs (docs/trouble.md)"
     )
 }
 
@@ -183,6 +181,6 @@ fn bring_back(node: &str, state: NodeTrouble) -> String {
         NodeTrouble::Standby => format!("pcs node unstandby {node}"),
         NodeTrouble::StandbyOnFail => format!("pcs resource cleanup node={node}"),
         NodeTrouble::Maintenance => format!("pcs node unmaintenance {node}"),
-        NodeTrouble::Unclean => confirm(node),
+        NodeTrouble::Unclean => await_fencing(node),
     }
 }

@@ -1,5 +1,6 @@
 //! One finished run of the scheduler with its reasons, indexed for questions.
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Cib;
@@ -15,7 +16,7 @@ use super::{Cause, Facts, Obstacle};
 use crate::status::monitor::FailCount;
 
 /// A finished run of the scheduler with its reasons.
-pub(super) struct Run<'c> {
+pub(crate) struct Run<'c> {
     pub model: Model<'c>,
     pub facts: &'c Facts,
     pub cib: &'c Cib,
@@ -24,6 +25,12 @@ pub(super) struct Run<'c> {
     pub fail_counts: Vec<FailCount>,
     /// Role and place of each resource before the run.
     pub before: Vec<(Role, Vec<NodeId>)>,
+    /// The node on which each resource works before the run, and in which role.
+    pub working: Vec<Option<(NodeId, Role)>>,
+    /// A node that is assumed to be lost; obstacles are looked for on the others.
+    pub lost: Option<NodeId>,
+    /// Obstacles that were found already. Without this, a chain of dependencies costs exponential time.
+    pub known: RefCell<BTreeMap<ResourceId, Vec<Obstacle>>>,
     /// Positions of the contributions to each resource's scores.
     contributions: BTreeMap<ResourceId, Vec<usize>>,
     pub causes: BTreeMap<ActionId, Vec<Reason>>,
@@ -44,6 +51,7 @@ impl<'c> Run<'c> {
         let cib = model.cib;
         let state = |it: &Resource| (it.current_role, it.active_on.clone());
         let before = model.resources.values().map(state).collect();
+        let working = model.resources.values().map(|it| working(&model, it)).collect();
         let fail_counts = crate::status::monitor::fail_counts(&mut model);
         scheduler::schedule(&mut model);
         let mut contributions: BTreeMap<ResourceId, Vec<usize>> = BTreeMap::new();
@@ -55,7 +63,20 @@ impl<'c> Run<'c> {
             causes.entry(*action).or_default().push(*cause);
         }
         let without = Without { cib, now, plans: BTreeMap::new() };
-        Run { model, facts, cib, now, fail_counts, before, contributions, causes, without }
+        Run {
+            model,
+            facts,
+            cib,
+            now,
+            fail_counts,
+            before,
+            working,
+            lost: None,
+            known: RefCell::default(),
+            contributions,
+            causes,
+            without,
+        }
     }
 
     /// The recorded parts of a score, in order.
@@ -103,8 +124,26 @@ impl<'c> Run<'c> {
     }
 }
 
+/// The operation that is changing the resource's role now.
+pub(crate) fn in_progress(resource: &Resource) -> Option<&str> {
+    let task =
+        resource.pending_task.as_deref().filter(|task| ["start", "stop", "promote", "demote"].contains(task));
+    task.or(resource.start_pending.then_some("start"))
+}
+
+fn working(model: &Model, resource: &Resource) -> Option<(NodeId, Role)> {
+    let node =
+        *resource.active_on.iter().find(|node| model.nodes[**node].online && !model.nodes[**node].unclean)?;
+    match in_progress(resource) {
+        _ if resource.failed || resource.current_role <= Role::Stopped => None,
+        Some("promote" | "demote") => Some((node, Role::Unpromoted)),
+        Some(_) => None,
+        None => Some((node, resource.current_role)),
+    }
+}
+
 /// What the scheduler would do if a node could run nothing: asked of itself, once for each node.
-pub(super) struct Without<'c> {
+pub(crate) struct Without<'c> {
     cib: &'c Cib,
     now: Clock,
     plans: BTreeMap<NodeId, Vec<Option<String>>>,
@@ -126,14 +165,14 @@ impl Without<'_> {
 }
 
 /// The node on which the resource will be active.
-pub(super) fn planned(model: &Model, resource: ResourceId) -> Option<NodeId> {
+pub(crate) fn planned(model: &Model, resource: ResourceId) -> Option<NodeId> {
     let it = &model.resources[resource];
     it.assigned.filter(|_| it.next_role > Role::Stopped)
 }
 
 /// The node itself, or for a guest node the one where what it runs in will be; what that is, if it will be
 /// nowhere.
-pub(super) fn host(model: &Model, node: NodeId) -> Result<NodeId, ResourceId> {
+pub(crate) fn host(model: &Model, node: NodeId) -> Result<NodeId, ResourceId> {
     match model.nodes[node].connection.and_then(|id| model.resources[id].launcher) {
         Some(launcher) => planned(model, launcher).ok_or(launcher),
         None => Ok(node),
@@ -141,7 +180,7 @@ pub(super) fn host(model: &Model, node: NodeId) -> Result<NodeId, ResourceId> {
 }
 
 /// The primitives below a resource, surplus instances left out.
-pub(super) fn leaves(model: &Model, resource: ResourceId) -> Vec<ResourceId> {
+pub(crate) fn leaves(model: &Model, resource: ResourceId) -> Vec<ResourceId> {
     let it = &model.resources[resource];
     if it.is_primitive() {
         return if it.removed && it.active_on.is_empty() { Vec::new() } else { vec![resource] };
@@ -151,7 +190,7 @@ pub(super) fn leaves(model: &Model, resource: ResourceId) -> Vec<ResourceId> {
 }
 
 /// Why a node is not available (rule 2.4.1).
-pub(super) fn unavailable(node: &Node) -> Option<String> {
+pub(crate) fn unavailable(node: &Node) -> Option<String> {
     let reasons = [
         (!node.online, "offline"),
         (node.unclean, "unclean: it must be fenced first"),

@@ -2,7 +2,21 @@
 
 use cib::value::Role;
 
-use super::{Contribution, Obstacle, ResourceWhy, Shortfall, Why};
+use super::{Contribution, Obstacle, Readiness, ResourceWhy, Shortfall, Why};
+
+/// What a line is, for a terminal's colours.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Style {
+    Title,
+    Plain,
+    Good,
+    Notable,
+    Bad,
+    Command,
+    Detail,
+}
+
+type Lines = Vec<(Style, String)>;
 
 /// `started on node1`, or that it is active nowhere.
 pub(super) fn state_text(role: Role, nodes: &[String]) -> String {
@@ -14,40 +28,50 @@ pub(super) fn state_text(role: Role, nodes: &[String]) -> String {
 
 /// The answer as text.
 pub fn text(why: &Why) -> String {
+    lines(why).into_iter().map(|(_, line)| line + "\n").collect()
+}
+
+/// The same line by line.
+pub fn lines(why: &Why) -> Lines {
     let mut said = Vec::new();
-    why.parts.iter().map(|it| part(it, &mut said)).collect()
+    why.parts.iter().flat_map(|it| part(it, &mut said)).collect()
 }
 
 /// `said` are the obstacles of the parts before: instances of a clone mostly share them.
-fn part<'w>(part: &'w ResourceWhy, said: &mut Vec<&'w [Obstacle]>) -> String {
-    let mut out = format!("{}: {}\n", part.name, verdict(part));
-    out.extend(part.whereabouts.iter().map(|line| format!("  {line}\n")));
+fn part<'w>(part: &'w ResourceWhy, said: &mut Vec<&'w [Obstacle]>) -> Lines {
+    let mut out = vec![(Style::Title, format!("{}: {}", part.name, verdict(part)))];
+    out.extend(part.whereabouts.iter().map(|line| (Style::Plain, format!("  {line}"))));
     if part.obstacles.is_empty() || !said.contains(&part.obstacles.as_slice()) {
         said.push(&part.obstacles);
         obstacles(part, &mut out);
     } else {
-        out.push_str("  ! for the same reason\n");
+        out.push((Style::Notable, "  ! for the same reason".to_owned()));
     }
     elsewhere(part, &mut out);
     for remark in &part.remarks {
-        out.push_str(&format!("  ! {remark}\n"));
+        out.push((Style::Notable, format!("  ! {remark}")));
     }
+    failover(&part.failover, &mut out);
     actions(part, &mut out);
     nodes(part, &mut out);
     if !part.outlook.is_empty() {
-        out.push_str(&format!("  {}\n", part.outlook));
+        out.push((Style::Plain, format!("  {}", part.outlook)));
     }
     out
 }
 
 /// Where it is, and what will become of it.
 fn verdict(part: &ResourceWhy) -> String {
-    let now = state_text(part.role, &part.active_on);
+    let now = match &part.in_progress {
+        Some(task) => format!("{task} in progress on {}", part.active_on.join(", ")),
+        None if part.is_failed => format!("failed or lost on {}", part.active_on.join(", ")),
+        None => state_text(part.role, &part.active_on),
+    };
     let then = state_text(part.next_role, part.planned_on.as_slice());
     match part.shortfall {
         Some(Shortfall::Blocked) => format!("{now}, and blocked"),
         Some(Shortfall::Stopped) if part.active_on.is_empty() => format!("{now}, and will not be started"),
-        Some(Shortfall::Stopped) => format!("{now}, and cannot run on"),
+        Some(Shortfall::Stopped) => format!("{now}, and has to stop"),
         Some(Shortfall::Unpromoted) => format!("{now}, and its clone has too few promoted ones"),
         Some(Shortfall::Waiting) => format!("{now}, and waits to be {then}"),
         None if !part.obstacles.is_empty() => format!("{now}, and left alone"),
@@ -57,7 +81,7 @@ fn verdict(part: &ResourceWhy) -> String {
 }
 
 /// What is in the way, each with what to do, and what comes of it.
-fn obstacles(part: &ResourceWhy, out: &mut String) {
+fn obstacles(part: &ResourceWhy, out: &mut Lines) {
     for it in &part.obstacles {
         obstacle(it, "", out);
     }
@@ -67,14 +91,14 @@ fn obstacles(part: &ResourceWhy, out: &mut String) {
     }
     if let Some(node) = &prospect.planned_on {
         let state = state_text(prospect.role, std::slice::from_ref(node));
-        out.push_str(&format!("  after that it would be {state}\n"));
+        out.push((Style::Good, format!("  after that it would be {state}")));
     }
 }
 
 /// How many other nodes are explained one by one.
 const MOST_NODES: usize = 4;
 
-fn elsewhere(part: &ResourceWhy, out: &mut String) {
+fn elsewhere(part: &ResourceWhy, out: &mut Lines) {
     for other in part.elsewhere.iter().take(MOST_NODES) {
         for it in &other.obstacles {
             obstacle(it, &format!("or on {}: ", other.node), out);
@@ -82,39 +106,55 @@ fn elsewhere(part: &ResourceWhy, out: &mut String) {
     }
     let more = part.elsewhere.len().saturating_sub(MOST_NODES);
     if more > 0 {
-        out.push_str(&format!("  ! {more} more nodes are no better\n"));
+        out.push((Style::Notable, format!("  ! {more} more nodes are no better")));
     }
 }
 
-fn obstacle(it: &Obstacle, before: &str, out: &mut String) {
-    out.push_str(&format!("  ! {before}{}\n", it.sentence()));
-    out.push_str(&format!("    -> {}\n", it.cause.advice()));
+fn obstacle(it: &Obstacle, before: &str, out: &mut Lines) {
+    out.push((Style::Notable, format!("  ! {before}{}", it.sentence())));
+    out.push((Style::Command, format!("    -> {}", it.cause.labelled_advice())));
 }
 
-fn actions(part: &ResourceWhy, out: &mut String) {
+fn failover(readiness: &Readiness, out: &mut Lines) {
+    match readiness {
+        Readiness::NotApplicable => {}
+        Readiness::Ready => out.push((Style::Good, "  it can fail over".to_owned())),
+        Readiness::Unknown(all) => all.iter().for_each(|it| obstacle(it, "failover is not verified: ", out)),
+        Readiness::Blocked(all) => all.iter().for_each(|it| obstacle(it, "it cannot fail over: ", out)),
+    }
+}
+
+fn actions(part: &ResourceWhy, out: &mut Lines) {
     if !part.actions.is_empty() {
-        out.push_str(&format!("  role: {}: {}\n", part.next_role.name().to_lowercase(), part.role_cause));
+        out.push((
+            Style::Plain,
+            format!("  role: {}: {}", part.next_role.name().to_lowercase(), part.role_cause),
+        ));
     }
     for action in &part.actions {
-        out.push_str(&format!("  next: {}\n", action.what));
+        out.push((Style::Notable, format!("  next: {}", action.what)));
         for cause in &action.causes {
-            out.push_str(&format!("      because {cause}\n"));
+            out.push((Style::Detail, format!("      because {cause}")));
         }
         for first in &action.waits_for {
-            out.push_str(&format!("      after {first}\n"));
+            out.push((Style::Detail, format!("      after {first}")));
         }
     }
 }
 
-fn nodes(part: &ResourceWhy, out: &mut String) {
+fn nodes(part: &ResourceWhy, out: &mut Lines) {
     for node in &part.nodes {
-        let mark = if node.chosen { '>' } else { ' ' };
+        let (mark, style) = match node.chosen {
+            true => ('>', Style::Good),
+            false if node.score.is_minus_infinite() => (' ', Style::Bad),
+            false => (' ', Style::Plain),
+        };
         let state = node.unavailable.as_ref().map(|state| format!("  ({state})")).unwrap_or_default();
-        out.push_str(&format!("  {mark} {}: {}{state}\n", node.name, node.score));
-        let line = |it: &Contribution| format!("      {:>9}  {}\n", it.change, it.cause);
+        out.push((style, format!("  {mark} {}: {}{state}", node.name, node.score)));
+        let line = |it: &Contribution| (Style::Detail, format!("      {:>9}  {}", it.change, it.cause));
         out.extend(node.contributions.iter().map(line));
         if !node.promotion.is_empty() {
-            out.push_str("      for its promotion there:\n");
+            out.push((Style::Detail, "      for its promotion there:".to_owned()));
             out.extend(node.promotion.iter().map(line));
         }
     }

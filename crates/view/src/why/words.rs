@@ -1,7 +1,7 @@
 //! Causes in words: a sentence for who asks why, a few words for a line of the status.
 
-use super::Guard;
 use super::cause::{Cause, Link, Moment, NodeTrouble, Obstacle, Relation, Votes};
+use super::{FenceTrouble, FencingLoop, Guard};
 
 /// `a, b and c`.
 pub(super) fn list(names: &[String]) -> String {
@@ -62,7 +62,25 @@ fn cause(it: &Cause) -> String {
         Cause::NoQuorum { missing, votes } => no_quorum(missing, *votes),
         Cause::Ticket { ticket, standby: false } => format!("ticket {ticket} is not granted"),
         Cause::Ticket { ticket, standby: true } => format!("ticket {ticket} is held back (standby)"),
-        Cause::TargetRole { on, role } => format!("target-role of {on} is {role}: somebody wants it so"),
+        Cause::TargetRole { on, role } if role == "Stopped" => {
+            format!("{on} is disabled (target-role=Stopped)")
+        }
+        Cause::TargetRole { on, role } => format!("{on} may not be promoted (target-role={role})"),
+        Cause::Fencing { node, trouble, needed } => fencing(node, trouble, *needed),
+        Cause::FencingLoop { node, details: FencingLoop { times, reason, kept_out } } => {
+            let state = if *kept_out { ", and is kept out" } else { "" };
+            format!("{node} was fenced {times} times in a row right after joining{state}: {reason}")
+        }
+        Cause::Pending { node, promote: false } => format!("down until the start on {node} has finished"),
+        Cause::Pending { node, promote: true } => format!("down until the promotion on {node} has finished"),
+        Cause::Unsupported { feature_set } => {
+            format!("the CIB has feature set {feature_set}, which is newer than this program supports")
+        }
+        Cause::LastVote { .. }
+        | Cause::QuorumUnknown
+        | Cause::NoOtherNode
+        | Cause::NotAssessed
+        | Cause::Unexplained { .. } => short(it),
         Cause::Unmanaged { on, setting } => {
             let value = if setting == "is-managed" { "false" } else { "true" };
             format!("{setting} of {on} is {value}: the cluster does not touch it")
@@ -74,6 +92,7 @@ fn cause(it: &Cause) -> String {
             format!("{node} may still run it, and is being fenced{by}")
         }
         Cause::Failed { .. }
+        | Cause::Recovering { .. }
         | Cause::SeveralTimes { .. }
         | Cause::WasMultiplyActive { .. }
         | Cause::Threshold { .. }
@@ -84,6 +103,22 @@ fn cause(it: &Cause) -> String {
         }
         _ => placement(it),
     }
+}
+
+fn fencing(node: &str, trouble: &FenceTrouble, needed: bool) -> String {
+    let text = match trouble {
+        FenceTrouble::Impossible { reason } => format!("{node} cannot be fenced: {reason}"),
+        FenceTrouble::Failed { times: 1, reason } => format!("fencing of {node} failed: {reason}"),
+        FenceTrouble::Failed { times, reason } => format!("fencing of {node} failed {times} times: {reason}"),
+        FenceTrouble::Unverified => {
+            format!("the fence devices for {node} have no host list, and have not been tested")
+        }
+    };
+    if needed { format!("{text}; its resources cannot be recovered until it is fenced") } else { text }
+}
+
+fn in_parentheses(text: &str) -> String {
+    if text.is_empty() { String::new() } else { format!(" ({})", crate::plain::plain(text)) }
 }
 
 /// Which kind of quorum is missing.
@@ -120,10 +155,14 @@ fn node_state(state: NodeTrouble) -> &'static str {
 fn failure(it: &Cause) -> String {
     match it {
         Cause::Failed { resource, node, operation, result, blocked } => {
-            let result = if result.is_empty() { String::new() } else { format!(" ({result})") };
+            let result = in_parentheses(result);
             let end = if *blocked { ": the cluster leaves it alone until that is cleaned up" } else { "" };
             format!("{operation} of {resource} failed on {node}{result}{end}")
         }
+        Cause::Recovering { resource, node, operation, result } => format!(
+            "{operation} of {resource} failed on {node}{}; recovery is in progress",
+            in_parentheses(result)
+        ),
         Cause::WasMultiplyActive { resource, nodes } => format!(
             "{resource} was found active more than once, on {}, and has multiple-active=stop_only",
             list(nodes)
@@ -131,7 +170,7 @@ fn failure(it: &Cause) -> String {
         Cause::SeveralTimes { resource, nodes } => {
             format!("{resource} is active on {}: stop all but one by hand", list(nodes))
         }
-        Cause::Threshold { resource, node, operation, failures, threshold, ends } => {
+        Cause::Threshold { resource, node, operation, result, failures, threshold, ends } => {
             let infinity = cib::value::Score::INFINITY.value();
             let failed = match (*failures, operation) {
                 (number, Some(operation)) if number >= infinity => {
@@ -145,8 +184,8 @@ fn failure(it: &Cause) -> String {
                 number if number >= infinity => String::new(),
                 number => format!(" (migration-threshold {number})"),
             };
-            let ends = ends.map(|at| format!(" until {}", local(at))).unwrap_or_default();
-            format!("{failed} on {node}{allowed}: it is kept away from there{ends}")
+            let ends = ends.map_or_else(|| "it is cleaned up".to_owned(), local);
+            format!("{failed} on {node}{}: it cannot run there until {ends}{allowed}", in_parentheses(result))
         }
         Cause::AgentMissing { resource, node, agent } => {
             format!("{agent} of {resource} is not installed on {node}, or misses something there: install it")
@@ -167,7 +206,7 @@ fn placement(it: &Cause) -> String {
         Cause::Banned { resource, node, constraint, promoted, guard } => {
             let role = if *promoted { "the promoted role of " } else { "" };
             let because = match guard {
-                Some(Guard::Attributes { values }) => format!(", where {}", attribute_values(values)),
+                Some(Guard::Attributes { values, .. }) => format!(", where {}", attribute_values(values)),
                 _ => String::new(),
             };
             format!("constraint {constraint} keeps {role}{resource} off {node}{because}")
@@ -178,6 +217,9 @@ fn placement(it: &Cause) -> String {
         Cause::NotAllowed { resource, node, exclusive: true } => format!(
             "{resource} may only run where a constraint with resource-discovery=exclusive names it, which none does for {node}"
         ),
+        Cause::InsideOwnGuest { resource, node } => {
+            format!("{resource} is placed on {node}, a guest node that it has to start first")
+        }
         Cause::Health { node, attributes } => format!("{node} is not healthy ({})", attributes.join(", ")),
         Cause::Apart { resource, other, node, constraint, .. } => {
             format!("{resource} must not be with {other} ({constraint}), which is on {node}")
@@ -188,6 +230,9 @@ fn placement(it: &Cause) -> String {
         Cause::NoPromotionScore { resource, attribute, score: None, .. } => format!(
             "no promotion score: the agent of {resource} has not chosen an instance to promote ({attribute} is not set)"
         ),
+        Cause::NoPromotionScore { resource, node, attribute, score: Some(0..) } => {
+            format!("the promotion score of {resource} on {node} ({attribute}) is outweighed by other scores")
+        }
         Cause::NoPromotionScore { resource, node, attribute, score: Some(score) } => {
             let score = cib::Score::new(i64::from(*score));
             format!(
@@ -203,7 +248,7 @@ fn placement(it: &Cause) -> String {
 }
 
 /// `pingd is 0 and site is not set`.
-fn attribute_values(values: &std::collections::BTreeMap<String, Option<String>>) -> String {
+pub(super) fn attribute_values(values: &std::collections::BTreeMap<String, Option<String>>) -> String {
     let each =
         values.iter().map(|(name, value)| format!("{name} is {}", value.as_deref().unwrap_or("not set")));
     crate::plain::plain(&list(&each.collect::<Vec<_>>())).into_owned()
@@ -229,7 +274,7 @@ fn short(it: &Cause) -> String {
         Cause::FencingAwaited { node, .. } => format!("waits for fencing of {node}"),
         Cause::Failed { node, operation, .. } => format!("{operation} failed on {node}"),
         Cause::WasMultiplyActive { .. } => "was active on several nodes".to_owned(),
-        Cause::SeveralTimes { .. } => "active several times".to_owned(),
+        Cause::SeveralTimes { .. } => "active on several nodes".to_owned(),
         Cause::Threshold { node, operation: Some(operation), failures, .. }
             if *failures >= cib::value::Score::INFINITY.value() =>
         {
@@ -241,20 +286,39 @@ fn short(it: &Cause) -> String {
         Cause::Banned { node, guard: Some(Guard::Drbd { .. }), .. } => {
             format!("DRBD data out of date on {node}")
         }
-        Cause::Banned { node, guard: Some(Guard::Attributes { values }), .. } => {
+        Cause::Banned { node, guard: Some(Guard::Attributes { values, .. }), .. } => {
             format!("not allowed on {node} while {}", attribute_values(values))
         }
         Cause::Banned { node, .. } | Cause::NotAllowed { node, .. } => format!("not allowed on {node}"),
+        Cause::InsideOwnGuest { node, .. } => format!("placed on its own guest {node}"),
         Cause::Health { node, .. } => format!("{node} not healthy"),
         Cause::Apart { other, .. } => format!("must not be with {other}"),
         Cause::Tied { other, .. } => format!("must be with {other}"),
         Cause::NoPromotionScore { node, score: Some(..0), .. } => {
             format!("agent refuses promotion on {node}")
         }
+        Cause::NoPromotionScore { node, score: Some(_), .. } => format!("promotion score too low on {node}"),
         Cause::NoPromotionScore { .. } => "no promotion score".to_owned(),
         Cause::Locked { node, .. } => format!("locked to {node}"),
         Cause::Full { setting, value, .. } => format!("{setting}={value}"),
         Cause::Starting { .. } => "starting".to_owned(),
+        Cause::Fencing { node, trouble, .. } => match trouble {
+            FenceTrouble::Impossible { .. } => format!("{node} cannot be fenced"),
+            FenceTrouble::Failed { .. } => format!("fencing of {node} failed"),
+            FenceTrouble::Unverified => format!("fencing of {node} is untested"),
+        },
+        Cause::FencingLoop { node, .. } => format!("{node} is in a fencing loop"),
+        Cause::Recovering { node, operation, .. } => {
+            format!("recovering from a failed {operation} on {node}")
+        }
+        Cause::Pending { node, promote: false } => format!("starting on {node}"),
+        Cause::Pending { node, promote: true } => format!("promoting on {node}"),
+        Cause::LastVote { .. } => "quorum would be lost with one more node".to_owned(),
+        Cause::QuorumUnknown => "quorum without a node depends on Corosync's settings".to_owned(),
+        Cause::NoOtherNode => "no other node can take over".to_owned(),
+        Cause::NotAssessed => "the cluster is too large to check the loss of every host".to_owned(),
+        Cause::Unsupported { feature_set } => format!("unsupported feature set {feature_set}"),
+        Cause::Unexplained { resource } => format!("{resource} is down for an unknown reason"),
     }
 }
 

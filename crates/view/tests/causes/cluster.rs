@@ -2,7 +2,8 @@
 
 use cib::Cib;
 use cib::iso8601::Zone;
-use view::why::{Facts, Glance, ResourceWhy, Why, glance, prospect, why_live};
+use view::health::{Health, assess};
+use view::why::{Facts, ResourceWhy, Why, prospect, why_live};
 
 pub const A: &str = r#"<primitive id="A" class="ocf" provider="pacemaker" type="Dummy"/>"#;
 const UP: &str = r#"in_ccm="true" crmd="online" join="member" expected="member""#;
@@ -49,8 +50,8 @@ impl Case {
         why_live(&self.cib(), Zone::UTC.at(NOW).into(), id, None, &self.facts)
     }
 
-    pub fn glance(&self) -> Glance {
-        glance(&self.cib(), Zone::UTC.at(NOW).into(), &self.facts)
+    pub fn health(&self) -> Health {
+        assess(&self.cib(), Zone::UTC.at(NOW).into(), &self.facts)
     }
 
     pub fn is_solved_without_obstacles(&self, part: &ResourceWhy) -> bool {

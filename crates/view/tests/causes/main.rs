@@ -7,6 +7,7 @@
 
 mod cases;
 mod cluster;
+mod health;
 
 use std::path::Path;
 
@@ -16,7 +17,9 @@ use cluster::Case;
 
 /// The only cases that get an explanation in place of a command, because their cause protects data. Even for them, removing the
 /// cause must help: otherwise it is not the cause.
-const WITHOUT_COMMAND: [&str; 10] = [
+const WITHOUT_COMMAND: [&str; 12] = [
+    "a node is being fenced",
+    "wait_for_all",
     "a ticket that is not granted",
     "a ticket that rests",
     "health",
@@ -80,15 +83,6 @@ fn instances_that_are_all_different_are_asked_about_by_the_name_of_what_they_are
     let why = Case { resources, ..Case::default() }.why("A").unwrap();
     let names: Vec<&str> = why.parts.iter().map(|part| part.name.as_str()).collect();
     assert_eq!(names, ["A:0", "A:1", "A:2"]);
-}
-
-#[test]
-fn all_is_not_well_while_a_node_complains() {
-    let complaints = vec!["A_start_0 on node1 failed 8 times in a row: it is tried again".to_owned()];
-    let facts = Facts { complaints, ..Facts::default() };
-    let glance = Case { facts, ..Case::default() }.glance();
-    assert_eq!(glance.verdict(), "1 problem: A_start_0 on node1 failed 8 times in a row");
-    assert!(!glance.is_well() && Case::default().glance().is_well());
 }
 
 #[test]
@@ -156,14 +150,5 @@ fn no_safeguard_is_answered_with_a_command() {
         assert!(why.parts.iter().all(|it| !it.obstacles.is_empty() && it.prospect.is_none()), "{name}");
         let said = format!("{}{}", view::why::text(&why), view::why::json(&why));
         assert!(!said.contains("pcs ") && !said.contains("crm_"), "{name}: {said}");
-    }
-}
-
-#[test]
-fn an_outdated_copy_is_a_problem_while_the_primary_runs_and_nobody_is_blamed() {
-    for prefix in ["drbd-fence-by-handler-r0", "own-prefix"] {
-        let mut case = cases::database("10", cases::drbd_constraint(prefix, "node1"));
-        case.facts.authors.insert((format!("{prefix}-Databases"), String::new()), "root".to_owned());
-        assert_eq!(case.glance().verdict(), "1 problem: DRBD data out of date on node2");
     }
 }

@@ -34,7 +34,23 @@ fn unsolved(Input { name, text }: &Input) -> Vec<String> {
         let waits = obstacles.iter().any(|it| it.cause.remedy() == Remedy::Wait);
         !waits && prospect(&cib, now, ids, obstacles).is_none()
     });
+    let wrong = wrong
+        .inspect(|(_, ids)| ids.iter().take(1).for_each(|id| print_attempts(name, cib.clone(), now, id)));
     wrong.map(|(_, ids)| format!("{name}: {}", Vec::from_iter(ids).join(" "))).collect()
+}
+
+/// Prints the obstacles that appear one after the other; `--nocapture` shows them.
+fn print_attempts(name: &str, mut cib: Cib, now: Clock, id: &str) {
+    let (mut text, mut last) = (format!("== {name} {id}\n"), Vec::new());
+    for round in 0..8 {
+        let found = shortcomings(&cib, now, &Facts::default()).into_iter().find(|it| it.id == id);
+        let Some(found) = found.filter(|it| it.obstacles != last) else { break };
+        last = found.obstacles;
+        text.extend(last.iter().map(|it| format!("{round}: {}\n", it.sentence())));
+        last.iter().for_each(|it| it.cause.remedy().apply(&mut cib));
+    }
+    text.extend(view::why::why(&cib, now, id, None).as_ref().map(view::why::text));
+    println!("{text}");
 }
 
 /// Resources with the same causes are mended together.
@@ -44,4 +60,25 @@ fn by_cause(found: Vec<Shortcoming>) -> BTreeMap<Vec<Obstacle>, BTreeSet<String>
         groups.entry(it.obstacles).or_default().insert(it.id);
     }
     groups
+}
+
+test_data::test_scheduler_inputs!(every_service_that_is_down_has_a_cause);
+
+fn every_service_that_is_down_has_a_cause(inputs: &[Input]) {
+    let mut unexplained = Vec::new();
+    for Input { name, text } in inputs {
+        let (document, now) = input(text);
+        let services = view::health::services(
+            &Cib::from_document(&document).0,
+            Zone::UTC.at(now).into(),
+            &Facts::default(),
+        );
+        let causes = services.into_iter().flat_map(|it| it.obstacles).map(|it| it.cause);
+        unexplained.extend(
+            causes
+                .filter(|it| matches!(it, view::why::Cause::Unexplained { .. }))
+                .map(|it| format!("{name}: {}", it.short())),
+        );
+    }
+    assert!(unexplained.is_empty(), "{unexplained:#?}");
 }

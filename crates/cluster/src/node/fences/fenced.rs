@@ -186,6 +186,7 @@ impl Node {
             self.event(EventKind::FenceHistoryChanged { how }, None, Vec::new(), out);
         }
         self.fencing.history.end_round();
+        self.note_starts(decision.members.iter().filter_map(|id| hellos.get(id)));
         let runs: Vec<&Incarnation> =
             decision.members.iter().filter_map(|id| hellos.get(id)).map(|hello| &hello.incarnation).collect();
         for record in self.fencing.end_abandoned(&runs, dc.now * 1000) {

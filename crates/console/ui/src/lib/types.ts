@@ -29,6 +29,7 @@ export interface Node {
   state: string;
   tone: Tone;
   dc: boolean;
+  guest: boolean;
 }
 
 export interface ConfiguredObject {
@@ -48,6 +49,7 @@ export interface Attention {
   command: string | null;
   explanation: string | null;
   needs_device: boolean;
+  risk: 'safe' | 'interrupts' | 'data-loss';
 }
 
 export interface Line {
@@ -70,6 +72,7 @@ export interface Overview {
   votes: string | null;
   takes_changes: boolean;
   fencing_enabled: boolean;
+  failover: ('ready' | 'unknown' | 'blocked')[];
   problems: Attention[];
   risks: Attention[];
   leftovers: Attention[];
@@ -105,6 +108,7 @@ export interface Why {
   id: string;
   active_on: string[];
   obstacles: Attention[];
+  failover: Attention[];
   remarks: string[];
   nodes: { name: string; score: string; chosen: boolean; unavailable: string | null; parts: Pair[]; promotion: Pair[] }[];
   outlook: string;
@@ -143,6 +147,7 @@ export interface ResourcePage extends ConfiguredObject {
   parameters: Pair[];
   meta: Pair[];
   utilization: Pair[];
+  needs: Pair[];
   fits_on: string[];
   other_sets: string[];
   policy: string | null;
@@ -164,6 +169,7 @@ export interface NodeRow extends Node {
   fencing_gaps: string[];
   proof: { at: number; how: string; took_ms: number | null } | null;
   fencing_failure: string | null;
+  last_fenced: string | null;
 }
 
 export interface NodePage extends NodeRow {

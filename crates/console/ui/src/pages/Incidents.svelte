@@ -40,7 +40,7 @@
         <div class="bar">
           <h2 class="grow"><i class="sign {it.failure ? 'bad' : 'plain'}"></i>{it.cause}</h2>
           {#if it.failure && it.stayed_down.length}<span class="pill bad">not started again</span><Names names={it.stayed_down} most={3} />{/if}
-          {#if it.open}<span class="pill notable">under way</span>{/if}
+          {#if it.open}<span class="pill notable">not resolved yet</span>{/if}
           <a href={linkTo('history', 'incidents', it.time_ms)}><time>{when(it.time_ms)}</time></a>
         </div>
         <details open={it.failure || index === 0}>

@@ -11,6 +11,7 @@
 
   /** With more resources, those that are fine are left out at first if any is not. */
   const FEW = 30;
+  const FAILOVER_TONES = { ready: 'good', unknown: 'notable', blocked: 'bad' };
   const cluster = $derived(shared.cluster);
   const nodes = $derived(cluster.nodes);
   const [filter, show, kind, tag, node] = ['filter', 'show', 'kind', 'tag', 'node'].map(parameter);
@@ -34,7 +35,7 @@
 
   const tones = $derived(families.map(([row]) => row.tone));
   const devices = $derived(cluster.objects.filter((it) => it.kind === 'fence device').length);
-  const isFencing = $derived(cluster.fencing_enabled && !cluster.risks.some((it) => it.needs_device));
+  const isFencing = $derived(cluster.fencing_enabled && ![...cluster.problems, ...cluster.risks].some((it) => it.needs_device));
   const ticket = (ticket: string, granted: boolean) => ({ do: 'ticket', ticket, granted });
 </script>
 
@@ -53,6 +54,7 @@
 <h1 class="unseen">Overview</h1>
 <div class="tiles">
   {@render share('resources', 'Resources', tones, 'healthy')}
+  {@render share('resources', 'Failover', cluster.failover.map((it) => FAILOVER_TONES[it]), 'ready')}
   {@render share('nodes', 'Nodes', cluster.nodes.map((it) => it.tone), 'in service')}
   {@render fact('Quorum', cluster.quorate, cluster.quorate ? 'Yes' : 'No', cluster.votes ?? `DC: ${cluster.nodes.find((it) => it.dc)?.name ?? 'none'}`)}
   {@render fact('Fencing', isFencing, isFencing ? 'On' : cluster.fencing_enabled ? 'Incomplete' : 'Off', count(devices, 'device'))}

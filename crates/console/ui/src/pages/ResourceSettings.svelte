@@ -67,8 +67,8 @@
   </Card>
   <Card title="Load">
     {#snippet tools()}<Values what="utilization" of="utilization" {id} set={page.utilization} />{/snippet}
-    <Pairs pairs={page.utilization} none="It needs no capacity." />
-    {#if page.utilization.length}<p>Fits on {page.fits_on.length ? '' : 'no node.'}<Names names={page.fits_on} place="node" /></p>{/if}
+    <Pairs pairs={page.needs} none="It needs no capacity." />
+    {#if page.needs.length}<p>Fits on {page.fits_on.length ? '' : 'no node.'}<Names names={page.fits_on} place="node" /></p>{/if}
   </Card>
 {/if}
 <Card title="Definition">

@@ -25,6 +25,8 @@
           {#if it.explanation}<small class="block sentence">{it.explanation}.</small>{/if}
           {#if it.command}<small class="block">To fix it: <code>{it.command}</code></small>{/if}
         </div>
+        {#if it.risk === 'data-loss'}<span class="pill bad">Risk of data loss</span>
+        {:else if it.risk === 'interrupts' && !past}<small class="desktop">The fix may interrupt a service</small>{/if}
         {#if it.offer && !past}<Act {...it.offer} />{/if}
         {#if it.needs_device && shared.cluster.rights.write_all}<a class="button" href={linkTo('add', 'fencing')}>Set up fencing</a>{/if}
       </li>

@@ -17,6 +17,7 @@
 <span class="pill {tone}">{badge}</span>
 {#if node.fenced_by.length}by {node.fenced_by.map((way) => way.join(' and ')).join(', else ')}{/if}
 {#if node.fencing_failure}<small class="block bad">{node.fencing_failure}</small>{/if}
+{#if node.last_fenced}<small class="block sentence">{node.last_fenced}</small>{/if}
 {#if node.proof}
   <small class="block">{when(node.proof.at * 1000)}: {node.proof.how}{node.proof.took_ms === null ? '' : `, ${duration(node.proof.took_ms)}`}</small>
 {/if}

@@ -10,15 +10,17 @@
   // on a phone it is a list, with one action in place of the nodes
   const { rows, nodes, action }: { rows: Row[]; nodes: Node[]; action?: Snippet<[Row]> } = $props();
   const phone = matchMedia('(max-width: 700px)');
-  const dense = $derived(nodes.length > 8);
+  // the guest nodes of bundles have no rows of their own
+  const columns = $derived(nodes.map((it, index) => ({ ...it, index })).filter((it) => !it.guest || rows.some((row) => row.marks[it.index])));
+  const dense = $derived(columns.length > 8);
   let narrow = $state(phone.matches);
 
   function cells(row: Row) {
     const all: { mark?: Mark; text?: string; span: number }[] = [];
-    nodes.forEach((node, index) => {
-      const [mark, last] = [row.marks[index], all.at(-1)];
+    columns.forEach((node, index) => {
+      const [mark, last] = [row.marks[node.index], all.at(-1)];
       if (mark) all.push({ mark, text: `${row.id}, ${MARKS[mark]} on ${node.name}`, span: 1 });
-      else if (last && !last.mark && node.tone === nodes[index - 1].tone) last.span += 1;
+      else if (last && !last.mark && node.tone === columns[index - 1].tone) last.span += 1;
       else all.push({ span: 1 });
     });
     return all;
@@ -28,12 +30,12 @@
 <svelte:window onresize={() => (narrow = phone.matches)} />
 <Scroll label="Resources by node">
   <table class={['matrix', { dense }]}>
-    {#if !narrow}<colgroup><col span="2" />{#each nodes as node}<col class={node.tone} />{/each}</colgroup>{/if}
+    {#if !narrow}<colgroup><col span="2" />{#each columns as node}<col class={node.tone} />{/each}</colgroup>{/if}
     <thead>
       <tr>
         <th>Resource</th>
         <th>State</th>
-        {#each narrow ? [] : nodes as node}
+        {#each narrow ? [] : columns as node}
           <th class="node">
             <a href={linkTo('node', node.name)}>{node.name} <small class={node.tone}>{node.state}{node.dc ? ', DC' : ''}</small></a>
           </th>

@@ -6,7 +6,7 @@
 
   const { why, past = false }: { why: Why[]; past?: boolean } = $props();
   const FIRST = 5;
-  const lead = $derived(why.find((it) => it.obstacles.length) ?? why[0]);
+  const lead = $derived(why.find((it) => it.obstacles.length) ?? why.find((it) => it.failover.length) ?? why[0]);
   const title = (it: Why) => `${it.id}: ${it.active_on.length ? `on ${it.active_on.join(', ')}` : 'not running'}`;
 </script>
 
@@ -31,6 +31,7 @@
 
 {#snippet part(it: Why)}
   <Attentions items={it.obstacles} tone="bad" {past} />
+  <Attentions items={it.failover} tone="notable" {past} />
   {@render sums(it.nodes.slice(0, FIRST))}
   {#if it.nodes.length > FIRST}<Fold title="{it.nodes.length - FIRST} more nodes">{@render sums(it.nodes.slice(FIRST))}</Fold>{/if}
   {#each it.remarks as text}<p class="notable">{text}</p>{/each}

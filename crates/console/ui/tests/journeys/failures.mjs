@@ -51,13 +51,13 @@ journey('the console and then the daemon restart: no text is lost, nor the histo
   await screen.sees(/The console does not answer.*Shown as of/s);
   await cluster.console('node3', new URL(url).port);
   await screen.signIn('alice');
-  await screen.sees('All services run');
+  await screen.sees('All services are running');
   await until('the failure is stored', async () => (await cluster.get('events/stored', 'node3')).some((it) => it.fields?.failed === 'true'));
   await end(cluster.daemons.node3);
   await screen.sees('The cluster manager on node3 does not answer');
   cluster.startNode('node3');
   await screen.signIn('alice');
-  await screen.sees('All services run');
+  await screen.sees('All services are running');
   await cluster.settle();
   await screen.press('Preview');
   await screen.confirm();

@@ -25,9 +25,9 @@ quickJourney('standby: the preview says what moves and what comes back, and the 
 });
 
 journey('a resource that runs nowhere: why names the constraint, and removing it there starts it', async () => {
-  const { screen } = await signedIn([dummy('web'), 'location only-ssd web rule -inf: not_defined ssd']);
-  await screen.find('link', 'web', screen.card('Needs attention')).click();
-  await screen.sees('only-ssd', screen.card('Why it does not run'));
+  const { screen } = await signedIn([dummy('web'), 'location only-node9 web rule -inf: #uname ne node9']);
+  await screen.find('link', 'web', screen.card('Needs attention')).first().click();
+  await screen.sees('only-node9', screen.card('Why it does not run'));
   await screen.check();
   await screen.press('Remove constraint…');
   await screen.sees('1 service starts');

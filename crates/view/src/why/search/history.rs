@@ -1,5 +1,7 @@
 //! Causes that lie in what happened before.
 
+use std::collections::BTreeMap;
+
 use cib::status::HistoryEntry;
 use cib::value::Score;
 use scheduler::model::{MultipleActive, NodeId, ResourceId};
@@ -7,7 +9,13 @@ use scheduler::state::FailedEntry;
 
 use super::Search;
 use crate::status::words;
-use crate::why::cause::{Cause, Moment};
+use crate::why::cause::{Cause, Moment, NodeTrouble};
+
+/// For how many seconds a failure counts as the reason for a pending start.
+const RECENT: i64 = 3600;
+
+/// The status of an operation that timed out.
+const TIMED_OUT: i64 = 2;
 
 /// Result and status of what is not installed.
 const NOT_INSTALLED: (i64, i64) = (5, 7);
@@ -27,12 +35,41 @@ impl Search<'_, '_> {
         if let Some(double) = std::iter::once(&leaf).chain(beside).find(is_double) {
             return vec![self.several_times(*double)];
         }
-        let mut failed = self.model.state.failed.iter().rev();
-        let node = failed
-            .find(|failed| self.is_of(failed, leaf))
-            .map(|failed| failed.node)
-            .or(it.active_on.first().copied());
+        // another instance may have failed elsewhere
+        let failed = self.model.state.failed.iter().filter(|failed| self.is_of(failed, leaf));
+        let own = failed.max_by_key(|failed| (it.active_on.contains(&failed.node), failed.resource == leaf));
+        let node = own.map(|failed| failed.node).or(it.active_on.first().copied());
         node.map(|node| self.failed(leaf, node, true)).into_iter().collect()
+    }
+
+    /// The failures that the resource is being recovered from: the latest on each node.
+    pub fn recovery(&self, leaf: ResourceId) -> Vec<Cause> {
+        let it = &self.model.resources[leaf];
+        let is_current = |failed: &&FailedEntry<'_>| {
+            let is_recent = failed.entry.last_rc_change.is_some_and(|at| at > self.model.now - RECENT);
+            is_recent || it.failed && failed.resource == leaf || failed.entry.operation() == Some("promote")
+        };
+        let all = self.model.state.failed.iter().filter(|failed| self.is_of(failed, leaf)).filter(is_current);
+        let latest: BTreeMap<NodeId, &HistoryEntry> = all.map(|failed| (failed.node, failed.entry)).collect();
+        let cause = |(node, entry): (NodeId, &HistoryEntry)| Cause::Recovering {
+            resource: it.configured_id.to_string(),
+            node: self.node_name(node),
+            operation: entry.operation().unwrap_or("operation").to_owned(),
+            result: result(entry),
+        };
+        latest.into_iter().map(cause).collect()
+    }
+
+    /// The failure of an unmanaged resource, or of its node, which the cluster will not recover.
+    pub fn unmanaged_failure(&self, leaf: ResourceId) -> Option<Cause> {
+        let it = &self.model.resources[leaf];
+        let node = *it.active_on.first().filter(|_| !it.managed && !it.blocked)?;
+        match super::trouble(self.model, node) {
+            Some(state @ (NodeTrouble::Unclean | NodeTrouble::Offline)) => {
+                Some(self.run.facts.node_cause(&self.node_name(node), state))
+            }
+            _ => it.failed.then(|| self.failed(leaf, node, false)),
+        }
     }
 
     pub(super) fn several_times(&self, resource: ResourceId) -> Cause {
@@ -102,6 +139,7 @@ impl Search<'_, '_> {
             operation: failed.and_then(|failed| failed.entry.operation()).map(str::to_owned),
             resource: self.model.resources[guilty].configured_id.to_string(),
             node: name,
+            result: failed.map(|failed| result(failed.entry)).unwrap_or_default(),
             failures: failures.value(),
             threshold: it.migration_threshold.value(),
             ends: last.filter(|_| timeout > 0).map(|last| Moment {
@@ -125,7 +163,7 @@ fn agent_name(agent: &scheduler::model::Agent) -> String {
 /// What the agent said, else what its exit code means.
 fn result(entry: &HistoryEntry) -> String {
     match (entry.exit_reason().unwrap_or_default(), entry.op_status) {
-        ("", Some(status)) if status > 0 && entry.rc_code == Some(0) => {
+        ("", Some(status)) if status > 0 && (status == TIMED_OUT || entry.rc_code == Some(0)) => {
             words::execution(status).to_lowercase()
         }
         ("", _) => words::result(entry.rc_code.unwrap_or(1)).to_lowercase(),

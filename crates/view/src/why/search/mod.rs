@@ -11,7 +11,9 @@ mod start;
 
 pub use place::trouble;
 pub use promotion::{promotable_around, promoted_locations, promotion_score};
-pub(super) use settings::unmanaged;
+pub(crate) use settings::unmanaged;
+
+use std::collections::BTreeMap;
 
 use cib::value::Role;
 use scheduler::model::{Model, NodeId, ResourceId, Task};
@@ -72,19 +74,23 @@ fn starts_in_vain(model: &Model, leaf: ResourceId, node: NodeId) -> bool {
 }
 
 /// How deep chains are followed; longer ones end in what is found there.
-const DEEPEST: usize = 50;
+const DEEPEST: usize = 200;
 
 /// Looks for causes in one finished plan.
-pub(super) struct Search<'r, 'c> {
+pub(crate) struct Search<'r, 'c> {
     run: &'r Run<'c>,
     model: &'r Model<'c>,
     /// What is being looked at: each waits for the next.
     open: Vec<ResourceId>,
+    /// Results that were cut short by a cycle, and so hold only for this search.
+    partial: BTreeMap<ResourceId, Vec<Obstacle>>,
+    /// How often a result was cut short.
+    cuts: usize,
 }
 
 impl<'r, 'c> Search<'r, 'c> {
     pub fn new(run: &'r Run<'c>) -> Search<'r, 'c> {
-        Search { run, model: &run.model, open: Vec::new() }
+        Search { run, model: &run.model, open: Vec::new(), partial: BTreeMap::new(), cuts: 0 }
     }
 
     /// All that has to change before the resource is as it should be; empty if nothing is wrong with it.
@@ -93,13 +99,22 @@ impl<'r, 'c> Search<'r, 'c> {
             let none = self.of_no_instances(resource).into_iter();
             return none.chain(self.hands_off(resource)).map(here).collect();
         };
-        if self.open.contains(&leaf) || self.open.len() >= DEEPEST {
-            return Vec::new();
+        if let Some(known) = self.run.known.borrow().get(&leaf) {
+            return known.clone();
         }
+        if self.open.contains(&leaf) || self.open.len() >= DEEPEST || self.partial.contains_key(&leaf) {
+            self.cuts += 1;
+            return self.partial.get(&leaf).cloned().unwrap_or_default();
+        }
+        let cuts = self.cuts;
         self.open.push(leaf);
         let mut found = self.look_at(leaf, shortfall);
         self.open.pop();
         said_once(&mut found);
+        match self.cuts == cuts {
+            true => self.run.known.borrow_mut().insert(leaf, found.clone()),
+            false => self.partial.insert(leaf, found.clone()),
+        };
         found
     }
 
@@ -233,7 +248,7 @@ fn said_once(obstacles: &mut Vec<Obstacle>) {
 }
 
 /// A cause of the resource itself.
-fn here(cause: Cause) -> Obstacle {
+pub(crate) fn here(cause: Cause) -> Obstacle {
     Obstacle { through: Vec::new(), cause }
 }
 

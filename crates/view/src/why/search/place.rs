@@ -12,10 +12,9 @@ use crate::why::{Elsewhere, guard};
 impl Search<'_, '_> {
     /// The obstacles on the node that has the least of them.
     pub(super) fn places(&mut self, leaf: ResourceId) -> Vec<Obstacle> {
-        match self.by_effort(leaf).into_iter().next() {
-            Some((_, found)) if !found.is_empty() => found,
-            _ => self.without_partner(leaf),
-        }
+        let mut all = self.by_effort(leaf).into_iter().map(|(_, found)| found);
+        let nearest = all.next().filter(|it| !it.is_empty()).unwrap_or_else(|| self.without_partner(leaf));
+        if nearest.is_empty() { all.find(|it| !it.is_empty()).unwrap_or_default() } else { nearest }
     }
 
     /// What speaks against each node where that can be changed; the one that needs the least comes first.
@@ -53,7 +52,8 @@ impl Search<'_, '_> {
 
     /// What speaks against the resource on the node; `None` if nothing can change that.
     fn at(&mut self, leaf: ResourceId, node: NodeId) -> Option<Vec<Obstacle>> {
-        if !self.is_possible(leaf, node) || !self.is_with_partners(leaf, node) {
+        if self.run.lost == Some(node) || !self.is_possible(leaf, node) || !self.is_with_partners(leaf, node)
+        {
             return None;
         }
         if let Some(clone) = self.occupied(leaf, node) {
@@ -70,13 +70,24 @@ impl Search<'_, '_> {
         if !self.model.resources[leaf].allowed.contains(node) {
             found.push(self.not_allowed(leaf, node, false)?);
         }
-        for reason in self.against(leaf, node) {
+        let reasons = self.against(leaf, node);
+        for reason in if reasons.is_empty() { self.undone(leaf, node) } else { reasons } {
             found.extend(self.explain(leaf, node, reason)?);
         }
         found.sort();
         found.dedup();
         without_echoes(&mut found);
         Some(found)
+    }
+
+    /// What excluded the node in an attempt to keep an instance in place; the scheduler restores the scores after that.
+    fn undone(&self, leaf: ResourceId, node: NodeId) -> Vec<Reason> {
+        let bans = self.run.contributions_to(leaf, node).filter(|part| {
+matches!(part.change, Change::Add(score) | Change::Set(score) if score.is_minus_infinite())
+});
+        bans.map(|part| part.cause)
+            .filter(|it| matches!(it, Reason::Colocation(_) | Reason::Utilization(_)))
+            .collect()
     }
 
     /// The parts of a score that make it negative.
@@ -113,12 +124,20 @@ impl Search<'_, '_> {
         let name = self.node_name(node);
         if let Some(connection) = connection {
             let launcher = self.model.resources[connection].launcher.unwrap_or(connection);
+            let group = self.model.resources[launcher].parent;
+            if group.is_some_and(|it| {
+                self.model.resources[it].is_group()
+                    && nodes_of(self.model, it, Place::Assigned).contains(&node)
+            }) {
+                let resource = self.name(self.model.top_of(launcher));
+                return vec![here(Cause::InsideOwnGuest { resource, node: name })];
+            }
             let found = self.beyond(leaf, Relation::Inside, launcher, None);
             if !found.is_empty() {
                 return found;
             }
         }
-        vec![here(Cause::Node { node: name, state })]
+        vec![here(self.run.facts.node_cause(&name, state))]
     }
 
     /// Whether the resource could be there at all: the inside of a container is for its own bundle, and a remote
@@ -127,7 +146,10 @@ impl Search<'_, '_> {
         let it = &self.model.nodes[node];
         let bundle = it.connection.and_then(|connection| self.model.bundle_of(connection));
         match bundle {
-            Some(bundle) => self.model.bundle_of(leaf) == Some(bundle),
+            Some(bundle) => {
+                self.model.bundle_of(leaf) == Some(bundle)
+                    && self.model.resources[leaf].parent != Some(bundle)
+            }
             None => !it.is_pacemaker_remote() || it.connection.is_some(),
         }
     }
@@ -164,8 +186,10 @@ impl Search<'_, '_> {
     }
 
     fn not_allowed(&self, leaf: ResourceId, node: NodeId, exclusive: bool) -> Option<Obstacle> {
-        let resource = self.model.resources[self.model.top_of(leaf)].configured_id.to_string();
-        let possible = self.model.bundle_of(leaf).is_none();
+        let resource = self.model.resources[self.model.root_of(leaf)].configured_id.to_string();
+        // a constraint on a bundle places its containers, not what runs inside them
+        let possible =
+            self.model.bundle_of(leaf).is_none_or(|bundle| self.model.resources[leaf].parent == Some(bundle));
         possible.then(|| here(Cause::NotAllowed { resource, node: self.node_name(node), exclusive }))
     }
 
@@ -252,7 +276,8 @@ impl Search<'_, '_> {
             (None, None) => ("clone-node-max", 1),
         };
         let (resource, setting) = (it.configured_id.to_string(), setting.to_owned());
-        Cause::Full { resource, setting, value, unique: it.unique || it.is_bundle() }
+        let unique = (it.unique || it.is_bundle()) && !settings::has_one_port(self.run, &resource);
+        Cause::Full { resource, setting, value, unique }
     }
 
     /// A colocation that speaks against the node.
@@ -335,7 +360,11 @@ pub(super) fn effort(obstacle: &Obstacle) -> u32 {
     let own = match &obstacle.cause {
         Cause::Threshold { .. } | Cause::Failed { .. } => 2,
         Cause::Node { state: NodeTrouble::Joining | NodeTrouble::Standby, .. } => 3,
-        Cause::Node { .. } | Cause::AgentMissing { .. } | Cause::Locked { .. } => 5,
+        Cause::Fencing { .. }
+        | Cause::FencingLoop { .. }
+        | Cause::Node { .. }
+        | Cause::AgentMissing { .. }
+        | Cause::Locked { .. } => 5,
         Cause::Health { .. } => 6,
         Cause::Banned { promoted: true, .. } => 4,
         Cause::Banned { constraint, .. } if constraint.starts_with("cli-") => 4,

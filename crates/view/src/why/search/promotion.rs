@@ -73,7 +73,7 @@ impl Search<'_, '_> {
         let part = self.first_part(instance);
         let Some(node) = node else {
             let found = self.beyond(part, Relation::With, instance, None);
-            return (!found.is_empty()).then_some(found);
+            return (!found.is_empty() && !found.iter().any(Obstacle::is_surplus)).then_some(found);
         };
         let limit =
             self.model.resources[clone].clone_settings().map_or(0, |settings| settings.promoted_node_max);
@@ -83,6 +83,9 @@ impl Search<'_, '_> {
         let of_members = self.of_members(part, instance);
         if !of_members.is_empty() {
             return Some(of_members);
+        }
+        if !super::runs(self.model, part) {
+            return Some(self.of(part)).filter(|found| !found.is_empty());
         }
         if self.model.resources[part].active_on.is_empty() {
             return Some(vec![here(Cause::Starting { resource: self.name(part) })]);
@@ -207,7 +210,8 @@ fn promotion_attribute(model: &Model, leaf: ResourceId) -> String {
 /// The attribute and its value, if it is set.
 pub fn promotion_score(model: &Model, leaf: ResourceId, node: NodeId) -> Option<(String, Score)> {
     let attribute = promotion_attribute(model, leaf);
-    let score = model.nodes[node].attributes.get(&*attribute).and_then(|text| Score::parse(text))?;
+    let score = scheduler::placement::attribute_for(model, leaf, node, &attribute, false)
+        .and_then(|text| Score::parse(text))?;
     Some((attribute, score))
 }
 

@@ -8,7 +8,7 @@ use crate::why::cause::{Cause, NodeTrouble};
 use crate::why::run::Run;
 
 /// Why the cluster leaves the resource alone, apart from fencing and failures.
-pub(in crate::why) fn unmanaged(run: &Run<'_>, leaf: ResourceId) -> Option<Cause> {
+pub(crate) fn unmanaged(run: &Run<'_>, leaf: ResourceId) -> Option<Cause> {
     let model = &run.model;
     if model.options.maintenance_mode {
         return Some(Cause::ClusterMaintenance);
@@ -42,6 +42,14 @@ pub(super) fn holder(run: &Run<'_>, leaf: ResourceId, name: &str) -> String {
     };
     let found = elements.iter().find(holds).or(elements.first());
     found.map_or_else(|| model.resources[leaf].configured_id.to_string(), |it| it.id.to_string())
+}
+
+/// Whether it is a bundle whose replicas all use one port of their host, so that `replicas-per-host` has no effect.
+pub(super) fn has_one_port(run: &Run<'_>, id: &str) -> bool {
+    let Some(ResourceKind::Bundle(it)) = find(&run.cib.configuration.resources, id).map(|it| &it.kind) else {
+        return false;
+    };
+    it.primitive.is_some() && it.network.control_port.is_some() && it.network.ip_range_start.is_none()
 }
 
 /// The element with this id.

@@ -36,7 +36,8 @@ impl Search<'_, '_> {
         let nodes = fencing_before(self.model, leaf).into_iter().map(|node| self.node_name(node));
         let awaited = nodes.map(|node| {
             let devices = self.run.facts.devices.get(&node).cloned().unwrap_or_default();
-            here(Cause::FencingAwaited { node, devices })
+            let stuck = self.run.facts.fencing_cause(&node, true).filter(Cause::is_fault);
+            here(stuck.unwrap_or(Cause::FencingAwaited { node, devices }))
         });
         awaited.collect()
     }
@@ -53,7 +54,14 @@ impl Search<'_, '_> {
             .into_iter()
             .map(|id| self.of_action(leaf, id, None, &mut seen))
             .find(|it| !it.is_empty())
-            .unwrap_or_default()
+            .unwrap_or_else(|| self.unfenced(leaf))
+    }
+
+    /// The unclean nodes: nothing starts while one of them cannot be fenced.
+    fn unfenced(&mut self, leaf: ResourceId) -> Vec<Obstacle> {
+        let model = self.model;
+        let nodes = model.node_order.iter().filter(|node| model.nodes[**node].unclean);
+        nodes.flat_map(|node| self.of_node(leaf, *node)).collect()
     }
 
     /// Why an action cannot be done, seen from `leaf`, which waits for it because of `constraint`.
@@ -96,7 +104,11 @@ impl Search<'_, '_> {
         }
         match action.node {
             Some(node) if !action.pseudo && !self.model.nodes[node].online => self.of_node(leaf, node),
-            Some(node) if !action.pseudo && self.model.nodes[node].pending => self.of_node(leaf, node),
+            Some(node)
+                if !action.pseudo && (self.model.nodes[node].pending || self.model.nodes[node].unclean) =>
+            {
+                self.of_node(leaf, node)
+            }
             _ => Vec::new(),
         }
     }

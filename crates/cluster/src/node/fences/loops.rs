@@ -1,0 +1,59 @@
+//! The node's part in detecting fencing loops: see [`crate::fencing::loops`].
+
+use crate::fencing::loops::{self, FenceCause, FencingLoop, JOIN_WINDOW};
+use crate::join::Hello;
+use crate::node::Node;
+use crate::request::FenceRequest;
+use crate::{AnyNode, NodeName, Op};
+
+/// The protocol level from which fencing records have a cause.
+const LEVEL: u16 = 3;
+
+impl Node {
+    /// Notes when the daemons of these members started, by this node's clock.
+    pub(super) fn note_starts<'h>(&mut self, members: impl Iterator<Item = &'h Hello>) {
+        for hello in members {
+            let uptime = hello.now.saturating_mul(1000).saturating_sub(hello.started);
+            self.fencing.starts.insert(hello.name.clone(), self.now.epoch_ms.saturating_sub(uptime));
+        }
+    }
+
+    fn has_just_joined(&self, node: &NodeName) -> bool {
+        self.fencing.starts.get(node).is_some_and(|at| self.now.epoch_ms.saturating_sub(*at) < JOIN_WINDOW)
+    }
+
+    /// The cause of a planned fencing. It has to be recorded, because fencing erases the node's operation history.
+    pub(super) fn fence_cause(&self, request: &FenceRequest, planned_for: &str) -> Option<FenceCause> {
+        if self.level() < LEVEL || !request.takes_down() {
+            return None;
+        }
+        let histories = self
+            .replica
+            .node_id(&request.target)
+            .and_then(|id| self.history.nodes.get(&AnyNode::from_id(id)));
+        let failed_stop = histories.into_iter().flatten().find_map(|(resource, history)| {
+            let last =
+                history.entries.values().filter(|it| it.operation == Op::Stop).max_by_key(|it| it.call_id)?;
+            last.is_failure().then(|| (format!("stop of {resource} failed there"), last.exit_reason.clone()))
+        });
+        let (reason, exit_reason) = failed_stop.unwrap_or_else(|| (planned_for.to_owned(), String::new()));
+        Some(FenceCause { reason, exit_reason, after_join: self.has_just_joined(&request.target) })
+    }
+
+    /// The loops that have not ended. One ends when the node has joined and stayed.
+    pub(in crate::node) fn fencing_loops(&self) -> Vec<FencingLoop> {
+        let of_node = |node: &NodeName| {
+            let (latest, times) = loops::find(self.fencing.records(), node)?;
+            let is_out = self.fencing_scene().is_about_latest_run(latest);
+            let kept_out = is_out && self.level() >= LEVEL && self.options().fencing_loop_keeps_out;
+            let found = FencingLoop { node: node.clone(), times, cause: latest.cause.clone()?, kept_out };
+            (is_out || self.has_just_joined(node)).then_some(found)
+        };
+        self.replica.cluster_nodes().iter().filter_map(|(_, name)| of_node(name)).collect()
+    }
+
+    /// The nodes that may not join.
+    pub(in crate::node) fn kept_out(&self) -> Vec<NodeName> {
+        self.fencing_loops().into_iter().filter(|it| it.kept_out).map(|it| it.node).collect()
+    }
+}

@@ -1,0 +1,138 @@
+//! Collects the [`Facts`] of the health assessment, alike for every command and the console.
+
+use std::collections::BTreeMap;
+
+use change::Configuration;
+use cib::Cib;
+use cluster::ExecutionStatus;
+use cluster::fencing::devices::Devices;
+use cluster::fencing::outlook::{self, NodeOutlook};
+use view::health::Health;
+use view::why::{Complaint, Facts, FenceTrouble, FencingLoop, QuorumMargin, Votes};
+
+use crate::clock;
+use crate::fencing::record;
+
+/// The assessment of a cluster now. `live` is `None` for a file.
+pub fn assess(configuration: &Configuration, live: Option<&api::Status>) -> Health {
+    let (cib, _) = Cib::from_document(&configuration.document);
+    view::health::assess(&cib, clock::now().into(), &facts(configuration, &cib, live))
+}
+
+/// All facts but the authors; `cib` is the typed form of the configuration.
+pub fn facts(configuration: &Configuration, cib: &Cib, live: Option<&api::Status>) -> Facts {
+    let mut facts = live.map(of_daemon).unwrap_or_default();
+    let input = cib::rule::RuleInput::at(clock::now());
+    let devices = Devices::read(cib, &input);
+    let watchdog = cib.cluster_options(&input).options.fencing_watchdog_timeout != 0;
+    let history = live.map_or(&[][..], |it| &it.fencing);
+    for node in outlooks(configuration, cib, &devices, watchdog) {
+        let is_tested = || {
+            record::proven(configuration, &devices, &node.node, history).is_ok()
+                || record::read(configuration, &node.node, record::CHECKED).is_some()
+        };
+        let trouble = match node.ways.is_empty() {
+            true => Some(FenceTrouble::Impossible { reason: node.missing.join("; ") }),
+            false => failures(history, &node.node).or_else(|| {
+                (node.ways.iter().all(|it| it.ask) && !is_tested()).then_some(FenceTrouble::Unverified)
+            }),
+        };
+        facts.fencing.extend(trouble.map(|it| (node.node.clone(), it)));
+        facts.devices.insert(node.node, node.ways.into_iter().flat_map(|it| it.devices).collect());
+    }
+    facts
+}
+
+/// How each node can be fenced by the nodes that are online.
+fn outlooks(configuration: &Configuration, cib: &Cib, devices: &Devices, watchdog: bool) -> Vec<NodeOutlook> {
+    let online = cib.status.nodes.iter().filter(|it| !it.remote_node && it.peer.time() > 0);
+    let online: Vec<String> = online.filter_map(|it| Some(it.uname.as_deref()?.to_owned())).collect();
+    configuration
+        .all_node_names()
+        .iter()
+        .map(|node| outlook::of_node(devices, node, &online, watchdog))
+        .collect()
+}
+
+/// The failed attempts since a device last fenced the node. A manual confirmation says nothing about the device.
+pub fn failures(history: &[api::Fencing], node: &str) -> Option<FenceTrouble> {
+    let own = || {
+        history.iter().filter(|it| it.action != "on" && !it.merged && it.target.eq_ignore_ascii_case(node))
+    };
+    let success = own().filter(|it| it.state == "done" && !it.devices.is_empty()).map(|it| it.at_ms).max();
+    let failed = own().filter(|it| it.state == "failed" && it.status != ExecutionStatus::Cancelled.number());
+    let failed: Vec<_> = failed.filter(|it| Some(it.at_ms) > success).collect();
+    let reason = view::plain::plain(&failed.iter().max_by_key(|it| it.at_ms)?.reason).into_owned();
+    Some(FenceTrouble::Failed { times: failed.len(), reason })
+}
+
+fn of_daemon(status: &api::Status) -> Facts {
+    let votes = status.quorum.as_ref().filter(|_| !status.quorate).map(|quorum| Votes {
+        present: quorum.total_votes,
+        needed: quorum.needed_votes,
+        expected: quorum.expected_votes,
+        // the votes would do: there is nothing else that it can wait for
+        wait_for_all: quorum.total_votes >= quorum.needed_votes,
+    });
+    let problems = status.members.iter().flat_map(|it| &it.problem).chain(&status.problems);
+    let members = status.members.iter().filter(|it| it.member).count();
+    Facts {
+        votes,
+        quorum_margin: status.quorum.as_ref().map(|it| quorum_margin(it, members)),
+        loops: loops(status),
+        complaints: problems
+            .map(|text| Complaint { node: status.node.clone(), text: text.clone() })
+            .collect(),
+        refusals: status.refusals.iter().map(|it| (it.resource.clone(), it.text.clone())).collect(),
+        ..Facts::default()
+    }
+}
+
+fn loops(status: &api::Status) -> BTreeMap<String, FencingLoop> {
+    let details = |it: &api::FencingLoop| FencingLoop {
+        times: it.times,
+        reason: view::plain::plain(&it.cause).into_owned(),
+        kept_out: it.kept_out,
+    };
+    status.fencing_loops.iter().map(|it| (it.node.clone(), details(it))).collect()
+}
+
+fn quorum_margin(quorum: &api::Quorum, members: usize) -> QuorumMargin {
+    let left = quorum.total_votes.saturating_sub(1);
+    // without a quorum device, votes beyond one for each node may all belong to the lost one
+    let fewest = if quorum.device.is_some() { left as usize } else { members.saturating_sub(1) };
+    let has_tie_breaker = quorum.modes.iter().any(|it| it == "auto_tie_breaker");
+    if left < quorum.needed_votes {
+        if has_tie_breaker && left * 2 == quorum.expected_votes {
+            QuorumMargin::Unknown
+        } else {
+            QuorumMargin::Exhausted
+        }
+    } else if fewest >= quorum.needed_votes as usize {
+        QuorumMargin::Spare
+    } else {
+        QuorumMargin::Unknown
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_margin_follows_corosyncs_votes() {
+        for (members, [total_votes, needed_votes, expected_votes], mode, margin) in [
+            (3, [3, 2, 3], "", QuorumMargin::Spare),
+            (2, [2, 2, 3], "", QuorumMargin::Exhausted),
+            (2, [2, 1, 2], "two_node", QuorumMargin::Spare),
+            (2, [2, 2, 2], "auto_tie_breaker", QuorumMargin::Unknown),
+            (2, [3, 2, 3], "device", QuorumMargin::Spare),
+            (2, [2, 2, 3], "device", QuorumMargin::Exhausted),
+            (2, [3, 2, 3], "", QuorumMargin::Unknown),
+        ] {
+            let (modes, device) = (vec![mode.to_owned()], (mode == "device").then(String::new));
+            let quorum = api::Quorum { expected_votes, total_votes, needed_votes, modes, device };
+            assert_eq!(quorum_margin(&quorum, members), margin, "{quorum:?}");
+        }
+    }
+}

@@ -1,0 +1,219 @@
+//! `systole doctor`: all that is wrong or will hurt, each with why it matters and what mends it.
+
+mod fencing;
+mod services;
+
+use std::process::ExitCode;
+
+use change::checkup::{Advice, Topic, advice};
+use change::{Configuration, findings};
+use commands::colour::{self, Colour};
+use commands::{Problem, Session, clock, lifetime};
+use serde_json::{Value, json};
+use view::why::Risk;
+
+use crate::format::Format;
+use crate::maintenance;
+
+#[derive(Debug, clap::Args)]
+#[command(
+    after_help = "Examples:\n  systole doctor                 everything, the gravest first\n  systole doctor --except 34     without one finding, by its number\n  systole doctor --json | jq '.[].command'\n\nEnds with 0 if nothing is wrong, 1 for warnings, 2 if a service is down or in danger, 3 if the cluster cannot be asked:\nwhat monitoring systems expect of a check."
+)]
+pub struct Arguments {
+    /// Leave out findings with this number (may be given several times)
+    #[arg(long, value_name = "NUMBER")]
+    except: Vec<u32>,
+    #[command(flatten)]
+    format: Format,
+}
+
+/// How bad a finding is. The numbers are exit codes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Severity {
+    Note = 0,
+    Warning = 1,
+    Critical = 2,
+}
+
+/// Ends with this if nobody could be asked.
+const UNKNOWN: u8 = 3;
+
+/// One thing that was found. Numbers stay what they are.
+struct Finding {
+    number: u32,
+    severity: Severity,
+    what: String,
+    why: String,
+    command: String,
+    risk: Risk,
+}
+
+pub fn run(arguments: &Arguments) -> ExitCode {
+    let mut found = match examine() {
+        Ok(found) => found,
+        Err(problem) => {
+            eprintln!("systole doctor: {problem}");
+            return ExitCode::from(UNKNOWN);
+        }
+    };
+    found.retain(|finding| !arguments.except.contains(&finding.number));
+    found.sort_by_key(|finding| (std::cmp::Reverse(finding.severity), finding.number));
+    if arguments.format.is_json() {
+        println!("{:#}", Value::from(found.iter().map(as_json).collect::<Vec<Value>>()));
+    } else {
+        found.iter().for_each(print);
+        println!("{}", verdict(&found));
+    }
+    let worst = found.iter().map(|finding| finding.severity).max().unwrap_or(Severity::Note);
+    ExitCode::from(worst as u8)
+}
+
+fn verdict(found: &[Finding]) -> String {
+    let count = |severity| found.iter().filter(|it| it.severity == severity).count();
+    match (count(Severity::Critical), count(Severity::Warning)) {
+        (0, 0) => "Nothing is wrong.".to_owned(),
+        (critical, 1) => format!("{critical} critical, 1 warning"),
+        (critical, warnings) => format!("{critical} critical, {warnings} warnings"),
+    }
+}
+
+fn examine() -> Result<Vec<Finding>, Problem> {
+    let mut session = Session::open(None)?;
+    let configuration = Configuration::new(session.cib()?);
+    let live = if session.is_live() { Some(session.client()?.status()?) } else { None };
+    let (cib, _) = cib::Cib::from_document(&configuration.document);
+    let mut facts = commands::health::facts(&configuration, &cib, live.as_ref());
+    if live.is_some() {
+        fencing::check_host_lists(&cib, &mut facts);
+    }
+    let health = view::health::assess(&cib, clock::now().into(), &facts);
+    let mut found = services::findings(&health);
+    found.extend(fencing::findings(&configuration, &cib, &health, live.as_ref()));
+    found.extend(live.iter().flat_map(mixed_versions));
+    found.extend(live.iter().flat_map(|status| timing_findings(status, &cib)));
+    found.extend(maintenance::present(&configuration).iter().map(in_maintenance));
+    let is_over = |constraint| lifetime::is_over(configuration.document.element(constraint));
+    found.extend(advice(&configuration, is_over).into_iter().map(advised));
+    found.extend(live.as_ref().and_then(|_| sbd_finding()));
+    found.extend(mistakes(&configuration));
+    Ok(found)
+}
+
+fn advised(it: Advice) -> Finding {
+    Finding {
+        number: it.topic.number(),
+        severity: if it.topic.is_grave() { Severity::Critical } else { Severity::Warning },
+        what: it.what,
+        why: it.topic.why().to_owned(),
+        command: it.command,
+        risk: match it.topic {
+            Topic::LeftPromotionBan => Risk::DataLoss,
+            Topic::SplitBrain
+            | Topic::WatchdogWithoutQuorum
+            | Topic::LeftByMove
+            | Topic::ApartThoughOrdered => Risk::Interrupts,
+            Topic::FenceRace
+            | Topic::UnusedPriorityDelay
+            | Topic::Unwatched
+            | Topic::PromotedUnwatched
+            | Topic::ShortTimeout
+            | Topic::MovesBack => Risk::Safe,
+        },
+    }
+}
+
+fn in_maintenance(it: &change::maintenance::Rest) -> Finding {
+    Finding {
+        number: 3,
+        severity: Severity::Note,
+        what: format!("in maintenance: {}", maintenance::line(it)),
+        why: "the cluster neither monitors nor recovers it".to_owned(),
+        command: format!("systole maintenance off {} --dry-run", it.of),
+        risk: Risk::Safe,
+    }
+}
+
+fn mixed_versions(status: &api::Status) -> Option<Finding> {
+    let mut versions: Vec<&String> = status.members.iter().filter_map(|it| it.feature_set.as_ref()).collect();
+    versions.sort();
+    versions.dedup();
+    (versions.len() > 1).then(|| Finding {
+        number: 14,
+        severity: Severity::Warning,
+        what: format!("the nodes have different versions: feature sets {versions:?}"),
+        why: "the cluster does only what the oldest one can, and a restarted old node may be refused"
+            .to_owned(),
+        command: "upgrade the older nodes (docs/upgrading.md)".to_owned(),
+        risk: Risk::Interrupts,
+    })
+}
+
+fn sbd_finding() -> Option<Finding> {
+    let corosync = host::Places::system().read_corosync_conf().ok();
+    platform::watchdog::DiskLossRisk::of_host(corosync.as_ref()).map(|risk| Finding {
+        number: 60,
+        severity: Severity::Warning,
+        what: "an outage of the only sbd disk would reset this host".to_owned(),
+        why: risk.reason(),
+        command: risk.remedy(),
+        risk: Risk::Interrupts,
+    })
+}
+
+/// Corosync's timeouts against what was observed.
+fn timing_findings(status: &api::Status, cib: &cib::Cib) -> Vec<Finding> {
+    let Some(failover) = &status.failover else { return Vec::new() };
+    let fences_early = cib.cluster_options(&cib::rule::RuleInput::at(clock::now())).options.early_fencing;
+    let finding = |it: crate::failover::Proposal| Finding {
+        number: it.number,
+        severity: if it.is_warning { Severity::Warning } else { Severity::Note },
+        what: it.what,
+        why: it.why.to_owned(),
+        command: it.command,
+        risk: Risk::Interrupts,
+    };
+    crate::failover::proposals(failover, status.members.len(), fences_early)
+        .into_iter()
+        .map(finding)
+        .collect()
+}
+
+/// Names and values that do not do what they say.
+fn mistakes(configuration: &Configuration) -> Vec<Finding> {
+    let errors = findings::findings(&configuration.document, clock::now()).into_iter();
+    let errors = errors.filter(|it| it.is_error).map(|it| it.text);
+    let typos = findings::typos(&configuration.document, clock::now());
+    let typos = typos.places().map(|(place, text)| format!("{place}: {text}")).collect::<Vec<_>>();
+    let finding = |what| Finding {
+        number: 41,
+        severity: Severity::Warning,
+        what,
+        why: "the cluster leaves out what it does not understand".to_owned(),
+        command: "crm_verify -LVV".to_owned(),
+        risk: Risk::Safe,
+    };
+    errors.chain(typos).map(finding).collect()
+}
+
+fn print(it: &Finding) {
+    let (word, paint) = match it.severity {
+        Severity::Critical => ("critical", Colour::Red),
+        Severity::Warning => ("warning", Colour::Yellow),
+        Severity::Note => ("note", Colour::Dim),
+    };
+    let title = format!("[{:>2}] {word}: {}", it.number, view::plain::plain(&it.what));
+    println!("{}", if colour::wanted() { colour::paint(paint, &title) } else { title });
+    println!("     {}", it.why);
+    println!("     -> {}", it.risk.label(&it.command));
+}
+
+fn as_json(it: &Finding) -> Value {
+    let severity = match it.severity {
+        Severity::Critical => "critical",
+        Severity::Warning => "warning",
+        Severity::Note => "note",
+    };
+    json!({
+        "number": it.number, "severity": severity, "what": it.what, "why": it.why, "command": it.command, "risk": it.risk
+    })
+}

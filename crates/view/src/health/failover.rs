@@ -1,0 +1,138 @@
+//! Whether a service would come back if its host were lost now. That needs quorum without the host, a way to fence it, and
+//! a plan that brings the service up elsewhere.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use cib::Cib;
+use cib::options::NoQuorumPolicy;
+use scheduler::model::{Id, NodeId, ResourceId};
+use scheduler::state::{find_node, find_resource, launcher_of_node};
+
+use super::service::{self, Service};
+use crate::why::run::Run;
+use crate::why::search::{here, unmanaged};
+use crate::why::{Cause, Obstacle, QuorumMargin, Readiness, Remedy};
+
+/// The limit on hosts × nodes × resources, which the cost of an assessment is proportional to.
+pub(super) const WORK_LIMIT: usize = 400_000;
+
+/// Fills in [`Service::failover`]. It is unknown for the hosts that exceed `work_limit`.
+pub(super) fn assess(run: &Run<'_>, services: &mut [Service], work_limit: usize) {
+    let mut by_host: BTreeMap<NodeId, BTreeSet<usize>> = BTreeMap::new();
+    for (index, service) in services.iter().enumerate() {
+        for host in service.instances.iter().filter_map(|it| service::serves_on(run, *it)) {
+            by_host.entry(host).or_default().insert(index);
+        }
+    }
+    let affordable = work_limit / (run.model.nodes.len() * run.model.resources.len()).max(1);
+    let mut found: BTreeMap<usize, BTreeSet<Obstacle>> = BTreeMap::new();
+    for (number, (host, indexes)) in by_host.into_iter().enumerate() {
+        let hosted: Vec<&Service> = indexes.iter().map(|index| &services[*index]).collect();
+        let own = match number < affordable {
+            true => placement(run, host, &hosted),
+            false => vec![vec![here(Cause::NotAssessed)]; hosted.len()],
+        };
+        let common: Vec<Obstacle> =
+            quorum(run, host).into_iter().chain(fencing(run, host)).map(here).collect();
+        for (index, own) in indexes.into_iter().zip(own) {
+            found.entry(index).or_default().extend(own.into_iter().chain(common.iter().cloned()));
+        }
+    }
+    for (index, obstacles) in found {
+        services[index].failover = Readiness::of(obstacles);
+    }
+}
+
+fn quorum(run: &Run<'_>, host: NodeId) -> Option<Cause> {
+    let model = &run.model;
+    if model.no_quorum_policy == NoQuorumPolicy::Ignore {
+        return None;
+    }
+    if !model.quorate {
+        return Some(run.no_quorum());
+    }
+    let members = || model.nodes.values().filter(|node| !node.is_pacemaker_remote());
+    let missing: Vec<String> = members().filter(|it| !it.online).map(|it| it.name.to_string()).collect();
+    let (all, online) = (members().count(), members().count() - missing.len());
+    if model.nodes[host].is_pacemaker_remote() || online < 2 {
+        return None;
+    }
+    match run.facts.quorum_margin.unwrap_or_else(|| QuorumMargin::of_majority(online, all)) {
+        QuorumMargin::Spare => None,
+        QuorumMargin::Exhausted => Some(Cause::LastVote { missing }),
+        QuorumMargin::Unknown => Some(Cause::QuorumUnknown),
+    }
+}
+
+fn fencing(run: &Run<'_>, host: NodeId) -> Vec<Cause> {
+    let (model, name) = (&run.model, &*run.model.nodes[host].name);
+    if !model.options.fencing_enabled || !model.have_fencing {
+        return Vec::new();
+    }
+    let failures = |device: &String| -> Vec<Cause> {
+        let obstacles = find_resource(model, device).map(|it| run.obstacles(it)).unwrap_or_default();
+        obstacles.into_iter().map(|it| it.cause).filter(Cause::is_failure).collect()
+    };
+    let mut devices: Vec<Vec<Cause>> =
+        run.facts.devices.get(name).into_iter().flatten().map(failures).collect();
+    if devices.iter().any(Vec::is_empty) {
+        devices.clear();
+    }
+    run.facts.fencing_cause(name, false).into_iter().chain(devices.concat()).collect()
+}
+
+/// For each service, what keeps it down once the host has been fenced.
+fn placement(run: &Run<'_>, host: NodeId, services: &[&Service]) -> Vec<Vec<Obstacle>> {
+    let cib = without(run, host);
+    let mut model = Run::state(&cib, run.now);
+    let lost = find_node(&model, &run.model.nodes[host].name);
+    if let Some(lost) = lost {
+        // the scheduler would expect a remote node to reconnect
+        model.nodes[lost].standby = true;
+    }
+    let mut after = Run::from_state(model, run.now, run.facts);
+    after.lost = lost;
+    let instances = service::instances(&after.model);
+    let of_service = |service: &&Service| {
+        let mut hosted = service.instances.iter().filter(|it| service::serves_on(run, **it) == Some(host));
+        match hosted.find_map(|it| unmanaged(run, *it)) {
+            Some(cause) => vec![here(cause)],
+            None => remaining(
+                &after,
+                instances.get(&*service.id).map_or(&[], Vec::as_slice),
+                needed(run, service),
+            ),
+        }
+    };
+    services.iter().map(of_service).collect()
+}
+
+/// How many instances have to be up afterwards. Those of a unique clone cannot replace each other.
+fn needed(run: &Run<'_>, service: &Service) -> usize {
+    let is_unique = |it: ResourceId| run.model.resources[it].unique && run.model.bundle_of(it).is_none();
+    service
+        .instances
+        .iter()
+        .filter(|it| is_unique(**it) && service::serves_on(run, **it).is_some())
+        .count()
+        .max(1)
+}
+
+fn remaining(after: &Run<'_>, instances: &[ResourceId], needed: usize) -> Vec<Obstacle> {
+    if instances.iter().filter(|it| service::will_serve(&after.model, **it)).count() >= needed {
+        return Vec::new();
+    }
+    let found = service::obstacles(after, instances);
+    if found.is_empty() { vec![here(Cause::NoOtherNode)] } else { found }
+}
+
+/// The CIB after the host, and with it its guests, have been fenced.
+fn without(run: &Run<'_>, host: NodeId) -> Cib {
+    let is_guest =
+        |node| launcher_of_node(&run.model, node).is_some_and(|it| run.before[it.index()].1.contains(&host));
+    let mut cib = run.cib.clone();
+    for (_, node) in run.model.nodes.iter().filter(|(id, _)| *id == host || is_guest(*id)) {
+        Remedy::ConfirmFenced { node: node.name.to_string() }.apply(&mut cib);
+    }
+    cib
+}

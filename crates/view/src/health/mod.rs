@@ -1,0 +1,108 @@
+//! The health assessment behind `status`, `doctor`, `why`, `watch`, the metrics and the console (rule 5b.18).
+//!
+//! It answers two questions for each [`Service`]: is it up, and could it fail over now? The first takes one run of the
+//! scheduler, the second one more for each host that runs a service.
+
+mod failover;
+mod findings;
+mod service;
+mod verdict;
+
+pub use findings::Finding;
+pub use service::{Service, State};
+pub use verdict::Level;
+
+use std::collections::BTreeMap;
+
+use cib::Cib;
+use cib::iso8601::Clock;
+
+use crate::status::Status;
+use crate::status::monitor::FailCount;
+use crate::why::run::Run;
+use crate::why::{self, Cause, Facts, Readiness, Shortcoming, Why};
+
+/// The state of a cluster. Each list has a cause only once.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Health {
+    pub services: Vec<Service>,
+    /// What is wrong now, and nobody asked for.
+    pub problems: Vec<Finding>,
+    /// What an administrator asked for: disabled resources, standby, maintenance.
+    pub wished: Vec<Finding>,
+    /// What keeps running services from failing over.
+    pub failover_blocked: Vec<Finding>,
+    /// Why it is unknown whether they could.
+    pub failover_unknown: Vec<Finding>,
+    /// By resource id, with instance number.
+    pub shortcomings: BTreeMap<String, Shortcoming>,
+    pub fail_counts: Vec<FailCount>,
+    pub facts: Facts,
+    /// Online nodes, and all nodes.
+    nodes: (usize, usize),
+    is_fencing_off: bool,
+}
+
+/// Assesses the whole cluster.
+pub fn assess(cib: &Cib, now: Clock, facts: &Facts) -> Health {
+    of_run(Run::new(cib, now, facts))
+}
+
+/// The same, with the status (without its bans) from the same reading of the CIB.
+pub fn assess_with_status(cib: &Cib, now: Clock, facts: &Facts) -> (Health, Status) {
+    let mut model = Run::state(cib, now);
+    let mut status = Status::of(&model);
+    status.pings = crate::status::pings(&mut model);
+    (of_run(Run::from_state(model, now, facts)), status)
+}
+
+/// Whether each service is up, and why not. Failover is not assessed.
+pub fn services(cib: &Cib, now: Clock, facts: &Facts) -> Vec<Service> {
+    service::all(&Run::new(cib, now, facts))
+}
+
+/// [`why::why_live`], with the failures that are being recovered and the readiness to fail over.
+pub fn explain(cib: &Cib, now: Clock, id: &str, node: Option<&str>, facts: &Facts) -> Option<Why> {
+    let mut run = Run::new(cib, now, facts);
+    let mut why = why::answer(&mut run, id, node)?;
+    let has =
+        |service: &Service, id: &str| service.instances.iter().any(|it| *run.model.resources[*it].id == *id);
+    let mut services = service::all(&run);
+    services.retain(|service| why.parts.iter().any(|part| has(service, &part.id)));
+    failover::assess(&run, &mut services, usize::MAX);
+    for service in services {
+        let parts = why.parts.iter_mut().filter(|part| has(&service, &part.id));
+        let Some(part) = parts.min_by_key(|part| std::cmp::Reverse((part.role, part.next_role))) else {
+            continue;
+        };
+        let failures = service.obstacles.iter().filter(|it| matches!(it.cause, Cause::Recovering { .. }));
+        part.remarks.extend(failures.map(why::Obstacle::sentence));
+        // the outlook is about scores, and knows nothing of fencing, quorum or promotion
+        if service.promotable || matches!(service.failover, Readiness::Blocked(_)) {
+            part.outlook.clear();
+        }
+        part.failover = service.failover;
+    }
+    Some(why)
+}
+
+fn of_run(run: Run<'_>) -> Health {
+    let shortcomings = why::all_shortcomings(&run);
+    let mut services = service::all(&run);
+    failover::assess(&run, &mut services, failover::WORK_LIMIT);
+    let found = findings::present(&run, &shortcomings, &services);
+    let (wished, problems) = found.into_iter().partition(|it| it.cause.is_requested());
+    let hosts = || run.model.nodes.values().filter(|node| !node.is_guest());
+    Health {
+        problems,
+        wished,
+        failover_blocked: findings::of_failover(&services, |it| matches!(it, Readiness::Blocked(_))),
+        failover_unknown: findings::of_failover(&services, |it| matches!(it, Readiness::Unknown(_))),
+        services,
+        shortcomings: shortcomings.into_iter().map(|it| (it.id.clone(), it)).collect(),
+        nodes: (hosts().filter(|node| node.online).count(), hosts().count()),
+        is_fencing_off: !run.model.options.fencing_enabled,
+        facts: run.facts.clone(),
+        fail_counts: run.fail_counts,
+    }
+}

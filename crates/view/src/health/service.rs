@@ -1,0 +1,195 @@
+//! Whether a service is up, and why not.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::mem::discriminant;
+
+use cib::value::Role;
+use scheduler::model::{Id, Model, NodeId, ResourceId};
+
+use crate::why::run::{Run, planned};
+use crate::why::search::{Search, here, promotable_around, shortfall};
+use crate::why::{Cause, Obstacle, Readiness};
+
+/// A configured primitive with all its instances, or a bundle without one. Fence devices and connections are no services.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Service {
+    pub id: String,
+    /// The outermost group, clone or bundle; else its own id.
+    pub top: String,
+    pub state: State,
+    /// It is up only with a promoted instance.
+    pub promotable: bool,
+    /// Where it is up. For a guest node, this is the host of the guest.
+    pub hosts: Vec<String>,
+    /// Why its state is not [`State::Up`].
+    pub obstacles: Vec<Obstacle>,
+    pub failover: Readiness,
+    pub(super) instances: Vec<ResourceId>,
+}
+
+/// The state of a service, as far as the cluster has seen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum State {
+    Up,
+    /// It is up, but an instance is missing or has failed, or it has to stop.
+    Degraded,
+    /// It is down, and the cluster is bringing it up.
+    Starting,
+    Down,
+    /// It is not meant to run.
+    Disabled,
+}
+
+impl State {
+    pub fn name(self) -> &'static str {
+        match self {
+            State::Up => "up",
+            State::Degraded => "degraded",
+            State::Starting => "starting",
+            State::Down => "down",
+            State::Disabled => "disabled",
+        }
+    }
+}
+
+impl Service {
+    pub fn should_run(&self) -> bool {
+        self.state != State::Disabled
+    }
+
+    pub fn is_up(&self) -> bool {
+        matches!(self.state, State::Up | State::Degraded)
+    }
+
+    /// It should run, and does not.
+    pub fn is_down(&self) -> bool {
+        self.should_run() && !self.is_up()
+    }
+
+    /// Its obstacles in a few words.
+    pub fn reason(&self) -> String {
+        Vec::from_iter(self.obstacles.iter().map(Obstacle::short).collect::<BTreeSet<_>>()).join(", ")
+    }
+}
+
+pub(super) fn all(run: &Run<'_>) -> Vec<Service> {
+    instances(&run.model).into_iter().map(|(id, instances)| assess(run, id, instances)).collect()
+}
+
+/// The primitives of each service.
+pub(super) fn instances<'m>(model: &'m Model) -> BTreeMap<&'m str, Vec<ResourceId>> {
+    let mut found: BTreeMap<&str, Vec<ResourceId>> = BTreeMap::new();
+    for (id, it) in model.resources.iter().filter(|(_, it)| !it.removed) {
+        let is_helper = it.is_fence_device || it.is_remote_connection || it.internal;
+        if let Some(bundle) = it.bundle() {
+            for replica in &bundle.replicas {
+                let owner = &model.resources[replica.child.unwrap_or(id)];
+                found
+                    .entry(&owner.configured_id)
+                    .or_default()
+                    .push(replica.child.unwrap_or(replica.container));
+            }
+        } else if it.is_primitive() && !is_helper && model.bundle_of(id).is_none() {
+            found.entry(&it.configured_id).or_default().push(id);
+        }
+    }
+    found
+}
+
+fn assess(run: &Run<'_>, id: &str, instances: Vec<ResourceId>) -> Service {
+    let (model, first) = (&run.model, instances[0]);
+    let hosts: BTreeSet<NodeId> = instances.iter().filter_map(|it| serves_on(run, *it)).collect();
+    let (state, mut obstacles) =
+        if hosts.is_empty() { when_down(run, &instances) } else { when_up(run, &instances) };
+    obstacles.sort();
+    obstacles.dedup();
+    if obstacles.is_empty() && state != State::Up {
+        obstacles.push(here(Cause::Unexplained { resource: id.to_owned() }));
+    }
+    Service {
+        id: id.to_owned(),
+        top: model.resources[model.root_of(first)].configured_id.to_string(),
+        state,
+        promotable: needs_promotion(model, first),
+        hosts: hosts.into_iter().map(|node| model.nodes[node].name.to_string()).collect(),
+        obstacles,
+        failover: Readiness::NotApplicable,
+        instances,
+    }
+}
+
+fn needs_promotion(model: &Model, instance: ResourceId) -> bool {
+    let settings = promotable_around(model, instance).and_then(|it| model.resources[it].clone_settings());
+    settings.is_some_and(|it| it.promoted_max > 0)
+}
+
+/// The host on which the instance provides the service now.
+pub(super) fn serves_on(run: &Run<'_>, instance: ResourceId) -> Option<NodeId> {
+    let (node, role) = run.working[instance.index()]?;
+    if needs_promotion(&run.model, instance) && role != Role::Promoted {
+        return None;
+    }
+    match scheduler::state::launcher_of_node(&run.model, node) {
+        Some(launcher) => run.working[launcher.index()].map(|(host, _)| host),
+        None => Some(node),
+    }
+}
+
+/// Whether the instance provides the service after the next transition.
+pub(super) fn will_serve(model: &Model, instance: ResourceId) -> bool {
+    shortfall(model, instance).is_none()
+        && (!needs_promotion(model, instance) || model.resources[instance].next_role == Role::Promoted)
+}
+
+fn when_up(run: &Run<'_>, instances: &[ResourceId]) -> (State, Vec<Obstacle>) {
+    let missing = instances.iter().filter(|it| run.falls_short(**it)).map(|it| run.obstacles(*it));
+    let mut obstacles: Vec<Obstacle> = missing.filter(|it| !is_disabled(it)).flatten().collect();
+    obstacles.retain(|it| !it.cause.is_requested());
+    let is_recovering =
+        |it: &&ResourceId| run.working[it.index()].is_none() && shortfall(&run.model, **it).is_none();
+    let failed = instances.iter().filter(is_recovering);
+    obstacles.extend(failed.flat_map(|it| Search::new(run).recovery(*it)).map(here));
+    (if obstacles.is_empty() { State::Up } else { State::Degraded }, obstacles)
+}
+
+fn when_down(run: &Run<'_>, instances: &[ResourceId]) -> (State, Vec<Obstacle>) {
+    let model = &run.model;
+    if let Some(next) = instances.iter().find(|it| model.resources[**it].managed && will_serve(model, **it)) {
+        let mut causes = Search::new(run).recovery(*next);
+        if let Some(node) = planned(model, *next).filter(|_| causes.is_empty()) {
+            let node = model.nodes[node].name.to_string();
+            causes.push(Cause::Pending { node, promote: needs_promotion(model, *next) });
+        }
+        return (State::Starting, causes.into_iter().map(here).collect());
+    }
+    let unmanaged = instances.iter().filter_map(|it| Search::new(run).unmanaged_failure(*it));
+    let failures: Vec<Obstacle> = unmanaged.map(here).collect();
+    let mut found = obstacles(run, instances);
+    let needed = instances.iter().map(|it| run.obstacles(*it));
+    let mut needed = needed.filter(|it| !it.iter().any(Obstacle::is_surplus));
+    if failures.is_empty() && is_disabled(&found) && needed.all(|it| is_disabled(&it) || is_planned(&it)) {
+        found.retain(|it| it.cause.disables());
+        return (State::Disabled, found);
+    }
+    (State::Down, [failures, found].concat())
+}
+
+pub(super) fn is_disabled(obstacles: &[Obstacle]) -> bool {
+    obstacles.iter().any(|it| it.cause.disables())
+}
+
+fn is_planned(obstacles: &[Obstacle]) -> bool {
+    !obstacles.iter().any(|it| it.cause.is_fault())
+}
+
+/// The obstacles on the most promising node; from the other nodes, faults and obstacles of the same kind.
+pub(super) fn obstacles(run: &Run<'_>, instances: &[ResourceId]) -> Vec<Obstacle> {
+    let mut found: BTreeSet<Obstacle> = instances.iter().flat_map(|it| run.obstacles(*it)).collect();
+    found.retain(|it| !it.is_surplus());
+    let kinds: Vec<_> = found.iter().map(|it| discriminant(&it.cause)).collect();
+    let matters = |it: &Obstacle| it.cause.is_fault() || kinds.contains(&discriminant(&it.cause));
+    let unplaced = instances.iter().find(|it| run.model.resources[**it].assigned.is_none());
+    let others = unplaced.into_iter().flat_map(|it| Search::new(run).elsewhere(*it));
+    found.extend(others.filter(|it| it.obstacles.iter().all(matters)).flat_map(|it| it.obstacles));
+    Vec::from_iter(found)
+}

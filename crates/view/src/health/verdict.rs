@@ -1,0 +1,163 @@
+//! The assessment in one word and in one line.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{Finding, Health, Service};
+use crate::why::{Cause, Complaint, Obstacle, Readiness, Shortcoming};
+
+/// How many names or causes a line lists.
+const LISTED: usize = 3;
+
+/// The state of the whole cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Level {
+    /// Every enabled service is up and could fail over.
+    Ok,
+    /// They are up, but it is unknown whether all could fail over.
+    Unknown,
+    /// A service cannot fail over, or is down because its nodes were taken out of service.
+    Warning,
+    Problem,
+}
+
+impl Level {
+    pub fn name(self) -> &'static str {
+        match self {
+            Level::Ok => "ok",
+            Level::Unknown => "unknown",
+            Level::Warning => "warning",
+            Level::Problem => "problem",
+        }
+    }
+}
+
+impl Health {
+    pub fn problem_count(&self) -> usize {
+        self.problems.len() + self.facts.complaints.len()
+    }
+
+    pub fn level(&self) -> Level {
+        match self.can_fail_over() {
+            _ if self.problem_count() > 0 => Level::Problem,
+            _ if self.services.iter().any(Service::is_down) => Level::Warning,
+            Some(false) => Level::Warning,
+            None => Level::Unknown,
+            Some(true) => Level::Ok,
+        }
+    }
+
+    /// Whether every running service could; `None` if that is unknown.
+    pub fn can_fail_over(&self) -> Option<bool> {
+        if self.failover_blocked.is_empty() {
+            self.failover_unknown.is_empty().then_some(true)
+        } else {
+            Some(false)
+        }
+    }
+
+    /// Whether its texts would name who set something.
+    pub fn wants_authors(&self) -> bool {
+        self.problems.iter().chain(&self.wished).any(|finding| finding.cause.set_by().is_some())
+    }
+
+    /// The first line of `systole status`.
+    pub fn verdict(&self) -> String {
+        let down = self.names(Service::is_down);
+        let blocked = self.names(|it| matches!(it.failover, Readiness::Blocked(_)));
+        let causes = |all: &[Finding]| abridged(all.iter().map(|it| self.short(&it.cause)), "; ");
+        let wished = abridged(self.wished.iter().map(|it| self.with_resources(it)), "; ");
+        let clause =
+            |title: &str, text: &str| if text.is_empty() { String::new() } else { format!("{title}{text}") };
+        let fencing = if self.is_fencing_off { ", but fencing is disabled" } else { "" };
+        let line = match self.level() {
+            Level::Problem => {
+                self.problem_line() + &clause(". Down: ", &down) + &clause(". Cannot fail over: ", &blocked)
+            }
+            _ if self.wished.iter().any(|it| it.cause.is_maintenance()) => {
+                format!("Maintenance is on: {wished}{}", clause(". Down: ", &down))
+            }
+            Level::Warning if !down.is_empty() => format!("Warning: {wished}. Down: {down}"),
+            Level::Warning => {
+                format!("Warning: {blocked} cannot fail over: {}", causes(&self.failover_blocked))
+            }
+            Level::Unknown => {
+                format!(
+                    "Services are up{fencing}; failover is not verified: {}{}",
+                    causes(&self.failover_unknown),
+                    clause("; ", &wished)
+                )
+            }
+            Level::Ok => {
+                let services = if self.services.iter().any(Service::is_up) {
+                    ", services are up and can fail over"
+                } else {
+                    ""
+                };
+                format!(
+                    "OK: {} of {} nodes online{services}{fencing}{}",
+                    self.nodes.0,
+                    self.nodes.1,
+                    clause("; ", &wished)
+                )
+            }
+        };
+        crate::plain::plain(&line).into_owned()
+    }
+
+    fn problem_line(&self) -> String {
+        let findings = self.problems.iter().map(|it| self.with_resources(it));
+        let all = abridged(findings.chain(self.facts.complaints.iter().map(Complaint::short)), "; ");
+        match self.problem_count() {
+            1 => format!("1 problem: {all}"),
+            count => format!("{count} problems: {all}"),
+        }
+    }
+
+    /// A few words for each resource that falls short, by id with instance number.
+    pub fn notes(&self) -> BTreeMap<String, String> {
+        let note = |it: &Shortcoming| {
+            let text = |it: &Obstacle| self.with_author(it.short(), &it.cause);
+            let texts: BTreeSet<String> = it.obstacles.iter().map(text).collect();
+            (it.id.clone(), Vec::from_iter(texts).join(", "))
+        };
+        self.shortcomings.values().map(note).collect()
+    }
+
+    fn names(&self, is_wanted: fn(&Service) -> bool) -> String {
+        abridged(self.services.iter().filter(|it| is_wanted(it)).map(|it| it.id.clone()), ", ")
+    }
+
+    fn short(&self, cause: &Cause) -> String {
+        self.with_author(cause.short(), cause)
+    }
+
+    /// `disabled by alice, Tue 14:02`.
+    fn with_author(&self, text: String, cause: &Cause) -> String {
+        match self.facts.author(cause) {
+            Some(author) => format!("{text} by {author}"),
+            None => text,
+        }
+    }
+
+    fn with_resources(&self, it: &Finding) -> String {
+        match it.resources.is_empty() {
+            true => self.short(&it.cause),
+            false => format!("{} ({})", self.short(&it.cause), it.names()),
+        }
+    }
+}
+
+impl Finding {
+    /// The first few of its resources.
+    pub fn names(&self) -> String {
+        abridged(self.resources.iter().cloned(), ", ")
+    }
+}
+
+fn abridged(mut all: impl Iterator<Item = String>, separator: &str) -> String {
+    let first = all.by_ref().take(LISTED).collect::<Vec<_>>().join(separator);
+    match all.count() {
+        0 => first,
+        more => format!("{first} and {more} more"),
+    }
+}

@@ -1,0 +1,122 @@
+//! What the scheduler does not know: votes, fence devices and their history, and what the daemons report.
+
+use std::cmp::Ordering;
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+
+use super::{Cause, NodeTrouble, Votes};
+
+/// How many words of a complaint a summary quotes.
+const QUOTED_WORDS: usize = 12;
+
+/// What is known beside the CIB's resources and their state.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Facts {
+    /// Only while quorum is missing.
+    pub votes: Option<Votes>,
+    /// `None` without Corosync's figures.
+    pub quorum_margin: Option<QuorumMargin>,
+    /// Fence devices by the node that they can fence.
+    pub devices: BTreeMap<String, Vec<String>>,
+    /// By node.
+    pub fencing: BTreeMap<String, FenceTrouble>,
+    /// By node.
+    pub loops: BTreeMap<String, FencingLoop>,
+    /// Who set it so, and when, by object and setting: see [`Cause::set_by`].
+    pub authors: BTreeMap<(String, String), String>,
+    pub complaints: Vec<Complaint>,
+    /// Why the interlock refuses an operation, by resource.
+    pub refusals: BTreeMap<String, String>,
+}
+
+/// Whether quorum survives the loss of one more node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum QuorumMargin {
+    Spare,
+    Exhausted,
+    Unknown,
+}
+
+/// Why fencing of a node cannot be relied on.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum FenceTrouble {
+    Impossible {
+        reason: String,
+    },
+    /// The latest attempts failed.
+    Failed {
+        times: usize,
+        reason: String,
+    },
+    /// Only the devices know whether they cover the node, and they have not been tested.
+    Unverified,
+}
+
+/// A node was fenced repeatedly for one reason, each time soon after it joined.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub struct FencingLoop {
+    pub times: usize,
+    pub reason: String,
+    /// It may not join.
+    pub kept_out: bool,
+}
+
+/// A problem that a daemon reports.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Complaint {
+    /// The reporting node.
+    pub node: String,
+    pub text: String,
+}
+
+impl Complaint {
+    /// Where to read more.
+    pub const COMMAND: &str = "systole events --severity warning";
+
+    pub fn short(&self) -> String {
+        match self.text.match_indices(' ').nth(QUOTED_WORDS - 1) {
+            Some((end, _)) => format!("{} reports \"{} ...\"", self.node, &self.text[..end]),
+            None => format!("{} reports \"{}\"", self.node, self.text),
+        }
+    }
+}
+
+impl QuorumMargin {
+    /// With one vote for each node. A tie is decided by `two_node`, a tie-breaker or a quorum device.
+    pub fn of_majority(online: usize, all: usize) -> QuorumMargin {
+        match (online.saturating_sub(1) * 2).cmp(&all) {
+            Ordering::Greater => QuorumMargin::Spare,
+            Ordering::Equal => QuorumMargin::Unknown,
+            Ordering::Less => QuorumMargin::Exhausted,
+        }
+    }
+}
+
+impl Facts {
+    /// `alice, Tue 14:02`: whose wish the cause is.
+    pub fn author(&self, cause: &Cause) -> Option<&str> {
+        self.authors.get(&cause.set_by()?).map(String::as_str)
+    }
+
+    /// `needed`: the node has to be fenced now.
+    pub(crate) fn fencing_cause(&self, node: &str, needed: bool) -> Option<Cause> {
+        Some(Cause::Fencing { node: node.to_owned(), trouble: self.fencing.get(node)?.clone(), needed })
+    }
+
+    pub(crate) fn loop_cause(&self, node: &str) -> Option<Cause> {
+        Some(Cause::FencingLoop { node: node.to_owned(), details: self.loops.get(node)?.clone() })
+    }
+
+    /// The state of a node, or what keeps it in that state.
+    pub(crate) fn node_cause(&self, node: &str, state: NodeTrouble) -> Cause {
+        let deeper = match state {
+            NodeTrouble::Unclean => self.fencing_cause(node, true).filter(Cause::is_fault),
+            NodeTrouble::Offline | NodeTrouble::Joining => self.loop_cause(node),
+            _ => None,
+        };
+        deeper.unwrap_or_else(|| Cause::Node { node: node.to_owned(), state })
+    }
+}

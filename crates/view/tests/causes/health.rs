@@ -1,0 +1,141 @@
+//! The health assessment of small clusters.
+
+use view::health::{Level, State};
+use view::why::{Complaint, Facts, FenceTrouble, QuorumMargin, Risk};
+
+use crate::cases;
+use crate::cluster::{A, Case, LOST, attributes, dummy, history, meta, transient};
+
+/// `A` runs on node1 of a cluster with `two_node`.
+fn running() -> Case {
+    let facts = Facts { quorum_margin: Some(QuorumMargin::Spare), ..Facts::default() };
+    Case { states: [history(1, "A", &[("start", 0)]), String::new()], facts, ..Case::default() }
+}
+
+/// `DB` is promoted on node1; its replica has this promotion score.
+fn database(score: &str, constraints: String) -> Case {
+    let case = cases::database(score, constraints);
+    let primary =
+        transient("1", &[("master-DB", "100")]) + &history(1, "DB", &[("start", 0), ("promote", 0)]);
+    Case {
+        resources: case.resources.replace(A, ""),
+        states: [primary, case.states[1].clone()],
+        facts: running().facts,
+        ..case
+    }
+}
+
+fn with_fencing(trouble: FenceTrouble) -> Case {
+    let resources = format!(r#"{A}<primitive id="F" class="stonith" type="fence_x"/>"#);
+    let mut case = Case { options: String::new(), resources, ..running() };
+    case.facts.fencing.insert("node1".to_owned(), trouble);
+    case
+}
+
+#[test]
+fn ok_needs_a_running_service_that_can_fail_over() {
+    assert_eq!(running().health().level(), Level::Ok);
+    assert_eq!(Case::default().health().verdict(), "1 problem: starting on node1 (A). Down: A");
+    assert_eq!(Case { facts: Facts::default(), ..running() }.health().level(), Level::Unknown);
+}
+
+#[test]
+fn a_standby_is_a_warning_and_no_problem() {
+    let standby = |id| attributes(id, &[("standby", "on")]);
+    let health = Case { nodes: [String::new(), standby("b")], ..running() }.health();
+    assert_eq!(health.verdict(), "Warning: A cannot fail over: node2 in standby");
+    let health = Case { nodes: [standby("a"), standby("b")], ..Case::default() }.health();
+    assert_eq!((health.level(), health.services[0].state), (Level::Warning, State::Down));
+}
+
+#[test]
+fn failover_of_a_database_depends_on_its_replica() {
+    let health = |score| database(score, String::new()).health();
+    assert_eq!([health("10").level(), health("").level()], [Level::Ok, Level::Unknown]);
+    let stale = health("-INFINITY");
+    assert_eq!(stale.verdict(), "Warning: DB cannot fail over: agent refuses promotion on node2");
+    assert_eq!(stale.failover_blocked[0].cause.risk(), Risk::DataLoss);
+}
+
+#[test]
+fn an_outdated_copy_is_a_problem_while_the_primary_runs_and_nobody_is_blamed() {
+    for prefix in ["drbd-fence-by-handler-r0", "own-prefix"] {
+        let mut case = database("10", cases::drbd_constraint(prefix, "node1"));
+        case.facts.authors.insert((format!("{prefix}-Databases"), String::new()), "root".to_owned());
+        assert_eq!(
+            case.health().verdict(),
+            "1 problem: DRBD data out of date on node2. Cannot fail over: DB"
+        );
+        assert!(
+            view::why::text(&case.why("DB").unwrap()).contains("DRBD has marked this copy as out of date")
+        );
+    }
+}
+
+#[test]
+fn trouble_with_fencing_is_named_before_and_after_the_loss() {
+    assert_eq!(with_fencing(FenceTrouble::Unverified).health().level(), Level::Unknown);
+    let mut case = with_fencing(FenceTrouble::Failed { times: 10, reason: "bad password".to_owned() });
+    assert_eq!(case.health().verdict(), "1 problem: fencing of node1 failed. Cannot fail over: A");
+    case.members[0] = LOST;
+    let health = case.health();
+    let [problem] = &health.problems[..] else { panic!("{health:#?}") };
+    assert!(problem.cause.sentence().starts_with("fencing of node1 failed 10 times: bad password"));
+    assert!(health.services[0].is_down() && !problem.cause.advice().contains("stonith confirm"));
+}
+
+#[test]
+fn a_start_that_failed_everywhere_is_reported_for_each_node_with_the_exit_reason() {
+    let states = [1, 2].map(|node| {
+        transient(&node.to_string(), &[("fail-count-A#start_0", "INFINITY")])
+            + &history(node, "A", &[("start", 1), ("stop", 0)])
+                .replace(r#"rc-code="1""#, r#"rc-code="1" exit-reason="no disk""#)
+    });
+    let problems = Case { states, ..Case::default() }.health().problems;
+    assert_eq!(
+        Vec::from_iter(problems.iter().map(|it| it.cause.sentence())),
+        [1, 2].map(|node| format!(
+            "start of A failed on node{node} (no disk): it cannot run there until it is cleaned up"
+        ))
+    );
+}
+
+#[test]
+fn a_disabled_resource_is_no_problem_whatever_else_is_in_its_way() {
+    let constraints = [1, 2]
+        .map(|node| format!(r#"<rsc_location id="l{node}" rsc="G" node="node{node}" score="-INFINITY"/>"#))
+        .concat();
+    let rest: String = (0..60).map(|number| dummy(&format!("M{number}"), "")).collect();
+    let resources =
+        format!(r#"<group id="G">{}{rest}</group>"#, dummy("A", &meta("A", &[("target-role", "Stopped")])));
+    let health = Case { resources, constraints, ..Case::default() }.health();
+    assert_eq!(health.level(), Level::Ok);
+    assert!(health.services.iter().all(|it| it.state == State::Disabled));
+}
+
+#[test]
+fn a_report_of_a_daemon_is_a_problem() {
+    let mut case = running();
+    case.facts.complaints.push(Complaint { node: "node1".to_owned(), text: "the disk is full".to_owned() });
+    assert_eq!(case.health().verdict(), r#"1 problem: node1 reports "the disk is full""#);
+}
+
+#[test]
+fn the_states_of_real_clusters_are_explained() {
+    let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../test-data/reference");
+    let files = std::fs::read_dir(folder).unwrap().map(|it| it.unwrap().path());
+    let mut levels = std::collections::BTreeMap::new();
+    for file in files.filter(|it| it.extension().is_some_and(|it| it == "xml")) {
+        let document = xml::Document::parse(&std::fs::read_to_string(&file).unwrap()).unwrap();
+        let (cib, _) = cib::Cib::from_document(&document);
+        let health = view::health::assess(&cib, cib::iso8601::Zone::UTC.at(0).into(), &Facts::default());
+        let is_explained =
+            health.problems.iter().all(|it| !matches!(it.cause, view::why::Cause::Unexplained { .. }));
+        assert!(is_explained, "{}: {}", file.display(), health.verdict());
+        levels.insert(file.file_stem().unwrap().to_string_lossy().into_owned(), health.level());
+    }
+    assert_eq!(
+        [levels["postgresql-healthy"], levels["postgresql-primary-lost"]],
+        [Level::Ok, Level::Problem]
+    );
+}
