@@ -7,6 +7,7 @@ mod checks;
 mod columns;
 mod complete;
 mod compose;
+mod dry_run;
 mod hosts;
 pub use language;
 mod levels;

@@ -361,6 +361,9 @@ impl Shell {
             return Ok(());
         }
         let path = format!("{}{}", level.prefix(), command.name);
+        if command.effect.has_preview() && crate::dry_run::is_requested(given) {
+            return crate::dry_run::run(self, command, given);
+        }
         let has_dry_run = given.words.iter().any(|word| word.text == "--dry-run");
         let declared = level.declaration(command.name, command.effect);
         let _guard = declared.admit(has_dry_run, false).map_err(Trouble::general)?;

@@ -162,7 +162,7 @@ impl Command {
             | Command::InstallLinks(_)
             | Command::Internal(_)
             | Command::Classic(_) => Effect::Local,
-            Command::Fence(fencing::Command::Setup(_)) => Effect::ChangesHost,
+            Command::Fence(fencing::Command::Setup(_)) => Effect::ChangesHostByPlan,
             Command::Cluster(_) | Command::Restore(_) => Effect::ChangesHostByPlan,
             Command::Host(arguments) => arguments.effect(),
         }

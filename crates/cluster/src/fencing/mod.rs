@@ -13,6 +13,7 @@ pub mod executor;
 pub mod history;
 pub mod inquiry;
 pub mod loops;
+pub mod method;
 pub mod outlook;
 pub mod owner;
 pub mod power;
@@ -33,6 +34,9 @@ pub use registry::{RegisteredDevice, RegistryChange};
 
 /// The device that stands for waiting until a node's watchdog has fired (rules 4.52.7, 4.59.4).
 pub const WATCHDOG_DEVICE: &str = "watchdog";
+
+/// Milliseconds for a client's request that has no timeout.
+pub const REQUEST_TIMEOUT: u64 = 120_000;
 
 /// Who asks for what a plan has.
 pub const DC_CLIENT: &str = "systole";

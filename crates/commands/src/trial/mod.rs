@@ -2,6 +2,7 @@
 //! cluster would do about it is told at the end. Nothing here knows any command.
 
 mod capture;
+mod live;
 mod stand_in;
 
 use std::path::{Path, PathBuf};
@@ -13,6 +14,7 @@ use view::preview::{Preview, Trial};
 
 use crate::{Problem, clock, copies, exit, files};
 
+pub use live::{inform, quorum_device_timeout};
 pub use stand_in::Copy;
 
 /// What a trial came to.
@@ -59,7 +61,9 @@ pub fn run(command: impl FnOnce() -> ExitCode) -> Result<Tried, Problem> {
 fn live_copy() -> Result<Option<Copy>, Problem> {
     let Ok(mut client) = Client::connect(Client::default_socket()) else { return Ok(None) };
     let document = files::parse(client.cib(&api::CibQuery::default())?)?;
-    Ok(Some(Copy::new(Trial::new(document, clock::now().into()))))
+    let mut trial = Trial::new(document, clock::now().into());
+    inform(&mut trial, &client.status()?);
+    Ok(Some(Copy::new(trial)))
 }
 
 /// Lets the copy stand in for the cluster.
@@ -126,4 +130,12 @@ fn save(directory: &Path) {
     if let Some(live) = LIVE.get() {
         live.lock().unwrap_or_else(PoisonError::into_inner).save(&handed(directory));
     }
+}
+
+/// The lines of the transition summary that `crm_simulate` prints for a CIB.
+pub fn transition_summary(document: xml::Document) -> Vec<String> {
+    use view::simulation::{Options, simulate};
+    let options =
+        Options { plan: true, clock: clock::now().timestamp(), zone: clock::LOCAL, ..Options::default() };
+    simulate(document, &options).summary
 }

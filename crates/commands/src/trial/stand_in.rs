@@ -7,7 +7,7 @@ use api::{AttributeChange, CibChange, CibChanged, CibQuery, Done, Operation};
 use change::{Change, Configuration};
 use cib::document::CibDocument;
 use client::Client;
-use view::preview::{Saved, Trial};
+use view::preview::{FenceRequest, Saved, Trial};
 use view::simulation::{Injections, TicketChange};
 
 use crate::{Problem, cib_file, clock, exit};
@@ -100,6 +100,9 @@ impl Copy {
         match operation {
             Operation::Cleanup { resource, node, .. } | Operation::Refresh { resource, node } => {
                 self.trial.forget_failures(resource.as_deref(), node.as_deref());
+                self.trial.add_unknown(
+                    "what the probes find; the cluster corrects any state that it did not expect",
+                );
                 Ok(Done::default())
             }
             Operation::Fail { resource, node } => {
@@ -125,8 +128,10 @@ impl Copy {
                 self.trial.set_transient(&here(None)?, "shutdown", Some(&now));
                 Ok(Done::default())
             }
-            Operation::Fence { node, action, .. } if action != "on" => {
-                self.trial.fence(node, action).map_err(|text| Problem::new(exit::ERROR, text))?;
+            Operation::Fence { node, action, timeout_ms, delay_ms, .. } if action != "on" => {
+                let timeout = timeout_ms.unwrap_or(cluster::fencing::REQUEST_TIMEOUT);
+                let request = FenceRequest { node, operation: action, timeout, delay: *delay_ms };
+                self.trial.fence(request).map_err(|text| Problem::new(exit::ERROR, text))?;
                 Ok(Done::default())
             }
             Operation::ConfirmFenced { node } => {

@@ -7,7 +7,7 @@ use change::Configuration;
 use commands::Problem;
 use commands::trial::Copy;
 use serde::Serialize;
-use view::preview::{Task, Trial};
+use view::preview::Trial;
 use view::simulation::Injections;
 
 use super::{Wish, command, configure, edit, moves, obstacle, operate, refusal};
@@ -59,7 +59,8 @@ pub fn preview(cluster: &Cluster, scene: &Scene, wishes: &[Wish]) -> Result<Prev
     let mut mask = cluster.mask(&documents);
     let [before, after] = documents.map(|document| secrets::masked(document, &mut mask));
     let outcome = copy.trial.finish();
-    notes.extend(unknowns(&outcome, &after, wishes));
+    notes.extend(outcome.warnings.iter().map(|text| format!("Warning: {text}.")));
+    notes.extend(outcome.unknown.iter().map(|text| format!("Unknown: {text}.")));
     Ok(Preview {
         promise: promise(wishes, &outcome),
         effects: Effects::of(&outcome, scene),
@@ -89,35 +90,9 @@ pub fn loss(scene: &Scene, node: &str) -> Result<Effects, Problem> {
     Ok(known[node].clone())
 }
 
-/// What only agents can tell, so that the preview cannot.
-fn unknowns(outcome: &view::preview::Preview, after: &Configuration, wishes: &[Wish]) -> Vec<String> {
-    let is_promotable = |it: &xml::NodeId| {
-        after.name(*it) == "master" || cib::value::is_true(after.meta(*it, "promotable").as_deref())
-    };
-    let starts = |id: &str| {
-        outcome.steps.iter().any(|it| it.task == Task::Start && it.resource.as_deref() == Some(id))
-    };
-    let clones = after.resources().into_iter().filter(is_promotable);
-    let starting =
-        clones.filter(|clone| after.descendants(*clone).into_iter().any(|part| starts(after.id(part))));
-    let promotions = starting.map(|clone| {
-        format!(
-            "The agent of {} sets promotion scores once it runs; a promotion may follow.",
-            after.id(clone)
-        )
-    });
-    let probes = wishes.iter().any(|wish| matches!(wish, Wish::LookAgain { .. }));
-    promotions
-        .chain(
-            probes.then(|| {
-                "If a probe finds another state than is on record, the cluster corrects it.".to_owned()
-            }),
-        )
-        .collect()
-}
-
 fn trial(scene: &Scene) -> Trial {
     let mut trial = Trial::new(scene.configuration.document.clone(), scene.clock());
+    scene.live.iter().for_each(|status| commands::trial::inform(&mut trial, status));
     let done = scene
         .events
         .iter()
@@ -180,50 +155,25 @@ fn blame(cluster: &Cluster, scene: &Scene, wishes: &[Wish], problem: Problem) ->
     )
 }
 
-/// Takes away the nodes that are lost or fenced, and quorum if they take it with them.
+/// Takes away the nodes that are lost.
 fn lose(scene: &Scene, wishes: &[Wish], trial: &mut Trial) -> Result<Vec<String>, Problem> {
-    let (mut injections, mut gone, mut notes) = (Injections::default(), BTreeSet::new(), Vec::new());
+    let (mut injections, mut notes) = (Injections::default(), Vec::new());
     for wish in wishes {
-        let (Wish::Lose { node } | Wish::Fence { node, .. } | Wish::TestFencing { node }) = wish else {
-            continue;
-        };
-        gone.insert(node.as_str());
-        match wish {
-            Wish::Lose { .. } if !scene.status.options.fencing_enabled => {
-                notes.push(format!("Fencing is off: if {node} is only cut off, its services may run twice."));
-                injections.down.push(node.clone());
-            }
-            Wish::Lose { .. } if has_fencing(scene, node) => injections.fail.push(node.clone()),
-            Wish::Lose { .. } => {
-                return Err(refusal(format!(
-                    "{node} cannot be fenced: its services stay down until you confirm that it is off."
-                )));
-            }
-            _ => notes.push(format!("What happens when {node} comes back is not part of this preview.")),
+        let Wish::Lose { node } = wish else { continue };
+        trial.add_unknown("how soon the loss is noticed; the times are counted from then");
+        if !scene.status.options.fencing_enabled {
+            notes.push(format!("Fencing is off: if {node} is only cut off, its services may run twice."));
+            injections.down.push(node.clone());
+        } else if has_fencing(scene, node) {
+            injections.fail.push(node.clone());
+        } else {
+            return Err(refusal(format!(
+                "{node} cannot be fenced: its services stay down until you confirm that it is off."
+            )));
         }
-    }
-    if gone.is_empty() {
-        return Ok(notes);
-    }
-    if scene.live.as_ref().is_some_and(|live| loses_quorum(live, &gone)) {
-        notes.push("The remaining nodes lose quorum.".to_owned());
-        injections.quorum = Some("false".to_owned());
-        // nobody fences then, and the plan would show the lost services as still running
-        injections.down.append(&mut injections.fail);
     }
     trial.inject(&injections).map_err(refusal)?;
     Ok(notes)
-}
-
-/// Each member is taken to have one vote; a quorum device's votes are part of the total.
-fn loses_quorum(live: &api::Status, gone: &BTreeSet<&str>) -> bool {
-    let members = || live.members.iter().filter(|it| it.member);
-    let (present, needed) = match &live.quorum {
-        Some(quorum) => (quorum.total_votes as usize, quorum.needed_votes as usize),
-        // the embedded bus goes by the majority
-        None => (members().count(), live.members.len() / 2 + 1),
-    };
-    present < needed + members().filter(|it| gone.contains(&*it.name)).count()
 }
 
 fn later(cluster: &Cluster, scene: &Scene, wishes: &[Wish], trial: &mut Trial) -> Option<Effects> {

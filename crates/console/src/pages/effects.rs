@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cib::value::Role;
 use serde::Serialize;
-use view::preview::{Moment, Preview, Service, Task, duration};
+use view::preview::{Moment, Preview, Service, Task, duration, upper_bound};
 
 use crate::picture::Picture;
 
@@ -62,10 +62,12 @@ impl Effects {
             },
         };
         let mut services: Vec<Effect> = preview.services.iter().map(effect).collect();
-        for id in preview.down.iter().map(|it| cib::base_name(&it.id)) {
+        for short in &preview.down {
+            let id = cib::base_name(&short.id);
             if !services.iter().any(|it| it.resource == id) {
                 let text = "does not run as configured".to_owned();
-                services.push(Effect { resource: id.to_owned(), kind: Kind::Down, text, detail: reason(id) });
+                let kind = if preview.degraded.contains(&short.id) { Kind::Unnoticed } else { Kind::Down };
+                services.push(Effect { resource: id.to_owned(), kind, text, detail: reason(id) });
             }
         }
         services.sort_by_key(|it| it.kind);
@@ -81,7 +83,7 @@ impl Effects {
         Effects {
             untouched: untouched.len(),
             services,
-            fenced: preview.fenced.iter().map(|(node, _)| node.clone()).collect(),
+            fenced: preview.fenced.iter().map(|it| it.node.clone()).collect(),
             at_risk: stops.map(|step| step.node.clone()).collect(),
             steps: preview.steps.iter().map(step).collect(),
             endless: preview.endless,
@@ -114,6 +116,7 @@ fn kind(it: &Service) -> Kind {
     let [was_promoted, is_promoted] = [&it.before, &it.after].map(|roles| !promoted(roles).is_empty());
     match it {
         _ if it.anyway => Kind::Anyway,
+        _ if it.is_replica_helper && it.after.is_empty() => Kind::Unnoticed,
         _ if it.after.is_empty() || was_promoted && !is_promoted => Kind::Down,
         _ if it.before.is_empty() => Kind::Starts,
         _ if it.interruption.is_some() && !it.live && !it.is_fence_device => Kind::Interrupted,
@@ -122,9 +125,8 @@ fn kind(it: &Service) -> Kind {
 }
 
 fn time(it: Moment) -> String {
-    match (duration(it.measured), duration(it.at_most)) {
-        (measured, _) if it.measured == it.at_most => format!("about {measured}"),
+    match (duration(it.measured), upper_bound(it.at_most)) {
         (_, at_most) if it.measured == 0 => format!("at most {at_most}"),
-        (measured, at_most) => format!("from {measured}, at most {at_most}"),
+        (measured, at_most) => format!("about {measured}, at most {at_most}"),
     }
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cib::iso8601::Clock;
 use serde::Serialize;
+use view::preview::Task;
 
 /// A larger graph cannot be read, and is left out.
 const MAX_ACTIONS: usize = 80;
@@ -12,6 +13,8 @@ const MAX_ACTIONS: usize = 80;
 pub struct Action {
     pub id: u32,
     pub label: String,
+    /// `None` for housekeeping, such as clearing a fail count.
+    pub task: Option<Task>,
     /// The actions that it waits for directly. They come before it in the list.
     pub after: Vec<u32>,
 }
@@ -30,11 +33,14 @@ pub fn of(document: &xml::Document, now: Clock) -> Vec<Action> {
     let shown = graph
         .actions()
         .filter(|it| !it.is_pseudo() && !["monitor", "cancel", "notify"].contains(&&*it.operation));
-    let labels: BTreeMap<u32, String> = shown
+    let labels: BTreeMap<u32, (String, Option<Task>)> = shown
         .filter_map(|it| {
             Some((
                 it.id,
-                label(&it.operation, it.primitive.as_ref().map(|it| &*it.id), &it.node.as_ref()?.name),
+                (
+                    label(&it.operation, it.primitive.as_ref().map(|it| &*it.id), &it.node.as_ref()?.name),
+                    Task::of(it),
+                ),
             ))
         })
         .collect();
@@ -46,9 +52,9 @@ pub fn of(document: &xml::Document, now: Clock) -> Vec<Action> {
     let inputs: BTreeMap<u32, Vec<u32>> = inputs.collect();
     let shown_before = |id: &u32| (*id, before(*id, &inputs).filter(|it| labels.contains_key(it)).collect());
     let earlier: BTreeMap<u32, BTreeSet<u32>> = labels.keys().map(shown_before).collect();
-    let action = |(id, label): (u32, String)| {
+    let action = |(id, (label, task)): (u32, (String, Option<Task>))| {
         let is_direct = |one: &u32| !earlier[&id].iter().any(|other| earlier[other].contains(one));
-        Action { id, label, after: earlier[&id].iter().copied().filter(is_direct).collect() }
+        Action { id, label, task, after: earlier[&id].iter().copied().filter(is_direct).collect() }
     };
     let mut actions: Vec<Action> = labels.into_iter().map(action).collect();
     actions.sort_by_key(|it| earlier[&it.id].len());

@@ -1,6 +1,7 @@
 //! Past plans. Every node knows their steps; the input is on the node that was DC.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use serde::Serialize;
 use view::preview::Trial;
@@ -33,6 +34,8 @@ pub struct Replay {
     nodes: Vec<overview::Node>,
     rows: Vec<rows::Row>,
     steps: Vec<String>,
+    /// The resources of those steps.
+    affected: BTreeSet<String>,
     graph: Vec<graph::Action>,
     /// From the configuration of that moment to today's.
     differences: Vec<String>,
@@ -51,8 +54,8 @@ pub fn plans(scene: &Scene) -> Vec<Plan> {
         *dc = if event.what() == "joined" { event.field("dc") } else { *dc };
         Some((event, *dc))
     });
-    let planned: Vec<_> = with_dc.filter(|(event, _)| event.what() == "planned").collect();
-    let plans = planned.into_iter().rev().take(MAX_PLANS).map(|(event, dc)| {
+    let planned: Vec<_> = with_dc.enumerate().filter(|(_, (event, _))| event.what() == "planned").collect();
+    let plans = planned.into_iter().rev().take(MAX_PLANS).map(|(index, (event, dc))| {
         let same = saved.iter().filter(|it| it.field("transition") == event.field("transition"));
         let near = same.map(|it| (it.time_ms.abs_diff(event.time_ms), it.field("file"))).min();
         let is_own = dc.is_empty() || dc == event.node;
@@ -61,12 +64,7 @@ pub fn plans(scene: &Scene) -> Vec<Plan> {
             number: event.number("transition"),
             dc: dc.to_owned(),
             reason: scene.mask.text(event.field("why")),
-            summary: event
-                .field("summary")
-                .lines()
-                .filter(|line| !line.starts_with("monitor "))
-                .map(str::to_owned)
-                .collect(),
+            summary: steps(&scene.events[index + 1..]),
             file: near
                 .filter(|(apart, _)| is_own && *apart < SAVED_WITHIN_MS)
                 .map(|(_, file)| file.to_owned()),
@@ -75,16 +73,32 @@ pub fn plans(scene: &Scene) -> Vec<Plan> {
     plans.collect()
 }
 
+/// What was begun until the next plan, in that order and without monitors.
+fn steps(events: &[Arc<api::Event>]) -> Vec<String> {
+    let step = |it: &Arc<api::Event>| match (it.what(), it.field("operation")) {
+        ("fence_started", _) => Some(format!("fence {} ({})", it.field("target"), it.field("action"))),
+        ("action_started", operation) if operation != "monitor" => {
+            let label =
+                graph::label(operation, Some(it.resource()).filter(|id| !id.is_empty()), it.field("node"));
+            Some(if it.field("why").is_empty() { label } else { format!("{label} ({})", it.field("why")) })
+        }
+        _ => None,
+    };
+    events.iter().take_while(|it| !matches!(it.what(), "planned" | "settled")).filter_map(step).collect()
+}
+
 pub fn replay(then: &Scene, now: &Scene) -> Replay {
     let input = &then.configuration.document;
-    let steps = |document: Document| Effects::of(&Trial::new(document, then.now).finish(), then).steps;
+    let [past, today] = [input.clone(), with_configuration(input, &now.configuration.document)]
+        .map(|document| Trial::new(document, then.now).finish());
     Replay {
         nodes: then.status.nodes.iter().map(overview::node).collect(),
         rows: rows::rows(&then.status),
-        steps: steps(input.clone()),
+        steps: Effects::of(&past, then).steps,
+        affected: past.steps.into_iter().filter_map(|step| step.resource).collect(),
         graph: graph::of(input, then.now),
         differences: versions::differences(&then.shown, &now.shown, &now.mask),
-        today: steps(with_configuration(input, &now.configuration.document)),
+        today: Effects::of(&today, then).steps,
     }
 }
 

@@ -63,7 +63,7 @@ impl Command {
 }
 
 /// How a tool's exit code ends a command; the tool has said the rest.
-fn ended(code: u8) -> Done {
+pub(crate) fn ended(code: u8) -> Done {
     if code == 0 { Ok(()) } else { Err(Trouble::told()) }
 }
 

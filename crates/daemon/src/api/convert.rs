@@ -6,9 +6,6 @@ use cluster::{
     RegisteredDevice, RegistryChange, Request,
 };
 
-/// Time for fencing unless told (rule 4.50.1).
-const FENCE_TIMEOUT_MS: u64 = 120_000;
-
 pub(super) fn refusal(refusal: Refusal) -> Problem {
     let mut lines = refusal.message.lines();
     let mut problem = refusal.code.to_api(lines.next().unwrap_or_default());
@@ -76,7 +73,7 @@ pub(super) fn operation(operation: api::Operation, local: &str, program: &str) -
             Request::Fence(FenceRequest {
                 target: node.into(),
                 action: action.into(),
-                timeout: timeout_ms.unwrap_or(FENCE_TIMEOUT_MS),
+                timeout: timeout_ms.unwrap_or(cluster::fencing::REQUEST_TIMEOUT),
                 delay: delay_ms,
                 tolerance: tolerance_s,
                 client: if asked_by.is_empty() { program.to_owned() } else { asked_by },

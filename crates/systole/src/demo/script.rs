@@ -213,11 +213,8 @@ fn told(event: &api::Event) -> Vec<String> {
         "operation" if field("action") != "monitor" || field("failed") == "true" => {
             vec![event.message.clone()]
         }
-        "transition" if field("what") == "planned" => {
-            let changes = field("summary")
-                .lines()
-                .filter(|line| !line.starts_with("monitor ") && !line.starts_with("probe "));
-            changes.map(|line| format!("planned: {line}")).collect()
+        _ if field("what") == "action_started" && field("operation") != "monitor" => {
+            vec![event.message.clone()]
         }
         _ => Vec::new(),
     }

@@ -21,20 +21,27 @@ pub struct Arguments {
     /// Restart the cluster for watchdog or sbd, although that stops its resources
     #[arg(long)]
     restart: bool,
+    /// List the commands that would run, and do nothing
+    #[arg(long)]
+    dry_run: bool,
 }
 
 pub(super) fn run(arguments: &Arguments) -> Result<ExitCode, Problem> {
     let parameters: Vec<&str> = arguments.parameters.iter().map(String::as_str).collect();
+    let own: Run = if arguments.dry_run { announce } else { execute };
     match arguments.method.as_deref() {
         None => list(),
         Some("none") if parameters.is_empty() => {
             own("pcs property set stonith-enabled=false", &[])?;
+            if arguments.dry_run {
+                return Ok(ExitCode::SUCCESS);
+            }
             println!(
                 "Fencing is off: a lost node may run its resources a second time. 'systole status' will keep saying so."
             );
         }
-        Some(method @ ("watchdog" | "sbd")) => self_fencing(method, &parameters, arguments.restart)?,
-        Some(agent) if agent.starts_with("fence_") => device(agent, &parameters)?,
+        Some(method @ ("watchdog" | "sbd")) => self_fencing(method, &parameters, arguments.restart, own)?,
+        Some(agent) if agent.starts_with("fence_") => device(agent, &parameters, arguments.dry_run, own)?,
         Some(_) => {
             return Err(Problem::new(
                 exit::USAGE,
@@ -82,10 +89,16 @@ fn configuration() -> Result<Configuration, Problem> {
 }
 
 /// A device for this node; it stays only if it answers.
-fn device(agent: &str, parameters: &[&str]) -> Result<(), Problem> {
+fn device(agent: &str, parameters: &[&str], is_dry_run: bool, own: Run) -> Result<(), Problem> {
     let node = Session::open(None)?.client()?.status()?.node;
     let (id, targets) = (format!("fence-{node}"), format!("pcmk_host_list={node}"));
     own("pcs stonith create", &[&[&*id, agent, &targets], parameters].concat())?;
+    if is_dry_run {
+        println!(
+            "Would ask {id} for the status of {node}, and enable fencing for the whole cluster if it answers."
+        );
+        return Ok(());
+    }
     if let Err(why) = answers(&id, &node) {
         own("pcs stonith delete --force", &[&id])?;
         return Err(Problem::new(
@@ -115,7 +128,7 @@ fn answers(id: &str, node: &str) -> Result<(), Problem> {
     }
 }
 
-fn self_fencing(method: &str, parameters: &[&str], restart: bool) -> Result<(), Problem> {
+fn self_fencing(method: &str, parameters: &[&str], restart: bool, own: Run) -> Result<(), Problem> {
     let refuse = |text: &str| Err(Problem::new(exit::ERROR, format!("{text}; nothing was changed")));
     let disks: Vec<&str> = parameters.iter().filter_map(|word| word.strip_prefix("device=")).collect();
     if disks.is_empty() != (method == "watchdog") {
@@ -164,8 +177,19 @@ fn self_fencing(method: &str, parameters: &[&str], restart: bool) -> Result<(), 
     own("fence status", &[])
 }
 
+/// Takes a command of this program, and its values.
+type Run = fn(&str, &[&str]) -> Result<(), Problem>;
+
+/// Leaves out the values of parameters, which may be secret.
+fn announce(command: &str, values: &[&str]) -> Result<(), Problem> {
+    let shown =
+        |word: &&str| word.split_once('=').map_or(format!(" {word}"), |(name, _)| format!(" {name}=..."));
+    println!("Would run: systole {command}{}", String::from_iter(values.iter().map(shown)));
+    Ok(())
+}
+
 /// Runs a command of this program, which says itself what goes wrong. `values` may be secret.
-fn own(command: &str, values: &[&str]) -> Result<(), Problem> {
+fn execute(command: &str, values: &[&str]) -> Result<(), Problem> {
     let status = itself::command().and_then(|mut own| {
         client::invocation::share(&mut own);
         own.args(command.split(' ')).args(values).status()

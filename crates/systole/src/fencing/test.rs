@@ -15,7 +15,7 @@ const VANISHES_WITHIN: Duration = Duration::from_secs(60);
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole fence test node2                  fences node2 after a question, and watches it go down\n  systole fence test node2 --status-only    asks its devices on this host, and harms nothing\n\nThe result is kept as a node attribute (fence-proven, fence-checked); 'systole fence status' shows it.\nExit codes: 0 proven, 1 not, 105 no such node, 124 too late."
+    after_help = "Examples:\n  systole fence test node2                  fences node2 after a question, and watches it go down\n  systole fence test node2 --status-only    asks its devices on this host, and harms nothing\n  systole fence test node2 --dry-run        shows what the fencing would interrupt\n\nThe result is kept as a node attribute (fence-proven, fence-checked); 'systole fence status' shows it.\nExit codes: 0 proven, 1 not, 105 no such node, 124 too late."
 )]
 pub struct Arguments {
     /// The node to be fenced
@@ -46,6 +46,11 @@ pub(super) fn run(arguments: &Arguments) -> Result<ExitCode, Problem> {
     let ways = ways(&fences, &document, &nodes, &node)?;
     if arguments.status_only {
         return check(&mut session, &fences, &ways, &node);
+    }
+    if commands::copies::are_used() {
+        Observer::begin(&mut session, &node)?;
+        commands::fencing::fence_now(session.client()?, &node, &arguments.action, "systole fence test")?;
+        return Ok(ExitCode::SUCCESS);
     }
     if !arguments.yes && !asked(&node, &arguments.action)? {
         return Err(Problem::new(1, "not confirmed: nothing was done"));

@@ -151,6 +151,8 @@ fn a_service_is_not_stopped_or_forgotten_in_vain() {
 #[test]
 fn a_dry_run_leaves_a_live_cluster_as_it_is() {
     let host = Host::start(&CONFIGURATION.replace("stop-all-resources", "symmetric-cluster"));
+    says(&run(&host, "pcs stonith fence node1 --dry-run"), 1, "node1 cannot be fenced");
+    says(&run(&host, "stonith_admin -R d -a fence_none -o pcmk_host_list=node1 && pcs status wait"), 0, "");
     // events of what anybody asked for name the user
     let state = || (host.cib(), run(&host, "systole events | grep -c ' by '; attrd_updater -n a -Q").out);
     let before = state();
@@ -160,6 +162,8 @@ fn a_dry_run_leaves_a_live_cluster_as_it_is() {
         "pcs resource refresh A",
         "pcs node standby node1",
         "pcs stonith fence node1",
+        "systole fence test node1",
+        "echo resource stop A --dry-run >script; systole crm -f script; :",
         "systole crm resource stop A",
         "systole crm node standby node1 reboot",
         "systole crm configure property batch-limit=1",

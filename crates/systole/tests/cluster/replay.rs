@@ -49,3 +49,22 @@ fn storms_find_a_service_without_a_monitor() {
     }
     says(&run(&host, "systole simulate cib.xml --record"), 64, "need a scenario");
 }
+
+#[test]
+fn survive_has_an_exit_code_for_each_verdict() {
+    let host = Host::start(&CONFIGURATION.replace("stop-all-resources", "symmetric-cluster"));
+    says(&run(&host, "pcs status wait && systole survive"), 1, "A has no monitor");
+    let database = include_str!("../../../test-data/reference/postgresql-healthy.xml");
+    host.tools.write("db.xml", database);
+    says(&run(&host, "systole survive -x db.xml --json"), 0, r#""verdict": "survives""#);
+    for name in ["old.xml", "new.xml"] {
+        host.tools.write(name, &host.cib());
+    }
+    says(&run(&host, "pcs -f new.xml constraint location A avoids node1"), 0, "");
+    says(&run(&host, "systole survive old.xml --against new.xml"), 1, "worse:  A is down before any failure");
+    says(
+        &run(&host, "systole survive new.xml --against new.xml"),
+        3,
+        "A is down with and without the change",
+    );
+}

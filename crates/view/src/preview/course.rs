@@ -5,16 +5,19 @@ use std::sync::Arc;
 
 use cib::Cib;
 use cib::iso8601::Clock;
-use scheduler::model::PlanOptions;
+use scheduler::model::{Model, PlanOptions};
 use serde::{Deserialize, Serialize};
 use transition::{Action, Graph, Limits, Outcome, Series, Walker, Work};
 use xml::Document;
 
+use super::bound::Timeouts;
+use super::fencing::{Equipment, Fencer, Fencing, Request};
 use super::measured::Measured;
-use crate::simulation::{Paper, set_down};
+use super::quorum::Quorum;
+use crate::simulation::{Paper, names, set_down};
 
-/// A time since the beginning, or between two moments, in milliseconds. What nobody has measured yet takes no time in
-/// the one count, and its whole timeout in the other.
+/// A time since the beginning, or between two moments, in milliseconds. `measured` is an estimate from earlier runs, in which
+/// an operation without a record takes no time. `at_most` is from timeouts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Moment {
     pub measured: u64,
@@ -65,7 +68,8 @@ impl Task {
         }
     }
 
-    fn of(action: &Action) -> Option<Task> {
+    /// `None` for an action that users do not notice.
+    pub fn of(action: &Action) -> Option<Task> {
         match (action.work(), &*action.operation) {
             (Work::Fence, _) if action.fence_operation().is_some_and(|word| &**word != "on") => {
                 Some(Task::Fence)
@@ -92,8 +96,8 @@ pub struct Step {
     pub node: String,
     pub begins: Moment,
     pub ends: Moment,
-    /// `off` or `reboot`, of fencing.
-    pub how: Option<String>,
+    /// [`Timeouts::before`] and [`Timeouts::until_end`], with those of all earlier plans.
+    pub(super) timeouts: (u64, u64),
 }
 
 /// All that was done so far.
@@ -103,6 +107,14 @@ pub(super) struct Course {
     /// Why something is done to a resource, in the scheduler's words: the first reason.
     pub reasons: BTreeMap<String, String>,
     elapsed: Moment,
+    /// The sum of the timeouts of all actions so far.
+    timeouts: u64,
+    pub quorum: Quorum,
+    pub equipment: Equipment,
+    pub fencings: Vec<Fencing>,
+    /// Why nodes that have to be fenced cannot be.
+    pub failed_fencings: BTreeSet<String>,
+    pub unknowns: BTreeSet<String>,
     /// Plan followed plan until nobody wanted to wait any more.
     pub endless: bool,
 }
@@ -111,11 +123,21 @@ pub(super) struct Course {
 const ROUNDS: usize = 12;
 
 impl Course {
+    pub fn new(document: &Document) -> Course {
+        Course { quorum: Quorum::of(document), ..Course::default() }
+    }
+
+    /// An empty one for the same cluster.
+    pub fn restart(&self) -> Course {
+        Course { quorum: self.quorum.clone(), equipment: self.equipment.clone(), ..Course::default() }
+    }
+
     /// Plans and carries out until nothing is left to do.
     pub fn go_on(&mut self, document: &mut Document, now: Clock, measured: &Measured) {
         let mut current = super::newest(document);
         let mut series = Series::default();
         for round in 0..=ROUNDS {
+            self.quorum.update(&mut current);
             let (cib, _) = Cib::from_document(&current);
             let plan = scheduler::plan(&cib, now, PlanOptions::default());
             // what paper cannot show as done is planned again and again
@@ -129,13 +151,18 @@ impl Course {
             for it in scheduler::state::failure_records(&plan.model) {
                 crate::simulation::set_transient(&mut current, &it.node, &it.name, &it.value);
             }
-            let names = crate::simulation::names(&plan.model);
+            if round == 0 {
+                let delay = plan.model.options.transition_delay;
+                self.wait(Moment { measured: delay, at_most: delay });
+            }
             let graph = Arc::new(plan.graph);
             series.add(graph.clone());
             self.note_reasons(&graph);
-            self.carry_out(&mut current, graph, &names, now, measured);
+            self.carry_out(&mut current, graph, &plan.model, now, measured);
+            drop_stale_digests(&mut current);
         }
         take_status(document, &current);
+        self.quorum.update(document);
     }
 
     fn note_reasons(&mut self, graph: &Graph) {
@@ -150,67 +177,115 @@ impl Course {
         &mut self,
         document: &mut Document,
         graph: Arc<Graph>,
-        names: &BTreeSet<String>,
+        model: &Model<'_>,
         now: Clock,
         measured: &Measured,
     ) {
-        let limit = cib::value::parse_interval(&graph.fencing_timeout).unwrap_or(60_000);
-        let mut triggers: BTreeMap<u32, Vec<u32>> = graph
-            .synapses
-            .iter()
-            .map(|it| (it.action.id, it.triggers.iter().map(|trigger| trigger.id).collect()))
-            .collect();
-        let mut ends: BTreeMap<u32, Moment> = BTreeMap::new();
-        let mut last = self.elapsed;
-        let mut paper = Paper::new(names, now.timestamp(), graph.failed_start_infinite);
+        let (names, mut timeouts) = (names(model), Timeouts::of(&graph));
+        let (mut ends, mut steps) = (BTreeMap::<u32, Moment>::new(), Vec::new());
+        let mut paper = Paper::new(&names, now.timestamp(), graph.failed_start_infinite);
         let mut walker = Walker::new(graph);
         while let Some(action) = walker.next(&Limits::none()) {
+            let Some(time) = self.time_of(&action, model, now, measured) else {
+                walker.finish(action.id, Outcome::Failed);
+                continue;
+            };
             paper.perform(document, &action);
             note_unfencing(document, &action, now);
             walker.finish(action.id, Outcome::Done);
-            let before = triggers.remove(&action.id).unwrap_or_default();
-            let inputs = before.iter().filter_map(|id| ends.get(id)).copied();
+            let inputs = timeouts.inputs(action.id).iter().filter_map(|id| ends.get(id)).copied();
             let begins = inputs.fold(self.elapsed, Moment::later);
-            let step = Task::of(&action).zip(action.node.as_ref());
-            let time = match (step, resource(&action)) {
-                (Some((Task::Fence, _)), _) => Moment { measured: 0, at_most: limit },
-                (Some(_), Some(id)) => measured.time_of(&action, &id),
-                // nobody misses a service for a probe or a notification that takes its usual moment
-                _ => Moment::default(),
-            };
-            let end = begins.plus(time);
-            ends.insert(action.id, end);
-            last = last.later(end);
-            let Some((task, node)) = step else { continue };
+            ends.insert(action.id, begins.plus(time));
+            timeouts.add(action.id, time.at_most);
+            let Some((task, node)) = Task::of(&action).zip(action.node.as_ref()) else { continue };
             if task == Task::Leave {
                 set_down(document, &node.name);
             }
-            self.steps.push(Step {
-                task,
-                resource: resource(&action).filter(|_| !matches!(task, Task::Fence | Task::Leave)),
-                node: node.name.to_string(),
-                begins,
-                ends: end,
-                how: action.fence_operation().map(|word| word.to_string()),
-            });
+            let resource = resource(&action).filter(|_| !matches!(task, Task::Fence | Task::Leave));
+            steps.push((action.id, task, resource, node.name.to_string(), begins));
         }
-        self.elapsed = last;
+        for (id, task, resource, node, begins) in steps {
+            // the services of a lost node are down before its fencing begins
+            let before = if task == Task::Fence { 0 } else { timeouts.before(id) };
+            let timeouts = (self.timeouts + before, self.timeouts + timeouts.until_end(id));
+            self.steps.push(Step { task, resource, node, begins, ends: ends[&id], timeouts });
+        }
+        self.elapsed = ends.into_values().fold(self.elapsed, Moment::later);
+        self.timeouts += timeouts.total;
+    }
+
+    /// `None` if the action cannot succeed.
+    fn time_of(
+        &mut self,
+        action: &Action,
+        model: &Model<'_>,
+        now: Clock,
+        measured: &Measured,
+    ) -> Option<Moment> {
+        match (action.work(), resource(action), &action.node) {
+            (Work::Fence, _, Some(node)) => self.fence_by_plan(action, &node.name, model, now),
+            (Work::Operation, Some(id), _) => Some(measured.time_of(action, &id)),
+            _ => Some(Moment::default()),
+        }
+    }
+
+    fn fence_by_plan(
+        &mut self,
+        action: &Action,
+        node: &str,
+        model: &Model<'_>,
+        now: Clock,
+    ) -> Option<Moment> {
+        let delay = action.meta("priority_fencing_delay").or(action.meta("priority-fencing-delay"));
+        let request = Request {
+            node,
+            operation: action.fence_operation().map_or("reboot", |it| it),
+            timeout: model.options.fencing_timeout,
+            delay: Task::of(action).map(|_| delay.and_then(|it| cib::value::parse_interval(it)).unwrap_or(0)),
+        };
+        // the cluster does not wait for such a node if it has no device (rule 4.73.10)
+        let is_idle_remote =
+            || model.nodes.values().any(|it| *it.name == *node && it.is_remote() && it.running.is_empty());
+        match Fencer::of(model, now, &self.equipment).forecast(request) {
+            Ok(fencing) => {
+                let time = fencing.time;
+                self.fencings.extend(Task::of(action).map(|_| fencing));
+                Some(time)
+            }
+            Err(why) => {
+                self.failed_fencings.insert(why);
+                is_idle_remote().then(Moment::default)
+            }
+        }
     }
 
     /// A node is gone without anybody's doing.
     pub fn lose(&mut self, node: &str) {
         if !self.steps.last().is_some_and(|step| step.task == Task::Fence && step.node == *node) {
-            self.of_node(Task::Leave, node, None);
+            self.of_node(Task::Leave, node, Moment::default());
         }
     }
 
-    pub fn fence(&mut self, node: &str, how: &str) {
-        self.of_node(Task::Fence, node, Some(how.to_owned()));
+    /// A node is fenced by hand. Its services keep running during the delay.
+    pub fn fence(&mut self, fencing: Fencing) {
+        self.of_node(
+            Task::Fence,
+            &fencing.node,
+            Moment { measured: fencing.time.measured - fencing.delay, ..fencing.time },
+        );
+        self.fencings.push(fencing);
     }
 
-    fn of_node(&mut self, task: Task, node: &str, how: Option<String>) {
-        let (begins, ends) = (self.elapsed, self.elapsed);
-        self.steps.push(Step { task, resource: None, node: node.to_owned(), begins, ends, how });
+    fn of_node(&mut self, task: Task, node: &str, time: Moment) {
+        let (begins, before) = (self.elapsed, self.timeouts);
+        self.wait(time);
+        let (ends, timeouts) = (self.elapsed, (before, self.timeouts));
+        self.steps.push(Step { task, resource: None, node: node.to_owned(), begins, ends, timeouts });
+    }
+
+    fn wait(&mut self, time: Moment) {
+        self.elapsed = self.elapsed.plus(time);
+        self.timeouts += time.at_most;
     }
 
     /// What is done to a resource.
@@ -226,11 +301,6 @@ impl Course {
         own.sort();
         other.sort();
         own == other
-    }
-
-    pub fn fenced(&self) -> Vec<(String, String)> {
-        let fencing = self.steps.iter().filter(|step| step.task == Task::Fence);
-        fencing.map(|step| (step.node.clone(), step.how.clone().unwrap_or_default())).collect()
     }
 
     pub fn leaving(&self) -> Vec<String> {
@@ -253,6 +323,14 @@ fn take_status(document: &mut Document, from: &Document) {
     }
     if let Some(new) = from.child(from.root(), "status") {
         document.import(root, None, from, new);
+    }
+}
+
+/// A result on paper overwrites only a part of the entry before it. An old digest would cause a restart in every later plan.
+fn drop_stale_digests(document: &mut Document) {
+    let is_on_paper = |it: &xml::NodeId| document.attribute(*it, "crm-debug-origin") == Some("crm_simulate");
+    for entry in Vec::from_iter(document.descendants(document.root()).filter(is_on_paper)) {
+        document.remove_attribute(entry, "op-restart-digest");
     }
 }
 

@@ -14,7 +14,9 @@ pub fn json(preview: &Preview) -> Value {
             "obstacles": obstacles_as_json(&it.obstacles),
         })
     });
-    let fenced = preview.fenced.iter().map(|(node, how)| value!({ "node": node, "operation": how }));
+    let fenced = preview.fenced.iter().map(|it| {
+value!({ "node": it.node, "operation": it.operation, "devices": it.devices, "delay_ms": it.delay })
+});
     value!({
         "version": preview.version,
         "configuration": preview.configuration,
@@ -22,6 +24,9 @@ pub fn json(preview: &Preview) -> Value {
         "interrupts": preview.interrupts(),
         "resources": preview.services.iter().map(service).collect::<Vec<Value>>(),
         "fenced": fenced.collect::<Vec<Value>>(),
+        "loses_quorum": preview.loses_quorum,
+        "warnings": preview.warnings,
+        "unknown": preview.unknown,
         "leaving": preview.leaving,
         "down": down.collect::<Vec<Value>>(),
         "still_down": preview.still_down,
@@ -49,7 +54,6 @@ fn service(it: &Service) -> Value {
     })
 }
 
-/// Both are equal if all of it has been measured before.
 fn moment(it: Moment) -> Value {
     value!({ "measured_ms": it.measured, "at_most_ms": it.at_most })
 }

@@ -49,12 +49,9 @@ impl Measured {
 
     /// How long the action takes.
     pub fn time_of(&self, action: &Action, resource: &str) -> Moment {
-        match self.0.get(&(resource.to_owned(), action.operation.to_string())) {
-            Some(time) => Moment { measured: *time, at_most: *time },
-            None => {
-                let timeout = action.timeout().map_or(USUAL_TIMEOUT, u64::from);
-                Moment { measured: 0, at_most: timeout }
-            }
-        }
+        let (delay, timeout) =
+            (u64::from(action.start_delay()), action.timeout().map_or(USUAL_TIMEOUT, u64::from));
+        let measured = self.0.get(&(resource.to_owned(), action.operation.to_string()));
+        Moment { measured: delay + measured.map_or(0, |time| timeout.min(*time)), at_most: delay + timeout }
     }
 }

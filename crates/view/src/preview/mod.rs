@@ -3,33 +3,44 @@
 //!
 //! Nothing here decides anything: the plans are the scheduler's, and the paper is that of [`crate::simulation`].
 
+mod bound;
+mod caveats;
 mod course;
 mod edit;
+mod fencing;
 mod json;
 mod measured;
 mod outage;
 mod place;
+mod quorum;
 mod remote;
 #[cfg(test)]
 mod tests;
 mod text;
 
+pub use caveats::NO_WATCHDOG;
 pub use course::{Moment, Step, Task};
+pub use fencing::{Equipment, Fencing, Request as FenceRequest};
 pub use json::json;
-pub use text::{change, duration, text};
+pub use quorum::Spare;
+pub use text::{change, duration, text, upper_bound};
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Cib;
 use cib::difference::{Difference, differences};
 use cib::iso8601::Clock;
+use scheduler::model::PlanOptions;
+use scheduler::state;
 use serde::{Deserialize, Serialize};
 use xml::Document;
 
 use crate::simulation::Injections;
 use crate::why::{Facts, Shortcoming, shortcomings};
 
+use caveats::Comparison;
 use course::Course;
+use fencing::Fencer;
 use measured::Measured;
 use place::{Places, Role};
 
@@ -67,12 +78,18 @@ pub struct Preview {
     pub configuration: bool,
     /// Resources to which something happens, by id.
     pub services: Vec<Service>,
-    /// Nodes that are fenced, with the operation.
-    pub fenced: Vec<(String, String)>,
+    pub fenced: Vec<Fencing>,
+    pub loses_quorum: bool,
+    /// Consequences that no step shows, such as a node that cannot be fenced.
+    pub warnings: Vec<String>,
+    /// What the preview cannot know.
+    pub unknown: Vec<String>,
     /// Nodes that leave the cluster.
     pub leaving: Vec<String>,
     /// What is not as wished afterwards because of the change.
     pub down: Vec<Shortcoming>,
+    /// Ids of those that only lack an instance or replica: the service is up.
+    pub degraded: BTreeSet<String>,
     /// What would not be as wished anyway.
     pub still_down: Vec<String>,
     /// All that is done, in an order in which it can be.
@@ -87,6 +104,8 @@ pub struct Service {
     pub resource: String,
     /// It fences nodes, and nobody misses it.
     pub is_fence_device: bool,
+    /// A container, address or connection of a bundle that is still active afterwards.
+    pub is_replica_helper: bool,
     /// Nodes and roles.
     pub before: BTreeMap<String, Role>,
     pub after: BTreeMap<String, Role>,
@@ -103,7 +122,17 @@ impl Trial {
     /// Begins with this CIB; `now` is in the local zone.
     pub fn new(document: Document, now: Clock) -> Trial {
         let measured = Measured::of(&document);
-        Trial { original: document.clone(), document, now, measured, course: Course::default() }
+        Trial { original: document.clone(), course: Course::new(&document), document, now, measured }
+    }
+
+    /// Adds what only the running cluster knows.
+    pub fn set_live(&mut self, spare: Spare, equipment: Equipment) {
+        (self.course.quorum.spare, self.course.equipment) = (spare, equipment);
+    }
+
+    /// Adds to [`Preview::unknown`].
+    pub fn add_unknown(&mut self, what: &str) {
+        self.course.unknowns.insert(what.to_owned());
     }
 
     /// Goes on with what another process left.
@@ -148,13 +177,20 @@ impl Trial {
             self.course.lose(node);
         }
         let injections = self.lose_remote_nodes(injections.clone());
-        crate::simulation::inject(&mut self.document, &injections, self.now)
+        crate::simulation::inject(&mut self.document, &injections, self.now)?;
+        self.course.quorum.update(&mut self.document);
+        Ok(())
     }
 
     /// A node is fenced by hand.
-    pub fn fence(&mut self, node: &str, operation: &str) -> Result<(), String> {
-        self.course.fence(node, operation);
-        self.inject(&Injections { down: vec![node.to_owned()], ..Injections::default() })
+    ///
+    /// # Errors
+    /// No device can fence it.
+    pub fn fence(&mut self, request: FenceRequest<'_>) -> Result<(), String> {
+        let cib = typed(&self.document);
+        let model = state::build(&cib, self.now, PlanOptions::default());
+        self.course.fence(Fencer::of(&model, self.now, &self.course.equipment).forecast(request)?);
+        self.inject(&Injections { down: vec![request.node.to_owned()], ..Injections::default() })
     }
 
     /// Time passes: the cluster does all that it has to, and ends moves as the DC does.
@@ -171,11 +207,15 @@ impl Trial {
     pub fn finish(mut self) -> Preview {
         self.settle();
         let (idle, rest) = self.without_change();
-        let (before, after) = (Places::of(&self.original, self.now), Places::of(&self.document, self.now));
+        let cibs = [&self.original, &self.document].map(typed);
+        let models = cibs.each_ref().map(|cib| state::build(cib, self.now, PlanOptions::default()));
+        let comparison =
+            Comparison { before: &models[0], after: &models[1], course: &self.course, now: self.now };
+        let [before, after] = models.each_ref().map(Places::of);
         let services = self.services(&before, &after, &idle);
-        let down_anyway = ids(&short(&rest, self.now));
+        let down_anyway = ids(&short(&typed(&rest), self.now));
         let (still_down, mut down): (Vec<Shortcoming>, Vec<Shortcoming>) =
-            short(&self.document, self.now).into_iter().partition(|it| down_anyway.contains(&it.id));
+            short(&cibs[1], self.now).into_iter().partition(|it| down_anyway.contains(&it.id));
         // instances of a clone mostly share their trouble
         let mut told = Vec::new();
         down.retain(|it| {
@@ -188,19 +228,27 @@ impl Trial {
             version: version(&self.original),
             differences: differences(&self.original, &self.document),
             configuration: !same_configuration(&self.original, &self.document),
-            fenced: self.course.fenced(),
-            leaving: self.course.leaving(),
+            fenced: self.course.fencings.clone(),
+            loses_quorum: self.course.quorum.is_lost(),
+            warnings: comparison.warnings(),
+            unknown: comparison.unknowns(),
+            degraded: down
+                .iter()
+                .filter(|it| is_degraded(it, &before, &after))
+                .map(|it| it.id.clone())
+                .collect(),
+            leaving: [self.course.leaving(), comparison.refusing()].concat(),
             still_down: ids(&still_down).into_iter().collect(),
             endless: self.course.endless,
             services,
             down,
-            steps: self.course.steps,
+            steps: self.course.steps.clone(),
         }
     }
 
     /// What would happen if nothing were changed, and the CIB after that: the cluster may be in the middle of something.
     fn without_change(&self) -> (Course, Document) {
-        let (mut course, mut document) = (Course::default(), self.original.clone());
+        let (mut course, mut document) = (self.course.restart(), self.original.clone());
         course.go_on(&mut document, self.now, &self.measured);
         (course, document)
     }
@@ -215,6 +263,7 @@ impl Trial {
             Service {
                 resource: id.to_owned(),
                 is_fence_device: before.is_fence_device(id) || after.is_fence_device(id),
+                is_replica_helper: after.is_replica_helper(id),
                 interruption: outage::longest(&was, &self.course.steps, id),
                 live: steps.iter().any(|step| step.task == Task::MigrateFrom),
                 anyway: !steps.is_empty() && idle.does_the_same(&steps, id),
@@ -246,6 +295,8 @@ impl Preview {
     pub fn interrupts(&self) -> bool {
         let ends = |it: &Service| !it.before.is_empty() && it.after.is_empty();
         !self.fenced.is_empty()
+            || self.loses_quorum
+            || self.leaving.len() > 1
             || self
                 .services
                 .iter()
@@ -263,9 +314,18 @@ fn ids(short: &[Shortcoming]) -> BTreeSet<String> {
     short.iter().map(|it| it.id.clone()).collect()
 }
 
-fn short(document: &Document, now: Clock) -> Vec<Shortcoming> {
-    let document = newest(document);
-    shortcomings(&Cib::from_document(&document).0, now, &Facts::default())
+fn short(cib: &Cib, now: Clock) -> Vec<Shortcoming> {
+    shortcomings(cib, now, &Facts::default())
+}
+
+fn is_degraded(it: &Shortcoming, before: &Places, after: &Places) -> bool {
+    let id = cib::base_name(&it.id);
+    let [was, is] = [before, after].map(|places| places.at(id).into_values().max());
+    after.is_replica_helper(id) || id != it.id && is.is_some() && is >= was
+}
+
+fn typed(document: &Document) -> Cib {
+    Cib::from_document(&newest(document)).0
 }
 
 /// The document as the scheduler takes it: of the newest schema, and with a status.

@@ -10,7 +10,7 @@ use super::course::{Moment, Step, Task};
 /// Of a promotable clone that is the time without a promoted instance.
 pub(super) fn longest(before: &BTreeMap<String, Role>, steps: &[Step], resource: &str) -> Option<Moment> {
     let promoted = before.values().any(|role| *role == Role::Promoted);
-    let mut up: BTreeSet<&str> = before
+    let up: BTreeSet<&str> = before
         .iter()
         .filter(|(_, role)| !promoted || **role == Role::Promoted)
         .map(|(node, _)| &**node)
@@ -18,17 +18,12 @@ pub(super) fn longest(before: &BTreeMap<String, Role>, steps: &[Step], resource:
     if up.is_empty() {
         return None;
     }
-    let mut found = None;
-    // each count has an order of its own
-    for (is_measured, pick) in [(true, measured as fn(Moment) -> u64), (false, at_most)] {
-        let start = up.clone();
-        if let Some(time) = gap(&mut up, &events(steps, resource, promoted, pick)) {
-            let longest: &mut Moment = found.get_or_insert_with(Moment::default);
-            if is_measured { longest.measured = time } else { longest.at_most = time }
-        }
-        up = start;
-    }
-    found
+    // quick and slow agents lead to different orders
+    let [usual, slow] =
+        [measured, at_most].map(|pick| gaps(up.clone(), &events(steps, resource, promoted, pick)));
+    let estimates = usual.iter().map(|(down, up)| up.ends.measured - down.begins.measured);
+    let bounds = usual.iter().chain(&slow).map(|(down, up)| up.timeouts.1.saturating_sub(down.timeouts.0));
+    Some(Moment { measured: estimates.max().unwrap_or(0), at_most: bounds.max()? })
 }
 
 fn measured(moment: Moment) -> u64 {
@@ -45,7 +40,7 @@ fn events<'s>(
     resource: &str,
     promoted: bool,
     pick: fn(Moment) -> u64,
-) -> Vec<(u64, bool, &'s str)> {
+) -> Vec<(u64, bool, &'s Step)> {
     let mut events = Vec::new();
     for step in steps {
         let of_node = matches!(step.task, Task::Fence | Task::Leave);
@@ -57,23 +52,22 @@ fn events<'s>(
             (Task::Stop | Task::Fence | Task::Leave, _) | (Task::Demote, true) => (step.begins, false),
             _ => continue,
         };
-        events.push((pick(at), is_up, step.node.as_str()));
+        events.push((pick(at), is_up, step));
     }
     events.sort_by_key(|(at, _, _)| *at);
     events
 }
 
-fn gap<'s>(up: &mut BTreeSet<&'s str>, events: &[(u64, bool, &'s str)]) -> Option<u64> {
-    let (mut down_since, mut longest) = (None, None);
-    for (at, is_up, node) in events {
-        if *is_up {
-            up.insert(node);
-            if let Some(since) = down_since.take() {
-                longest = longest.max(Some(at.saturating_sub(since)));
-            }
-        } else if up.remove(node) && up.is_empty() {
-            down_since = Some(*at);
+/// The steps that begin and end each interruption.
+fn gaps<'s>(mut up: BTreeSet<&'s str>, events: &[(u64, bool, &'s Step)]) -> Vec<(&'s Step, &'s Step)> {
+    let (mut down, mut found) = (None, Vec::new());
+    for &(_, is_up, step) in events {
+        if is_up {
+            up.insert(&step.node);
+            found.extend(down.take().map(|down| (down, step)));
+        } else if up.remove(&*step.node) && up.is_empty() {
+            down = Some(step);
         }
     }
-    longest
+    found
 }

@@ -14,7 +14,35 @@ fn trial() -> Trial {
         &constraints,
         "db@n1 web@n1 ping@n1 ping@n2",
     );
-    Trial::new(document, Clock::from(DateTime::from_timestamp(1_800_000_000, 0)))
+    at_rest(Trial::new(document, Clock::from(DateTime::from_timestamp(1_800_000_000, 0))))
+}
+
+/// A new trial from where this one ends.
+fn at_rest(mut trial: Trial) -> Trial {
+    trial.settle();
+    Trial::new(trial.document, trial.now)
+}
+
+fn device(hosts: &str) -> String {
+    format!(
+        "<primitive id='pdu' class='stonith' type='fence_x'><instance_attributes id='i'><nvpair id='hosts' \
+         name='pcmk_host_list' value='{hosts}'/><nvpair id='delay' name='pcmk_delay_base' value='30'/></instance_attributes></primitive>"
+    )
+}
+
+/// [`trial`] with a fence device for these hosts.
+fn fenced_by(hosts: &str) -> Trial {
+    let trial = edit(trial(), "<resources>", &format!("<resources>{}", device(hosts)));
+    at_rest(edit(trial, r#"-enabled" value="false""#, r#"-enabled" value="true""#))
+}
+
+fn request(node: &str) -> FenceRequest<'_> {
+    FenceRequest { node, operation: "off", timeout: 10_000, delay: Some(0) }
+}
+
+fn with_option(trial: Trial, name: &str, value: &str) -> Trial {
+    let end = "</cluster_property_set>";
+    edit(trial, end, &format!("<nvpair id='option' name='{name}' value='{value}'/>{end}"))
 }
 
 /// Sets attributes of the elements with an id.
@@ -77,8 +105,8 @@ fn a_move_interrupts_for_as_long_as_it_was_measured() {
         text(&preview),
         "  [l-db: score=-INFINITY (was 10)]
   [l-web: score=-INFINITY (was 10)]
-  db moves from n1 to n2; interrupted for about 2.5 s (as measured before)
-  web moves from n1 to n2; interrupted for about 3.3 s (as measured before)
+  db moves from n1 to n2; interrupted for about 2.5 s (at most 40 s if no action fails)
+  web moves from n1 to n2; interrupted for about 3.3 s (at most 80 s if no action fails)
   Nothing else starts, stops or moves
 "
     );
@@ -101,9 +129,9 @@ fn what_stays_down_says_why() {
     );
     let preview = edit(trial(), r#"<primitive id="db" class="ocf" provider="p" type="T"/>"#, &with).finish();
     let told = text(&preview);
-    assert!(told.contains("db stops on n1, and runs nowhere then"), "{told}");
-    assert!(told.contains("web stops on n1, and runs nowhere then"), "{told}");
-    assert!(told.contains("target-role of db is Stopped"), "{told}");
+    assert!(told.contains("db stops on n1 and stays stopped"), "{told}");
+    assert!(told.contains("web stops on n1 and stays stopped"), "{told}");
+    assert!(told.contains("db is disabled"), "{told}");
 }
 
 #[test]
@@ -112,7 +140,7 @@ fn a_clone_goes_on_elsewhere() {
     trial.inject(&Injections { down: vec!["n1".to_owned()], ..Injections::default() }).unwrap();
     let told = text(&trial.finish());
     assert!(told.contains("n1 leaves the cluster"), "{told}");
-    assert!(told.contains("ping stops on n1, and goes on on n2"), "{told}");
+    assert!(told.contains("ping stops on n1 and keeps running on n2"), "{told}");
     assert!(told.contains("db moves from n1 to n2"), "{told}");
 }
 
@@ -138,16 +166,95 @@ fn a_trial_goes_from_one_process_to_another() {
 
 #[test]
 fn the_services_of_a_remote_node_move_when_it_is_lost_or_fenced() {
-    let resources = primitive("web") + "<primitive id='far' class='ocf' provider='pacemaker' type='remote'/>";
+    let resources = primitive("web")
+        + &device("far")
+        + "<primitive id='far' class='ocf' provider='pacemaker' type='remote'/>";
     let mut running = Trial::new(cluster(&resources, &location("web", "far", "100"), ""), trial().now);
     running.settle();
     let [mut lost, mut fenced] = [(); 2].map(|()| Trial::new(running.document.clone(), running.now));
     lost.inject(&Injections { fail: vec!["far".to_owned()], ..Injections::default() }).unwrap();
-    fenced.fence("far", "off").unwrap();
+    fenced.fence(request("far")).unwrap();
     for preview in [lost.finish(), fenced.finish()] {
         let web = preview.services.iter().find(|it| it.resource == "web");
         let has_moved =
             |web: &Service| web.before.contains_key("far") && web.after.len() == 1 && web.after != web.before;
         assert!(web.is_some_and(has_moved), "{preview:#?}");
     }
+}
+
+#[test]
+fn the_bound_includes_actions_that_may_be_ahead_in_the_queue() {
+    let constraints = location("db", "n1", "10") + &location("web", "n1", "10");
+    let unrelated = cluster(&(primitive("db") + &primitive("web")), &constraints, "db@n1 web@n1");
+    let preview = edit(at_rest(Trial::new(unrelated, trial().now)), BAN.0, BAN.1).finish();
+    assert_eq!(preview.services[0].interruption.unwrap().at_most, 80_000);
+}
+
+#[test]
+fn fencing_takes_its_delay_and_needs_a_device() {
+    let lose = |node: &str, hosts| {
+        let mut trial = fenced_by(hosts);
+        trial.inject(&Injections { fail: vec![node.to_owned()], ..Injections::default() }).unwrap();
+        trial.finish()
+    };
+    assert_eq!(lose("n1", "n1").services[0].interruption.unwrap().measured, 35_000);
+    let stuck = lose("n1", "n2");
+    assert!(stuck.fenced.is_empty() && stuck.services[0].after.is_empty(), "{stuck:#?}");
+    assert!(stuck.warnings[0].starts_with("n1 cannot be fenced"));
+    assert!(fenced_by("n2").fence(request("n1")).is_err());
+    let exposed = set(fenced_by("n1 n2"), &[("hosts", "value", "n2")]).finish();
+    assert!(exposed.warnings[0].starts_with("n1 can no longer be fenced"));
+}
+
+#[test]
+fn fencing_the_last_spare_vote_stops_everything() {
+    for spare in [Some(0), Some(1), None] {
+        let mut trial = fenced_by("n1");
+        if let Some(nodes) = spare {
+            trial.set_live(Spare { nodes, uncertain_from: None }, Equipment::default());
+        }
+        trial.fence(request("n1")).unwrap();
+        let preview = trial.finish();
+        let shown = text(&preview);
+        assert!(shown.contains("n1 is fenced (off) by pdu, after a delay of up to 30 s"), "{shown}");
+        assert_eq!(preview.loses_quorum, spare == Some(0));
+        assert_eq!(shown.contains("db moves from n1 to n2"), !preview.loses_quorum, "{shown}");
+        assert_eq!(shown.contains("Unknown: quorum depends on"), spare.is_none(), "{shown}");
+    }
+}
+
+#[test]
+fn a_watchdog_timeout_without_watchdogs_ends_the_cluster() {
+    let preview = with_option(trial(), "stonith-watchdog-timeout", "10").finish();
+    assert!(preview.leaving == ["n1", "n2"] && preview.interrupts(), "{preview:#?}");
+}
+
+#[test]
+fn what_no_agent_has_reported_is_unknown() {
+    let resumed =
+        set(at_rest(with_option(trial(), "maintenance-mode", "true")), &[("option", "value", "false")]);
+    assert!(resumed.finish().unknown[0].starts_with("the state of db, ping and web after maintenance"));
+    let added = edit(trial(), "<resources>", &format!("<resources>{}", primitive("new")));
+    assert!(added.finish().unknown[0].starts_with("whether new can start"));
+}
+
+#[test]
+fn an_old_probe_on_the_target_causes_no_restart_after_a_move() {
+    let probed = at_rest(set(trial(), &[("o2", "value", "true")]));
+    let stale =
+        edit(probed, r#"rc-code="7""#, r#"rc-code="7" op-force-restart=" state " op-restart-digest="old""#);
+    let mut moved = edit(Trial::new(stale.document, stale.now), BAN.0, BAN.1);
+    moved.settle();
+    assert_eq!(moved.finish().steps.len(), 4);
+}
+
+#[test]
+fn a_clone_that_loses_an_instance_is_degraded_and_not_down() {
+    let mut trial = trial();
+    trial.set_transient("n2", "standby", Some("on"));
+    let preview = trial.finish();
+    assert!(
+        !preview.interrupts() && preview.down.iter().all(|it| preview.degraded.contains(&it.id)),
+        "{preview:#?}"
+    );
 }

@@ -16,17 +16,25 @@ pub fn text(preview: &Preview) -> String {
     if let Some(more) = preview.differences.len().checked_sub(DIFFERENCES + 1) {
         lines.push(format!("[and {} more differences in the configuration]", more + 1));
     }
-    for (node, how) in &preview.fenced {
-        let back = if how == "reboot" { "; what happens once it is back is not part of this" } else { "" };
-        lines.push(format!("{node} is fenced ({how}){back}"));
+    for it in &preview.fenced {
+        let delay = if it.delay > 0 {
+            format!(", after a delay of up to {}", duration(it.delay))
+        } else {
+            String::new()
+        };
+        lines.push(format!("{} is fenced ({}) by {}{delay}", it.node, it.operation, list(&it.devices)));
     }
+    lines.extend(preview.warnings.iter().map(|text| format!("Warning: {text}")));
     lines.extend(preview.leaving.iter().map(|node| format!("{node} leaves the cluster")));
     let (anyway, news): (Vec<&Service>, Vec<&Service>) = preview.services.iter().partition(|it| it.anyway);
     let (devices, services): (Vec<&Service>, Vec<&Service>) =
         news.into_iter().partition(|it| it.is_fence_device);
     lines.extend(services.into_iter().map(|it| service(it, preview)));
     lines.extend(devices.into_iter().map(|it| format!("{} (fence device)", change(it, preview))));
-    down(&preview.down, &mut lines);
+    let (degraded, stopped): (Vec<_>, Vec<_>) =
+        preview.down.iter().partition(|it| preview.degraded.contains(&it.id));
+    down(&stopped, "will not run as configured", &mut lines);
+    down(&degraded, "will be degraded", &mut lines);
     if !anyway.is_empty() {
         lines.push("Also without this change:".to_owned());
         lines.extend(anyway.into_iter().map(|it| format!("  {}", change(it, preview))));
@@ -35,6 +43,7 @@ pub fn text(preview: &Preview) -> String {
         lines.push("More would follow: the cluster does not come to rest".to_owned());
     }
     lines.push(rest(preview));
+    lines.extend(preview.unknown.iter().map(|text| format!("Unknown: {text}")));
     lines.iter().map(|line| format!("  {line}\n")).collect()
 }
 
@@ -50,7 +59,7 @@ fn rest(preview: &Preview) -> String {
 fn service(it: &Service, preview: &Preview) -> String {
     let mut line = change(it, preview);
     match it.interruption {
-        _ if it.live => line.push_str("; it goes on working meanwhile"),
+        _ if it.live => line.push_str(" (live migration)"),
         Some(time) => line.push_str(&format!("; {}", interruption(time))),
         None => {}
     }
@@ -65,11 +74,13 @@ pub fn change(it: &Service, preview: &Preview) -> String {
     let clause = match (it.before.is_empty(), it.after.is_empty()) {
         (true, true) => "is started and stopped again".to_owned(),
         (true, false) => format!("starts on {}", list(&come)),
-        (false, true) => format!("stops on {}, and runs nowhere then", list(&gone)),
+        (false, true) => format!("stops on {} and stays stopped", list(&gone)),
         (false, false) => match (gone.is_empty(), come.is_empty()) {
             (true, true) => stays(it, preview),
             (false, false) => format!("moves from {} to {}", list(&gone), list(&come)),
-            (false, true) => format!("stops on {}, and goes on on {}", list(&gone), list(&names(&it.after))),
+            (false, true) => {
+                format!("stops on {} and keeps running on {}", list(&gone), list(&names(&it.after)))
+            }
             (true, false) => format!("starts on {} as well", list(&come)),
         },
     };
@@ -112,18 +123,18 @@ fn promotion(it: &Service) -> Option<String> {
 
 /// How long, and how that is known.
 fn interruption(time: Moment) -> String {
-    match (time.measured, time.at_most) {
-        (0, at_most) => {
-            format!("interrupted for at most {} (timeouts; it was not measured yet)", duration(at_most))
-        }
-        (measured, at_most) if measured == at_most => {
-            format!("interrupted for about {} (as measured before)", duration(measured))
-        }
-        (measured, at_most) => format!(
-            "interrupted for about {} (as far as measured before; with all timeouts at most {})",
-            duration(measured),
-            duration(at_most)
-        ),
+    let bound = format!("at most {} if no action fails", upper_bound(time.at_most));
+    match time.measured {
+        0 => format!("interrupted for {bound}"),
+        measured => format!("interrupted for about {} ({bound})", duration(measured)),
+    }
+}
+
+/// Like [`duration`], but never rounded down.
+pub fn upper_bound(milliseconds: u64) -> String {
+    match milliseconds {
+        0..=300_000 => format!("{} s", milliseconds.div_ceil(1000)),
+        _ => format!("{} min", milliseconds.div_ceil(60_000)),
     }
 }
 
@@ -138,7 +149,7 @@ pub fn duration(milliseconds: u64) -> String {
 }
 
 /// What is not as it should be then, by cause: one disabled resource may keep many others down.
-fn down(all: &[Shortcoming], lines: &mut Vec<String>) {
+fn down(all: &[&Shortcoming], state: &str, lines: &mut Vec<String>) {
     let mut causes: Vec<(&Cause, Vec<String>)> = Vec::new();
     for it in all {
         for obstacle in &it.obstacles {
@@ -150,9 +161,8 @@ fn down(all: &[Shortcoming], lines: &mut Vec<String>) {
         }
     }
     for (cause, names) in causes {
-        let verb = if names.len() == 1 { "does not run as it should" } else { "do not run as they should" };
-        lines.push(format!("{} {verb} then: {}", list(&names), cause.sentence()));
-        lines.push(format!("  -> {}", cause.advice()));
+        lines.push(format!("{} {state}: {}", list(&names), cause.sentence()));
+        lines.push(format!("  -> {}", cause.labelled_advice()));
     }
 }
 
@@ -164,7 +174,7 @@ fn only_in(these: &BTreeMap<String, Role>, others: &BTreeMap<String, Role>) -> V
     these.keys().filter(|node| !others.contains_key(*node)).cloned().collect()
 }
 
-fn list(names: &[String]) -> String {
+pub(super) fn list(names: &[String]) -> String {
     match names {
         [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
         names => names.concat(),

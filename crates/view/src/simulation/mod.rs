@@ -135,6 +135,8 @@ pub struct Outcome {
     /// The upgraded CIB with the injections, as it was when the plan was made; this and what follows only as
     /// far as [`Options::keep`] asks for it.
     pub input: Option<Document>,
+    /// The lines of the transition summary, without bullets.
+    pub summary: Vec<String>,
     /// The graph as XML, if a plan was made.
     pub graph: Option<String>,
     /// The graph as a drawing, if a plan was made.
@@ -353,6 +355,7 @@ impl Run<'_> {
             for line in &summary {
                 self.say(&format!("  * {line}"));
             }
+            self.outcome.summary = summary;
         }
         let drawing = DotOptions { all: self.options.draw_all, numbers: self.options.draw_numbers };
         self.outcome.dot = self.options.keep.drawing.then(|| dot(&plan.model, drawing));

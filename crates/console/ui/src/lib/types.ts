@@ -218,6 +218,7 @@ export interface Effects {
 export interface Action {
   id: number;
   label: string;
+  task: 'start' | 'stop' | 'promote' | 'demote' | 'migrate-to' | 'migrate-from' | 'reload' | 'fence' | 'leave' | null;
   after: number[];
 }
 
@@ -269,6 +270,7 @@ export interface Replay {
   nodes: Node[];
   rows: Row[];
   steps: string[];
+  affected: string[];
   graph: Action[];
   differences: string[];
   today: string[];

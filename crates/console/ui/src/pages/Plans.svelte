@@ -28,7 +28,7 @@
 
 {#snippet moment(file: string, replay: Replay)}
   {const ids = $derived(replay.rows.map((row) => row.id))}
-  {const id = $derived(resource.value || (ids.find((id) => replay.steps.some((step) => step.includes(` ${id} `))) ?? ids[0]))}
+  {const id = $derived(resource.value || (ids.find((id) => replay.affected.includes(id)) ?? ids[0]))}
   <div class="columns">
     <div>
       <Card title="Scores of that moment">

@@ -26,7 +26,7 @@
       {/each}
     {/each}
     {#each actions as it}
-      <g class={/^(start|promote)/.test(it.label) ? 'good' : it.label.startsWith('fence') ? 'bad' : 'notable'}>
+      <g class={it.task === 'start' || it.task === 'promote' ? 'good' : it.task === 'fence' ? 'bad' : 'notable'}>
         <rect x={at[it.id].x - width / 2} y={at[it.id].y + 1} {width} height={HEIGHT} rx="6" />
         <text x={at[it.id].x} y={at[it.id].y + 20}>{it.label}</text>
       </g>

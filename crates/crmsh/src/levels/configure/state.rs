@@ -71,25 +71,24 @@ pub fn simulate(shell: &mut Shell, given: &Given<'_>) -> Done {
             "nograph, scores, utilization, actions or v… is expected, not '{word}'"
         )));
     }
-    let file = Scratch::of(&crate::levels::cibstatus::supposed(shell)?)?;
+    let document = crate::levels::cibstatus::supposed(shell)?;
+    if words.contains(&"actions") {
+        actions(shell, &commands::trial::transition_summary(document));
+        return Ok(());
+    }
+    let file = Scratch::of(&document)?;
     let mut options = vec!["-S", "-x", file.path()];
     options.extend(words.contains(&"scores").then_some("-s"));
     options.extend(words.contains(&"utilization").then_some("-U"));
-    if words.contains(&"actions") {
-        actions(shell, &own::ask("crm_simulate", &options).stdout);
-        return Ok(());
-    }
     crate::levels::ended(own::run("crm_simulate", &options))
 }
 
 /// Only what would be done, from the summary of the transition.
-fn actions(shell: &Shell, simulated: &str) {
-    let summary = simulated.lines().skip_while(|line| !line.starts_with("Transition Summary:")).skip(1);
-    let actions: Vec<&str> = summary.take_while(|line| !line.is_empty()).collect();
+fn actions(shell: &Shell, actions: &[String]) {
     if actions.is_empty() {
         shell.say.warning("No actions found.");
     }
-    actions.iter().for_each(|action| println!("{action}"));
+    actions.iter().for_each(|action| println!("  * {action}"));
 }
 
 pub fn schema(shell: &mut Shell, given: &Given<'_>) -> Done {
