@@ -1,11 +1,14 @@
 //! The messaging layer of the simulation: total order within a component of connected nodes, the same
 //! views and messages for members that move together, delays that differ from node to node.
 
+mod voting;
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use cluster::{Message, NodeId, View, ViewId};
 
 use random::Random;
+pub use voting::{QuorumDevice, Voting};
 
 /// What a node gets from the bus.
 #[derive(Clone, Debug, PartialEq)]
@@ -50,6 +53,9 @@ pub struct Bus {
     still: BTreeMap<u64, Vec<Message>>,
     /// Each of two hosts has quorum alone once it has seen the other one.
     pub two_node: bool,
+    pub voting: Voting,
+    /// Hosts without any network: they reach no quorum device, fence device or remote host.
+    pub isolated: BTreeSet<NodeId>,
     /// Longest time a message takes, in milliseconds.
     pub delay: u64,
     /// How many messages were sent.
@@ -74,6 +80,8 @@ impl Bus {
             views: BTreeMap::new(),
             still: BTreeMap::new(),
             two_node: false,
+            voting: Voting::default(),
+            isolated: BTreeSet::new(),
             delay: 3,
             said: 0,
             loss: Loss::default(),
@@ -106,7 +114,7 @@ impl Bus {
         let mut hosts: Vec<NodeId> = group.iter().chain(unmanned).copied().collect();
         hosts.sort();
         let saw_all = |id: &NodeId| self.members.get(id).is_some_and(|member| member.saw_all);
-        let quorate = hosts.len() * 2 > self.hosts || self.two_node && group.iter().any(saw_all);
+        let quorate = self.has_votes(&hosts) || self.two_node && group.iter().any(saw_all);
         View { id: ViewId(component), hosts, members: group.to_vec(), quorate }
     }
 

@@ -29,6 +29,8 @@ pub struct RemoteHost {
     pub(crate) launcher: Option<String>,
     /// Its address, if that is not its name.
     pub(crate) address: Option<String>,
+    /// Of a container: the port on which its machine forwards to it.
+    pub(crate) port: Option<u16>,
     /// When power comes back by itself.
     returns_at: Option<u64>,
     daemon: Option<Server>,
@@ -235,6 +237,7 @@ impl World {
     fn begin(&mut self, name: &str, run: AgentRun) {
         let fixed = self.agents.fixed_duration(&run.resource, run.action.as_str());
         let duration = fixed.unwrap_or_else(|| self.ordinary_duration());
+        let duration = self.agents.limit(duration, run.timeout);
         let code = self.agents.fixed_code(&run.resource, run.action.as_str(), name).unwrap_or(0);
         if run.action == Op::Start
             && !run.parameters.contains_key("CRM_meta_clone")

@@ -31,7 +31,10 @@ const PURE: [(&str, &[&str]); 13] = [
     ("change", &["xml", "cib"]),
     ("language", &["xml", "cib", "saphyr-parser"]),
     ("wizards", &["change"]),
-    ("simulator", &["xml", "cib", "cluster", "language", "random", "transition", "serde_json"]),
+    (
+        "simulator",
+        &["xml", "cib", "cluster", "language", "random", "scheduler", "transition", "view", "serde_json"],
+    ),
 ];
 
 /// Crates that must not depend on others, which would compile: dialects are each complete in themselves, and a

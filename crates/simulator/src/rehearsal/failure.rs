@@ -7,10 +7,14 @@ use std::fmt;
 pub enum Failure {
     /// A fence device answers nothing any more.
     Device(String),
+    /// The quorum device stops voting.
+    QuorumDevice,
     /// A host loses its power.
     Power(String),
-    /// A host goes on, and nobody reaches it.
+    /// A host keeps running without any network: it reaches neither peers nor clients nor fence devices.
     Cut(String),
+    /// A host loses only its link to the other cluster nodes.
+    Link(String),
     /// A primitive ends without having been told to; it can be started again.
     Service(String),
 }
@@ -23,6 +27,8 @@ impl Failure {
             Failure::Device(_) => "device",
             Failure::Power(_) => "power",
             Failure::Cut(_) => "network",
+            Failure::Link(_) => "link",
+            Failure::QuorumDevice => "quorum-device",
             Failure::Service(_) => "service",
         }
     }
@@ -30,9 +36,17 @@ impl Failure {
     /// What fails.
     #[must_use]
     pub fn name(&self) -> &str {
-        let (Failure::Device(name) | Failure::Power(name) | Failure::Cut(name) | Failure::Service(name)) =
-            self;
-        name
+        match self {
+            Failure::Device(name) | Failure::Service(name) => name,
+            _ => self.host().unwrap_or("qdevice"),
+        }
+    }
+
+    /// The host that fails, if one does.
+    #[must_use]
+    pub fn host(&self) -> Option<&str> {
+        let (Failure::Power(host) | Failure::Cut(host) | Failure::Link(host)) = self else { return None };
+        Some(host)
     }
 }
 
@@ -41,7 +55,9 @@ impl fmt::Display for Failure {
         match self {
             Failure::Device(name) => write!(f, "fence device {name} does not work"),
             Failure::Power(name) => write!(f, "{name} loses power"),
-            Failure::Cut(name) => write!(f, "{name} is cut off"),
+            Failure::Cut(name) => write!(f, "{name} loses all networks"),
+            Failure::Link(name) => write!(f, "the cluster link to {name} breaks"),
+            Failure::QuorumDevice => write!(f, "the quorum device does not work"),
             Failure::Service(name) => write!(f, "{name} fails"),
         }
     }

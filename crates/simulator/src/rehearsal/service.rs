@@ -1,206 +1,209 @@
-//! What people see of a cluster's resources: each group, clone or single resource is one service, wherever its parts run.
+//! What people see of a cluster's resources: each group, clone, bundle or single resource is one service.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cib::Cib;
-use cib::config::{Configuration, Primitive, Resource, ResourceKind};
-use xml::Document;
+use cib::base_name;
+use cib::value::Role;
+use scheduler::model::{Model, ResourceId};
+use scheduler::state;
 
 use crate::world::World;
 
-/// A service, or a fence device, which nobody uses but the cluster.
-#[derive(Clone, Debug)]
-pub(super) struct Service {
-    pub id: String,
-    is_fence_device: bool,
-    is_cloned: bool,
-    parts: Vec<Part>,
+/// All services of a cluster.
+#[derive(Debug, Default)]
+pub(super) struct Catalog {
+    /// By configured id.
+    pub parts: BTreeMap<String, Part>,
+    /// Each service with its parts, in the order of the configuration.
+    pub services: Vec<(String, Vec<String>)>,
+    /// The containers of bundles without a primitive, each with its bundle.
+    containers: BTreeMap<String, String>,
+    bundle_nodes: BTreeSet<String>,
 }
 
-#[derive(Clone, Debug)]
-struct Part {
-    id: String,
-    /// Of its shortest monitor, in milliseconds.
-    interval: Option<u64>,
-    /// It ran before anything failed.
-    runs: bool,
-    /// A copy of it was promoted then.
-    is_promoted: bool,
+/// A primitive with all its instances, or a bundle without a primitive.
+#[derive(Debug, Default)]
+pub(super) struct Part {
+    /// Index into [`Catalog::services`].
+    pub service: usize,
+    /// Before any failure.
+    pub place: Place,
+    pub is_cloned: bool,
+    pub is_promotable: bool,
+    pub is_managed: bool,
+    pub promoted_max: usize,
+    /// It blocks from the loss of a host until that is fenced: DLM, GFS2 and OCFS2.
+    pub uses_locks: bool,
+    monitors: Vec<Monitor>,
 }
 
-/// Where each primitive runs, as far as the others reach it, and where it is promoted.
+#[derive(Debug)]
+pub(super) struct Monitor {
+    /// Milliseconds.
+    pub interval: u64,
+    pub on_fail: OnFail,
+    is_for_promoted: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum OnFail {
+    Demote,
+    /// `fence` or `standby`.
+    ClearNode,
+    Other,
+}
+
+/// The hosts of a part. An instance in a bundle counts for its container's host.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Places {
-    active: BTreeMap<String, Vec<String>>,
-    promoted: BTreeMap<String, Vec<String>>,
+pub(super) struct Place {
+    pub active: BTreeSet<String>,
+    pub promoted: BTreeSet<String>,
 }
 
-impl Places {
-    pub fn of(world: &World, cut_off: &BTreeSet<String>) -> Places {
-        let mut places = Places::default();
-        let note = |all: &mut BTreeMap<String, Vec<String>>, names: &[String], host: &str| {
-            for name in names {
-                all.entry(cib::base_name(name).to_owned()).or_default().push(host.to_owned());
-            }
-        };
-        for host in world.hosts.values().filter(|host| !cut_off.contains(&host.name)) {
-            note(&mut places.active, &host.active, &host.name);
-            note(&mut places.promoted, &host.promoted, &host.name);
-        }
-        for (name, host) in &world.remotes {
-            note(&mut places.active, &host.active, name);
-            note(&mut places.promoted, &host.promoted, name);
-        }
-        places
+/// By part; one that runs nowhere is missing.
+pub(super) type Places = BTreeMap<String, Place>;
+
+impl Place {
+    fn add(&mut self, host: &str, is_promoted: bool) {
+        self.active.insert(host.to_owned());
+        self.promoted.extend(is_promoted.then(|| host.to_owned()));
     }
 }
 
 impl Part {
-    fn is_missed(&self, places: &Places) -> bool {
-        self.runs && !places.active.contains_key(&self.id)
-            || self.is_promoted && !places.promoted.contains_key(&self.id)
+    pub fn runs(&self) -> bool {
+        !self.place.active.is_empty()
+    }
+
+    pub fn is_promoted(&self) -> bool {
+        !self.place.promoted.is_empty()
+    }
+
+    /// The hosts on which it has the role that it had before any failure.
+    pub fn serving<'a>(&self, place: Option<&'a Place>) -> impl Iterator<Item = &'a String> + use<'a> {
+        place.map(|it| if self.is_promoted() { &it.promoted } else { &it.active }).into_iter().flatten()
+    }
+
+    /// The most frequent monitor of that role.
+    pub fn monitor(&self) -> Option<&Monitor> {
+        let of_role = self.monitors.iter().filter(|it| it.is_for_promoted == self.is_promoted());
+        of_role.min_by_key(|it| it.interval)
+    }
+
+    pub fn interval(&self) -> u64 {
+        self.monitor().map_or(0, |it| it.interval)
+    }
+
+    fn of(model: &mut Model<'_>, id: ResourceId, service: usize) -> Part {
+        let file_system = state::parameters(model, id, None).get("fstype").cloned();
+        let (it, top) = (&model.resources[id], &model.resources[model.top_of(id)]);
+        let monitors = state::operations(model, id).iter().filter_map(Monitor::of);
+        Part {
+            service,
+            place: Place::default(),
+            is_cloned: top.is_clone(),
+            is_promotable: top.promotable,
+            is_managed: it.managed,
+            promoted_max: top.clone_settings().map_or(0, |it| it.promoted_max.unsigned_abs() as usize),
+            uses_locks: it.agent().is_some_and(|agent| &*agent.kind == "controld")
+                || matches!(file_system.as_deref(), Some("gfs2" | "ocfs2")),
+            monitors: monitors.collect(),
+        }
     }
 }
 
-impl Service {
-    /// Notes what runs while nothing has failed: that is what is missed later.
-    pub fn note_parts(&mut self, places: &Places) {
-        for part in &mut self.parts {
-            part.runs = places.active.contains_key(&part.id);
-            part.is_promoted = places.promoted.contains_key(&part.id);
-        }
-    }
-
-    /// Whether no part of it runs although nothing has failed. Of a fence device nobody can tell.
-    pub fn is_idle(&self) -> bool {
-        !self.is_fence_device && !self.parts.iter().any(|part| part.runs)
-    }
-
-    /// Whether all runs that ran before anything failed. Nobody misses a fence device.
-    pub fn is_up(&self, places: &Places) -> bool {
-        self.is_fence_device || !self.parts.iter().any(|part| part.is_missed(places))
-    }
-
-    /// What ran before anything failed and does not now.
-    pub fn missing(&self, places: &Places) -> Vec<String> {
-        self.parts.iter().filter(|part| part.is_missed(places)).map(|part| part.id.clone()).collect()
-    }
-
-    /// Where it runs; where it is promoted, if it can be.
-    pub fn nodes(&self, places: &Places) -> Vec<String> {
-        let of = |part: &Part| match part.is_promoted {
-            true => places.promoted.get(&part.id),
-            false => places.active.get(&part.id),
+impl Monitor {
+    fn of(operation: &cib::config::Operation) -> Option<Monitor> {
+        let role = operation.attributes.get("role");
+        let on_fail = match operation.attributes.get("on-fail") {
+            Some("demote") => OnFail::Demote,
+            Some("fence" | "standby") => OnFail::ClearNode,
+            _ => OnFail::Other,
         };
-        let mut nodes: Vec<String> = self.parts.iter().filter_map(of).flatten().cloned().collect();
-        nodes.sort();
-        nodes.dedup();
-        nodes
-    }
-
-    /// What runs and can fail.
-    pub fn running_parts(&self) -> impl Iterator<Item = String> {
-        let parts = self.parts.iter().filter(|part| part.runs && !self.is_fence_device);
-        parts.map(|part| part.id.clone())
-    }
-
-    /// Primitives of which there are several copies.
-    pub fn copies(&self) -> impl Iterator<Item = &str> {
-        self.parts.iter().filter(|_| self.is_cloned).map(|part| part.id.as_str())
-    }
-
-    /// Of the monitor of one of its parts, in milliseconds.
-    pub fn interval(&self, part: &str) -> Option<u64> {
-        self.parts.iter().find(|one| one.id == part)?.interval
+        let is_for_promoted = matches!(role, Some("Promoted" | "Master"));
+        (operation.interval > 0 && operation.is_enabled() && role != Some("Stopped")).then_some(Monitor {
+            interval: operation.interval,
+            on_fail,
+            is_for_promoted,
+        })
     }
 }
 
-/// All services of a configuration.
-pub(super) fn services(configuration: &Configuration) -> Vec<Service> {
-    let service = |resource: &Resource| {
-        let mut parts = Vec::new();
-        collect(resource, &mut parts);
-        let is_fence_device = matches!(&resource.kind, ResourceKind::Primitive(it) if is_fence_device(it));
-        let is_cloned = matches!(resource.kind, ResourceKind::Clone(_));
-        Service { id: resource.id.to_string(), is_fence_device, is_cloned, parts }
-    };
-    let services = configuration.resources.iter().map(service);
-    services.filter(|service| !service.parts.is_empty()).collect()
-}
-
-pub(super) fn fence_devices(services: &[Service]) -> impl Iterator<Item = String> {
-    services.iter().filter(|service| service.is_fence_device).map(|service| service.id.clone())
-}
-
-fn collect(resource: &Resource, parts: &mut Vec<Part>) {
-    match &resource.kind {
-        ResourceKind::Primitive(primitive) if is_connection(primitive) => {}
-        ResourceKind::Primitive(primitive) => {
-            let operations = primitive.operations.iter().flatten();
-            let monitors = operations.filter(|it| &*it.name == "monitor" && it.interval > 0);
-            let interval = monitors.map(|it| it.interval).min();
-            parts.push(Part { id: resource.id.to_string(), interval, runs: false, is_promoted: false });
+impl Catalog {
+    pub fn of(model: &mut Model<'_>) -> Catalog {
+        let mut catalog = Catalog::default();
+        for resource in &model.cib.configuration.resources {
+            let Some(top) = state::resource_by_id(model, &resource.id) else { continue };
+            catalog.services.push((resource.id.to_string(), Vec::new()));
+            catalog.collect(model, top);
         }
-        ResourceKind::Group(members) => members.iter().for_each(|member| collect(member, parts)),
-        ResourceKind::Clone(inner) => inner.iter().for_each(|inner| collect(inner, parts)),
-        ResourceKind::Bundle(_) => {}
+        catalog
     }
-}
 
-fn is_fence_device(primitive: &Primitive) -> bool {
-    primitive.class.as_deref() == Some("stonith")
-}
+    fn collect(&mut self, model: &mut Model<'_>, id: ResourceId) {
+        let it = &model.resources[id];
+        let mut below = it.children.clone();
+        if let Some(bundle) = it.bundle() {
+            below = bundle.replicas.iter().map(|it| it.child.unwrap_or(it.container)).collect();
+            for replica in &bundle.replicas {
+                self.bundle_nodes.extend(replica.node.map(|node| model.nodes[node].name.to_string()));
+                if replica.child.is_none() {
+                    self.containers
+                        .insert(model.resources[replica.container].id.to_string(), it.id.to_string());
+                }
+            }
+        } else if it.is_primitive() && !it.is_fence_device && !it.is_remote_connection {
+            self.add(model, id);
+        }
+        below.into_iter().for_each(|child| self.collect(model, child));
+    }
 
-/// A connection to a remote node is no service: what it means for those behind it is seen there.
-fn is_connection(primitive: &Primitive) -> bool {
-    primitive.provider.as_deref() == Some("pacemaker") && primitive.agent_type.as_deref() == Some("remote")
-}
-
-/// Hosts that run services and are no members. Each is found by its name: addresses go from the configuration.
-pub(super) fn remote_hosts(document: &mut Document) -> Vec<String> {
-    let is_remote = |document: &Document, node| {
-        let it = |name| document.attribute(node, name);
-        document.name(node) == "primitive"
-            && it("provider") == Some("pacemaker")
-            && it("type") == Some("remote")
-    };
-    let (mut hosts, mut addresses) = (Vec::new(), Vec::new());
-    for node in document.descendants(document.root()) {
-        if is_remote(document, node) {
-            hosts.extend(document.attribute(node, "id").map(str::to_owned));
-        } else if document.attribute(node, "name") == Some("server")
-            && document.ancestors(node).any(|above| is_remote(document, above))
-        {
-            addresses.push(node);
+    fn add(&mut self, model: &mut Model<'_>, id: ResourceId) {
+        let (name, service) = (self.part_of(&model.resources[id].id).to_owned(), self.services.len() - 1);
+        let part = self.parts.entry(name.clone()).or_insert_with(|| {
+            self.services[service].1.push(name);
+            Part::of(model, id, service)
+        });
+        let it = &model.resources[id];
+        for node in it.active_on.iter().copied().filter(|node| model.nodes[*node].online) {
+            let container = state::launcher_of_node(model, node).filter(|it| model.bundle_of(*it).is_some());
+            let host = container.and_then(|it| state::current_node(model, it)).unwrap_or(node);
+            part.place.add(&model.nodes[host].name, it.current_role == Role::Promoted);
         }
     }
-    addresses.into_iter().for_each(|address| document.remove(address));
-    hosts
-}
 
-/// Takes out what cannot be simulated yet, and says so.
-pub(super) fn leave_out(document: &mut Document, cib: &Cib) -> Vec<String> {
-    let is_bundle = |resource: &&Resource| matches!(resource.kind, ResourceKind::Bundle(_));
-    let bundles: Vec<&str> = cib.configuration.resources.iter().filter(is_bundle).map(|it| &*it.id).collect();
-    let objects = language::objects(document);
-    let chosen: Vec<_> = objects.iter().filter(|one| bundles.contains(&one.id.as_str())).collect();
-    language::delete(document, &chosen);
-    bundles.iter().map(|id| format!("bundle {id} is left out: containers are not simulated")).collect()
-}
+    /// `resource`: the name that its agent is called with.
+    pub fn part_of<'a>(&'a self, resource: &'a str) -> &'a str {
+        self.containers.get(resource).map_or_else(|| base_name(resource), String::as_str)
+    }
 
-/// Guest nodes with the resources that start them. Each is found by its name: addresses go from the configuration.
-pub(super) fn guests(document: &mut Document) -> Vec<(String, String)> {
-    let named = |name| -> Vec<_> {
-        document
-            .descendants(document.root())
-            .filter(|node| document.attribute(*node, "name") == Some(name))
-            .collect()
-    };
-    let guest = |pair| {
-        let launcher = document.ancestors(pair).find(|above| document.name(*above) == "primitive")?;
-        Some((document.attribute(pair, "value")?.to_owned(), document.attribute(launcher, "id")?.to_owned()))
-    };
-    let guests = named("remote-node").into_iter().filter_map(guest).collect();
-    named("remote-addr").into_iter().for_each(|address| document.remove(address));
-    guests
+    /// Where the parts really run, on hosts that have a network.
+    pub fn places(&self, world: &World) -> Places {
+        let mut places = Places::new();
+        for (host, active, promoted) in world.services() {
+            let machine = world.machine_of(host);
+            if world.bus.isolated.contains(&world.id(machine)) {
+                continue;
+            }
+            let host = if self.bundle_nodes.contains(host) { machine } else { host };
+            for name in active {
+                places.entry(self.part_of(name).to_owned()).or_default().add(host, promoted.contains(name));
+            }
+        }
+        places
+    }
+
+    /// The parts of a service that served before any failure, and do not now.
+    pub fn missing<'a>(&'a self, service: usize, places: &'a Places) -> impl Iterator<Item = &'a String> {
+        self.services[service].1.iter().filter(move |id| {
+            let part = &self.parts[*id];
+            part.runs() && part.serving(places.get(*id)).next().is_none()
+        })
+    }
+
+    /// Where a service runs; where it is promoted, if it was.
+    pub fn hosts(&self, service: usize, places: &Places) -> Vec<String> {
+        let hosts = self.services[service].1.iter().flat_map(|id| self.parts[id].serving(places.get(id)));
+        BTreeSet::from_iter(hosts).into_iter().cloned().collect()
+    }
 }

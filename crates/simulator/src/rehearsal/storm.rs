@@ -5,7 +5,7 @@ use std::fmt;
 
 use cluster::Input;
 
-use super::{Failure, Outage, PATIENCE, Rehearsal, SLICE, Watch};
+use super::{Failure, Outcome, Part, Rehearsal, SLICE, Verdict, Watch};
 use crate::faults::shrink;
 use crate::scenario::Narrator;
 use random::Random;
@@ -60,8 +60,7 @@ pub struct Moment {
 /// How a storm ended.
 #[derive(Clone, Debug)]
 pub struct Aftermath {
-    pub cluster: Rehearsal,
-    pub outages: Vec<Outage>,
+    pub outcome: Outcome,
     pub timeline: Vec<Moment>,
 }
 
@@ -69,7 +68,7 @@ impl Aftermath {
     /// Nothing ran twice, and every service is back.
     #[must_use]
     pub fn is_survived(&self) -> bool {
-        self.cluster.violations().is_empty() && self.outages.iter().all(|outage| outage.time.is_some())
+        self.outcome.verdict == Verdict::Survives
     }
 }
 
@@ -78,7 +77,7 @@ impl Rehearsal {
     #[must_use]
     pub fn storm(&self, seed: u64) -> Vec<Fault> {
         let random = &mut Random::new(seed);
-        let hosts: Vec<&String> = self.world.hosts.values().map(|host| &host.name).collect();
+        let hosts: Vec<&String> = self.members().map(|host| &host.name).collect();
         // hosts fail as often as services, however many of those there are
         let (services, others): (Vec<_>, Vec<_>) =
             self.failures().into_iter().partition(|failure| matches!(failure, Failure::Service(_)));
@@ -90,7 +89,7 @@ impl Rehearsal {
                 (1, lasts) => (Kind::Restart(host), lasts),
                 (2..=4, _) => (Kind::Failure(random.pick(&services)?.clone()), 0),
                 (_, lasts) => {
-                    (Kind::Failure(random.pick(&others)?.clone()), lasts + self.conditions.noticed_after)
+                    (Kind::Failure(random.pick(&others)?.clone()), lasts + self.base.conditions.noticed_after)
                 }
             };
             let fault = Fault { at, lasts, kind };
@@ -116,8 +115,8 @@ impl Rehearsal {
         let mut agenda = Vec::new();
         for fault in faults {
             agenda.extend([(fault.at, Turn::Begin, fault), (fault.at + fault.lasts, Turn::End, fault)]);
-            if matches!(fault.kind, Kind::Failure(Failure::Cut(_))) {
-                agenda.push((fault.at + self.conditions.noticed_after, Turn::Noticed, fault));
+            if matches!(fault.kind, Kind::Failure(Failure::Cut(_) | Failure::Link(_))) {
+                agenda.push((fault.at + self.base.conditions.noticed_after, Turn::Noticed, fault));
             }
         }
         agenda.sort_by_key(|(at, ..)| *at);
@@ -150,36 +149,19 @@ struct Storm {
     watch: Watch,
     narrator: Narrator,
     timeline: Vec<Moment>,
-    /// How often daemons had been started when agents last set their attributes.
-    runs: u32,
 }
 
 impl Storm {
     fn begin(cluster: Rehearsal) -> Storm {
         let (begun, watch) = (cluster.world.time, Watch::begin(&cluster));
-        Storm { cluster, begun, watch, narrator: Narrator::default(), timeline: Vec::new(), runs: 0 }
+        Storm { cluster, begun, watch, narrator: Narrator::default(), timeline: Vec::new() }
     }
 
     /// False if something has happened that never may.
     fn run_until(&mut self, at: u64) -> bool {
-        while self.now() < at && self.cluster.violations().is_empty() {
-            let seen = self.cluster.world.happened;
-            self.cluster.world.run(SLICE);
-            if self.cluster.world.happened != seen {
-                self.watch.look(&self.cluster);
-                self.restore_attributes();
-            }
-        }
-        self.cluster.violations().is_empty()
-    }
-
-    /// Agents set their attributes again on hosts that have come back.
-    fn restore_attributes(&mut self) {
-        let runs = self.cluster.world.hosts.values().map(|host| host.runs).sum();
-        if runs != self.runs && self.cluster.world.is_settled() {
-            self.runs = runs;
-            self.cluster.set_attributes(None);
-        }
+        let time = at.saturating_sub(self.now());
+        self.cluster.run(&mut self.watch, time);
+        self.cluster.can_continue()
     }
 
     fn now(&self) -> u64 {
@@ -201,7 +183,7 @@ impl Storm {
             Kind::Failure(Failure::Service(_)) => {}
             Kind::Failure(failure) => {
                 self.note(format!("{} is repaired", failure.name()));
-                self.cluster.mend(failure);
+                self.cluster.undo(failure);
             }
             Kind::Crash(host) | Kind::Restart(host) => self.cluster.world.start(host),
         }
@@ -214,29 +196,19 @@ impl Storm {
             if !self.run_until(self.now() + BOOT) {
                 break;
             }
-            let world = &self.cluster.world;
-            let hosts = world.hosts.values().filter(|host| host.node.is_none()).map(|host| &host.name);
-            let remotes = world.remotes.iter().filter(|(_, host)| !host.powered && !host.is_guest());
-            for host in hosts.chain(remotes.map(|(name, _)| name)).cloned().collect::<Vec<_>>() {
+            for host in self.cluster.stopped_hosts() {
                 self.repair(&Kind::Failure(Failure::Power(host)));
             }
         }
-        self.cluster.set_attributes(None);
-        let parts = self
-            .cluster
-            .services
-            .iter()
-            .flat_map(|service| service.running_parts().filter_map(|part| service.interval(&part)));
-        let patience = PATIENCE + parts.max().unwrap_or(0);
-        if self.cluster.violations().is_empty() {
-            self.cluster.settle(&mut self.watch, patience);
-        }
+        let base = &self.cluster.base;
+        let patience = base.patience + base.catalog.parts.values().map(Part::interval).max().unwrap_or(0);
+        self.cluster.settle(&mut self.watch, patience);
         self.narrate();
-        Aftermath {
-            outages: self.watch.outages(&self.cluster),
-            cluster: self.cluster,
-            timeline: self.timeline,
+        let mut outcome = self.cluster.judge(&self.watch);
+        if let Some(doubt) = self.cluster.quorum_doubt(&outcome) {
+            outcome.make_unknown(doubt);
         }
+        Aftermath { outcome, timeline: self.timeline }
     }
 
     fn note(&mut self, text: String) {

@@ -67,9 +67,12 @@ impl World {
     /// What a cluster node wants of a link.
     pub(crate) fn order_link(&mut self, node: NodeId, link: LinkId, order: LinkOrder) {
         let client = Client { node, run: self.hosts[&node].runs, link };
-        if let LinkOrder::Open { host, .. } = order {
+        if let LinkOrder::Open { host, port } = order {
             let owner = self.remotes.iter().find(|(_, remote)| remote.address.as_ref() == Some(&host));
-            let name = owner.map_or(host, |(name, _)| name.clone());
+            let name = owner
+                .map(|(name, _)| name.clone())
+                .or_else(|| self.container_at(&host, port?))
+                .unwrap_or(host);
             return self.open_link(client, &name);
         }
         for host in self.remotes.values_mut() {
@@ -88,18 +91,20 @@ impl World {
     }
 
     fn open_link(&mut self, client: Client, name: &str) {
-        let event = match self.remotes.get_mut(name).filter(|host| host.is_listening() && !host.cut) {
-            None => LinkEvent::Closed(LinkEnd::Lost(format!("{name} does not answer"))),
-            Some(host) if host.has_wrong_key => {
-                LinkEvent::Closed(LinkEnd::Refused(format!("{name} refuses the key")))
-            }
-            Some(host) => {
-                let link = host.network.accept();
-                host.network.clients.insert(link, client);
-                self.step_remote(name, |server, now, out| server.link(link, LinkEvent::Open, now, out));
-                LinkEvent::Open
-            }
-        };
+        let is_in_reach = self.reaches_remote(client.node, name);
+        let event =
+            match self.remotes.get_mut(name).filter(|host| is_in_reach && host.is_listening() && !host.cut) {
+                None => LinkEvent::Closed(LinkEnd::Lost(format!("{name} does not answer"))),
+                Some(host) if host.has_wrong_key => {
+                    LinkEvent::Closed(LinkEnd::Refused(format!("{name} refuses the key")))
+                }
+                Some(host) => {
+                    let link = host.network.accept();
+                    host.network.clients.insert(link, client);
+                    self.step_remote(name, |server, now, out| server.link(link, LinkEvent::Open, now, out));
+                    LinkEvent::Open
+                }
+            };
         self.after(client.node, WAY, Input::Remote { link: client.link, event });
     }
 
@@ -112,7 +117,9 @@ impl World {
         if matches!(event, LinkEvent::Closed(_)) {
             network.clients.remove(&link);
         }
-        let Some(client) = client.filter(|client| self.is_alive(client)) else { return };
+        let Some(client) = client.filter(|it| self.is_alive(it) && self.reaches_remote(it.node, name)) else {
+            return;
+        };
         match (is_for_node, is_forgotten) {
             (true, _) => self.after(client.node, WAY, Input::Remote { link: client.link, event }),
             (false, true) => self.order_remote_link(name, link, LinkOrder::Close),

@@ -28,6 +28,7 @@ pub(crate) use setup::Beginning;
 use setup::Setup;
 pub use story::Story;
 pub(crate) use trace::Narrator;
+pub(crate) use watchdog::Watchdogs;
 
 /// Most lines of a scenario that are not trace.
 const MOST_LINES: usize = 10_000;

@@ -8,7 +8,7 @@ use crate::world::World;
 
 /// For each armed watchdog: the incarnation that feeds it, and when it last did.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Watchdogs(BTreeMap<NodeId, (u32, u64)>);
+pub(crate) struct Watchdogs(BTreeMap<NodeId, (u32, u64)>);
 
 impl Watchdogs {
     /// Resets the hosts whose time is up, and returns their names.

@@ -93,6 +93,8 @@ pub struct AgentRules {
     pub supplies: BTreeSet<String>,
     /// Fixed durations by `resource:action`, in milliseconds.
     pub durations: BTreeMap<String, u64>,
+    /// A resource agent that would take too long finishes just in time.
+    pub never_time_out: bool,
     /// Fixed exit codes by `resource:action` or `resource:action:node`.
     pub codes: BTreeMap<String, i32>,
     /// With the same keys as `codes`.
@@ -111,6 +113,10 @@ impl AgentRules {
 
     pub(crate) fn fixed_duration(&self, resource: &str, action: &str) -> Option<u64> {
         rule(&self.durations, resource, action, "")
+    }
+
+    pub(crate) fn limit(&self, duration: u64, timeout: u64) -> u64 {
+        if self.never_time_out { duration.min(timeout.saturating_sub(1)) } else { duration }
     }
 
     pub(crate) fn habit(&self, resource: &str, action: &str, host: &str) -> Option<Habit> {
@@ -140,6 +146,7 @@ impl World {
 
     pub(super) fn run_agent(&mut self, id: NodeId, operation: AgentRun) {
         let duration = self.duration(id, &operation.resource, operation.action.as_str());
+        let duration = self.agents.limit(duration, operation.timeout);
         let name = self.hosts.get(&id).map_or("", |host| &host.name);
         let fixed = self.agents.fixed_code(&operation.resource, operation.action.as_str(), name);
         let may_fail = matches!(operation.action.as_str(), "start" | "stop" | "migrate_to" | "migrate_from");
@@ -174,7 +181,8 @@ impl World {
     }
 
     pub(super) fn run_fence_agent(&mut self, id: NodeId, run: FenceRun) {
-        let duration = self.duration(id, &run.device, &run.action);
+        let connects = self.connect_fence_agent(id, &run);
+        let duration = if connects { self.duration(id, &run.device, &run.action) } else { FOR_EVER };
         let target = run.target.is_some();
         let fails = target && self.agents.fence_fails > 0 && self.random.chance(self.agents.fence_fails);
         let fixed = self.agents.codes.get(&format!("{}:{}", run.device, run.action)).copied();

@@ -7,6 +7,7 @@ mod quirk;
 mod ring;
 mod services;
 mod timeline;
+mod wiring;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -68,6 +69,7 @@ pub struct World {
     pub boots_reveal_losses: bool,
     /// Corosync's timers, for [`World::run_ring`].
     pub ring: Ring,
+    pub(crate) wiring: wiring::Wiring,
     /// By how many versions of the protocol a host's daemon is newer than the others.
     pub newer_by: BTreeMap<NodeId, u16>,
     /// Hosts whose daemons are of the next release, which speaks this one's protocol and more.
@@ -137,6 +139,7 @@ impl World {
             rings_stand_still: false,
             boots_reveal_losses: false,
             ring: Ring::default(),
+            wiring: wiring::Wiring::default(),
             newer_by: BTreeMap::new(),
             next_release: BTreeSet::new(),
             oldest_release: BTreeSet::new(),

@@ -3,15 +3,14 @@
 use std::collections::BTreeMap;
 use std::process::ExitCode;
 
-use commands::{Problem, exit};
-use serde::Serialize;
-use simulator::rehearsal::Rehearsal;
-use view::plain::plain;
+use commands::Problem;
+use serde_json::{Value, json};
+use simulator::rehearsal::storm::Moment;
+use simulator::rehearsal::{Outcome, Rehearsal, Verdict};
 use view::preview::duration;
 
 use crate::format::Format;
-use crate::rehearsal::{self, Interruption};
-use crate::survive::text::interruption;
+use crate::rehearsal::{self, report};
 
 const USUAL_SEEDS: u32 = 100;
 
@@ -43,54 +42,60 @@ impl Options {
 }
 
 /// What came of a seed.
-#[derive(Debug, Serialize)]
+#[derive(Debug)]
 struct Storm {
     seed: u64,
-    survived: bool,
     faults: Vec<String>,
-    outages: Vec<Interruption>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    runs_twice: Option<String>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    outcome: Outcome,
     timeline: Vec<Moment>,
 }
 
-#[derive(Debug, Serialize)]
-struct Moment {
-    milliseconds: u64,
-    is_fault: bool,
-    text: String,
+impl Storm {
+    fn json(&self) -> Value {
+        let mut value = report::as_json(&self.outcome);
+        (value["seed"], value["faults"]) = (json!(self.seed), json!(self.faults));
+        if !self.timeline.is_empty() {
+            let moment =
+                |it: &Moment| json!({ "milliseconds": it.at, "is_fault": it.is_fault, "text": it.text });
+            value["timeline"] = self.timeline.iter().map(moment).collect();
+        }
+        value
+    }
 }
 
 pub fn run(cib: &str, options: &Options) -> Result<ExitCode, Problem> {
-    let (begun, assumed) =
-        rehearsal::begin(cib, &options.hosts).map_err(|text| Problem::new(exit::DATA, text))?;
+    let (begun, start) = rehearsal::begin(cib, &options.hosts)?;
     let storms = match options.seed {
         Some(seed) => vec![play(&begun, seed, options.minimise)],
         None => play_many(&begun, options),
     };
-    let not_running = rehearsal::not_running(&begun);
+    let verdict = start.verdict_with(storms.iter().map(|storm| storm.outcome.verdict));
     if options.format.is_json() {
-        println!(
-            "{:#}",
-            serde_json::json!({ "assumed": assumed, "not_running": not_running, "storms": storms })
-        );
+        let mut value = report::start_as_json(&start, verdict);
+        value["storms"] = storms.iter().map(Storm::json).collect();
+        println!("{value:#}");
     } else {
-        let idle = not_running
-            .iter()
-            .map(|(id, why)| format!("{id} does not run although nothing has failed: {why}"));
-        let assumed = assumed.iter().map(|text| format!("Assumed: {text}"));
-        let lines = idle.chain(storms.iter().flat_map(timeline)).chain(verdict(&storms)).chain(assumed);
-        lines.for_each(|line| println!("{}", plain(&line)));
+        let results = match &storms[..] {
+            [storm] => report::lines(&storm.outcome),
+            _ => [downtimes(&storms), bad_ends(&storms)].concat(),
+        };
+        report::print(
+            &start,
+            storms.iter().flat_map(timeline).chain(results).collect(),
+            verdict,
+            summary(&storms),
+        );
     }
-    Ok(ExitCode::from(if storms.iter().all(|storm| storm.survived) { 0 } else { exit::ERROR }))
+    Ok(report::exit_code(verdict))
 }
 
 fn play_many(begun: &Rehearsal, options: &Options) -> Vec<Storm> {
     let count = options.seeds.unwrap_or(USUAL_SEEDS) as usize;
     let brief = |own: &Rehearsal, index| Storm { timeline: Vec::new(), ..play(own, index as u64 + 1, false) };
-    let mut storms = rehearsal::try_all(begun, count, "storms", brief);
-    if let Some(first) = storms.iter_mut().find(|storm| options.minimise && !storm.survived) {
+    let mut storms = rehearsal::try_all(begun, count, brief);
+    if let Some(first) =
+        storms.iter_mut().find(|storm| options.minimise && storm.outcome.verdict != Verdict::Survives)
+    {
         *first = play(begun, first.seed, true);
     }
     storms
@@ -103,62 +108,35 @@ fn play(begun: &Rehearsal, seed: u64, minimise: bool) -> Storm {
         faults = begun.minimise(&faults);
         end = begun.weather(&faults);
     }
-    let survived = end.is_survived();
-    let cause =
-        if begun.is_fencing() { "this must never happen, please report it" } else { "fencing is off" };
-    let runs_twice = end.cluster.violations().first().map(|violation| format!("{violation}: {cause}"));
-    // such a storm was not played to its end
-    let outages =
-        if runs_twice.is_some() { Vec::new() } else { rehearsal::interruptions(&end.cluster, end.outages) };
-    let timeline = end.timeline.into_iter().map(|it| Moment {
-        milliseconds: it.at,
-        is_fault: it.is_fault,
-        text: it.text,
-    });
     let faults = faults.iter().map(ToString::to_string).collect();
-    Storm { seed, survived, faults, outages, runs_twice, timeline: timeline.collect() }
+    Storm { seed, faults, outcome: end.outcome, timeline: end.timeline }
 }
 
 fn timeline(storm: &Storm) -> Vec<String> {
     if storm.timeline.is_empty() {
         return Vec::new();
     }
-    let line = |Moment { milliseconds, is_fault, text }: &Moment| {
-        format!("{:>7.1} s {} {text}", *milliseconds as f64 / 1000.0, if *is_fault { "*" } else { "   " })
+    let line = |Moment { at, is_fault, text }: &Moment| {
+        format!("{:>7.1} s {} {text}", *at as f64 / 1000.0, if *is_fault { "*" } else { "   " })
     };
     let title = format!("Seed {} (* happens to the cluster):", storm.seed);
     [title].into_iter().chain(storm.timeline.iter().map(line)).chain([String::new()]).collect()
 }
 
-fn verdict(storms: &[Storm]) -> Vec<String> {
-    if let [storm] = storms {
-        let end = if storm.survived {
-            "The cluster survives this storm."
-        } else {
-            "The cluster does not survive this storm."
-        };
-        let twice = storm.runs_twice.iter().map(|text| format!("RUNS TWICE: {text}"));
-        return twice.chain(storm.outages.iter().map(interruption)).chain([end.to_owned()]).collect();
-    }
-    let mut lines = downtimes(storms);
-    lines.extend(bad_ends(storms));
-    let (all, faults) = (storms.len(), storms.iter().map(|storm| storm.faults.len()).sum::<usize>());
-    lines.push(match storms.iter().filter(|storm| !storm.survived).count() {
-        0 => format!("The cluster survives all {all} storms ({faults} faults): nothing runs twice, every service comes back by itself."),
-        lost => format!("The cluster does not survive {lost} of {all} storms. '--seed NUMBER --minimise' shows how one goes wrong."),
-    });
-    lines
+fn summary(storms: &[Storm]) -> String {
+    let (all, survived) =
+        (storms.len(), storms.iter().filter(|it| it.outcome.verdict == Verdict::Survives).count());
+    let hint =
+        if survived < all && all > 1 { " '--seed NUMBER --minimise' shows how one goes wrong." } else { "" };
+    format!("Storms survived: {survived} of {all}.{hint}")
 }
 
 /// For each service how long it is down in the storms from which it comes back.
 fn downtimes(storms: &[Storm]) -> Vec<String> {
     let mut times: BTreeMap<&str, Vec<(u64, u64)>> = BTreeMap::new();
     for storm in storms {
-        for outage in &storm.outages {
-            times
-                .entry(&outage.service)
-                .or_default()
-                .extend(outage.milliseconds.map(|time| (time, storm.seed)));
+        for outage in &storm.outcome.outages {
+            times.entry(&outage.service).or_default().extend(outage.time.map(|time| (time, storm.seed)));
         }
     }
     let line = |(service, mut times): (&str, Vec<(u64, u64)>)| {
@@ -177,8 +155,9 @@ fn bad_ends(storms: &[Storm]) -> Vec<String> {
     const SHOWN: usize = 5;
     let mut seeds: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for storm in storms {
-        let down = storm.outages.iter().filter(|outage| outage.milliseconds.is_none()).map(interruption);
-        for text in down.chain(storm.runs_twice.iter().map(|text| format!("RUNS TWICE: {text}"))) {
+        let mut end = Outcome { fencings: Vec::new(), ..storm.outcome.clone() };
+        end.outages.retain(|outage| outage.time.is_none());
+        for text in report::lines(&end) {
             seeds.entry(text).or_default().push(storm.seed.to_string());
         }
     }

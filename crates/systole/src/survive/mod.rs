@@ -2,26 +2,31 @@
 //!
 //! The configuration runs in the simulator on as many processors as there are. No host is touched.
 
-pub mod text;
+mod against;
+mod text;
 
 use std::collections::BTreeMap;
+use std::fmt;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
 use commands::{Problem, exit};
-use serde::Serialize;
-use simulator::rehearsal::{Failure, Outage, Rehearsal};
+use serde_json::{Value, json};
+use simulator::rehearsal::{Failure, Outage, Outcome, Rehearsal, Start, Verdict, with_status_of};
 
 use crate::format::Format;
-use crate::rehearsal::{self, Interruption};
+use crate::rehearsal::{self, report};
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole survive                            each host, network, fence device and service of the running cluster fails once\n  systole survive --failures 2               and each of them after each other one\n  systole survive cib.xml --against new.xml  what a change makes better or worse\n  systole survive --json | jq '.failures[] | select(.survived | not)'\n\nEnds with 0 if every service comes back each time, and with 1 if one stays down or the change makes something worse."
+    after_help = "Examples:\n  systole survive                            each host, network, fence device and service of the running cluster fails once\n  systole survive --failures 2               and each of them after each other one\n  systole survive cib.xml --against new.xml  what a change makes better or worse\n  systole survive --json | jq '.failures[] | select(.survived | not)'\n\nExit codes: 0 all services run and survive every failure; 1 one is down, stays down or runs twice, or the change\nmakes something worse; 3 unknown, for the reason that is shown."
 )]
 pub struct Arguments {
     /// A saved CIB instead of the running cluster's; - is standard input
     file: Option<PathBuf>,
+    /// The same as FILE
+    #[arg(short = 'x', long, value_name = "FILE", conflicts_with = "file")]
+    xml_file: Option<PathBuf>,
     /// How many things fail, one after the other
     #[arg(long, value_name = "NUMBER", default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=2))]
     failures: u8,
@@ -34,125 +39,139 @@ pub struct Arguments {
     format: Format,
 }
 
-/// What happened to a cluster.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+/// One failure, or two in a row, and the result of the last.
+#[derive(Debug)]
 struct Course {
-    #[serde(serialize_with = "as_text")]
     failures: Vec<Failure>,
-    survived: bool,
-    outages: Vec<Interruption>,
-    /// Something was about to run on two hosts, which only fencing can prevent. Then nothing else was looked at.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    runs_twice: Option<String>,
+    outcome: Outcome,
     /// What is down again when the host comes back.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    on_return: Vec<Interruption>,
+    on_return: Vec<Outage>,
 }
 
 /// All that was tried on one configuration.
-#[derive(Debug, Serialize)]
+#[derive(Debug)]
 struct Assessment {
-    assumed: Vec<String>,
-    /// What does not run although nothing has failed, with the reason.
-    not_running: BTreeMap<String, String>,
-    failures: Vec<Course>,
+    start: Start,
+    courses: Vec<Course>,
 }
 
 pub fn run(arguments: &Arguments) -> ExitCode {
-    match survive(arguments) {
-        Ok(is_well) => ExitCode::from(if is_well { 0 } else { exit::ERROR }),
-        Err(problem) => {
-            eprintln!("systole survive: {problem}");
-            ExitCode::from(problem.code)
-        }
-    }
+    survive(arguments).map(report::exit_code).unwrap_or_else(|problem| {
+        eprintln!("systole survive: {problem}");
+        ExitCode::from(problem.code)
+    })
 }
 
-fn survive(arguments: &Arguments) -> Result<bool, Problem> {
-    let cib = rehearsal::read(arguments.file.as_deref())?;
-    let own = assess(&cib, arguments).map_err(|message| Problem::new(exit::DATA, message))?;
-    let Some(other) = &arguments.against else {
-        match arguments.format.is_json() {
-            true => println!("{}", json(&own)),
-            false => print!("{}", text::assessment(&own)),
+fn survive(arguments: &Arguments) -> Result<Verdict, Problem> {
+    let cib = rehearsal::read(arguments.file.as_deref().or(arguments.xml_file.as_deref()))?;
+    let Some(path) = &arguments.against else {
+        let found = assess(&cib, arguments)?;
+        if arguments.format.is_json() {
+            println!("{:#}", found.json())
+        } else {
+            text::print(&found)
         }
-        return Ok(own.failures.iter().all(|course| course.survived));
+        return Ok(found.verdict());
     };
-    let other_cib = rehearsal::read(Some(other))?;
-    let named = |message| Problem::new(exit::DATA, format!("{}: {message}", other.display()));
-    let changes = text::Changes::between(&own, &assess(&other_cib, arguments).map_err(named)?);
-    match arguments.format.is_json() {
-        true => println!("{}", json(&changes)),
-        false => print!("{}", text::changes(&changes)),
+    let other = rehearsal::read(Some(path))?;
+    let before = assess(&cib, arguments)?;
+    let after = with_status_of(&cib, &other)
+        .map_err(|why| Problem::new(exit::DATA, why))
+        .and_then(|other| assess(&other, arguments))
+        .map_err(|problem| problem.context(path.display()))?;
+    let changes = against::Changes::between(&before, &after);
+    if arguments.format.is_json() {
+        println!("{:#}", json!(changes))
+    } else {
+        changes.print()
     }
-    Ok(changes.worse.is_empty())
+    Ok(changes.verdict())
 }
 
-fn json(value: &impl Serialize) -> String {
-    serde_json::to_string_pretty(value).unwrap_or_default()
-}
-
-fn as_text<S: serde::Serializer>(failures: &[Failure], serializer: S) -> Result<S::Ok, S::Error> {
-    serializer.collect_seq(
-        failures.iter().map(|failure| BTreeMap::from([("kind", failure.kind()), ("name", failure.name())])),
-    )
-}
-
-fn assess(cib: &str, arguments: &Arguments) -> Result<Assessment, String> {
-    let (begun, assumed) = rehearsal::begin(cib, &arguments.hosts)?;
-    let failures = try_all(&begun, &begun.failures(), arguments.failures > 1)?;
-    Ok(Assessment { assumed, not_running: rehearsal::not_running(&begun), failures })
-}
-
-/// Each failure on a copy of the cluster; with `pairs` also each after each other one.
-fn try_all(begun: &Rehearsal, all: &[Failure], pairs: bool) -> Result<Vec<Course>, String> {
-    let found = rehearsal::try_all(begun, all.len(), "failures", |own, index| {
-        try_one(own, &all[index], if pairs { &all[index + 1..] } else { &[] })
+fn assess(cib: &str, arguments: &Arguments) -> Result<Assessment, Problem> {
+    let (begun, start) = rehearsal::begin(cib, &arguments.hosts)?;
+    let (all, pairs) = (begun.failures(), arguments.failures > 1);
+    let batches =
+        if begun.is_large() && !pairs { begun.batches() } else { all.chunks(1).map(Vec::from).collect() };
+    let found = rehearsal::try_all(&begun, batches.len(), |own, index| match &batches[index][..] {
+        [first] => try_one(own, first, if pairs { &all[index + 1..] } else { &[] }),
+        batch => batch
+            .iter()
+            .zip(own.suffer_each(batch))
+            .map(|(it, outcome)| Course::new(&[it], outcome))
+            .collect(),
     });
-    let (mut single, mut double) = (Vec::new(), Vec::new());
-    for courses in found {
-        let mut courses = courses?.into_iter();
-        single.extend(courses.next());
-        double.extend(courses);
-    }
-    Ok(single.into_iter().chain(double).collect())
+    let mut courses: Vec<Course> = found.into_iter().flatten().collect();
+    let positions: BTreeMap<&Failure, usize> = all.iter().zip(0..).collect();
+    courses.sort_by_key(|it| (it.failures.len(), positions[&it.failures[0]]));
+    Ok(Assessment { start, courses })
 }
 
 /// One failure, and then each of the others after it.
-fn try_one(begun: &Rehearsal, first: &Failure, others: &[Failure]) -> Result<Vec<Course>, String> {
-    let mut after_first = begun.clone();
-    let outages = after_first.suffer(first);
-    let mut courses = vec![course(&after_first, vec![first.clone()], outages)?];
-    if courses[0].runs_twice.is_some() {
-        return Ok(courses);
+fn try_one(begun: &Rehearsal, first: &Failure, others: &[Failure]) -> Vec<Course> {
+    let mut cluster = begun.clone();
+    let mut courses = vec![Course::new(&[first], cluster.suffer(first))];
+    for second in others.iter().filter(|second| second.name() != first.name() && cluster.can_suffer(second)) {
+        courses.push(Course::new(&[first, second], cluster.clone().suffer(second)));
     }
-    for second in others.iter().filter(|second| second.name() != first.name()) {
-        let mut cluster = after_first.clone();
-        let outages = cluster.suffer(second);
-        courses.push(course(&cluster, vec![first.clone(), second.clone()], outages)?);
-    }
-    if let Some(outages) = after_first.repair(first) {
-        courses[0].on_return = course(&after_first, Vec::new(), outages)?.outages;
-    }
-    Ok(courses)
+    courses[0].on_return = cluster.repair(first).unwrap_or_default().outages;
+    courses
 }
 
-fn course(cluster: &Rehearsal, failures: Vec<Failure>, outages: Vec<Outage>) -> Result<Course, String> {
-    if let Some(violation) = cluster.violations().first() {
-        if cluster.is_fencing() {
-            let after = text::failures(&failures);
-            return Err(format!("this must never happen, please report it: after '{after}' {violation}"));
-        }
-        let runs_twice = Some(format!("{violation}: fencing is off"));
-        return Ok(Course {
-            failures,
-            survived: false,
-            outages: Vec::new(),
-            runs_twice,
-            on_return: Vec::new(),
-        });
+impl Assessment {
+    fn verdict(&self) -> Verdict {
+        self.start.verdict_with(self.courses.iter().map(|it| it.outcome.verdict))
     }
-    let survived = outages.iter().all(|outage| outage.time.is_some());
-    let outages = rehearsal::interruptions(cluster, outages);
-    Ok(Course { failures, survived, outages, runs_twice: None, on_return: Vec::new() })
+
+    fn json(&self) -> Value {
+        let mut value = report::start_as_json(&self.start, self.verdict());
+        value["failures"] = self.courses.iter().map(Course::json).collect();
+        value
+    }
+}
+
+impl Course {
+    fn new(failures: &[&Failure], outcome: Outcome) -> Course {
+        Course { failures: failures.iter().copied().cloned().collect(), outcome, on_return: Vec::new() }
+    }
+
+    fn json(&self) -> Value {
+        let mut value = report::as_json(&self.outcome);
+        value["failures"] =
+            self.failures.iter().map(|it| json!({ "kind": it.kind(), "name": it.name() })).collect();
+        if !self.on_return.is_empty() {
+            value["on_return"] = report::outages_as_json(&self.on_return);
+        }
+        value
+    }
+
+    fn is_harmless(&self) -> bool {
+        self.outcome.verdict == Verdict::Survives
+            && self.outcome.outages.is_empty()
+            && self.on_return.is_empty()
+    }
+
+    /// Milliseconds for which a service is down: the most there are if it stays down.
+    fn down(&self, service: &str) -> u64 {
+        let outage = self.outcome.outages.iter().find(|outage| outage.service == service);
+        outage.map_or(0, |outage| outage.time.unwrap_or(u64::MAX))
+    }
+
+    /// Whether the same services are down for the same time.
+    fn ends_like(&self, other: &Course) -> bool {
+        let mut services = self.outcome.outages.iter().chain(&other.outcome.outages).map(|it| &it.service);
+        self.outcome.verdict == other.outcome.verdict
+            && services.all(|service| is_same(self.down(service), other.down(service)))
+    }
+}
+
+impl fmt::Display for Course {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&Vec::from_iter(self.failures.iter().map(Failure::to_string)).join(", then "))
+    }
+}
+
+/// Services are looked at in slices of a tenth of a second.
+fn is_same(one: u64, other: u64) -> bool {
+    one.abs_diff(other) <= 200
 }

@@ -79,7 +79,7 @@ impl Block {
     pub fn script(&self) -> String {
         let typed =
             self.steps.iter().map(|step| match VERDICTS.iter().any(|it| step.typed.starts_with(it)) {
-                true => format!("printf '\\036'\n{{ {}\n}} || [ $? -le 2 ]\n", step.typed),
+                true => format!("printf '\\036'\n{{ {}\n}} || [ $? -le 3 ]\n", step.typed),
                 false => format!("printf '\\036'\n{}\n", step.typed),
             });
         format!("exec 2>&1\n{}", typed.collect::<String>())

@@ -1,0 +1,63 @@
+//! Corosync's votes: weights, `auto_tie_breaker` and the quorum device.
+
+use std::collections::BTreeMap;
+
+use cluster::NodeId;
+
+use super::{Bus, Delivery};
+
+/// The default is a plain majority of hosts.
+#[derive(Clone, Debug, Default)]
+pub struct Voting {
+    /// A host that is not listed has one vote.
+    pub votes: BTreeMap<NodeId, u32>,
+    /// Replaces the sum of all votes.
+    pub expected: Option<u32>,
+    /// The half with this host wins an even split.
+    pub tie_breaker: Option<NodeId>,
+    pub device: Option<QuorumDevice>,
+}
+
+/// Votes for the largest partition that reaches it.
+#[derive(Clone, Debug)]
+pub struct QuorumDevice {
+    pub votes: u32,
+    pub works: bool,
+}
+
+impl Bus {
+    /// Whether these hosts, which are one partition, have enough votes.
+    pub(crate) fn has_votes(&self, hosts: &[NodeId]) -> bool {
+        let Voting { votes, expected, tie_breaker, device } = &self.voting;
+        let of = |id: &NodeId| votes.get(id).copied().unwrap_or(1);
+        let of_device = device.as_ref().map_or(0, |it| it.votes);
+        let expected = expected.unwrap_or_else(|| self.parts.keys().map(of).sum::<u32>() + of_device);
+        let present: u32 = hosts.iter().map(of).sum();
+        match device {
+            Some(device) if device.works && self.is_chosen(hosts) => (present + of_device) * 2 > expected,
+            None if tie_breaker.is_some_and(|id| hosts.contains(&id)) => present * 2 >= expected,
+            _ => present * 2 > expected,
+        }
+    }
+
+    fn is_chosen(&self, hosts: &[NodeId]) -> bool {
+        let mut ranks: BTreeMap<u32, (usize, bool)> = BTreeMap::new();
+        for id in self.members.keys().chain(&self.unmanned).filter(|id| !self.isolated.contains(id)) {
+            let (size, breaks_tie) = ranks.entry(self.part(*id)).or_default();
+            *size += 1;
+            *breaks_tie |= self.voting.tie_breaker == Some(*id);
+        }
+        let best = ranks.into_iter().max_by_key(|(_, rank)| *rank);
+        best.is_some_and(|(part, _)| hosts.iter().any(|id| self.part(*id) == part))
+    }
+
+    /// Reports quorum again after a change of [`Bus::voting`].
+    pub(crate) fn recount(&mut self, now: u64) {
+        let view = |component| self.view(component, &self.views[&component]);
+        let views: Vec<_> = self.members.values().map(|member| view(member.component)).collect();
+        for (member, view) in self.members.values_mut().zip(views) {
+            let after = member.inbox.back().map_or(now, |(at, _)| *at);
+            member.inbox.push_back(((now + 1).max(after), Delivery::View(view)));
+        }
+    }
+}

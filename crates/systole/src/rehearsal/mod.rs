@@ -1,0 +1,59 @@
+//! What `systole survive` and `systole simulate` share: a user's cluster in the simulator, and the form of the results.
+
+mod corosync;
+mod parallel;
+pub mod report;
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use commands::{Problem, Session, clock, exit, text_file};
+use simulator::rehearsal::{Conditions, Rehearsal, Start, cluster_nodes};
+use view::preview::duration;
+
+pub use parallel::try_all;
+
+// what the configuration does not say about the hosts
+#[derive(Debug, clap::Args)]
+pub struct Hosts {
+    /// The cluster's timeouts and quorum settings [default: this host's file, if it has the same nodes]
+    #[arg(long, value_name = "FILE")]
+    corosync_conf: Option<PathBuf>,
+    /// Corosync's token, which determines how soon a lost host is noticed [default: from corosync.conf]
+    #[arg(long, value_name = "MILLISECONDS", value_parser = clap::value_parser!(u64).range(1..=600_000))]
+    token: Option<u64>,
+    /// How long a fence device takes, without its delays [default: 5000; for sbd 10000]
+    #[arg(long, value_name = "MILLISECONDS", value_parser = clap::value_parser!(u64).range(1..=600_000))]
+    fence_time: Option<u64>,
+}
+
+impl Hosts {
+    pub fn are_given(&self) -> bool {
+        self.corosync_conf.is_some() || self.token.is_some() || self.fence_time.is_some()
+    }
+}
+
+/// The text of a file, or without one the running cluster's CIB.
+pub fn read(file: Option<&Path>) -> Result<String, Problem> {
+    let Some(path) = file else { return Ok(Session::open(None)?.cib()?.to_string()) };
+    text_file::read(path)
+        .map_err(|error| Problem::new(exit::NO_INPUT, format!("cannot read {}: {error}", path.display())))
+}
+
+/// The cluster of a CIB in its present state.
+pub fn begin(cib: &str, hosts: &Hosts) -> Result<(Rehearsal, Start), Problem> {
+    let invalid = |why| Problem::new(exit::DATA, why);
+    let progress = parallel::Progress::new();
+    progress.show("Loading the present state");
+    let nodes = BTreeSet::from_iter(cluster_nodes(cib).map_err(invalid)?);
+    let conf = corosync::read(hosts.corosync_conf.as_deref(), &nodes)?;
+    let (token, noticed_after) = corosync::timeouts(conf.as_ref(), nodes.len(), hosts.token);
+    let quorum = conf.as_ref().map(corosync::quorum);
+    let conditions = Conditions { now: clock::now(), noticed_after, fence_time: hosts.fence_time, quorum };
+    let (cluster, mut start) = Rehearsal::begin(cib, conditions).map_err(invalid)?;
+    start.assumptions.push(format!(
+        "Corosync's token is {token} ms: a lost host is noticed after {}",
+        duration(noticed_after)
+    ));
+    Ok((cluster, start))
+}
