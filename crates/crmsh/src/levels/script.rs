@@ -84,11 +84,12 @@ pub fn pairs(words: &[&str]) -> Result<Vec<Pair>, Trouble> {
     words.iter().map(pair).collect()
 }
 
-fn answers(given: &Given<'_>) -> Result<(Vec<Pair>, bool), Trouble> {
+fn answers(wizard: &Wizard, given: &Given<'_>) -> Result<(Vec<Pair>, bool), Trouble> {
     let mut pairs = pairs(&given.texts()[1..])?;
     let is_dry =
         pairs.iter().any(|(name, value)| name == "dry_run" && matches!(value.as_str(), "yes" | "true"));
-    pairs.retain(|(name, _)| !CONTROL.contains(&name.as_str()));
+    let is_asked = |name: &str| wizard.parameters.iter().any(|parameter| parameter.name == name);
+    pairs.retain(|(name, _)| is_asked(name) || !CONTROL.contains(&name.as_str()));
     Ok((pairs, is_dry))
 }
 
@@ -120,14 +121,15 @@ fn tell_step(work: &Work, shell: &Shell) {
 }
 
 fn verify(shell: &mut Shell, given: &Given<'_>) -> Done {
-    let (answers, _) = answers(given)?;
-    tell_step(&made(wizard(&given.words[0].text)?, &answers)?, shell);
+    let wizard = wizard(&given.words[0].text)?;
+    let (answers, _) = answers(wizard, given)?;
+    tell_step(&made(wizard, &answers)?, shell);
     Ok(())
 }
 
 fn run(shell: &mut Shell, given: &Given<'_>) -> Done {
     let wizard = wizard(&given.words[0].text)?;
-    let (answers, is_dry) = answers(given)?;
+    let (answers, is_dry) = answers(wizard, given)?;
     let work = made(wizard, &answers)?;
     let nodes = Configuration::new(Session::open(None)?.cib()?).node_names();
     shell.say.info(wizard.title);
