@@ -84,3 +84,15 @@ no_failures() { ! crm_mon -1 | grep -A20 'Failed .* Actions'; }
 postmaster() { head -1 /var/lib/postgresql/15/main/postmaster.pid; }
 
 back_to_pacemaker() { back_to pacemaker pacemaker-cli-utils pcs; }
+
+# Runs every command that status, why and doctor offer. It does not matter whether they succeed.
+follow_remedies() {
+    local remedy
+    { systole status --json; systole why db-clone --json; systole why db-address --json; systole doctor --json; } >/tmp/advice || true
+    grep -oP '"command":\s*"\K(pcs|crm\w*|cibadmin|attrd_updater|stonith_admin|systole) (\\.|[^"])*' /tmp/advice | sort -u >/tmp/remedies
+    test -s /tmp/remedies
+    while read -r remedy; do
+        echo "figure: remedy: $remedy"
+        timeout 180 bash -c "${remedy//\\\"/\"}" </dev/null || true
+    done </tmp/remedies
+}
