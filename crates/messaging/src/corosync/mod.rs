@@ -28,7 +28,7 @@ mod shutdown;
 mod views;
 
 use std::io;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc as blocking;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::thread;
@@ -142,6 +142,8 @@ struct Shared {
     peers: Mutex<Vec<Peer>>,
     /// Orders for the thread of `ring`, once it runs.
     hurry: OnceLock<blocking::Sender<ring::Order>>,
+    /// The token timeout in milliseconds; 0 until it is known.
+    token: AtomicU64,
     /// The end was told; nothing may follow it.
     ended: Arc<AtomicBool>,
 }
@@ -156,6 +158,7 @@ impl Shared {
             wakers: [waker()?, waker()?, waker()?, waker()?],
             peers: Mutex::default(),
             hurry: OnceLock::new(),
+            token: AtomicU64::new(0),
             ended: Arc::default(),
         })
     }
@@ -379,13 +382,19 @@ fn watch(cmap: &'static ffi::Cmap, shared: &Shared, events: &mpsc::Sender<Event>
             // without a thread there is no knock, and the next look tries again
             let _ = spawn("corosync-knock", move || knocks.during(|| knock(cmap)));
         }
-        if knocking.look() >= SILENCE {
-            let seconds = (LOOK * (SUSPICIOUS + SILENCE)).as_secs();
+        let limit = silence_limit(shared.token.load(Ordering::Relaxed));
+        if LOOK * (SUSPICIOUS + knocking.look()) >= limit {
+            let seconds = limit.as_secs();
             shared.close();
             tell_lost(shared, events, format!("Corosync has been silent for {seconds} s"));
             return;
         }
     }
+}
+
+/// A long token timeout is set to survive stalls, and the peers do not act before it has passed.
+fn silence_limit(token: u64) -> Duration {
+    Duration::from_millis(token).max(LOOK * (SUSPICIOUS + SILENCE))
 }
 
 /// Comes back as soon as Corosync has taken or refused another client.
@@ -460,4 +469,12 @@ unsafe fn slice<'a, T>(pointer: *const T, length: usize) -> &'a [T] {
     }
     // SAFETY: as the caller promises
     unsafe { std::slice::from_raw_parts(pointer, length) }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn corosync_may_stall_for_its_token_timeout() {
+        assert_eq!([0, 3000, 30_000].map(|token| super::silence_limit(token).as_secs()), [5, 5, 30]);
+    }
 }

@@ -1,6 +1,7 @@
 //! The thread that reads Corosync's counters for [`super::pings`] and [`super::hurry`]. Times are milliseconds.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
@@ -61,6 +62,7 @@ impl RingWatch {
                 && let Some(settings) = self.settings()
             {
                 if known.as_ref().is_none_or(|known| known.times != settings.times) {
+                    shared.token.store(settings.times.token, Ordering::Relaxed);
                     tell(RingEvent::Times(settings.times));
                 }
                 if known.as_ref().map_or(0, |known| known.quorum_delay) != settings.quorum_delay {
