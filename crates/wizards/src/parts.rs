@@ -33,6 +33,9 @@ pub(crate) const DEVICE: Parameter =
 pub(crate) const DIRECTORY: Parameter = usual("directory", Kind::Path, "/srv", "where it is mounted");
 pub(crate) const FSTYPE: Parameter = usual("fstype", Kind::Text, "ext4", "kind of file system");
 
+/// For clones whose agent has the action `notify`.
+pub(crate) const NOTIFY: (&str, &str) = ("notify", "true");
+
 /// A primitive, part by part.
 pub(crate) struct Draft(Primitive);
 
@@ -131,7 +134,7 @@ pub(crate) fn service(answers: &Answers, service: Draft) -> Vec<Change> {
 pub(crate) fn promotable(answers: &Answers, service: Draft, meta: &[(&str, &str)]) -> Vec<Change> {
     let id = answers.get("id");
     let clone = format!("{id}-clone");
-    let meta = [&[("promotable", "true"), ("notify", "true")], meta].concat();
+    let meta = [&[("promotable", "true")], meta].concat();
     let container = Change::Clone { resource: id.to_owned(), id: Some(clone.clone()), meta: pairs(&meta) };
     let mut changes = vec![service.change(), container];
     if answers.has("ip") {

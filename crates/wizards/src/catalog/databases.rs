@@ -3,7 +3,7 @@
 use change::{Change, Order};
 
 use crate::parts::{
-    DEVICE, FSTYPE, ID, IP, NETMASK, optional, primitive, promotable, required, service, usual,
+    DEVICE, FSTYPE, ID, IP, NETMASK, NOTIFY, optional, primitive, promotable, required, service, usual,
 };
 use crate::{Category, Kind, Wizard};
 
@@ -55,7 +55,7 @@ pub(super) const POSTGRESQL_PAF: Wizard = Wizard {
             .answers(answers, &["bindir", "pgdata", "datadir", "pghost"])
             .role_times("120s", ["10s", "16s"], "30s")
             .operation("notify", &[("timeout", "60s")]);
-        let changes = promotable(answers, server, &[("resource-stickiness", "10")]);
+        let changes = promotable(answers, server, &[NOTIFY, ("resource-stickiness", "10")]);
         changes.into_iter().flat_map(stop_after_demotion).collect()
     },
 };
@@ -102,7 +102,7 @@ pub(super) const MARIADB: Wizard = Wizard {
             .with("node_list", &answers.names("node_list").join(" "))
             .answers(answers, &["config", "datadir", "replication_user", "replication_passwd"])
             .role_times("120s", ["10s", "30s"], "30s");
-        promotable(answers, server, &[])
+        promotable(answers, server, &[NOTIFY])
     },
 };
 
@@ -149,6 +149,6 @@ pub(super) const REDIS: Wizard = Wizard {
         let server = primitive(answers.get("id"), "ocf:heartbeat:redis")
             .answers(answers, &["config", "port"])
             .role_times("120s", ["20s", "60s"], "60s");
-        promotable(answers, server, &[])
+        promotable(answers, server, &[NOTIFY])
     },
 };

@@ -3,8 +3,8 @@
 use change::Change;
 
 use crate::parts::{
-    DIRECTORY, Draft, FSTYPE, ID, filesystem, follows, optional, pairs, primitive, promotable, required,
-    usual, with_promoted,
+    DIRECTORY, Draft, FSTYPE, ID, NOTIFY, filesystem, follows, optional, pairs, primitive, promotable,
+    required, usual, with_promoted,
 };
 use crate::{Category, Kind, Wizard};
 
@@ -72,8 +72,8 @@ pub(super) const DRBD: Wizard = Wizard {
             .answers(answers, &["drbd_resource"])
             .role_times("240s", ["29s", "31s"], "20s")
             .operation("notify", &[("timeout", "90s")]);
-        let numbers = [("promoted-max", "1"), ("clone-max", "2"), ("clone-node-max", "1")];
-        let mut changes = promotable(answers, device, &numbers);
+        let meta = [NOTIFY, ("promoted-max", "1"), ("clone-max", "2"), ("clone-node-max", "1")];
+        let mut changes = promotable(answers, device, &meta);
         if answers.has("device") {
             let [files, clone] = ["files", "clone"].map(|part| format!("{}-{part}", answers.get("id")));
             changes.push(filesystem(&files, answers).change());
