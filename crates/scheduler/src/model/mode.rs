@@ -81,4 +81,6 @@ differences! {
     OfflineHistory = "offline-history",
     /// A running container moves to a remote node only if a stopped one would start there.
     ContainerMove = "container-move",
+    /// Without fencing, stops on a remote node wait for the recovery of its failed connection.
+    BrokenConnection = "broken-connection",
 }

@@ -83,7 +83,13 @@ fn before_stop(model: &mut Model<'_>, connection: ResourceId, action: ActionId, 
 
 /// Rule 3.31.4.
 fn on_remote(model: &mut Model<'_>, action: ActionId, node: NodeId, connection: ResourceId) {
-    let connection_is = connection_state(model, node);
+    let is_broken = model.resources[connection].failed && !model.options.fencing_enabled;
+    let connection_is = match connection_state(model, node) {
+        ConnectionState::Alive if is_broken && model.applies(Difference::BrokenConnection) => {
+            ConnectionState::Resting
+        }
+        state => state,
+    };
     let none = Properties::NONE;
     match effective_task(model, action) {
         Task::Start | Task::Promote => {

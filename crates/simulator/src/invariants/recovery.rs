@@ -21,6 +21,17 @@ pub fn waits_for_fencing(world: &World) -> bool {
     })
 }
 
+/// Whether the interlock waits for a remote node whose connection is unmanaged: only an administrator can end that.
+pub fn waits_for_unmanaged_remote(world: &World) -> bool {
+    quorate_node(world).is_some_and(|node| {
+        let unmanaged = SchedulerPlanner.plan(&node.cib(), world.now(0).local()).unmanaged.resources;
+        let is_left_alone = |host: &str| unmanaged.contains(host) && world.connected_to(host).is_empty();
+        let refusals = node.status().refusals;
+        !refusals.is_empty()
+            && refusals.iter().all(|it| it.missing.iter().any(|(host, _)| is_left_alone(host)))
+    })
+}
+
 /// Whether an operation has failed, which may keep a service down until it is cleaned up.
 pub fn has_failures(cib: &Cib) -> bool {
     cib.status.nodes.iter().any(|state| {

@@ -30,6 +30,7 @@ impl Player {
         if let Err(problem) = outcome
             && self.violations().is_empty()
             && self.world.planted.is_none()
+            && !recovery::waits_for_unmanaged_remote(&self.world)
         {
             self.world.violations.push(format!("no recovery, {problem}"));
             self.tell();
