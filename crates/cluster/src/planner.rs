@@ -87,8 +87,10 @@ pub struct InputEdits {
     /// By node and resource, wherever an operation is pending.
     histories: BTreeMap<(AnyNode, String), EditedHistory>,
     /// The resources to probe for the interlock.
-    probes: BTreeMap<AnyNode, Vec<String>>,
+    probes: Probes,
 }
+
+pub(crate) type Probes = BTreeMap<AnyNode, BTreeSet<String>>;
 
 #[derive(Debug)]
 struct EditedHistory {
@@ -117,13 +119,15 @@ impl InputEdits {
         InputEdits { no_quorum_panic, histories, probes: BTreeMap::new() }
     }
 
-    pub(crate) fn with_probes(self, probes: BTreeMap<AnyNode, Vec<String>>) -> InputEdits {
+    pub(crate) fn with_probes(self, probes: Probes) -> InputEdits {
         InputEdits { probes, ..self }
     }
 
     /// The value of [`status::REPROBE`] for the node with this id.
     pub(crate) fn reprobe(&self, id: &str) -> Option<String> {
-        self.probes.get(&AnyNode::from_id(id)).map(|resources| resources.join(" "))
+        self.probes
+            .get(&AnyNode::from_id(id))
+            .map(|resources| Vec::from_iter(resources.iter().map(String::as_str)).join(" "))
     }
 
     /// Edits the typed CIB that the DC plans with.

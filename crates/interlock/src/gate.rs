@@ -185,11 +185,7 @@ impl Gate {
         policy: &impl Policy,
     ) -> impl Iterator<Item = (&Host, State)> {
         let states = self.table.hosts.iter().map(move |(host, record)| (host, record.get(resource).of(role)));
-        states.filter(move |(host, state)| match state {
-            State::Absent => false,
-            State::Unknown => policy.waiver(Some(resource), host) < Waiver::Unknown,
-            State::Sent | State::Claimed => policy.waiver(Some(resource), host) < Waiver::All,
-        })
+        states.filter(move |(host, state)| lacks_proof(*state, resource, host, policy))
     }
 
     /// K3. Every member calls this for every order, whatever the verdict: only the executor's result can restore a proof.
@@ -277,20 +273,45 @@ impl Gate {
     /// migrations first, and the others once nothing can arrive there. With each host: whether the role is claimed there.
     #[must_use]
     pub fn worth_checking(&self, resource: &str, role: Role, policy: &impl Policy) -> Vec<(&Host, bool)> {
-        let settled = self
-            .unproven(resource, role, policy)
-            .filter(|(host, _)| !self.table.may_arrive(resource, host, policy));
+        let hosts = self.table.hosts.keys();
+        hosts.filter_map(|host| Some((host, self.worth_checking_on(resource, role, host, policy)?))).collect()
+    }
+
+    /// The same for one host.
+    #[must_use]
+    pub fn worth_checking_on(
+        &self,
+        resource: &str,
+        role: Role,
+        host: &Host,
+        policy: &impl Policy,
+    ) -> Option<bool> {
+        let state = self.table.hosts.get(host)?.get(resource).of(role);
         // a source may be empty already: a member that missed its result brings the migration back in a join round
-        let sources = self.table.open_migrations(resource, policy).map(|migration| &migration.source);
-        let hosts: BTreeSet<&Host> = sources.chain(settled.map(|(host, _)| host)).collect();
-        let is_claimed =
-            |host| self.table.hosts.get(host).is_some_and(|it| it.get(resource).of(role) > State::Unknown);
-        hosts.into_iter().map(|host| (host, is_claimed(host))).collect()
+        let helps = self.table.may_send(resource, host, policy)
+            || lacks_proof(state, resource, host, policy) && !self.table.may_arrive(resource, host, policy);
+        helps.then_some(state > State::Unknown)
+    }
+
+    /// The resources that are claimed on a host or may be migrating from it.
+    pub fn in_use(&self) -> impl Iterator<Item = (&Host, &str)> {
+        let hosts = self.table.hosts.iter();
+        hosts
+            .flat_map(|(host, record)| record.claimed().map(move |it| (host, it)))
+            .chain(self.table.sources())
     }
 
     /// Whether a migration from this host may still arrive somewhere.
     #[must_use]
     pub fn may_send(&self, resource: &str, host: &Host, policy: &impl Policy) -> bool {
         self.table.may_send(resource, host, policy)
+    }
+}
+
+fn lacks_proof(state: State, resource: &str, host: &Host, policy: &impl Policy) -> bool {
+    match state {
+        State::Absent => false,
+        State::Unknown => policy.waiver(Some(resource), host) < Waiver::Unknown,
+        State::Sent | State::Claimed => policy.waiver(Some(resource), host) < Waiver::All,
     }
 }

@@ -137,6 +137,10 @@ impl Record {
         self.listed.keys().cloned().collect()
     }
 
+    pub fn claimed(&self) -> impl Iterator<Item = &str> {
+        self.listed.iter().filter(|(_, it)| it.0 > State::Unknown).map(|(resource, _)| resource.as_str())
+    }
+
     pub fn lose_proofs(&mut self) {
         self.others = Presence::UNKNOWN;
         self.listed.retain(|_, presence| {

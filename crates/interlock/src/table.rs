@@ -18,8 +18,8 @@ pub(crate) struct Table {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub(crate) struct Migration {
-    pub source: Host,
+struct Migration {
+    source: Host,
     /// `None`: one that may have begun before the cluster started, to any other host.
     target: Option<Host>,
 }
@@ -63,19 +63,30 @@ impl Table {
         self
     }
 
-    pub fn open_migrations(&self, resource: &str, policy: &impl Policy) -> impl Iterator<Item = &Migration> {
-        self.migrations.get(resource).into_iter().flatten().filter(move |migration| {
+    fn has_migration(
+        &self,
+        resource: &str,
+        policy: &impl Policy,
+        is_meant: impl Fn(&Migration) -> bool,
+    ) -> bool {
+        self.migrations.get(resource).into_iter().flatten().any(|migration| {
             let needed = if migration.target.is_some() { Waiver::All } else { Waiver::Unknown };
-            policy.waiver(Some(resource), &migration.source) < needed
+            is_meant(migration) && policy.waiver(Some(resource), &migration.source) < needed
         })
     }
 
+    pub fn sources(&self) -> impl Iterator<Item = (&Host, &str)> {
+        self.migrations
+            .iter()
+            .flat_map(|(resource, open)| open.iter().map(|it| (&it.source, resource.as_str())))
+    }
+
     pub fn may_send(&self, resource: &str, host: &Host, policy: &impl Policy) -> bool {
-        self.open_migrations(resource, policy).any(|migration| migration.source == *host)
+        self.has_migration(resource, policy, |migration| migration.source == *host)
     }
 
     pub fn may_arrive(&self, resource: &str, host: &Host, policy: &impl Policy) -> bool {
-        self.open_migrations(resource, policy).any(|Migration { source, target }| {
+        self.has_migration(resource, policy, |Migration { source, target }| {
             target.as_ref().map_or(source != host, |target| target == host)
         })
     }

@@ -233,11 +233,11 @@ impl Node {
             // check again: the pending notifications may just have proved unnecessary, and then no other event would
             // trigger planning
             self.flush_history();
-            let (planned, assumed) = self.plan_around_operations();
+            let (planned, edits) = self.plan_around_operations();
             if self.revoke_proofs_after_maintenance(&planned.unmanaged, out) {
                 return;
             }
-            self.begin_plan(planned, &assumed, out);
+            self.begin_plan(planned, &edits, out);
             self.advance(out);
             self.announce_idle(out);
         }
@@ -349,7 +349,7 @@ impl Node {
             && self.outgoing.on_their_way().all(harmless)
     }
 
-    fn begin_plan(&mut self, mut planned: Planned, assumed: &[InFlightKey], out: &mut Outbox) {
+    fn begin_plan(&mut self, mut planned: Planned, edits: &InputEdits, out: &mut Outbox) {
         if !self.has_interlock() {
             self.doubts.note_plan(&planned.migratable, &self.history);
         }
@@ -370,7 +370,7 @@ impl Node {
                 "the plan would break an invariant and is not carried out: {}. Please report this with the saved input.",
                 planned.violations.join("; ")
             );
-            self.save_plan_input(assumed, Severity::Error, out);
+            self.save_plan_input(edits, Severity::Error, out);
             self.notice(Severity::Error, text, out);
             if let Some(dc) = &mut self.dc {
                 dc.runner = None;
@@ -388,7 +388,7 @@ impl Node {
         self.last_transition += 1;
         let transition = self.last_transition;
         if !planned.graph.is_empty() {
-            self.save_plan_input(assumed, planned.severity.unwrap_or(Severity::Info), out);
+            self.save_plan_input(edits, planned.severity.unwrap_or(Severity::Info), out);
         }
         if !planned.failure_records.is_empty() {
             let records = planned.failure_records.iter();
@@ -405,24 +405,22 @@ impl Node {
         }
     }
 
-    fn input_edits(&mut self, assumed: &[InFlightKey]) -> InputEdits {
-        InputEdits::new(&self.history, assumed, self.quorum.all_had() && !self.view.quorate)
-            .with_probes(self.probes_for_proofs())
-    }
-
     /// Plans as if operations under way had not begun; what the plan does not want is planned around.
-    fn plan_around_operations(&mut self) -> (Planned, Vec<InFlightKey>) {
+    fn plan_around_operations(&mut self) -> (Planned, InputEdits) {
+        let (probes, no_quorum_panic) =
+            (self.probes_for_proofs(), self.quorum.all_had() && !self.view.quorate);
         let mut assumed: Vec<InFlightKey> = Vec::new();
         loop {
             let mut cib = self.replica.with_histories_of(&|_| true);
-            self.input_edits(&assumed).apply(&mut cib);
+            let edits = InputEdits::new(&self.history, &assumed, no_quorum_panic).with_probes(probes.clone());
+            edits.apply(&mut cib);
             let planned = self.planner.plan(&cib, self.now.local());
             let wanted = self.operations_wanted(&planned);
             let unwanted =
                 |key: &&InFlightKey| !assumed.contains(*key) && !wanted.iter().any(|(one, _)| one == *key);
             let more: Vec<InFlightKey> = self.history.in_flight.keys().filter(unwanted).cloned().collect();
             if more.is_empty() {
-                return (planned, assumed);
+                return (planned, edits);
             }
             assumed.extend(more);
         }
@@ -480,15 +478,14 @@ impl Node {
         }
     }
 
-    fn save_plan_input(&mut self, assumed: &[InFlightKey], severity: Severity, out: &mut Outbox) {
+    fn save_plan_input(&mut self, edits: &InputEdits, severity: Severity, out: &mut Outbox) {
         let options = self.options();
         let most = match severity {
             Severity::Info => options.pe_input_series_max,
             Severity::Warning => options.pe_warn_series_max,
             Severity::Error => options.pe_error_series_max,
         };
-        let edits = (most != 0).then(|| self.input_edits(assumed));
-        let input = edits.map(|edits| self.replica.plan_input(&edits, self.now.epoch()));
+        let input = (most != 0).then(|| self.replica.plan_input(edits, self.now.epoch()));
         out.push(Output::SavePlanInput { transition: self.last_transition, severity, input, most });
     }
 

@@ -9,62 +9,54 @@ use super::{any_node, host};
 use crate::node::Node;
 use crate::node::joining::modify_status;
 use crate::node::trigger::Trigger;
+use crate::planner::Probes;
 use crate::text::Fragment;
 use crate::{AnyNode, Body, Op, Outbox};
 
-/// The hosts on which the gate knows less of a resource than the history does, so that no plan would probe or stop
-/// it there. `is_refused`: an operation waits for these proofs.
-fn hosts_to_probe(
-    gate: &Gate,
-    policy: &Configured<'_>,
-    resource: &str,
-    is_refused: bool,
-) -> BTreeSet<AnyNode> {
-    let mut nodes = BTreeSet::new();
-    for role in policy.limited_roles(resource) {
-        for (host, is_claimed) in gate.worth_checking(resource, role, policy) {
-            let node = any_node(host);
-            // the plan for an unfinished migration stops the resource where that is needed
-            if !is_refused && policy.history.is_migrating(resource, &node) {
-                continue;
-            }
-            let is_unexplained = match policy.history.resource(&node, resource) {
-                None => is_claimed || is_refused || gate.may_send(resource, host, policy),
-                Some(history) => {
-                    history.highest_role(resource) < Some(role)
-                        || if history.works(resource) {
-                            // the gate may have lost the result of its migration in a join round
-                            gate.may_send(resource, host, policy) || is_refused && history.has_sent(resource)
-                        } else {
-                            is_refused
-                        }
-                }
-            };
-            let is_busy = policy.history.pending(&node, resource).any(|(_, it)| it.entry.changes_state());
-            // the plan may connect to a remote host first
-            let would_count = || match policy.history.executor_of(&node) {
-                Some(executor) => gate.can_prove(executor.0, host, policy),
-                None => true,
-            };
-            if is_unexplained && !is_busy && would_count() {
-                nodes.insert(node);
-            }
+/// Whether the gate knows less of the resource on this host than the history does, so that no plan would probe or stop it
+/// there. `is_refused`: an operation waits for the proof.
+fn needs_probe(gate: &Gate, policy: &Configured<'_>, resource: &str, host: &Host, is_refused: bool) -> bool {
+    let history = policy.history;
+    let is_unexplained = |role| {
+        let Some(is_claimed) = gate.worth_checking_on(resource, role, host, policy) else { return false };
+        let may_send = gate.may_send(resource, host, policy);
+        match history.resource(&any_node(host), resource) {
+            None => is_claimed || is_refused || may_send,
+            Some(known) if known.highest_role(resource) < Some(role) => true,
+            // the gate may have lost the result of a migration in a join round
+            Some(known) if known.works(resource) => may_send || is_refused && known.has_sent(resource),
+            Some(_) => is_refused,
         }
+    };
+    if !policy.limited_roles(resource).any(is_unexplained) {
+        return false;
     }
-    nodes
+    let node = any_node(host);
+    // the plan for an unfinished migration stops the resource where that is needed
+    let is_busy = !is_refused && history.is_migrating(resource, &node)
+        || history.pending(&node, resource).any(|(_, it)| it.entry.changes_state());
+    // the plan may connect to a remote host first
+    !is_busy && history.executor_of(&node).is_none_or(|executor| gate.can_prove(executor.0, host, policy))
 }
 
 impl Node {
     /// The probes that the next plan has to add, by node. They are made early, since a node cannot be probed after it has left.
-    pub(in crate::node) fn probes_for_proofs(&mut self) -> BTreeMap<AnyNode, Vec<String>> {
+    pub(in crate::node) fn probes_for_proofs(&mut self) -> Probes {
         let refused: BTreeSet<String> =
             self.interlock.refusals.iter().map(|it| it.resource.clone()).collect();
-        let mut probes: BTreeMap<AnyNode, Vec<String>> = BTreeMap::new();
+        let mut probes = Probes::new();
         let Some((gate, policy)) = self.gate() else { return probes };
-        for resource in policy.limits.resources.keys() {
-            for node in hosts_to_probe(gate, &policy, resource, refused.contains(resource)) {
-                probes.entry(node).or_default().push(resource.clone());
+        let mut check = |host: &Host, resource: &str| {
+            if needs_probe(gate, &policy, resource, host, refused.contains(resource)) {
+                probes.entry(any_node(host)).or_default().insert(resource.to_owned());
             }
+        };
+        // not each resource on each host: with hundreds of remote nodes, that would take longer than the plan
+        gate.in_use().for_each(|(host, resource)| check(host, resource));
+        for node in policy.limits.nodes.keys().map(|id| AnyNode::from_id(id)) {
+            let (host, known) =
+                (host(&node), policy.history.nodes.get(&node).into_iter().flat_map(BTreeMap::keys));
+            known.chain(&refused).for_each(|resource| check(&host, resource));
         }
         probes
     }
@@ -75,16 +67,15 @@ impl Node {
             return;
         }
         let Some((gate, policy)) = self.gate() else { return };
-        let needs_probe = |resource: &str| {
-            let is_idle = |node: &AnyNode| {
-                policy.is_reachable(&host(node))
-                    && policy.history.resource(node, resource).is_some()
+        let is_due = |resource: &str| {
+            policy.history.histories_of(resource).any(|(node, _)| {
+                needs_probe(gate, &policy, resource, &host(node), false)
+                    && policy.is_reachable(&host(node))
                     && policy.history.pending(node, resource).all(|(key, _)| key.recurs())
-            };
-            hosts_to_probe(gate, &policy, resource, false).iter().any(is_idle)
+            })
         };
         let mut migratable = policy.limits.resources.iter().filter(|(_, it)| it.migrates);
-        if only.map_or_else(|| migratable.any(|(resource, _)| needs_probe(resource)), needs_probe) {
+        if only.map_or_else(|| migratable.any(|(resource, _)| is_due(resource)), is_due) {
             self.trigger(Trigger::Reprobe, None);
         }
     }
