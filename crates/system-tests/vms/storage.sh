@@ -51,6 +51,18 @@ can_promote() { [[ $(crm_attribute -N "$1" -n master-disk -l reboot -Gq) == 1000
 # The last exit code of the fence handler: 4 if it found the peer alive, 7 if fenced, 5 if it gave up waiting.
 handler_result() { dmesg | grep 'fence-peer helper returned' | tail -n 1; }
 
+# Runs every command that status, why and doctor offer.
+follow_remedies() {
+    local question remedy
+    for question in status 'why disk-clone' 'why nfs-group' doctor; do eval "systole $question --json" || true; done >advice
+    grep -oP '"command":\s*"\K(pcs|crm\w*|cibadmin|attrd_updater|stonith_admin|systole) (\\.|[^"])*' advice | sort -u >remedies
+    test -s remedies
+    while read -r remedy; do
+        echo "figure: remedy: $remedy"
+        timeout 180 bash -c "${remedy//\\\"/\"}" </dev/null || true
+    done <remedies
+}
+
 dlm_members() {
     local members=(/sys/kernel/config/dlm/cluster/spaces/data/nodes/*)
     [[ ${#members[@]} == "$1" ]]
