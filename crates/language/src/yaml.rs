@@ -67,6 +67,11 @@ fn statement(keyword: Word, id: Option<Word>, value: Value) -> Result<Statement,
             let is_first = |(name, _): &(Value, Value)| FIRST.iter().any(|first| name.is(first));
             let (first, others): (Vec<_>, Vec<_>) = pairs.into_iter().partition(is_first);
             first.into_iter().try_for_each(|(_, value)| put(&mut words, value))?;
+            if let [keyword, id] = &words[..]
+                && matches!(keyword.text.as_str(), "primitive" | "rsc_template")
+            {
+                return Err(Fault::new(id.place, format!("{} has no 'agent'", id.text)));
+            }
             others.into_iter().try_for_each(|(name, value)| part(&mut words, &name.word()?, value))?;
         }
         _ => put(&mut words, value)?,
@@ -263,6 +268,7 @@ fencing_topology: {ant: [a, 'b,c']}
         for (text, line) in [
             ("primitive:\n  a: {agent: x}\n  a: {agent: y}", 3),
             ("primitive: [a]", 1),
+            ("primitive:\n  a: {params: {x: 1}}", 2),
             ("primitive:\n  a: *b", 2),
             ("primitive:\n  a: {", 2),
         ] {

@@ -83,6 +83,9 @@ impl Outcome {
 
 fn apply(arguments: &Arguments) -> Result<Outcome, Problem> {
     let text = read_file(Path::new(&arguments.file))?;
+    if text.trim().is_empty() {
+        return Err(arguments.unusable("the file is empty".to_owned()));
+    }
     Session::open(None)?.strict().edit("systole", |configuration: &mut Configuration| {
         // read after the CIB, so that it covers every value in it
         let origins = arguments.agent_values.origins(&mut Session::open(None)?);
