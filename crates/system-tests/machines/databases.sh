@@ -83,7 +83,7 @@ no_failures() { ! crm_mon -1 | grep -A20 'Failed .* Actions'; }
 
 postmaster() { head -1 /var/lib/postgresql/15/main/postmaster.pid; }
 
-back_to_pacemaker() { back_to pacemaker pacemaker-cli-utils pcs; }
+back_to_pacemaker() { back_to pacemaker pacemaker-cli-utils pcs; systemctl disable pacemaker; }
 
 # Runs every command that status, why and doctor offer. It does not matter whether they succeed.
 follow_remedies() {
