@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::graph;
-use crate::model::{ActionId, Cause, Model, Properties, ResourceId, Severity, Side, Task};
+use crate::model::{ActionId, Cause, Difference, Model, Properties, ResourceId, Severity, Side, Task};
 use cib::config::Constraint;
 use cib::value::Score;
 use transition::{Fault, Graph, Violation, World};
@@ -59,6 +59,12 @@ pub(crate) fn mend(
     graph: &mut Graph,
     cuts: &mut Vec<transition::Cut>,
 ) -> Option<Amendments> {
+    let halves = half_migrations(model, graph);
+    if !halves.is_subset(&model.book.amendments.unmigrated) {
+        let mut amendments = model.book.amendments.clone();
+        amendments.unmigrated.extend(halves);
+        return Some(amendments);
+    }
     let world = graph::world(model);
     let faults = drop_moot_orders(model, graph, &world);
     if !faults.is_empty() {
@@ -75,6 +81,21 @@ pub(crate) fn mend(
     }
     tell_amendments(model);
     None
+}
+
+/// The resources that would be received without being sent: an ordering has blocked only the first half of their migration.
+fn half_migrations(model: &Model<'_>, graph: &Graph) -> BTreeSet<ResourceId> {
+    if !model.applies(Difference::HalfMigration) {
+        return BTreeSet::new();
+    }
+    let with = |task: Task| -> BTreeSet<ResourceId> {
+        let actions =
+            graph.actions().filter_map(|it| ActionId::from_number(it.id)).map(|id| &model.actions[id]);
+        actions.filter(|it| it.task == task).filter_map(|it| it.resource).collect()
+    };
+    let mut halves = &with(Task::MigrateFrom) - &with(Task::MigrateTo);
+    halves.retain(|it| model.resources[*it].partial_migration_target.is_none());
+    halves
 }
 
 fn tell_amendments(model: &mut Model<'_>) {

@@ -83,4 +83,6 @@ differences! {
     ContainerMove = "container-move",
     /// Without fencing, stops on a remote node wait for the recovery of its failed connection.
     BrokenConnection = "broken-connection",
+    /// `migrate_from` never runs without its `migrate_to`.
+    HalfMigration = "half-migration",
 }
