@@ -29,6 +29,18 @@ pub fn configured(configuration: &Configuration) -> Vec<Pair> {
         .unwrap_or_default()
 }
 
+/// The first value of each property in any set. The bootstrap set takes precedence; rules and scores are not evaluated.
+pub(crate) fn of_all_sets(configuration: &Configuration) -> Vec<Pair> {
+    let mut sets =
+        configuration.section("crm_config").map(|it| configuration.children(it)).unwrap_or_default();
+    sets.sort_by_key(|set| configuration.id(*set) != cib::nvpair::BOOTSTRAP_OPTIONS);
+    let mut seen = std::collections::BTreeSet::new();
+    sets.into_iter()
+        .flat_map(|set| configuration.pairs(set))
+        .filter(|(name, _)| seen.insert(name.clone()))
+        .collect()
+}
+
 pub(crate) fn set(
     configuration: &mut Configuration,
     values: &[Pair],

@@ -173,7 +173,7 @@ fn enabled_devices(configuration: &Configuration) -> Vec<String> {
 }
 
 fn without_devices(configuration: &Configuration) -> Option<Finding> {
-    let options = properties::configured(configuration);
+    let options = properties::of_all_sets(configuration);
     let has_watchdog = options.iter().any(|(name, value)| {
         matches!(name.as_str(), "stonith-watchdog-timeout" | "fencing-watchdog-timeout") && value != "0"
     });
