@@ -23,7 +23,7 @@ export async function savedCib(size, statements, events = []) {
     <status>${each('node_state', 'in_ccm="true" crmd="online" join="member" expected="member"')}</status></cib>`,
   );
   writeFileSync(wanted, ['primitive power stonith:fence_apc', ...statements, ''].join('\n'));
-  await systole(['apply', wanted], { CIB_file: file });
+  await systole(['apply', '--force', wanted], { CIB_file: file });
   await systole(['crm_simulate', '-Q', '-x', file, '-S', '-O', file]);
   if (events.length) await systole(['crm_simulate', '-Q', '-x', file, ...events, '-I', file]);
   return file;
