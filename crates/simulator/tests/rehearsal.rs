@@ -342,6 +342,7 @@ fn a_storm_that_is_not_survived_shrinks_to_its_cause() {
 #[test]
 fn the_reference_clusters_fail_over_as_they_did_on_real_hosts() {
     let after_loss = |name: &str, host| {
+        #[allow(clippy::disallowed_methods, reason = "fixtures are files")]
         let cib = std::fs::read_to_string(format!("../test-data/reference/{name}.xml")).unwrap();
         let (cluster, start) = load(&cib, None);
         assert_eq!(start.verdict(), Survives, "{name}: {start:#?}");

@@ -138,6 +138,7 @@ fn ms_becomes_a_promotable_clone_in_a_new_cluster() {
 
 #[test]
 fn every_value_of_the_reference_clusters_can_be_changed() {
+    #[allow(clippy::disallowed_methods, reason = "fixtures are files")]
     let files = std::fs::read_dir("../test-data/reference").unwrap().map(|it| it.unwrap().path());
     let files = files.filter(|it| it.extension().is_some_and(|it| it == "xml"));
     let inputs: Vec<_> =
