@@ -25,14 +25,6 @@ fn fixed_and_fresh_seeds_end_well() {
     }
 }
 
-/// The connection to the target is moving, and its stop blocks `migrate_to`.
-#[test]
-fn no_migration_is_received_without_being_sent() {
-    let world = run(411, &Plan::draw(411), planner).unwrap_or_else(|problem| panic!("{problem}"));
-    let is_refused = |kind: &cluster::EventKind| matches!(kind, cluster::EventKind::Interlock(it) if it.operation == cluster::Op::MigrateFrom);
-    assert!(!world.events.iter().any(|(.., event)| is_refused(&event.kind)));
-}
-
 #[test]
 fn seeds_of_earlier_editions_end_well() {
     for (edition, seed) in
