@@ -72,7 +72,16 @@ fn a_full_disk_disturbs_nothing_and_is_written_again_when_there_is_room() {
     assert!(world.node("node2").cib_text().contains("value=\"7\""));
     world.run(30_000);
     assert!(!stored(&world).contains("value=\"7\""));
-    assert_eq!(world.timeline_text().matches("cannot be written to disk").count(), 1, "said once");
+    let timeline = world.timeline_text();
+    let count = |kind| {
+        timeline.lines().filter(|it| it.contains(kind) && it.contains("cannot be written to disk")).count()
+    };
+    assert_eq!(
+        [count("Notice"), count("AttributeChanged")],
+        [1, 3],
+        "reported once, and sent once to each node"
+    );
+    assert!(world.node("node1").status().problems.concat().contains("on node2, "));
     assert!(world.node("node2").status().problems.concat().contains("cannot be written to disk"));
     world.set_disk_full("node2", false);
     world.run(10_100);
