@@ -501,7 +501,7 @@ impl Node {
             && !self.is_late(&result, was_in_flight)
         {
             self.record(&result);
-            if !known && !self.is_interlock_enforced() {
+            if !known && !self.has_interlock() {
                 self.doubt_target(&result);
             }
         } else if was_in_flight && result.entry.exit_code == ExitCode::PENDING && result.entry.changes_state()
