@@ -110,6 +110,9 @@ pub struct Hello {
     /// It comes from a cluster without the interlock.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_upgrading: bool,
+    /// What it knows to be in maintenance.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unmanaged: Option<crate::planner::Unmanaged>,
     /// Nodes in a fencing loop that may not join.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub kept_out: Vec<NodeName>,
@@ -170,6 +173,7 @@ impl Hello {
             levels: Levels::OWN,
             proofs: None,
             is_upgrading: false,
+            unmanaged: None,
             kept_out: Vec::new(),
             release: env!("CARGO_PKG_VERSION").to_owned(),
         }

@@ -126,8 +126,8 @@ pub enum InterlockMessage {
     },
     /// The sender was ordered to do something for which it has no proof.
     Unproven(crate::Unproven),
-    /// Their maintenance has ended, so their proofs are void.
-    ManagedAgain(crate::planner::Unmanaged),
+    /// What is in maintenance now. The proofs of what no longer is are void.
+    Unmanaged(crate::planner::Unmanaged),
 }
 
 /// A connection that stands.

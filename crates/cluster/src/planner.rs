@@ -50,6 +50,14 @@ pub struct Unmanaged {
 }
 
 impl Unmanaged {
+    pub(crate) fn with(&self, other: &Unmanaged) -> Unmanaged {
+        Unmanaged { resources: &self.resources | &other.resources, nodes: &self.nodes | &other.nodes }
+    }
+
+    pub(crate) fn without(&self, other: &Unmanaged) -> Unmanaged {
+        Unmanaged { resources: &self.resources - &other.resources, nodes: &self.nodes - &other.nodes }
+    }
+
     fn of(model: &scheduler::model::Model<'_>) -> Unmanaged {
         let resources = model.resources.values().filter(|it| it.is_primitive() && !it.managed && !it.blocked);
         Unmanaged {

@@ -234,7 +234,7 @@ impl Node {
             // trigger planning
             self.flush_history();
             let (planned, edits) = self.plan_around_operations();
-            if self.revoke_proofs_after_maintenance(&planned.unmanaged, out) {
+            if self.announce_unmanaged(&planned.unmanaged, out) {
                 return;
             }
             self.begin_plan(planned, &edits, out);
@@ -342,7 +342,7 @@ impl Node {
                     | Body::FenceStarted { .. }
                     | Body::FenceOffer { .. }
                     | Body::FenceExecute(_)
-            ) && !matches!(body, Body::Interlock(InterlockMessage::ManagedAgain(_)))
+            ) && !matches!(body, Body::Interlock(InterlockMessage::Unmanaged(_)))
         };
         self.dc.as_ref().is_some_and(Dc::may_plan)
             && !self.awaits_missing()

@@ -1,5 +1,5 @@
 //! People start services by hand during maintenance. When it ends, the proofs of reachable hosts are revoked, so those are
-//! probed before anything starts.
+//! probed before anything starts. All members know what is in maintenance, so that a new DC notices its end too.
 
 use interlock::Host;
 
@@ -9,23 +9,19 @@ use crate::planner::Unmanaged;
 use crate::{Body, Outbox};
 
 impl Node {
-    /// Takes what a new plan leaves alone. True if a maintenance has ended: the plan lacks its probes, and is made again.
-    pub(in crate::node) fn revoke_proofs_after_maintenance(
-        &mut self,
-        now: &Unmanaged,
-        out: &mut Outbox,
-    ) -> bool {
-        let before = std::mem::replace(&mut self.interlock.unmanaged, now.clone());
-        let ended =
-            Unmanaged { resources: &before.resources - &now.resources, nodes: &before.nodes - &now.nodes };
-        let revokes = ended != Unmanaged::default() && self.enforced_gate().is_some();
-        if revokes {
-            self.send(Body::Interlock(InterlockMessage::ManagedAgain(ended)), out);
+    /// Tells the members what a new plan leaves alone. True if a maintenance has ended: the plan lacks its probes, and is
+    /// made again.
+    pub(in crate::node) fn announce_unmanaged(&mut self, now: &Unmanaged, out: &mut Outbox) -> bool {
+        if *now == self.interlock.unmanaged || self.gate().is_none() {
+            return false;
         }
-        revokes
+        self.send(Body::Interlock(InterlockMessage::Unmanaged(now.clone())), out);
+        self.interlock.unmanaged.without(now) != Unmanaged::default()
     }
 
-    pub(super) fn on_managed_again(&mut self, ended: &Unmanaged) {
+    pub(super) fn on_unmanaged(&mut self, now: Unmanaged) {
+        let ended = self.interlock.unmanaged.without(&now);
+        self.interlock.unmanaged = now;
         let Some((gate, policy)) = self.gate() else { return };
         for (id, node) in &policy.limits.nodes {
             let host = Host::from(id.clone());

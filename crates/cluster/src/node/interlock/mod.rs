@@ -43,7 +43,7 @@ pub(super) struct Interlock {
     waiting: Waiting,
     /// The operations that wait for a proof.
     refusals: Vec<Unproven>,
-    /// As of the last plan that this node made.
+    /// As last announced by a DC.
     #[serde(default)]
     unmanaged: Unmanaged,
 }
@@ -116,7 +116,8 @@ impl Node {
         let proofs = self.interlock.gate.end_round(self.config.id.0, self.leaving.is_wanted());
         self.interlock.confirmed = None;
         self.interlock.deferred_fencings.clear();
-        Hello { proofs: Some(proofs), is_upgrading: self.interlock.is_upgrading, ..self.hello() }
+        let (is_upgrading, unmanaged) = (self.interlock.is_upgrading, Some(self.interlock.unmanaged.clone()));
+        Hello { proofs: Some(proofs), is_upgrading, unmanaged, ..self.hello() }
     }
 
     /// The end of a join round, once the CIB has its nodes and histories.
@@ -134,6 +135,8 @@ impl Node {
             migratable: migratable.map(|(name, _)| name.clone()).collect(),
         };
         *gate = Gate::join(&summaries, &inventory, &policy);
+        let unmanaged = accepted.iter().filter_map(|it| it.unmanaged.as_ref());
+        self.interlock.unmanaged = unmanaged.fold(Unmanaged::default(), |all, one| all.with(one));
         if accepted.iter().any(|it| it.is_upgrading) && !summaries.values().any(|it| it.is_trusted()) {
             self.import_status(&inventory);
         }
@@ -178,7 +181,7 @@ impl Node {
                 self.begin_acknowledged(out);
             }
             InterlockMessage::Acknowledge { .. } => {}
-            InterlockMessage::ManagedAgain(ended) => self.on_managed_again(&ended),
+            InterlockMessage::Unmanaged(now) => self.on_unmanaged(now),
             InterlockMessage::Unproven(report) => self.on_unproven(report, out),
         }
     }
