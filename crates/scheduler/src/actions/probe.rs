@@ -245,7 +245,8 @@ fn guest_will_stop(model: &Model<'_>, guest: ResourceId, node: NodeId) -> bool {
     let (it, node) = (&model.resources[guest], &model.nodes[node]);
     let moves = it.current_role > Role::Stopped
         && it.assigned.is_some_and(|assigned| !it.active_on.contains(&assigned));
-    node.remote_reset || node.unclean || it.failed || it.next_role == Role::Stopped || moves
+    let may_migrate = it.allow_migrate && model.applies(Difference::GuestMigration);
+    node.remote_reset || node.unclean || it.failed || it.next_role == Role::Stopped || moves && !may_migrate
 }
 
 fn probe_members(model: &mut Model<'_>, group: ResourceId, node: NodeId) -> bool {

@@ -85,4 +85,6 @@ differences! {
     BrokenConnection = "broken-connection",
     /// `migrate_from` never runs without its `migrate_to`.
     HalfMigration = "half-migration",
+    /// A guest keeps its services while it migrates, although its connection is stopped.
+    GuestMigration = "guest-migration",
 }

@@ -150,6 +150,13 @@ fn on_guest(
             after_start(model, launcher, action, Properties::FIRST_PULLS_THEN);
             after_start(model, connection, action, Properties::NONE);
         }
+        Task::Stop | Task::Demote if state::is_reconnecting(model, node) => {
+            if model.resources[connection].assigned.is_some() {
+                after_start(model, connection, action, Properties::NONE);
+            } else {
+                fence(model, node, "resources are active but the connection stays stopped");
+            }
+        }
         Task::Stop | Task::Demote => {
             if !failed {
                 before_stop(model, connection, action, Properties::NONE);

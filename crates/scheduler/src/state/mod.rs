@@ -27,7 +27,7 @@ pub use history::{
 pub use nodes::{Health, health, health_values};
 pub(crate) use on_fail::corrected_on_fail;
 pub use on_fail::{on_fail, role_after_failure};
-pub use remote::is_away;
+pub use remote::{is_away, is_reconnecting};
 pub use resources::target_role;
 pub use running::{
     Place, current_node, fully_active, is_active, is_probed, launcher_of_node, location, nodes_of, role,

@@ -3,7 +3,7 @@
 use super::history::set_next_role;
 use super::{membership, nodes, running};
 use crate::model::book;
-use crate::model::{Model, NodeId, Task};
+use crate::model::{Difference, Model, NodeId, Task};
 use cib::status::NodeState;
 use cib::value::{self, Role};
 
@@ -101,4 +101,23 @@ pub fn is_away(model: &Model, node: NodeId) -> bool {
         && it.running.is_empty()
         && connection.is_some_and(|it| it.start_pending || it.failed || it.current_role != Role::Started)
         && model.cib.status.node(&it.id).is_some_and(|state| state.expected.as_deref() == Some("down"))
+}
+
+/// Whether a guest that can migrate runs without its connection, which was stopped cleanly. That is its state during a
+/// migration, so a new plan must connect to it and not reset it.
+pub fn is_reconnecting(model: &Model, node: NodeId) -> bool {
+    let Some((launcher, connection)) =
+        running::launcher_of_node(model, node).zip(model.nodes[node].connection)
+    else {
+        return false;
+    };
+    let (launcher, connection) = (&model.resources[launcher], &model.resources[connection]);
+    let is_healthy = |host: &NodeId| model.nodes[*host].online && !model.nodes[*host].unclean;
+    model.applies(Difference::GuestMigration)
+        && launcher.allow_migrate
+        && !launcher.failed
+        && !launcher.active_on.is_empty()
+        && launcher.active_on.iter().all(is_healthy)
+        && connection.current_role == Role::Stopped
+        && !connection.failed
 }

@@ -45,8 +45,7 @@ pub(super) fn replay(model: &mut Model) {
     let mut done = vec![false; model.cib.status.nodes.len()];
     let mut later = Vec::new();
     while pass(model, &mut done, &mut later, false) {}
-    let fencing = model.options.fencing_enabled;
-    pass(model, &mut done, &mut later, fencing);
+    pass(model, &mut done, &mut later, true);
     for (node, history) in later {
         replay_resource(model, node, history);
     }
@@ -57,14 +56,15 @@ pub(super) fn replay(model: &mut Model) {
 type Later<'a> = Vec<(NodeId, &'a ResourceHistory)>;
 
 /// One pass over all node states; true if it processed at least one.
-fn pass<'a>(model: &mut Model<'a>, done: &mut [bool], later: &mut Later<'a>, all: bool) -> bool {
+fn pass<'a>(model: &mut Model<'a>, done: &mut [bool], later: &mut Later<'a>, is_last: bool) -> bool {
     let mut progressed = false;
     for (index, state) in model.cib.status.nodes.iter().enumerate() {
         if done[index] || state.uname.is_none() {
             continue;
         }
         let Some(node) = membership::node_of(model, state) else { continue };
-        if model.state.processed.contains_key(&node) || (!all && is_early(model, node)) {
+        let is_due = is_last && (model.options.fencing_enabled || remote::is_reconnecting(model, node));
+        if model.state.processed.contains_key(&node) || (!is_due && is_early(model, node)) {
             continue;
         }
         done[index] = true;

@@ -116,7 +116,7 @@ pub(super) fn fence_if_left_behind(model: &mut Model, resource: ResourceId, node
 
 fn is_out_of_reach(model: &Model, resource: ResourceId, node: NodeId) -> bool {
     let at = &model.nodes[node];
-    !at.online && !at.maintenance && model.resources[resource].managed
+    !at.online && !at.maintenance && model.resources[resource].managed && !state::is_reconnecting(model, node)
 }
 
 /// `revocable` is the reason for a remote node whose connection may yet be made.
