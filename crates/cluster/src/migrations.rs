@@ -19,6 +19,7 @@ use crate::operation::{ExecutionStatus, ExitCode, Op};
 /// | `Ordered`, `Sent` | the source is lost or restarted | `Unknown` |
 /// | `Sent` | the source's history is refreshed | `Unknown` |
 /// | `Sent` | `migrate_from` or `stop` ends on the target | closed: the histories tell where it runs |
+/// | `Sent` | the source stops or starts the resource | closed: the interlock has the target probed or fenced |
 /// | `Unknown` | | closed: the interlock has both ends probed or fenced |
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum MigrationState {
@@ -36,7 +37,14 @@ impl ResourceHistory {
         self.entries.contains_key(&sent_slot(resource))
     }
 
-    /// The same, and it is the agent's: that goes on when the connection to its remote node is lost.
+    /// The same, and nothing has started or stopped the resource there since.
+    fn has_just_sent(&self, resource: &str) -> bool {
+        self.entries.get(&sent_slot(resource)).is_some_and(|sent| {
+            self.entries.values().all(|other| !other.changes_state() || other.call_id <= sent.call_id)
+        })
+    }
+
+    /// Whether that result is the agent's: that goes on when the connection to its remote node is lost.
     pub(crate) fn has_finished_sending(&self, resource: &str) -> bool {
         self.entries
             .get(&sent_slot(resource))
@@ -67,9 +75,8 @@ impl History {
             return None;
         }
         let open = self.migrations.iter().find(|it| it.resource == resource && it.target == *target)?;
-        let entries = &self.resource(&open.source, resource)?.entries;
-        let sent = entries.get(&sent_slot(resource))?;
-        let is_latest = entries.values().all(|other| !other.changes_state() || other.call_id <= sent.call_id);
+        let source = self.resource(&open.source, resource)?;
+        let (sent, is_latest) = (source.entries.get(&sent_slot(resource))?, source.has_just_sent(resource));
         let mut active = self.histories_of(resource).filter(|(_, history)| history.is_active(resource));
         let mut ordered = self.in_flight.iter().filter(|(key, _)| key.resource == resource);
         let is_started = active.any(|(node, _)| *node != open.source || !is_latest)
@@ -161,13 +168,22 @@ impl History {
         self.migrations.iter().any(|it| it.target == *node && self.state_of(it) != MigrationState::Sent)
     }
 
-    pub(crate) fn close_migrations(
-        &mut self,
-        state: MigrationState,
-        is_meant: impl Fn(&history::Migration) -> bool,
-    ) {
+    fn close_migrations(&mut self, state: MigrationState, is_meant: impl Fn(&history::Migration) -> bool) {
         let mut open = std::mem::take(&mut self.migrations);
         open.retain(|it| !(is_meant(it) && self.state_of(it) == state));
+        self.migrations = open;
+    }
+
+    /// Closes the migrations that nobody will complete, so that later probes of their targets count.
+    pub(crate) fn close_abandoned_migrations(&mut self) {
+        let mut open = std::mem::take(&mut self.migrations);
+        open.retain(|it| match self.state_of(it) {
+            MigrationState::Ordered => true,
+            MigrationState::Sent => self
+                .resource(&it.source, &it.resource)
+                .is_some_and(|source| source.has_just_sent(&it.resource)),
+            MigrationState::Unknown => false,
+        });
         self.migrations = open;
     }
 

@@ -412,6 +412,9 @@ impl Node {
         }
         self.take_remote_history();
         self.history.find_migrated();
+        if self.has_interlock() {
+            self.history.close_abandoned_migrations();
+        }
         self.history.put_targets_before();
     }
 

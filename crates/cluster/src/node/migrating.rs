@@ -1,8 +1,7 @@
-//! Keeps the list of open migrations. [`MigrationState`] has their states.
+//! Keeps the list of open migrations. [`crate::migrations::MigrationState`] has their states.
 
 use super::Node;
 use crate::history::{InFlight, InFlightKey, Migration};
-use crate::migrations::MigrationState;
 use crate::remote::host::is_connection;
 use crate::{AnyNode, Op, Outbox};
 
@@ -23,7 +22,7 @@ impl Node {
     /// Leaves migrations with an unknown outcome to the interlock, which has no proof for either end and obtains them.
     pub(super) fn review_migrations(&mut self, out: &mut Outbox) {
         if self.has_interlock() {
-            self.history.close_migrations(MigrationState::Unknown, |_| true);
+            self.history.close_abandoned_migrations();
         } else {
             self.look_into_lost_migrations(out);
         }

@@ -89,6 +89,12 @@ impl<'a> Moves<'a> {
         self.to.get(target).and_then(|only| only.entry())
     }
 
+    pub(super) fn was_started_after(&self, reference: &HistoryEntry) -> bool {
+        self.changes
+            .iter()
+            .any(|entry| entry.operation() == Some("start") && order::is_newer(entry, reference))
+    }
+
     /// Something moved, started or stopped the resource after `reference`.
     pub(super) fn has_changed(&self, reference: &HistoryEntry) -> bool {
         // the newest are written last

@@ -128,7 +128,11 @@ impl<'a> Replay<'a> {
         }
         if let Some(target) = active_target {
             running::mark_active(model, self.resource, target, false);
-            if let Some(source) = online(model, ends.source_node) {
+            // a source that was started again has a copy of its own
+            let is_restarted = source_changed
+                && model.applies(Difference::MigrationSource)
+                && self.moves(model, &ends.source).was_started_after(to);
+            if let Some(source) = online(model, ends.source_node).filter(|_| !is_restarted) {
                 model.resources[self.resource].partial_migration_source = Some(source);
                 model.resources[self.resource].partial_migration_target = Some(target);
             }
