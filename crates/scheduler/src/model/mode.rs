@@ -87,4 +87,6 @@ differences! {
     HalfMigration = "half-migration",
     /// A guest keeps its services while it migrates, although its connection is stopped.
     GuestMigration = "guest-migration",
+    /// Both ends of an anonymous clone's migration are found in the history.
+    CloneMigration = "clone-migration",
 }

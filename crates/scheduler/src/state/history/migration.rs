@@ -39,9 +39,11 @@ enum End {
 }
 
 impl<'a> Replay<'a> {
-    /// What the history of the resource (by its own id) on the node of this name says of moves.
+    /// What the history of the resource  on the node of this name says of moves.
     fn moves(&self, model: &mut Model<'a>, node: &Name) -> Rc<Moves<'a>> {
-        let id = model.resources[self.resource].id.clone();
+        let it = &model.resources[self.resource];
+        let id =
+            if model.applies(Difference::CloneMigration) { it.printable_id().clone() } else { it.id.clone() };
         super::index::moves(model, node, &id)
     }
 
