@@ -32,6 +32,9 @@ const STUCK: u64 = 5 * QUIET;
 /// A cluster that never comes to rest is left alone after this time.
 pub(super) const LONGEST: u64 = 15 * QUIET;
 
+/// A run with an injected bug ends after this many lines of trace: its plans may fail without pause.
+const MOST_LINES_WITH_BUG: usize = 3000;
+
 /// A trace: one line for each thing that happened.
 type Trace = Vec<String>;
 
@@ -158,6 +161,9 @@ impl Player {
         self.world.run(milliseconds);
         self.tell();
         self.fire_watchdogs();
+        if self.world.planted.is_some() && self.trace.len() > MOST_LINES_WITH_BUG {
+            self.world.violations.push("the injected bug keeps the cluster in a loop".to_owned());
+        }
         self.trace.len() > before
     }
 
@@ -231,7 +237,7 @@ impl Player {
                 return Ok(());
             }
             Deed::Recover(down) => {
-                self.recover(down);
+                self.recover(down, place);
                 return Ok(());
             }
             Deed::Status => {
@@ -417,7 +423,7 @@ impl Player {
     }
 
     /// An administrator edits the configuration.
-    fn change(
+    pub(super) fn change(
         &mut self,
         place: Place,
         edit: impl FnOnce(&mut Document) -> Result<(), Fault>,

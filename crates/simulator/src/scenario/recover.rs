@@ -1,6 +1,7 @@
 //! The event `recover`: all faults end, and the cluster must bring its services back.
 
 use cluster::{Node, Request};
+use language::Place;
 
 use super::play::{LONGEST, Player};
 use crate::invariants::recovery;
@@ -14,7 +15,7 @@ const RECHECK: u64 = 900_000;
 
 impl Player {
     /// `down`: nodes that lose their power and stay off.
-    pub(super) fn recover(&mut self, down: &[String]) {
+    pub(super) fn recover(&mut self, down: &[String], place: Place) {
         let AgentRules { shortest, longest, .. } = self.world.agents;
         self.world.agents = AgentRules { shortest, longest, ..AgentRules::default() };
         self.world.stay_off = down.iter().map(|name| self.world.id(name)).collect();
@@ -24,17 +25,35 @@ impl Player {
             }
         }
         self.heal();
-        let outcome = self.check_recovery();
+        let mut outcome = self.check_recovery();
+        if outcome.is_err() && recovery::waits_for_unmanaged_remote(&self.world) {
+            outcome = self.manage_everything(place).and_then(|()| self.check_recovery());
+        }
         self.world.stay_off.clear();
         // an injected bug may keep services down; only safety is checked then
         if let Err(problem) = outcome
             && self.violations().is_empty()
             && self.world.planted.is_none()
-            && !recovery::waits_for_unmanaged_remote(&self.world)
         {
             self.world.violations.push(format!("no recovery, {problem}"));
             self.tell();
         }
+    }
+
+    /// What the manual tells an administrator to do if the interlock waits for an unmanaged connection.
+    fn manage_everything(&mut self, place: Place) -> Result<(), String> {
+        self.say(self.world.time, "all resources are managed again");
+        let changed = self.change(place, |cib| {
+            let is_meant = |it: &_| {
+                matches!(cib.attribute(*it, "name"), Some("is-managed" | "maintenance" | "maintenance-mode"))
+            };
+            for setting in cib.descendants(cib.root()).filter(is_meant).collect::<Vec<_>>() {
+                let is_managed = cib.attribute(setting, "name") == Some("is-managed");
+                cib.set_attribute(setting, "value", &is_managed.to_string());
+            }
+            Ok(())
+        });
+        changed.map_err(|fault| fault.to_string())
     }
 
     fn check_recovery(&mut self) -> Result<(), String> {
