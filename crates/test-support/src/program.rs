@@ -8,6 +8,14 @@ use std::sync::OnceLock;
 /// Cargo's profile for this process; `release` unless it is set.
 static PROFILE: OnceLock<&str> = OnceLock::new();
 
+/// The crates whose own tests take longer to optimise than to run unoptimised.
+pub const UNOPTIMISED_PACKAGES: [&str; 3] = ["--package=cib", "--package=scheduler", "--package=cluster"];
+
+/// The others. Every build in the profile `tested` selects exactly these: another selection has other features, and would be
+/// built again.
+pub const TESTED_PACKAGES: [&str; 4] =
+    ["--workspace", "--exclude=cib", "--exclude=scheduler", "--exclude=cluster"];
+
 /// From now on only what decides is optimised, which is built much sooner. Not for figures or packages.
 pub fn build_for_tests() {
     PROFILE.get_or_init(|| "tested");
@@ -23,6 +31,7 @@ pub fn built_with(root: &Path, profile: &str) -> Result<PathBuf, String> {
     match given() {
         Some(given) if given.is_file() => Ok(given),
         Some(given) => Err(format!("SYSTOLE_TEST_BINARY: {} is not a file", given.display())),
+        None if profile == "tested" => Ok(build_tested(root)?.join("systole")),
         None => Ok(build(root, profile, &["--bin", "systole"])?.join("systole")),
     }
 }
@@ -34,9 +43,12 @@ pub fn given() -> Option<PathBuf> {
 
 /// Builds the runner of seeds, always with assertions and overflow checks, and says where it is.
 pub fn seeds(root: &Path) -> Result<PathBuf, String> {
-    // with the program: alone it would have other features, and everything below it would be built twice
-    let targets = ["-p", "systole", "-p", "simulator", "--example", "seeds", "--bin", "systole"];
-    Ok(build(root, "tested", &targets)?.join("examples/seeds"))
+    Ok(build_tested(root)?.join("examples/seeds"))
+}
+
+/// Always both, because an example brings the features of the tests.
+fn build_tested(root: &Path) -> Result<PathBuf, String> {
+    build(root, "tested", &[&TESTED_PACKAGES[..], &["--example", "seeds", "--bin", "systole"]].concat())
 }
 
 /// The cargo that runs this process, in the workspace.

@@ -17,7 +17,7 @@ use test_support::report::{self, Report};
 const DECIDING: [&str; 6] = ["xml", "cib", "transition", "scheduler", "cluster", "simulator"];
 
 /// The seeds that every test run has, and how long at most.
-const TEST: (Range<u64>, Duration) = (1..1001, Duration::from_secs(180));
+const TEST: (Range<u64>, Duration) = (1..1001, Duration::from_secs(420));
 
 /// Between two lines of progress.
 const PROGRESS: Duration = Duration::from_secs(30);
@@ -184,9 +184,16 @@ fn soak(root: &Path, tally: &mut Tally, last: u64, time: Duration) -> Result<()>
     Ok(())
 }
 
+/// With the lowest priority, so that tests on hosts keep their times.
+fn in_background(runner: &Path) -> Command {
+    let mut command = Command::new("nice");
+    command.args(["-n", "19"]).arg(runner);
+    command
+}
+
 /// Whether the runner ends well with these arguments.
 pub fn play(root: &Path, arguments: &str) -> Result<bool> {
-    Ok(Command::new(program::seeds(root).map_err(Error::other)?)
+    Ok(in_background(&program::seeds(root).map_err(Error::other)?)
         .args(arguments.split(' '))
         .status()?
         .success())
@@ -195,7 +202,7 @@ pub fn play(root: &Path, arguments: &str) -> Result<bool> {
 /// Runs seeds up to one that breaks something, which is told with its timeline.
 fn run_seeds(runner: &Path, tally: &mut Tally, last: u64, time: Duration) -> Result<()> {
     let numbers = [tally.next, last - tally.next, time.as_secs().max(1)].map(|number| number.to_string());
-    let mut child = Command::new(runner).args(numbers).stdout(Stdio::piped()).spawn()?;
+    let mut child = in_background(runner).args(numbers).stdout(Stdio::piped()).spawn()?;
     let mut shown = Instant::now();
     for line in child.stdout.take().into_iter().flat_map(|stdout| BufReader::new(stdout).lines()) {
         let line = line?;

@@ -7,7 +7,7 @@ use test_support::report::Report;
 use test_support::{LIVE, packages, program};
 
 use crate::libtest;
-use crate::unit::cargo_test;
+use crate::unit::{Build, cargo_test};
 
 /// The test programs with such tests.
 pub const PROGRAMS: [&str; 2] = ["system", "engines"];
@@ -48,7 +48,7 @@ pub fn one(root: &Path, name: &str, profile: &str) -> Report {
 }
 
 fn run(root: &Path, tests: &str, filter: &[&str], profile: &str) -> Report {
-    let mut command = cargo_test(root, &["--test", tests, "--"]);
+    let mut command = cargo_test(root, Build::Tested, &["--test", tests, "--"]);
     command.args(filter).env(LIVE, "1");
     // otherwise the tests report themselves as ignored, and need no program
     if packages::ready(&[]).is_ok() {
@@ -62,7 +62,7 @@ fn run(root: &Path, tests: &str, filter: &[&str], profile: &str) -> Report {
 
 /// The names of the system tests that match a filter.
 pub fn list(root: &Path, filter: &str) -> Result<Vec<String>, String> {
-    let mut command = cargo_test(root, &["--test", "system", "--", "--list", filter]);
+    let mut command = cargo_test(root, Build::Tested, &["--test", "system", "--", "--list", filter]);
     let output = command.stderr(Stdio::inherit()).output().map_err(|error| format!("cargo: {error}"))?;
     let name = |line: &str| Some(line.strip_suffix(": test")?.rsplit(' ').next()?.to_owned());
     let names: Vec<String> = String::from_utf8_lossy(&output.stdout).lines().filter_map(name).collect();

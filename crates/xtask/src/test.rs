@@ -67,22 +67,24 @@ pub fn check(root: &Path) -> ExitCode {
     report::exit(Ok(report.close(false)))
 }
 
-/// No processor stays idle: the program is built and packages are installed beside the unit tests, and clippy runs while
-/// tests wait. What fails there is told by the step that needs it.
+/// No processor stays idle: packages are installed beside the build, and clippy and the seeds run while tests wait. What
+/// fails in the installation is reported by the step that needs it.
 fn everything(root: &Path) -> Report {
     let mut report = steps(root, &["tidy", "fmt"]);
     // before the other packages, whose installation holds apt's lock
     let _ = unit::provide_dbus_daemon();
     std::thread::scope(|scope| {
         let packages = scope.spawn(|| packages::ready(&["chromium"]).is_ok());
-        let lints = scope.spawn(|| {
-            let _ = program::seeds(root);
-            steps(root, &["clippy"])
-        });
+        let clippy = scope.spawn(|| steps(root, &["clippy"]));
         report.add(steps(root, &["unit"]));
+        let seeds = scope.spawn(|| steps(root, &["seeds"]));
         let _ = packages.join();
-        report.add(steps(root, &["lint", "demo", "console", "live", "seeds"]));
-        lints.join().map(|lints| report.add(lints)).unwrap_or_else(|_| report.fail("clippy broke off", 1));
+        report.add(steps(root, &["lint", "demo", "console", "live"]));
+        for (name, step) in [("clippy", clippy), ("seeds", seeds)] {
+            step.join()
+                .map(|it| report.add(it))
+                .unwrap_or_else(|_| report.fail(format!("{name} was aborted"), 1));
+        }
     });
     if let Ok(slow) = system::list(root, "[full]") {
         report.notes.push(format!("{} more system tests run only with --full", slow.len()));

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use test_support::program::{cargo, succeed};
+use test_support::program::{TESTED_PACKAGES, UNOPTIMISED_PACKAGES, cargo, succeed};
 use test_support::report::Report;
 use test_support::{LIVE, NOT_LIVE, packages};
 
@@ -29,17 +29,29 @@ const SLOW: &[&str] = &[
     "view/conformance",
 ];
 
+/// Which crates' tests are built, and in which profile.
+#[derive(Clone, Copy)]
+pub enum Build {
+    /// All, in the demo's profile: the quickest to build again after a change.
+    Quick,
+    /// Most, together with the program that the system tests run.
+    Tested,
+    /// The rest, in the demo's profile.
+    Unoptimised,
+}
+
 /// The step `unit`.
 pub fn all(root: &Path) -> Report {
     let _ = provide_dbus_daemon();
-    let mut report = run(root, &[]);
+    let mut report = run(root, Build::Tested, &[]);
     // the step `live` runs these, or reports them
     report
         .skipped
         .retain(|(test, why)| why != NOT_LIVE || !system::PROGRAMS.contains(&libtest::split(test).0));
     if report.skipped.iter().any(needs_root) && packages::ready(&[]).is_ok() {
-        run_root_tests(root, &mut report);
+        run_root_tests(root, Build::Tested, &mut report);
     }
+    report.add(run(root, Build::Unoptimised, &[]));
     report
 }
 
@@ -48,9 +60,10 @@ pub fn quick(root: &Path) -> Report {
     let programs = test_programs(root);
     let quick = programs.iter().filter(|program| !SLOW.contains(&program.as_str()));
     let named = quick.filter_map(|program| Some(["--test", program.split_once('/')?.1])).flatten();
-    let mut report = run(root, &["--lib", "--bins"].into_iter().chain(named).collect::<Vec<_>>());
+    let mut report =
+        run(root, Build::Quick, &["--lib", "--bins"].into_iter().chain(named).collect::<Vec<_>>());
     if test_support::is_root() {
-        run_root_tests(root, &mut report);
+        run_root_tests(root, Build::Quick, &mut report);
     }
     report.notes.push(format!("left to 'cargo xtask test': doctests, {}", SLOW.join(", ")));
     report
@@ -69,15 +82,15 @@ fn has_dbus_daemon() -> bool {
     Command::new("dbus-daemon").arg("--version").output().is_ok()
 }
 
-fn run(root: &Path, targets: &[&str]) -> Report {
+fn run(root: &Path, build: Build, targets: &[&str]) -> Report {
     let mut report = Report::default();
     // a separate build has the terminal, for its progress bar
-    if let Err(why) = succeed(cargo_test(root, targets).arg("--no-run")) {
+    if let Err(why) = succeed(cargo_test(root, build, targets).arg("--no-run")) {
         report.fail(why, 1);
         return report;
     }
-    let mut command = cargo_test(root, targets);
-    if !has_dbus_daemon() {
+    let mut command = cargo_test(root, build, targets);
+    if !has_dbus_daemon() && !matches!(build, Build::Unoptimised) {
         report.skip("senders of D-Bus signals", "needs dbus-daemon");
         command.args(["--", "--skip", "systemd::sender_tests::"]);
     }
@@ -90,19 +103,24 @@ fn needs_root((_, why): &(String, String)) -> bool {
 }
 
 /// Runs the tests that were ignored with a reason that starts with "needs root".
-fn run_root_tests(root: &Path, report: &mut Report) {
+fn run_root_tests(root: &Path, build: Build, report: &mut Report) {
     for (test, _) in report.skipped.extract_if(.., |skip| needs_root(skip)).collect::<Vec<_>>() {
         let (program, name) = libtest::split(&test);
         report.add(libtest::run(cargo_test(
             root,
+            build,
             &["--test", program, "--", "--include-ignored", "--exact", name],
         )));
     }
 }
 
-/// Always for the workspace: a package alone has other features, and would be built again.
-pub fn cargo_test(root: &Path, arguments: &[&str]) -> Command {
-    let mut command = cargo(root, &["test", "--workspace", "--no-fail-fast"]);
+pub fn cargo_test(root: &Path, build: Build, arguments: &[&str]) -> Command {
+    let mut command = cargo(root, &["test", "--no-fail-fast"]);
+    match build {
+        Build::Quick => command.arg("--workspace"),
+        Build::Tested => command.arg("--profile=tested").args(TESTED_PACKAGES),
+        Build::Unoptimised => command.args(UNOPTIMISED_PACKAGES),
+    };
     command.args(arguments).env_remove(LIVE);
     command
 }
