@@ -52,9 +52,8 @@ impl Assumed {
 
 /// The actions that rely on the operation's result.
 fn followers(key: &InFlightKey, walker: &Walker, dependencies: &Dependencies) -> Vec<u32> {
-    // whatever changes the resource's state ends a recurring operation (rule 4.10.5)
     if key.recurs() {
-        return Vec::new();
+        return followers_of_first_monitor(key, walker);
     }
     let is = |operation: Op| key.key.subject_of(&operation).is_some();
     let ordered: &[Op] = if is(Op::Stop) || is(Op::Demote) {
@@ -80,4 +79,19 @@ fn followers(key: &InFlightKey, walker: &Walker, dependencies: &Dependencies) ->
         }
     };
     walker.graph().actions().filter(waits).map(|action| action.id).collect()
+}
+
+/// Whatever changes the resource's state ends a recurring operation (rule 4.10.5). But a switchover waits: the first monitor of a
+/// promoted instance often writes the promotion scores one by one, and the plan may have seen only some of them.
+fn followers_of_first_monitor(key: &InFlightKey, walker: &Walker) -> Vec<u32> {
+    let own = || {
+        walker.graph().actions().filter(|it| it.primitive.as_ref().is_some_and(|it| *it.id == *key.resource))
+    };
+    let is_planned = |operation: Op| {
+        let is_there =
+            |action: &Action| action.node.as_ref().is_some_and(|node| AnyNode::from_id(&node.id) == key.node);
+        own().any(|action| Op::of(action) == operation && is_there(action))
+    };
+    let is_switchover = is_planned(Op::Demote) && !is_planned(Op::Stop);
+    own().filter(|_| is_switchover).map(|action| action.id).collect()
 }
