@@ -96,6 +96,7 @@ impl Node {
             limits: limits.get_or_init(|| Limits::read(self.replica.configured(), now.local().into())),
             options: self.replica.options(now.local()),
             members: &self.members,
+            view: &self.view,
             history: &self.history,
             fencing: &self.fencing,
         };

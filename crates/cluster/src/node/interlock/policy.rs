@@ -7,12 +7,13 @@ use scheduler::limits::{Limits, NodeFacts};
 use crate::history::History;
 use crate::node::fences::Fencing;
 use crate::node::members::Members;
-use crate::{ExecutionStatus, NodeId};
+use crate::{ExecutionStatus, NodeId, View};
 
 pub(super) struct Configured<'a> {
     pub limits: &'a Limits,
     pub options: &'a ClusterOptions,
     pub members: &'a Members,
+    pub view: &'a View,
     pub history: &'a History,
     pub fencing: &'a Fencing,
 }
@@ -31,6 +32,12 @@ impl Configured<'_> {
 
     pub fn node(&self, host: &Host) -> Option<&NodeFacts> {
         self.limits.nodes.get(&String::from(host.clone()))
+    }
+
+    /// `startup-fencing=false` does not cover a node whose daemon is connected to Corosync, and only does not answer.
+    fn is_assumed_down(&self, host: &Host) -> bool {
+        !self.options.startup_fencing
+            && !matches!(host, Host::Node(id) if self.view.members.contains(&NodeId(*id)))
     }
 
     /// A remote node that no device can fence must not block the whole cluster (rule 4.73.10).
@@ -73,7 +80,7 @@ impl Policy for Configured<'_> {
         let is_assumed_empty = limits.is_some_and(|it| !it.is_probed_on(node))
             || !requires_fencing && host.is_remote()
             || is_absent()
-                && (!self.options.startup_fencing || node.is_disabled || self.has_no_device(host, node));
+                && (self.is_assumed_down(host) || node.is_disabled || self.has_no_device(host, node));
         if is_assumed_empty { Waiver::Unknown } else { Waiver::None }
     }
 }
