@@ -44,7 +44,19 @@ impl ResourceHistory {
         })
     }
 
-    /// Whether that result is the agent's: that goes on when the connection to its remote node is lost.
+    /// Drops a successful migration once this source no longer waits for its end. Otherwise a later probe, which replaces the
+    /// entry of the stop or start, would make it look unfinished again.
+    pub(crate) fn forget_abandoned_migration(&mut self, resource: &str) {
+        let slot = sent_slot(resource);
+        let Some(sent) = self.entries.get(&slot).filter(|sent| !sent.is_failure()) else { return };
+        let is_gone =
+            self.has_ended(resource) && self.last(resource).is_some_and(|it| it.call_id > sent.call_id);
+        if is_gone || !self.has_just_sent(resource) {
+            self.entries.remove(&slot);
+        }
+    }
+
+    /// Whether the result of that migration is the agent's: that goes on when the connection to its remote node is lost.
     pub(crate) fn has_finished_sending(&self, resource: &str) -> bool {
         self.entries
             .get(&sent_slot(resource))

@@ -555,6 +555,7 @@ impl Node {
         if let AnyNode::Remote(name) = &result.node {
             self.count_remote_call(name, result.entry.call_id);
         }
+        let has_interlock = self.has_interlock();
         let last_change = self.history.time_by_migrations(&result.node, &result.resource, &result.entry);
         let history = self.history.resource_mut(&result.node, &result.resource, &result.agent);
         if history.agent != result.agent {
@@ -572,6 +573,9 @@ impl Node {
             history.record(&result.resource, &result.entry);
         } else {
             history.record(&result.resource, &Entry { last_change, ..result.entry.clone() });
+        }
+        if has_interlock {
+            history.forget_abandoned_migration(&result.resource);
         }
         for other in self.history.follow_migrations(&result.node, &result.resource, &result.entry) {
             self.show_history(&other, &result.resource);
