@@ -3,6 +3,7 @@
 
 mod fold;
 mod limits;
+mod moves;
 mod secrets;
 
 use std::collections::VecDeque;
@@ -117,7 +118,14 @@ impl ConfigurationChange {
 impl Changes {
     /// Remembers a change, unless the configuration is the same as before.
     pub fn note(&mut self, made: &Made<'_>) -> bool {
-        let (mut entry, true) = ConfigurationChange::of(made) else { return false };
+        let lasting = (made.level >= 3).then(|| moves::Lasting::of(made)).flatten();
+        let (before, after) =
+            lasting.as_ref().map_or((made.before, made.after), |it| (&it.before, &it.after));
+        let made = &Made { before, after, ..made.clone() };
+        let (mut entry, is_change) = ConfigurationChange::of(made);
+        if !lasting.as_ref().map_or(is_change, moves::Lasting::is_change) {
+            return false;
+        }
         entry.number = self.entries.back().map_or(1, |last| last.number + 1);
         if made.level >= 3 {
             entry = self.continue_command(&entry, made).unwrap_or(entry);
@@ -194,13 +202,26 @@ mod tests {
     }
 
     #[test]
-    fn a_huge_change_is_kept_whole_but_not_copied() {
+    fn a_huge_change_is_copied_if_the_message_has_room() {
         let mut changes = Changes::default();
         let long = format!("<tags><tag id='t' description='{}'/></tags>", "t".repeat(9 << 20));
         note(&mut changes, &cib(1, ""), &cib(0, ""));
         note(&mut changes, &cib(0, ""), &cib(0, &long));
         let whole = |changes: &Changes| changes.after(0).map(|it| it.patches.is_some()).collect::<Vec<_>>();
-        assert_eq!((whole(&changes), whole(&changes.for_copy())), (vec![true, true], vec![true, false]));
+        assert_eq!(whole(&changes.for_copy(10 << 20)), [true, true]);
+        assert_eq!(whole(&changes.for_copy(35 << 20)), [true, false]);
+    }
+
+    #[test]
+    fn each_of_two_overlapping_moves_is_one_entry() {
+        let moving = |count| {
+            let all = (0..count).map(|it| format!("<rsc_location id='cli-moving-{it}'/>"));
+            cib(0, &format!("<constraints>{}</constraints>", String::from_iter(all)))
+        };
+        let mut changes = Changes::default();
+        let noted = [(0, 1), (1, 2), (2, 0)].map(|(from, to)| note(&mut changes, &moving(from), &moving(to)));
+        assert_eq!(noted, [true, true, false]);
+        assert!(listed(&changes).is_empty());
     }
 
     const TAG: &str = "<tags><tag id='t'/></tags>";

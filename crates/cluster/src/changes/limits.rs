@@ -7,8 +7,8 @@ use super::{Changes, ConfigurationChange};
 /// For each [`Source`].
 pub(super) const MOST_ENTRIES: usize = 500;
 
-/// The largest entry that a joining node gets in full: the history shares one message with the CIB.
-const LARGEST_COPY: usize = 8 << 20;
+/// Bytes for the CIB and the history together. They reach a joining node in one message, which may have 64 MiB.
+const LARGEST_COPY: usize = 60 << 20;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Source {
@@ -48,13 +48,21 @@ impl Changes {
         self.entries.retain(|it| it.number > last || source != Source::Person && it.source() != source);
     }
 
-    /// The history for a joining node.
+    /// The history for a joining node, beside a CIB of so many bytes. The largest entries lose their details until it fits.
     #[must_use]
-    pub fn for_copy(&self) -> Changes {
+    pub fn for_copy(&self, cib_size: usize) -> Changes {
+        // the CIB grows when it is escaped, and may get another node's status
+        let mut room = LARGEST_COPY.saturating_sub(cib_size + cib_size / 2);
         let mut copy = self.clone();
-        for entry in copy.entries.iter_mut().filter(|it| it.size() > LARGEST_COPY).map(Arc::make_mut) {
-            entry.omitted = std::mem::take(&mut entry.differences).len();
-            entry.patches = None;
+        let mut entries = Vec::from_iter(&mut copy.entries);
+        entries.sort_by_key(|it| it.size());
+        for entry in entries {
+            room = room.saturating_sub(serde_json::to_vec(&**entry).map_or(0, |bytes| bytes.len()));
+            if room == 0 {
+                let entry = Arc::make_mut(entry);
+                entry.omitted += std::mem::take(&mut entry.differences).len();
+                entry.patches = None;
+            }
         }
         copy
     }

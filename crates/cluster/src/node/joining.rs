@@ -237,7 +237,8 @@ impl Node {
         } else if decision.copy_needed {
             if decision.cib_from == self.config.id {
                 let (version, digest) = (self.replica.version(), self.replica.digest());
-                let (text, changes) = (self.replica.text(), Some(self.changes.for_copy()));
+                let text = self.replica.text();
+                let changes = Some(self.changes.for_copy(text.len()));
                 self.broadcast(Body::CibCopy { version, digest, text, changes }, out);
             }
             self.await_copy(decision);

@@ -122,7 +122,7 @@ fn the_cluster_ends_a_move_whose_command_is_gone() {
     // all that such a command leaves
     says(&run(&host, "pcs constraint location add cli-moving-A-to-node1 A node1"), 0, "");
     crate::host::wait("the constraint to go", || (!host.cib().contains("cli-moving")).then_some(()));
-    says(&run(&host, "systole history"), 0, "cli-moving-A-to-node1 removed");
+    says(&run(&host, "systole history -n 1"), 0, "location add cli-moving-A-to-node1");
     says(
         &run(&host, "pcs resource ban A node1 lifetime=PT1H && systole status"),
         0,
