@@ -44,8 +44,8 @@ impl Losses {
                     loss.fenced.get_or_insert(now - *since);
                     loss.devices.clone_from(&record.devices);
                 }
-                EventKind::OperationDone { resource, action, failed: false, .. }
-                    if matches!(Op::from(&**action), Op::Start | Op::Promote) =>
+                EventKind::OperationDone { node, resource, action, failed: false, .. }
+                    if *node != loss.node && matches!(Op::from(&**action), Op::Start | Op::Promote) =>
                 {
                     if let Some(running) = loss.resources.get_mut(resource) {
                         *running = Some(now - *since);
@@ -77,11 +77,13 @@ impl Node {
         self.losses.open.insert(host, (since, loss));
     }
 
-    /// A recovery is over when the cluster is idle after the fencing, or the host is back.
+    /// A recovery is over when the cluster is idle after the fencing, or the host is back and nothing is left to start.
     pub(super) fn report_losses(&mut self, out: &mut Outbox) {
         for (host, (since, loss)) in std::mem::take(&mut self.losses.open) {
             let is_down = loss.fenced.is_some() || !self.options().fencing_enabled;
-            let is_over = self.view.members.contains(&host) || is_down && self.idle.is_idle();
+            let is_recovering = loss.fenced.is_some() && loss.resources.values().any(Option::is_none);
+            let is_over =
+                !is_recovering && self.view.members.contains(&host) || is_down && self.idle.is_idle();
             if !is_over {
                 self.losses.open.insert(host, (since, loss));
             } else if is_down {
