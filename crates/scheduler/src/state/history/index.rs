@@ -23,8 +23,8 @@ pub(super) struct Moves<'a> {
     /// Migrations from a source, and to a target: the only ones with that other end.
     from: Index<Name, Only<'a>>,
     to: Index<Name, Only<'a>>,
-    /// Some entry tells of a result.
-    pub(super) is_known: bool,
+    /// The newest entry with a result.
+    latest: Option<&'a HistoryEntry>,
 }
 
 /// The one entry of a kind; none if there are several.
@@ -56,10 +56,14 @@ impl<'a> Moves<'a> {
             monitor: Only::None,
             from: Index::default(),
             to: Index::default(),
-            is_known: false,
+            latest: None,
         };
         for entry in histories.iter().flat_map(|history| &history.entries) {
-            moves.is_known |= entry.rc_code.is_some_and(|it| it != rc::UNKNOWN);
+            if entry.rc_code.is_some_and(|it| it != rc::UNKNOWN)
+                && moves.latest.is_none_or(|it| order::is_newer(entry, it))
+            {
+                moves.latest = Some(entry);
+            }
             match entry.operation() {
                 Some("monitor") => moves.monitor.add(entry),
                 Some("start" | "stop") => moves.changes.push(entry),
@@ -87,6 +91,21 @@ impl<'a> Moves<'a> {
     /// The only migration to that target, whatever its result.
     pub(super) fn to(&self, target: &Name) -> Option<&'a HistoryEntry> {
         self.to.get(target).and_then(|only| only.entry())
+    }
+
+    /// Some entry tells of a result.
+    pub(super) fn is_known(&self) -> bool {
+        self.latest.is_some()
+    }
+
+    /// Whether this history by itself says that the resource is stopped.
+    pub(super) fn is_stopped(&self) -> bool {
+        self.latest.is_none_or(|it| {
+            matches!(
+                (it.operation(), it.interval, it.rc_code),
+                (Some("stop"), _, Some(rc::OK)) | (Some("monitor"), 0, Some(rc::NOT_RUNNING))
+            )
+        })
     }
 
     pub(super) fn was_started_after(&self, reference: &HistoryEntry) -> bool {

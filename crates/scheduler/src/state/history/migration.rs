@@ -59,7 +59,14 @@ impl<'a> Replay<'a> {
 
     /// Nothing is known about the resource on the node.
     fn is_unknown(&self, model: &mut Model<'a>, node: &Name) -> bool {
-        !self.moves(model, node).is_known
+        !self.moves(model, node).is_known()
+    }
+
+    /// Whether the history of that end activates another instance of this anonymous clone. A node cannot have two.
+    fn has_own_instance(&self, model: &mut Model<'a>, end: &Name) -> bool {
+        model.applies(Difference::CloneMigration)
+            && !model.resources[self.resource].unique
+            && !self.moves(model, end).is_stopped()
     }
 
     /// Something moved, started or stopped the resource on the node after `reference`.
@@ -117,7 +124,8 @@ impl<'a> Replay<'a> {
         }
         let online = |model: &Model, node: Option<NodeId>| node.filter(|node| model.nodes[*node].online);
         let online_target = online(model, ends.target_node);
-        let active_target = online_target.filter(|_| !target_changed);
+        let active_target =
+            online_target.filter(|_| !target_changed && !self.has_own_instance(model, &ends.target));
         if from.is_some_and(|from| from.op_status != Some(status::PENDING)) {
             match active_target {
                 Some(target) => running::mark_active(model, self.resource, target, true),
@@ -158,7 +166,10 @@ impl<'a> Replay<'a> {
     fn suspect_target(&self, model: &mut Model<'a>, ends: &Ends) {
         let is_away = |node: &NodeId| model.nodes[*node].is_pacemaker_remote() && !model.nodes[*node].online;
         let Some(target) = ends.target_node.filter(is_away) else { return };
-        if model.applies(Difference::MigrationUnreachable) && !self.is_unknown(model, &ends.target) {
+        if model.applies(Difference::MigrationUnreachable)
+            && !self.is_unknown(model, &ends.target)
+            && !self.has_own_instance(model, &ends.target)
+        {
             super::outcome::fence_if_lost(model, self.resource, target);
             running::mark_active(model, self.resource, target, true);
         }
@@ -184,6 +195,7 @@ impl<'a> Replay<'a> {
         let to = event.entry;
         let from = self.from(model, &ends).filter(|from| has_result(from, rc::OK));
         let target_known = !self.is_unknown(model, &ends.target)
+            && !self.has_own_instance(model, &ends.target)
             && !self.has_newer_state(model, &ends, End::Target, Some(to), from);
         if let Some(target) = ends.target_node.filter(|node| target_known && model.nodes[*node].online) {
             running::mark_active(model, self.resource, target, false);
@@ -212,6 +224,7 @@ impl<'a> Replay<'a> {
         // the source has done something else since, whatever two clocks say of that (rule 1.14.10)
         let is_past = model.applies(Difference::MigrationSource) && to.is_none();
         let source_known = !is_past
+            && !self.has_own_instance(model, &ends.source)
             && !self.is_unknown(model, &ends.source)
             && !self.has_newer_state(model, &ends, End::Source, to, Some(from));
         if source_known {
