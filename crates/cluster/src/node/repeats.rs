@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use crate::Op;
 use crate::history::{Entry, InFlightKey};
+use crate::{ExecutionStatus, Op};
 
 /// So often in a row something is repeated without a pause if it does not fail: people change their minds.
 const FREE: u32 = 10;
@@ -60,7 +60,11 @@ impl Repeats {
     /// Counts an operation that has just ended. True if people should hear of it now.
     pub fn count(&mut self, key: &InFlightKey, entry: &Entry, now: u64) -> bool {
         // instances are told of each other all the time
-        if entry.interval > 0 || entry.operation == Op::Notify {
+        if entry.operation == Op::Notify {
+            return false;
+        }
+        // a failed monitor leads to a recovery, but a refused one leaves no trace and is ordered again
+        if entry.interval > 0 && entry.status != ExecutionStatus::Refused {
             return false;
         }
         if now >= self.swept + IN_A_ROW {
