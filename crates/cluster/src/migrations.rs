@@ -145,8 +145,11 @@ impl History {
     /// Asserts that no resource with a migration in some history is taken for one without.
     pub(crate) fn check(&self) {
         let mut histories = self.nodes.values().flatten();
-        let is_known =
-            histories.all(|(name, history)| !history.has_sent(name) || self.migrated.contains(name));
+        let is_known = histories.all(|(name, history)| {
+            history.entries.values().all(|it| it.operation != Op::MigrateTo)
+                || !history.has_sent(name)
+                || self.migrated.contains(name)
+        });
         assert!(is_known, "every resource with a migration in its history is known to have migrated");
     }
 
