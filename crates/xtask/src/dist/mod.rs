@@ -1,5 +1,6 @@
 //! `cargo xtask dist`: packages for Debian, and for RPM systems where `rpmbuild` is installed.
 
+mod notices;
 mod rpm;
 mod tree;
 

@@ -4,7 +4,7 @@ use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 
-use super::run_program;
+use super::{notices, run_program};
 
 /// A package: what it says of itself, and what is in it.
 pub struct Package {
@@ -148,6 +148,13 @@ impl Tree {
         let folder = format!("usr/share/doc/{package}");
         for name in DOCUMENTS {
             self.copy_all(&self.root.join(name), &format!("{folder}/{name}"))?;
+        }
+        self.write(&format!("{folder}/THIRD-PARTY-NOTICES"), &notices::collect(&self.root)?, 0o644)?;
+        match notices::standard_library() {
+            Some(file) => self.copy(&file, &format!("{folder}/THIRD-PARTY-NOTICES-rust.html"), 0o644)?,
+            None => eprintln!(
+                "warning: {package} lacks the notices of Rust's standard library (see docs/licences.md)"
+            ),
         }
         self.write(&format!("{folder}/copyright"), &self.read("packaging/debian/copyright")?, 0o644)
     }

@@ -26,14 +26,17 @@ const ALLOWED: &[&str] = &[
 const ALLOWED_FOR_TOOLS: &[&str] = &["BlueOak-1.0.0", "MPL-2.0", "Python-2.0"];
 
 /// All crates for Linux, including those of tests and tools.
-pub fn check_crates(root: &Path) -> Result<(), String> {
+pub fn metadata(root: &Path) -> Result<Value, String> {
     let output = cargo(root, &["metadata", "--locked", "--all-features", "--format-version=1"])
         .args(["x86_64", "aarch64"].map(|cpu| format!("--filter-platform={cpu}-unknown-linux-gnu")))
         .stderr(Stdio::inherit())
         .output()
         .map_err(|error| format!("cargo metadata: {error}"))?;
-    let metadata: Value =
-        serde_json::from_slice(&output.stdout).map_err(|_| format!("cargo metadata: {}", output.status))?;
+    serde_json::from_slice(&output.stdout).map_err(|_| format!("cargo metadata: {}", output.status))
+}
+
+pub fn check_crates(root: &Path) -> Result<(), String> {
+    let metadata = metadata(root)?;
     let packages = metadata["packages"].as_array().into_iter().flatten();
     check(packages.map(|package| (package["name"].as_str().unwrap_or_default(), package)).collect())
 }
