@@ -83,6 +83,19 @@ no_failures() { ! crm_mon -1 | grep -A20 'Failed .* Actions'; }
 
 postmaster() { head -1 /var/lib/postgresql/15/main/postmaster.pid; }
 
+# After 'mark_services', 'services_undisturbed' fails if the host or PostgreSQL has restarted, or an address was added or removed.
+mark_services() {
+    postmaster >/run/postmaster
+    systemctl is-active -q addresses || systemd-run -qu addresses -p StandardOutput=append:/run/addresses ip -4 monitor address
+    : >/run/addresses
+}
+services_undisturbed() {
+    postmaster | cmp - /run/postmaster
+    systemctl is-active addresses
+    diff /dev/null /run/addresses
+    no_failures
+}
+
 back_to_pacemaker() { back_to pacemaker pacemaker-cli-utils pcs; systemctl disable pacemaker; }
 
 # Runs every command that status, why and doctor offer. It does not matter whether they succeed.

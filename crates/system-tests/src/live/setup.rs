@@ -2,6 +2,7 @@
 //! may also be `all`, or `here` for this machine, or an alias: a file in `/shared/names` that contains a host's name.
 //!
 //! The directives `off`, `on`, `reboot` and `freeze` take a host. [`crate::reference`] describes `writes`.
+//! `release COMMIT` puts the packages of that release into `/shared/COMMIT`.
 
 use std::io;
 use std::path::Path;
@@ -27,7 +28,7 @@ const POSTGRESQL: Kind = Kind::Database("postgresql");
 pub const IN_CI: [&str; 2] = ["setup", "postgresql"];
 
 /// Names, with the machines that each needs.
-pub const ROWS: [(&str, Kind, usize); 22] = [
+pub const ROWS: [(&str, Kind, usize); 23] = [
     ("setup", Kind::Fresh, 3),
     ("documents", Kind::Fresh, 4),
     ("kills", Kind::Fresh, 3),
@@ -48,6 +49,7 @@ pub const ROWS: [(&str, Kind, usize); 22] = [
     ("postgresql-advice", POSTGRESQL, 4),
     ("postgresql-two-nodes", POSTGRESQL, 4),
     ("postgresql-changeover", POSTGRESQL, 4),
+    ("postgresql-upgrade", POSTGRESQL, 4),
     ("postgresql-downtime", POSTGRESQL, 4),
     ("galera", Kind::Database("mariadb-server"), 4),
 ];
@@ -144,6 +146,7 @@ impl Session<'_> {
                 ["page", page] => documents::read(self.root, self.machines, page),
                 ["other", "pages"] => self.other_pages(),
                 ["start", "pacemaker"] => adopt::start(self.machines),
+                ["release", commit] => self.provide_release(commit),
                 ["off", host] => self.machines.power_off(&self.resolve(host)),
                 ["on", host] => self.machines.power_on(&self.resolve(host)),
                 ["reboot", host] => self.machines.reboot(&self.resolve(host)),
@@ -159,6 +162,12 @@ impl Session<'_> {
             }
             Line::Typed(typed) => script::at_once(&typed.hosts, |host| self.type_on(host, typed)),
         }
+    }
+
+    fn provide_release(&self, commit: &str) -> io::Result<()> {
+        let mut script = program::in_workspace(self.root, self.root.join(FOLDER).join("release.sh"));
+        program::succeed(script.arg(commit).arg(self.machines.shared().join(commit)))
+            .map_err(io::Error::other)
     }
 
     fn resolve(&self, host: &str) -> String {

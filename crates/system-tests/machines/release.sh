@@ -1,0 +1,20 @@
+#!/bin/bash
+# release.sh COMMIT FOLDER: copies the packages of an earlier release into FOLDER. Run it in a clone that has the commit.
+# They are built once, without optimisation, by that release's own packaging.
+set -euo pipefail
+cache=/var/cache/systole-tests/release-$1
+
+if [ ! -d "$cache" ]; then
+    mkdir -p "${cache%/*}"
+    work=$(mktemp -d "$cache.XXXXXX")
+    trap 'rm -rf "$work"' EXIT
+    git archive "$1" | tar -xC "$work"
+    (
+        cd "$work"
+        export CARGO_TARGET_DIR=$work/target CARGO_PROFILE_DEV_DEBUG=false CARGO_INCREMENTAL=0
+        cargo build --locked -p systole -p xtask
+        SYSTOLE_TEST_BINARY=$work/target/debug/systole target/debug/xtask dist --out "$work/packages"
+    )
+    mv -T "$work/packages" "$cache"
+fi
+cp -rT "$cache" "$2"
