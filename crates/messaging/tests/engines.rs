@@ -337,6 +337,7 @@ const ON_THE_EMBEDDED_BUS: &[(&str, fn())] = named![
 const ON_COROSYNC: &[(&str, fn())] = named![
     an_orderly_leave_of_corosync_keeps_the_last_words,
     a_frozen_corosync_is_lost_and_a_killed_one_too,
+    a_corosync_that_stalls_at_startup_is_awaited,
     a_host_without_a_member_is_a_host,
     a_node_list_that_is_loaded_anew_is_told,
     one_of_two_keeps_quorum_with_two_node
@@ -575,6 +576,16 @@ fn a_frozen_corosync_is_lost_and_a_killed_one_too() {
         members[0] = world.member("node1");
         members.iter_mut().for_each(|member| member.until_view("1,2,3"));
     }
+}
+
+fn a_corosync_that_stalls_at_startup_is_awaited() {
+    let world = World::corosync(&[], 1);
+    let World::Corosync(hosts) = &world else { unreachable!() };
+    assert_eq!(hosts.signal("node1", "corosync", "-STOP").unwrap(), 1);
+    let mut member = world.member("node1");
+    std::thread::sleep(Duration::from_secs(6));
+    hosts.signal("node1", "corosync", "-CONT").unwrap();
+    member.until_view("1");
 }
 
 fn a_host_without_a_member_is_a_host() {

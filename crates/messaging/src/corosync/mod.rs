@@ -213,10 +213,15 @@ enum Connecting {
     Failed(CorosyncError),
 }
 
-/// A frozen Corosync blocks the connecting thread for ever; this one must not be.
+/// A frozen Corosync blocks the connecting thread for ever; this one must not be. A busy one blocks it too, for example
+/// while it forms a membership, so each call gets as long as a Corosync that is starting.
 fn await_connection(ready: &blocking::Receiver<Connecting>) -> Result<Configuration, CorosyncError> {
     loop {
-        match ready.recv_timeout(LOOK * SILENCE) {
+        let received = ready.recv_timeout(LOOK * SILENCE).or_else(|_| {
+            tracing::warn!("waiting up to {} s for Corosync, which does not answer", PATIENCE.as_secs());
+            ready.recv_timeout(PATIENCE)
+        });
+        match received {
             Ok(Connecting::Trying) => {}
             Ok(Connecting::Done(configuration)) => return Ok(configuration),
             Ok(Connecting::Failed(error)) => return Err(error),
@@ -244,7 +249,11 @@ impl Patience<'_> {
     ) -> Result<T, CorosyncError> {
         loop {
             match attempt() {
-                Ok(done) => return Ok(done),
+                Ok(done) => {
+                    // the opener may have given up
+                    let _ = self.ready.send(Connecting::Trying);
+                    return Ok(done);
+                }
                 Err(Refused::NoProvider) => return Err(CorosyncError::NoQuorumProvider),
                 Err(Refused::Code(code)) if self.is_over(code) => {
                     return Err(CorosyncError::connection(what, code));
