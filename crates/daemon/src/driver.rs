@@ -307,7 +307,11 @@ impl Driver {
         let mut ending = None;
         for output in outbox.drain(..) {
             tracing::trace!(?output, "output");
-            ending = self.perform(output).or(ending);
+            let next = self.perform(output);
+            // a node also leaves after it has asked for a reset, which must not cancel the reset
+            if !matches!(ending, Some(Ending::Panic { .. })) {
+                ending = next.or(ending);
+            }
         }
         outbox.shrink_to(MOST_AT_ONCE);
         self.outbox = outbox;

@@ -250,6 +250,10 @@ fn scenarios() -> ExitCode {
             fencing::a_manager_that_hangs_is_fenced_during_the_join_round,
         ),
         (
+            "a_node_that_fences_itself_does_not_merely_exit",
+            fencing::a_node_that_fences_itself_does_not_merely_exit,
+        ),
+        (
             "a_node_that_lost_quorum_starves_its_watchdog",
             fencing::a_node_that_lost_quorum_starves_its_watchdog,
         ),

@@ -168,6 +168,18 @@ pub fn a_node_that_lost_quorum_starves_its_watchdog() {
     wait("the watchdog of node1 to be fed on", || (fed(1) != before).then_some(()));
 }
 
+/// Rule 4.37.1. A node that shares its machine kills its own processes instead of the host.
+pub fn a_node_that_fences_itself_does_not_merely_exit() {
+    let mut cluster = Cluster::with_watchdog(3, Some(60));
+    cluster.settle(&[1, 2, 3]);
+    let options = r#"<crm_config><cluster_property_set id="cib-bootstrap-options">
+        <nvpair id="w" name="stonith-watchdog-timeout" value="120s"/>
+        <nvpair id="q" name="no-quorum-policy" value="suicide"/></cluster_property_set></crm_config>"#;
+    change(&mut cluster.client(3), CibOperation::Modify, "crm_config", options);
+    messaging::embedded::cut(&cluster.directory.path().join("bus"), "node3").unwrap();
+    assert_eq!(end(cluster.daemons[2].as_mut().unwrap()), None, "ended by a signal");
+}
+
 /// Rule 4.59.3. It would be reset at each boot otherwise.
 pub fn a_node_that_may_not_take_part_disarms_its_watchdog() {
     let cluster = Cluster::with_watchdog(1, Some(5));
