@@ -11,7 +11,7 @@ use scheduler::state::{find_node, find_resource, launcher_of_node};
 use super::service::{self, Service};
 use crate::why::run::Run;
 use crate::why::search::{here, unmanaged};
-use crate::why::{Cause, Obstacle, QuorumMargin, Readiness, Remedy};
+use crate::why::{Cause, Obstacle, QuorumMargin, Readiness, mark_fenced};
 
 /// The limit on hosts × nodes × resources, which the cost of an assessment is proportional to.
 pub(super) const WORK_LIMIT: usize = 400_000;
@@ -39,7 +39,10 @@ pub(super) fn assess(run: &Run<'_>, services: &mut [Service], work_limit: usize)
         }
     }
     for (index, obstacles) in found {
-        services[index].failover = Readiness::of(obstacles);
+        let service = &mut services[index];
+        let standby =
+            super::standby::missing(run, &service.instances).filter(|_| service.obstacles.is_empty());
+        service.failover = Readiness::of(obstacles.into_iter().chain(standby.map(here)));
     }
 }
 
@@ -132,7 +135,7 @@ fn without(run: &Run<'_>, host: NodeId) -> Cib {
         |node| launcher_of_node(&run.model, node).is_some_and(|it| run.before[it.index()].1.contains(&host));
     let mut cib = run.cib.clone();
     for (_, node) in run.model.nodes.iter().filter(|(id, _)| *id == host || is_guest(*id)) {
-        Remedy::ConfirmFenced { node: node.name.to_string() }.apply(&mut cib);
+        mark_fenced(&mut cib, &node.name);
     }
     cib
 }

@@ -6,10 +6,12 @@
 mod failover;
 mod findings;
 mod service;
+mod standby;
 mod verdict;
 
 pub use findings::Finding;
 pub use service::{Service, State};
+pub use standby::waits_for_standby;
 pub use verdict::Level;
 
 use std::collections::BTreeMap;
@@ -75,7 +77,10 @@ pub fn explain(cib: &Cib, now: Clock, id: &str, node: Option<&str>, facts: &Fact
         let Some(part) = parts.min_by_key(|part| std::cmp::Reverse((part.role, part.next_role))) else {
             continue;
         };
-        let failures = service.obstacles.iter().filter(|it| matches!(it.cause, Cause::Recovering { .. }));
+        let failures = service
+            .obstacles
+            .iter()
+            .filter(|it| matches!(it.cause, Cause::Recovering { .. } | Cause::NoStandby { .. }));
         part.remarks.extend(failures.map(why::Obstacle::sentence));
         // the outlook is about scores, and knows nothing of fencing, quorum or promotion
         if service.promotable || matches!(service.failover, Readiness::Blocked(_)) {

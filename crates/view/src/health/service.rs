@@ -149,6 +149,10 @@ fn when_up(run: &Run<'_>, instances: &[ResourceId]) -> (State, Vec<Obstacle>) {
         |it: &&ResourceId| run.working[it.index()].is_none() && shortfall(&run.model, **it).is_none();
     let failed = instances.iter().filter(is_recovering);
     obstacles.extend(failed.flat_map(|it| Search::new(run).recovery(*it)).map(here));
+    // standbys that were all stopped on purpose only affect the readiness to fail over
+    if !obstacles.is_empty() || instances.iter().filter(|it| run.working[it.index()].is_some()).count() > 1 {
+        obstacles.extend(super::standby::missing(run, instances).map(here));
+    }
     (if obstacles.is_empty() { State::Up } else { State::Degraded }, obstacles)
 }
 

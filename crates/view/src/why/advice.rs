@@ -95,9 +95,9 @@ impl Cause {
     /// known that the replica is behind, so all of them count.
     fn data_warning(&self) -> Option<String> {
         Some(match self {
-            Cause::Banned { guard: Some(Guard::Drbd { current }), .. } => format!(
-                "promoting this copy can lose data, so leave the constraint in place. Bring back {} or the replication \
-                 link; DRBD lifts the constraint by itself after the resync",
+            Cause::Banned { guard: Some(Guard::Drbd { current }), node, .. } => format!(
+                "promoting this copy can lose data, so leave the constraint in place. DRBD lifts it by itself after the \
+                 resync, which needs {}, {node} and the replication link to be up",
                 list(current)
             ),
             Cause::Banned { promoted: true, guard: Some(Guard::Attributes { .. }), .. } => {
@@ -121,6 +121,14 @@ impl Cause {
             Cause::NoPromotionScore { score: Some(..0), resource, .. } => format!(
                 "the agent refuses on purpose, and promoting this replica may lose committed data. Bring back the last \
                  primary or repair the replication of {resource}; the agent then raises the score"
+            ),
+            Cause::NoStandby { resource } => format!(
+                "bring back a standby of {resource} or repair its replication. Turning off synchronous replication also \
+                 releases the commits, but a failover can then lose them"
+            ),
+            Cause::UnmetOrder { constraint, .. } => format!(
+                "starting or stopping out of order can damage data. Check the actions in {constraint} against the \
+                 clone-min of the resources that it names"
             ),
             // these remedies have no command in any case
             Cause::NoPromotionScore { .. }

@@ -140,6 +140,10 @@ pub enum Cause {
     QuorumUnknown,
     /// A group is placed on the guest node that one of its own members provides.
     InsideOwnGuest { resource: String, node: String },
+    /// An order constraint waits for an action of several instances (`clone-min`, `require-all`), and too few can do it.
+    UnmetOrder { resource: String, constraint: String },
+    /// The database has a primary but no standby that replicates, and its agent leaves synchronous commits waiting for one.
+    NoStandby { resource: String },
     /// No other node could run it.
     NoOtherNode,
     /// The cluster is too large to assess the loss of every host.
@@ -242,9 +246,9 @@ impl Cause {
             Cause::Banned { resource, node, constraint, .. } => {
                 Remedy::RemoveConstraint { constraint, ban: Some((resource, node)) }
             }
-            Cause::Apart { constraint, .. } | Cause::Tied { constraint, .. } => {
-                Remedy::RemoveConstraint { constraint, ban: None }
-            }
+            Cause::Apart { constraint, .. }
+            | Cause::Tied { constraint, .. }
+            | Cause::UnmetOrder { constraint, .. } => Remedy::RemoveConstraint { constraint, ban: None },
             Cause::NotAllowed { resource, node, exclusive } => Remedy::Allow { resource, node, exclusive },
             Cause::Health { node, attributes } => Remedy::Health { node, attributes },
             Cause::NoPromotionScore { resource, node, attribute, .. } => {
@@ -260,6 +264,7 @@ impl Cause {
             Cause::Fencing { .. }
             | Cause::FencingLoop { .. }
             | Cause::QuorumUnknown
+            | Cause::NoStandby { .. }
             | Cause::NoOtherNode
             | Cause::NotAssessed
             | Cause::Unsupported { .. }

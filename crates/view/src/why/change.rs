@@ -30,17 +30,11 @@ impl Remedy {
             }
             Remedy::Node { node, state } => bring_back(cib, node, *state),
             Remedy::ConfirmFenced { node } => {
-                let state = state_of(cib, node);
-                *state = NodeState {
-                    member: MemberState::NotMember,
-                    peer: PeerState::Offline,
-                    join: Some("down".into()),
-                    expected: Some("down".into()),
-                    was_fenced: true,
-                    transient_attributes: Vec::new(),
-                    history: Vec::new(),
-                    ..state.clone()
-                };
+                mark_fenced(cib, node);
+                // the same transition stops the failed connection of a remote node
+                for state in &mut cib.status.nodes {
+                    state.history.retain(|it| *it.id != **node || it.agent_type.as_deref() != Some("remote"));
+                }
             }
             Remedy::Cleanup { resource, nodes } if nodes.is_empty() => {
                 cib.status.nodes.iter_mut().for_each(|state| forget(state, resource));
@@ -72,6 +66,21 @@ impl Remedy {
             Remedy::More { resource, setting, value } => more_instances(cib, resource, setting, *value),
         }
     }
+}
+
+/// Gives a node the status that it has right after it was fenced.
+pub(crate) fn mark_fenced(cib: &mut Cib, node: &str) {
+    let state = state_of(cib, node);
+    *state = NodeState {
+        member: MemberState::NotMember,
+        peer: PeerState::Offline,
+        join: Some("down".into()),
+        expected: Some("down".into()),
+        was_fenced: true,
+        transient_attributes: Vec::new(),
+        history: Vec::new(),
+        ..state.clone()
+    };
 }
 
 fn pair(name: &str, value: &str) -> Pair {

@@ -24,6 +24,7 @@ mod words;
 
 pub use advice::Risk;
 pub use cause::{Cause, Link, Moment, NodeTrouble, Obstacle, Relation, Votes};
+pub(crate) use change::mark_fenced;
 pub use facts::{Complaint, Facts, FenceTrouble, FencingLoop, QuorumMargin};
 pub use guard::Guard;
 pub use json::{

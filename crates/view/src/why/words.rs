@@ -97,6 +97,16 @@ fn cause(it: &Cause) -> String {
         | Cause::WasMultiplyActive { .. }
         | Cause::Threshold { .. }
         | Cause::AgentMissing { .. } => failure(it),
+        Cause::UnmetOrder { resource, constraint } => {
+            format!(
+                "order constraint {constraint} makes {resource} wait for an action that too few instances can run"
+            )
+        }
+        Cause::NoStandby { resource } => {
+            format!(
+                "{resource} has no standby that is in sync: if replication is synchronous, commits are blocked"
+            )
+        }
         Cause::Starting { resource } => format!("{resource} is only just being started"),
         Cause::Locked { resource, node } => {
             format!("{resource} waits for {node}, which was shut down (shutdown-lock)")
@@ -315,6 +325,8 @@ fn short(it: &Cause) -> String {
         Cause::Pending { node, promote: true } => format!("promoting on {node}"),
         Cause::LastVote { .. } => "quorum would be lost with one more node".to_owned(),
         Cause::QuorumUnknown => "quorum without a node depends on Corosync's settings".to_owned(),
+        Cause::UnmetOrder { constraint, .. } => format!("order {constraint} cannot be met"),
+        Cause::NoStandby { .. } => "no standby in sync, commits may be blocked".to_owned(),
         Cause::NoOtherNode => "no other node can take over".to_owned(),
         Cause::NotAssessed => "the cluster is too large to check the loss of every host".to_owned(),
         Cause::Unsupported { feature_set } => format!("unsupported feature set {feature_set}"),

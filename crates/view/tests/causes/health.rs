@@ -58,6 +58,26 @@ fn failover_of_a_database_depends_on_its_replica() {
 }
 
 #[test]
+fn postgresql_without_a_standby_may_block_commits() {
+    let postgresql = |score| {
+        let case = database(score, String::new());
+        let rename = |text: &String| text.replace("Stateful", "pgsqlms").replace("Dummy", "pgsqlms");
+        Case { resources: rename(&case.resources), states: case.states.each_ref().map(rename), ..case }
+    };
+    assert_eq!(postgresql("10").health().level(), Level::Ok);
+    assert_eq!(
+        postgresql("-1000").health().verdict(),
+        "1 problem: no standby in sync, commits may be blocked (DB). Cannot fail over: DB"
+    );
+    let mut planned = postgresql("10");
+    (planned.nodes[1], planned.states[1]) = (attributes("b", &[("standby", "on")]), String::new());
+    assert_eq!(
+        planned.health().verdict(),
+        "Warning: DB cannot fail over: node2 in standby; no standby in sync, commits may be blocked"
+    );
+}
+
+#[test]
 fn an_outdated_copy_is_a_problem_while_the_primary_runs_and_nobody_is_blamed() {
     for prefix in ["drbd-fence-by-handler-r0", "own-prefix"] {
         let mut case = database("10", cases::drbd_constraint(prefix, "node1"));

@@ -1,5 +1,5 @@
 //! On each recorded case: whatever is stopped, blocked or unpromoted has a cause, and doing what `why` says changes
-//! the next plan as promised. The exceptions are in `unsolved.txt`.
+//! the next plan as promised.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,9 +19,7 @@ fn what_a_cause_says_helps(inputs: &[Input]) {
         let other = scope.spawn(|| wrong(halves.1));
         [wrong(halves.0), other.join().unwrap()].concat()
     });
-    let is_played = |line: &&str| inputs.iter().any(|input| line.split(':').next() == Some(&input.name));
-    let known: Vec<&str> = include_str!("unsolved.txt").lines().filter(is_played).collect();
-    test_data::assert_known_differences(&wrong, &known.join("\n"));
+    assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
 /// Resources without a cause, or with one that does not help.

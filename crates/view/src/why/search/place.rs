@@ -3,7 +3,7 @@
 use cib::value::{Role, Score, parse_integer};
 use scheduler::model::{Cause as Reason, Change, ColocationId, Model, NodeId, ResourceId};
 use scheduler::placement::utilization;
-use scheduler::state::{Place, nodes_of};
+use scheduler::state::{Place, launcher_of_node, nodes_of};
 
 use super::{Search, belongs, here, settings, without_echoes};
 use crate::why::cause::{Cause, NodeTrouble, Obstacle, Relation};
@@ -60,6 +60,9 @@ impl Search<'_, '_> {
             return Some(vec![here(self.full(clone))]);
         }
         let mut found = self.of_node(leaf, node);
+        if self.is_circular_guest(node, &found) {
+            return None;
+        }
         if !found.is_empty() && utilization::is_on(self.model) {
             // placement does not get as far as asking whether there would be room
             let room = self.capacity(leaf, node);
@@ -78,6 +81,12 @@ impl Search<'_, '_> {
         found.dedup();
         without_echoes(&mut found);
         Some(found)
+    }
+
+    /// Whether the node is a guest that cannot start, and for no other reason than what is being explained.
+    fn is_circular_guest(&self, node: NodeId, of_node: &[Obstacle]) -> bool {
+        launcher_of_node(self.model, node).is_some_and(|it| !super::runs(self.model, it))
+            && of_node == [here(Cause::Node { node: self.node_name(node), state: NodeTrouble::Offline })]
     }
 
     /// What excluded the node in an attempt to keep an instance in place; the scheduler restores the scores after that.
@@ -124,15 +133,18 @@ matches!(part.change, Change::Add(score) | Change::Set(score) if score.is_minus_
         let name = self.node_name(node);
         if let Some(connection) = connection {
             let launcher = self.model.resources[connection].launcher.unwrap_or(connection);
-            let group = self.model.resources[launcher].parent;
-            if group.is_some_and(|it| {
-                self.model.resources[it].is_group()
-                    && nodes_of(self.model, it, Place::Assigned).contains(&node)
-            }) {
+            let group = self.model.resources[launcher].parent.filter(|it| {
+                self.model.resources[*it].is_group()
+                    && nodes_of(self.model, *it, Place::Assigned).contains(&node)
+            });
+            // later members stray onto the guest when the first has no node
+            let first = group.and_then(|it| self.model.resources[it].children.first().copied());
+            if first.is_some_and(|it| self.model.resources[it].assigned.is_some()) {
                 let resource = self.name(self.model.top_of(launcher));
                 return vec![here(Cause::InsideOwnGuest { resource, node: name })];
             }
-            let found = self.beyond(leaf, Relation::Inside, launcher, None);
+            let relation = if first.is_some() { Relation::After } else { Relation::Inside };
+            let found = self.beyond(leaf, relation, first.unwrap_or(launcher), None);
             if !found.is_empty() {
                 return found;
             }

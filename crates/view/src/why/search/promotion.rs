@@ -91,7 +91,19 @@ impl Search<'_, '_> {
             return Some(vec![here(Cause::Starting { resource: self.name(part) })]);
         }
         let found = self.against_promotion(part, clone, node)?;
-        Some(if found.is_empty() { vec![here(self.no_score(part, node))] } else { found })
+        Some(if found.is_empty() { vec![here(self.unfit(part, node))] } else { found })
+    }
+
+    /// Why an instance is passed over although no constraint is against it. A failed one is recovered first, whatever its score.
+    fn unfit(&self, leaf: ResourceId, node: NodeId) -> Cause {
+        let has_score =
+            promotion_score(self.model, leaf, node).is_some_and(|(_, score)| score >= Score::ZERO);
+        let is_there =
+            |it: &Cause| matches!(it, Cause::Recovering { node: at, .. } if *at == self.node_name(node));
+        let failure = self.recovery(leaf).into_iter().find(is_there);
+        failure
+            .filter(|_| has_score && self.model.resources[leaf].failed)
+            .unwrap_or_else(|| self.no_score(leaf, node))
     }
 
     /// A group is promoted as a whole: all of it must run.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use cib::options::NoQuorumPolicy;
 use cib::value::Score;
 use scheduler::model::{ActionId, Cause as Reason, Model, NodeId, Properties, ResourceId, Task};
 
@@ -54,7 +55,26 @@ impl Search<'_, '_> {
             .into_iter()
             .map(|id| self.of_action(leaf, id, None, &mut seen))
             .find(|it| !it.is_empty())
-            .unwrap_or_else(|| self.unfenced(leaf))
+            .or_else(|| Some(self.unfenced(leaf)).filter(|it| !it.is_empty()))
+            .unwrap_or_else(|| {
+                Vec::from_iter(self.frozen().or_else(|| self.unmet_order(leaf, &seen)).map(here))
+            })
+    }
+
+    /// A frozen partition does not finish a restart either, for which the scheduler records no reason.
+    fn frozen(&self) -> Option<Cause> {
+        (!self.model.quorate && self.model.no_quorum_policy == NoQuorumPolicy::Freeze)
+            .then(|| self.no_quorum())
+    }
+
+    /// The order constraint for which one of the `blocked` actions counts too few runnable inputs.
+    fn unmet_order(&self, leaf: ResourceId, blocked: &BTreeSet<ActionId>) -> Option<Cause> {
+        let counters = blocked.iter().filter(|id| self.model.actions[**id].minimum_runnable.is_some());
+        let constraint = counters.flat_map(|id| self.model.causes(*id)).find_map(|cause| match cause {
+            Reason::Order(index) => self.constraint(index),
+            _ => None,
+        })?;
+        Some(Cause::UnmetOrder { resource: self.name(leaf), constraint })
     }
 
     /// The unclean nodes: nothing starts while one of them cannot be fenced.
