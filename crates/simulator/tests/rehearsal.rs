@@ -267,6 +267,28 @@ fn a_cluster_file_system_blocks_until_the_fencing_is_done() {
 }
 
 #[test]
+fn a_cluster_file_system_also_blocks_when_a_member_is_fenced() {
+    let files =
+        "primitive files Dummy params fstype=gfs2 op monitor interval=10s on-fail=fence\nclone all files";
+    assert_down_for(&after(&cluster(&[FENCE, files], "files|files"), Service, "files"), NOTICED);
+}
+
+#[test]
+fn the_instance_crashes_that_others_depend_on() {
+    let base = "primitive base Dummy op monitor interval=10s\nclone all base";
+    let ties = "colocation c inf: web all\norder o Mandatory: all web";
+    let outcome = after(&cluster(&[FENCE, WEB, STICKY, base, ties], "base|base web"), Service, "base");
+    assert_eq!(ends(&outcome), "web: n2");
+}
+
+#[test]
+fn postgresql_may_not_commit_without_its_last_standby() {
+    let cluster = cluster(&[FENCE, &DB.replace("Dummy", "pgsqlms")], "master-db=1001|master-db=1000");
+    let outcome = after(&cluster, Power, "n2");
+    assert!(outcome.verdict == Unknown && outcome.unknown_because.unwrap().contains("without a standby"));
+}
+
+#[test]
 fn a_remote_node_is_a_host_like_others() {
     let far = "primitive far ocf:pacemaker:remote params server=192.0.2.7 op monitor interval=10s";
     let cluster = cluster(&[FENCE, far, WEB, "location far-web web 90: far", PREFERS], "||");

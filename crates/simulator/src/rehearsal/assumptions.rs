@@ -54,6 +54,10 @@ pub(super) fn all(cluster: &Rehearsal, present: Option<&Catalog>) -> Vec<String>
             cluster.is_large(),
             "services that do not depend on each other recover independently; their crashes were simulated together",
         ),
+        (
+            cluster.is_large(),
+            "a host returns after a network failure as it does after a power loss, where that is shown",
+        ),
     ];
     let devices = world.wiring.devices.values().filter(|_| base.options.fencing_enabled);
     let devices: BTreeSet<String> = devices.map(|it| of_device(it, base.conditions.fence_time)).collect();

@@ -94,7 +94,7 @@ impl Rehearsal {
     }
 
     /// The services that a crash can interrupt.
-    fn reach(&self, part: &Part) -> BTreeSet<usize> {
+    pub(super) fn reach(&self, part: &Part) -> BTreeSet<usize> {
         let (mut found, mut open) = (BTreeSet::from([part.service]), vec![part.service]);
         while let Some(service) = open.pop() {
             open.extend(self.base.dependents[service].iter().filter(|it| found.insert(**it)));

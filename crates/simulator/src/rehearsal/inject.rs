@@ -1,5 +1,7 @@
 //! Makes failures happen in the simulated world, and takes them back.
 
+use std::cmp::Reverse;
+
 use cluster::fencing::method::Method;
 
 use super::{Failure, PATIENCE, Rehearsal};
@@ -114,13 +116,19 @@ impl Rehearsal {
         self.world.end_guests();
     }
 
-    /// The host that runs a part, the promoted one first, and what it is called there.
+    /// The host that runs a part, and what it is called there. Of a clone, this is the instance whose crash costs most: a
+    /// promoted one, with the most resources beside it that depend on the clone.
     fn find(&self, part: &str) -> Option<(String, String)> {
-        let world = &self.world;
+        let (world, catalog) = (&self.world, &self.base.catalog);
+        let reach = catalog.parts.get(part).filter(|it| it.is_cloned).map(|it| self.reach(it));
+        let dependents = |active: &[String]| {
+            let parts = active.iter().filter_map(|name| catalog.parts.get(catalog.part_of(name)));
+            reach.as_ref().map(|reach| parts.filter(|it| reach.contains(&it.service)).count())
+        };
         let hosts = world.services().filter(|(host, ..)| !world.bus.isolated.contains(&world.id(host)));
         let found = hosts.filter_map(|(host, active, promoted)| {
-            let name = promoted.iter().chain(active).find(|name| self.base.catalog.part_of(name) == part)?;
-            Some((!promoted.contains(name), host, name))
+            let name = promoted.iter().chain(active).find(|name| catalog.part_of(name) == part)?;
+            Some(((!promoted.contains(name), Reverse(dependents(active))), host, name))
         });
         found.min().map(|(_, host, name)| (host.to_owned(), name.clone()))
     }

@@ -8,6 +8,7 @@ mod agents;
 mod assumptions;
 mod attributes;
 mod batch;
+mod census;
 mod conditions;
 mod failure;
 mod inject;

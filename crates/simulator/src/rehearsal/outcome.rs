@@ -112,7 +112,19 @@ impl Rehearsal {
                 "{host} loses only its storage and keeps quorum, so its other services may run twice"
             ));
         }
+        if let Some(id) = self.lone_primary(watch) {
+            outcome.doubt(format!(
+                "{id} is left without a standby: if replication is synchronous, commits are blocked"
+            ));
+        }
         outcome
+    }
+
+    fn lone_primary(&self, watch: &Watch) -> Option<&String> {
+        let databases = self.base.catalog.parts.iter().filter(|(_, part)| part.waits_for_standby);
+        databases
+            .map(|(id, _)| id)
+            .find(|id| watch.places.get(*id).is_some_and(|it| it.active == it.promoted))
     }
 
     pub(super) fn outages(&self, watch: &Watch) -> Vec<Outage> {

@@ -16,6 +16,8 @@ pub(super) struct Catalog {
     pub parts: BTreeMap<String, Part>,
     /// Each service with its parts, in the order of the configuration.
     pub services: Vec<(String, Vec<String>)>,
+    /// The parts that block from the loss of a host until that is fenced and has left the membership: DLM, GFS2 and OCFS2.
+    pub locking: BTreeSet<String>,
     /// The containers of bundles without a primitive, each with its bundle.
     containers: BTreeMap<String, String>,
     bundle_nodes: BTreeSet<String>,
@@ -32,8 +34,8 @@ pub(super) struct Part {
     pub is_promotable: bool,
     pub is_managed: bool,
     pub promoted_max: usize,
-    /// It blocks from the loss of a host until that is fenced: DLM, GFS2 and OCFS2.
-    pub uses_locks: bool,
+    /// See [`view::health::waits_for_standby`].
+    pub waits_for_standby: bool,
     monitors: Vec<Monitor>,
 }
 
@@ -95,7 +97,6 @@ impl Part {
     }
 
     fn of(model: &mut Model<'_>, id: ResourceId, service: usize) -> Part {
-        let file_system = state::parameters(model, id, None).get("fstype").cloned();
         let (it, top) = (&model.resources[id], &model.resources[model.top_of(id)]);
         let monitors = state::operations(model, id).iter().filter_map(Monitor::of);
         Part {
@@ -105,11 +106,17 @@ impl Part {
             is_promotable: top.promotable,
             is_managed: it.managed,
             promoted_max: top.clone_settings().map_or(0, |it| it.promoted_max.unsigned_abs() as usize),
-            uses_locks: it.agent().is_some_and(|agent| &*agent.kind == "controld")
-                || matches!(file_system.as_deref(), Some("gfs2" | "ocfs2")),
+            waits_for_standby: view::health::waits_for_standby(it),
             monitors: monitors.collect(),
         }
     }
+}
+
+fn uses_locks(model: &mut Model<'_>, id: ResourceId) -> bool {
+    model.resources[id].agent().is_some_and(|agent| &*agent.kind == "controld")
+        || state::parameters(model, id, None)
+            .get("fstype")
+            .is_some_and(|it| matches!(&**it, "gfs2" | "ocfs2"))
 }
 
 impl Monitor {
@@ -161,6 +168,7 @@ impl Catalog {
     fn add(&mut self, model: &mut Model<'_>, id: ResourceId) {
         let (name, service) = (self.part_of(&model.resources[id].id).to_owned(), self.services.len() - 1);
         let part = self.parts.entry(name.clone()).or_insert_with(|| {
+            self.locking.extend(uses_locks(model, id).then(|| name.clone()));
             self.services[service].1.push(name);
             Part::of(model, id, service)
         });
@@ -177,16 +185,19 @@ impl Catalog {
         self.containers.get(resource).map_or_else(|| base_name(resource), String::as_str)
     }
 
-    /// Where the parts really run, on hosts that have a network.
-    pub fn places(&self, world: &World) -> Places {
+    /// The name under which the services of a host count; `None` if it has no network.
+    pub fn reached_as<'w>(&self, world: &'w World, host: &'w str) -> Option<&'w str> {
+        let machine = world.machine_of(host);
+        let name = if self.bundle_nodes.contains(host) { machine } else { host };
+        (!world.bus.isolated.contains(&world.id(machine))).then_some(name)
+    }
+
+    /// Where the wanted parts really run, on hosts that have a network.
+    pub fn places(&self, world: &World, is_wanted: impl Fn(&str) -> bool) -> Places {
         let mut places = Places::new();
         for (host, active, promoted) in world.services() {
-            let machine = world.machine_of(host);
-            if world.bus.isolated.contains(&world.id(machine)) {
-                continue;
-            }
-            let host = if self.bundle_nodes.contains(host) { machine } else { host };
-            for name in active {
+            let Some(host) = self.reached_as(world, host) else { continue };
+            for name in active.iter().filter(|name| is_wanted(self.part_of(name))) {
                 places.entry(self.part_of(name).to_owned()).or_default().add(host, promoted.contains(name));
             }
         }

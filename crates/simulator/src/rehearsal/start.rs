@@ -110,7 +110,8 @@ impl Rehearsal {
             lost: Default::default(),
             watchdogs: Default::default(),
         };
-        cluster.settle(&mut Watch::default(), PATIENCE);
+        let mut watch = Watch::of_all(&cluster);
+        cluster.settle(&mut watch, PATIENCE);
         start.doubts.extend(cluster.deviation());
         start.doubts.extend(cluster.world.wiring.devices.keys().filter_map(|id| device_doubt(&model, id)));
         let origin = has_status
@@ -121,7 +122,7 @@ impl Rehearsal {
 
     /// How the simulated cluster differs from the real one.
     fn deviation(&self) -> Option<String> {
-        let (places, nowhere) = (self.base.catalog.places(&self.world), Place::default());
+        let (places, nowhere) = (self.base.catalog.places(&self.world, |_| true), Place::default());
         let differs =
             self.base.catalog.parts.iter().find(|(id, it)| it.place != *places.get(*id).unwrap_or(&nowhere));
         let what = self

@@ -2,8 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::census::Census;
 use super::service::Places;
 use super::{LONGEST, Rehearsal, SLICE};
+use crate::world::Host;
 
 /// So long nothing happens in a cluster that has dealt with a failure, in milliseconds.
 const CALM: u64 = 3_000;
@@ -15,6 +17,7 @@ pub(super) struct Watch {
     /// By service: how long it was down before, and since when it is now.
     pub down: BTreeMap<usize, (u64, Option<u64>)>,
     pub places: Places,
+    census: Census,
     pub begun: u64,
     /// The cluster did not come to rest.
     pub is_endless: bool,
@@ -22,26 +25,49 @@ pub(super) struct Watch {
 
 impl Watch {
     pub fn begin(cluster: &Rehearsal) -> Watch {
-        let (catalog, places) = (&cluster.base.catalog, cluster.places());
-        let ignored = (0..catalog.services.len()).filter(|it| catalog.missing(*it, &places).next().is_some());
-        Watch { ignored: ignored.collect(), places, begun: cluster.world.time, ..Watch::default() }
+        let (catalog, mut watch) =
+            (&cluster.base.catalog, Watch { begun: cluster.world.time, ..Watch::default() });
+        watch.update_places(cluster);
+        let is_down = |service: &usize| catalog.missing(*service, &watch.places).next().is_some();
+        watch.ignored = (0..catalog.services.len()).filter(is_down).collect();
+        watch
+    }
+
+    /// A watch for which services that are down already count too.
+    pub fn of_all(cluster: &Rehearsal) -> Watch {
+        let mut watch = Watch::begin(cluster);
+        watch.down =
+            std::mem::take(&mut watch.ignored).into_iter().map(|it| (it, (0, Some(watch.begun)))).collect();
+        watch
     }
 
     /// Notes what is down now. True if something runs elsewhere than before.
     pub fn look(&mut self, cluster: &Rehearsal) -> bool {
-        let (catalog, places, now) = (&cluster.base.catalog, cluster.places(), cluster.world.time);
-        if places == self.places {
-            return false;
-        }
-        for service in (0..catalog.services.len()).filter(|it| !self.ignored.contains(it)) {
-            if catalog.missing(service, &places).next().is_some() {
+        let (catalog, moved, now) = (&cluster.base.catalog, self.update_places(cluster), cluster.world.time);
+        let services = moved.iter().filter_map(|id| Some(catalog.parts.get(id)?.service));
+        for service in services.filter(|it| !self.ignored.contains(it)) {
+            if catalog.missing(service, &self.places).next().is_some() {
                 self.down.entry(service).or_default().1.get_or_insert(now);
             } else if let Some((time, since)) = self.down.get_mut(&service) {
                 *time += since.take().map_or(0, |since| now - since);
             }
         }
-        self.places = places;
-        true
+        !moved.is_empty()
+    }
+
+    /// Notes where the parts can be used, and returns those for which that has changed.
+    fn update_places(&mut self, cluster: &Rehearsal) -> BTreeSet<String> {
+        let (catalog, world) = (&cluster.base.catalog, &cluster.world);
+        let mut parts = catalog.locking.clone();
+        let is_locked = !parts.is_empty() && cluster.are_locks_blocked();
+        parts.extend(self.census.update(catalog, world).iter().map(|name| catalog.part_of(name).to_owned()));
+        if !parts.is_empty() {
+            let now = catalog
+                .places(world, |id| parts.contains(id) && !(is_locked && catalog.locking.contains(id)));
+            parts.retain(|id| self.places.remove(id).as_ref() != now.get(id));
+            self.places.extend(now);
+        }
+        parts
     }
 
     pub fn is_anything_down(&self) -> bool {
@@ -50,14 +76,10 @@ impl Watch {
 }
 
 impl Rehearsal {
-    /// Where the services can be used.
-    fn places(&self) -> Places {
-        let mut places = self.base.catalog.places(&self.world);
-        let mut locking = self.base.catalog.parts.iter().filter(|(_, part)| part.uses_locks).peekable();
-        if locking.peek().is_some() && self.unfenced().is_some() {
-            locking.for_each(|(id, _)| drop(places.remove(id)));
-        }
-        places
+    /// A host that is fenced while it is a member holds its locks until the others notice that it is gone.
+    fn are_locks_blocked(&self) -> bool {
+        let is_unnoticed = |host: &Host| host.lost_at.is_some() && !self.lost.contains_key(&host.name);
+        self.unfenced().is_some() || self.cut.is_empty() && self.world.hosts.values().any(is_unnoticed)
     }
 
     /// Lets one slice of time pass. True if something runs elsewhere afterwards.

@@ -42,7 +42,7 @@ pub struct Host {
     /// When power comes back by itself, and when the daemon is started then.
     pub returns_at: Option<u64>,
     /// When the membership notices that it is gone.
-    pub(super) lost_at: Option<u64>,
+    pub(crate) lost_at: Option<u64>,
     /// When its power went last.
     pub off_at: Option<u64>,
     /// Since when all of it stands still.

@@ -114,7 +114,10 @@ fn try_one(begun: &Rehearsal, first: &Failure, others: &[Failure]) -> Vec<Course
     for second in others.iter().filter(|second| second.name() != first.name() && cluster.can_suffer(second)) {
         courses.push(Course::new(&[first, second], cluster.clone().suffer(second)));
     }
-    courses[0].on_return = cluster.repair(first).unwrap_or_default().outages;
+    // a return costs as much to simulate as the failure, and is alike after each kind
+    if !begun.is_large() || matches!(first, Failure::Power(_)) {
+        courses[0].on_return = cluster.repair(first).unwrap_or_default().outages;
+    }
     courses
 }
 
