@@ -1,10 +1,14 @@
 //! `systole events`: the node's journal, what happened and why.
 
+mod subject;
+
 use std::process::ExitCode;
 
 use client::Client;
 use commands::colour::{self, Colour};
-use commands::{Problem, Session, clock};
+use commands::{Problem, clock};
+
+use subject::Subjects;
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -23,10 +27,10 @@ pub struct Arguments {
     /// Show only events up to this time
     #[arg(long, value_name = "TIME", value_parser = clock::moment, conflicts_with = "follow")]
     until: Option<i64>,
-    /// Show only events that name this resource, or a member of it
+    /// Show only events about this resource, or a member of it
     #[arg(short, long, value_name = "ID")]
     resource: Vec<String>,
-    /// Show only events that name this node
+    /// Show only events about this node
     #[arg(short = 'N', long, value_name = "NAME")]
     node: Vec<String>,
     /// Show each event as a line of JSON
@@ -63,8 +67,12 @@ fn colour(event: &api::Event) -> Option<Colour> {
 
 fn show(arguments: &Arguments) -> Result<(), Problem> {
     let connect = || Client::connect(Client::default_socket());
-    let mut listing =
-        Listing { arguments, resources: with_members(&arguments.resource), node: None, is_empty: true };
+    let mut listing = Listing {
+        arguments,
+        subjects: Subjects::new(&arguments.node, &arguments.resource),
+        node: None,
+        is_empty: true,
+    };
     let mut client = connect().inspect_err(|_| {
         // a fenced host may have come back without its daemon
         daemon::event_log::read(&commands::place::node_paths().state)
@@ -84,32 +92,24 @@ fn show(arguments: &Arguments) -> Result<(), Problem> {
     Ok(())
 }
 
-/// Events name the primitives of a group or clone. A resource that has been deleted stands for itself.
-fn with_members(ids: &[String]) -> Vec<String> {
-    let cib = ids.first().and_then(|_| Session::open(None).ok()?.cib().ok());
-    let Some(cib) = cib.map(change::Configuration::new) else { return ids.to_vec() };
-    let members = ids.iter().filter_map(|id| cib.resource(id)).flat_map(|it| cib.primitives(it));
-    members.map(|it| cib.id(it).to_owned()).chain(ids.iter().cloned()).collect()
-}
-
 struct Listing<'a> {
     arguments: &'a Arguments,
-    resources: Vec<String>,
+    subjects: Subjects,
     /// The node that is asked.
     node: Option<String>,
     is_empty: bool,
 }
 
 impl Listing<'_> {
-    fn show(&mut self, mut event: api::Event) {
-        let Arguments { severity, since, until, node, json, .. } = self.arguments;
+    fn show(&mut self, event: api::Event) {
+        self.subjects.select(event).into_iter().for_each(|it| self.show_selected(it));
+    }
+
+    fn show_selected(&mut self, mut event: api::Event) {
+        let Arguments { severity, since, until, json, .. } = self.arguments;
         let is_in_time =
             (since.unwrap_or(0)..=until.unwrap_or(i64::MAX)).contains(&event.time_ms.cast_signed());
-        if event.severity < *severity
-            || !is_in_time
-            || !names(&event, "node", node)
-            || !names(&event, "resource", &self.resources)
-        {
+        if event.severity < *severity || !is_in_time {
             return;
         }
         self.is_empty = false;
@@ -124,13 +124,6 @@ impl Listing<'_> {
         }
         print(&event, *json);
     }
-}
-
-/// Whether an event is about one of `wanted`, if any are given. Plans and notices have names only in their text.
-fn names(event: &api::Event, field: &str, wanted: &[String]) -> bool {
-    let text = event.fields.get(field).unwrap_or(&event.message);
-    let mut words = text.split(|it: char| !it.is_alphanumeric() && !"-_.".contains(it));
-    wanted.is_empty() || words.any(|word| wanted.iter().any(|it| it == word.trim_end_matches('.')))
 }
 
 pub fn print(event: &api::Event, json: bool) {

@@ -27,6 +27,8 @@ fn a_deleted_resource_comes_back_enabled() {
     assert!(host.cib().contains("<primitive id=\"A\"") && !host.cib().contains("target-role"));
     let events = run(&host, "systole events --resource A --since '1h ago'").out;
     assert!(events.contains("stop A on node1") && !events.contains("members:"), "{events}");
+    assert!(events.contains("plan "), "{events}");
+    assert_eq!(run(&host, "systole events --resource members --resource plan --resource pcs").out, "");
     assert_eq!(run(&host, "systole events --until '1h ago'; systole events --node node10").out, "");
     wait("a saved input", || (host.run("find . -name 'pe-*.bz2' | grep .").code == 0).then_some(()));
     says(&run(&host, "crm_report -S -f 2020-01-01 --as-directory report && ls report/*/pengine"), 0, ".bz2");
