@@ -74,6 +74,14 @@ fn later_stages_depend_on_earlier_ones_in_orders_and_colocations_alike() {
 }
 
 #[test]
+fn a_constraint_on_a_tag_or_template_is_about_its_resources() {
+    let text =
+        "rsc_template t ocf:pacemaker:Dummy\nprimitive made @t\ntag both a b\norder o Mandatory: both t";
+    let read = sentences(&after(&running(), json!([{ "do": "write", "text": text }]))).pop().unwrap();
+    assert_eq!((json!(read.stages), read.simple), (json!([["a", "b"], ["made"]]), false));
+}
+
+#[test]
 fn a_rule_reads_as_a_sentence() {
     let text = "location net b rule -inf: not_defined ping or ping lte 0";
     let read = sentences(&after(&running(), json!([{ "do": "write", "text": text }]))).pop().unwrap();

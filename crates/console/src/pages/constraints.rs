@@ -1,5 +1,7 @@
 //! Constraints as sentences and as stages. Orders and colocations both read in the order in which things start.
 
+use std::collections::BTreeMap;
+
 use serde::Serialize;
 use xml::Element;
 
@@ -25,7 +27,34 @@ pub struct Sentence {
 }
 
 pub fn sentences(picture: &Picture) -> Vec<Sentence> {
-    section(&picture.shown, "constraints").map(sentence).collect()
+    let members = members(picture);
+    section(&picture.shown, "constraints").map(|it| sentence(it).expanded(&members)).collect()
+}
+
+/// The resources that each tag and template stands for.
+fn members(picture: &Picture) -> BTreeMap<String, Vec<String>> {
+    let tagged = |tag: Element<'_>| (text(tag, "id"), tag.children().map(|it| text(it, "id")).collect());
+    let mut found: BTreeMap<String, Vec<String>> = section(&picture.shown, "tags").map(tagged).collect();
+    for resource in section(&picture.shown, "resources").flat_map(Element::descendants) {
+        if let Some(template) = resource.attr("template") {
+            found.entry(template.to_owned()).or_default().push(text(resource, "id"));
+        }
+    }
+    found
+}
+
+impl Sentence {
+    /// Puts resources in the place of tags and templates. The form would save them like that, so it is not offered.
+    fn expanded(mut self, members: &BTreeMap<String, Vec<String>>) -> Sentence {
+        let indirect =
+            Vec::from_iter(self.resources.iter().filter_map(|it| members.get(it)).flatten().cloned());
+        self.simple &= indirect.is_empty();
+        self.resources.extend(indirect);
+        for stage in &mut self.stages {
+            *stage = stage.drain(..).flat_map(|it| members.get(&it).cloned().unwrap_or(vec![it])).collect();
+        }
+        self
+    }
 }
 
 pub fn sentence(it: Element<'_>) -> Sentence {

@@ -92,8 +92,7 @@ pub fn resource(scene: &Scene, id: &str) -> Option<ResourcePage> {
     let parts: Vec<&str> = parts.chain([id]).collect();
     let is_own = |name: &str| parts.contains(&base_name(name));
     let is_meant = |name: &str| is_own(name) || object.inside.iter().any(|it| it == name);
-    let aliases = aliases(scene, element, is_meant);
-    let is_about = |it: &Sentence| it.resources.iter().any(|name| is_meant(name) || aliases.contains(name));
+    let is_about = |it: &Sentence| it.resources.iter().any(|name| is_meant(name));
     let (runs, utilization) = (runs(scene, |resource, _| is_own(resource)), pairs(element, "utilization"));
     let needs = needs(scene, element);
     Some(ResourcePage {
@@ -121,14 +120,6 @@ pub fn resource(scene: &Scene, id: &str) -> Option<ResourcePage> {
         timeline: timeline(scene, |event| is_own(event.resource())),
         object,
     })
-}
-
-/// The tags and templates by which constraints can refer to the resource.
-fn aliases(scene: &Scene, resource: Element<'_>, is_meant: impl Fn(&str) -> bool) -> Vec<String> {
-    let tags = section(&scene.shown, "tags")
-        .filter(|tag| tag.children().any(|it| it.attr("id").is_some_and(&is_meant)));
-    let templates = resource.descendants().chain([resource]).filter_map(|it| it.attr("template"));
-    tags.map(|it| text(it, "id")).chain(templates.map(str::to_owned)).collect()
 }
 
 fn needs(scene: &Scene, resource: Element<'_>) -> Vec<Pair> {
