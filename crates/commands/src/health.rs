@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use change::Configuration;
 use cib::Cib;
+use cib::options::NoQuorumPolicy;
 use cluster::ExecutionStatus;
+use cluster::fencing::WATCHDOG_DEVICE;
 use cluster::fencing::devices::Devices;
 use cluster::fencing::outlook::{self, NodeOutlook};
 use view::health::Health;
@@ -12,6 +14,9 @@ use view::why::{Complaint, Facts, FenceTrouble, FencingLoop, QuorumMargin, Votes
 
 use crate::clock;
 use crate::fencing::record;
+
+const NEVER_RESET: &str =
+    "watchdog fencing of two nodes is unsafe unless one of them loses quorum in a split";
 
 /// The assessment of a cluster now. `live` is `None` for a file.
 pub fn assess(configuration: &Configuration, live: Option<&api::Status>) -> Health {
@@ -24,15 +29,26 @@ pub fn facts(configuration: &Configuration, cib: &Cib, live: Option<&api::Status
     let mut facts = live.map(of_daemon).unwrap_or_default();
     let input = cib::rule::RuleInput::at(clock::now());
     let devices = Devices::read(cib, &input);
-    let watchdog = cib.cluster_options(&input).options.fencing_watchdog_timeout != 0;
+    let options = cib.cluster_options(&input).options;
+    let watchdog = options.fencing_watchdog_timeout != 0;
     let history = live.map_or(&[][..], |it| &it.fencing);
+    let survives_split = match live.and_then(|it| it.quorum.as_ref()) {
+        Some(quorum) => quorum.device.is_none() && quorum.modes.iter().any(|it| it == "two_node"),
+        None => options.no_quorum_policy == NoQuorumPolicy::Ignore && configuration.node_names().len() == 2,
+    };
     for node in outlooks(configuration, cib, &devices, watchdog) {
         let is_tested = || {
             record::proven(configuration, &devices, &node.node, history).is_ok()
                 || record::read(configuration, &node.node, record::CHECKED).is_some()
         };
+        let is_never_reset = || {
+            survives_split
+                && node.ways.iter().all(|it| it.devices == [WATCHDOG_DEVICE])
+                && configuration.node_names().contains(&node.node)
+        };
         let trouble = match node.ways.is_empty() {
             true => Some(FenceTrouble::Impossible { reason: node.missing.join("; ") }),
+            false if is_never_reset() => Some(FenceTrouble::Impossible { reason: NEVER_RESET.to_owned() }),
             false => failures(history, &node.node).or_else(|| {
                 (node.ways.iter().all(|it| it.ask) && !is_tested()).then_some(FenceTrouble::Unverified)
             }),
@@ -118,6 +134,20 @@ fn quorum_margin(quorum: &api::Quorum, members: usize) -> QuorumMargin {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_watchdog_is_no_fencing_for_two_nodes_that_ignore_quorum() {
+        for (policy, is_impossible) in [("stop", false), ("ignore", true)] {
+            let text = format!(
+                "<cib><configuration><crm_config><cluster_property_set id='s'>\
+                 <nvpair id='a' name='stonith-watchdog-timeout' value='10s'/><nvpair id='b' name='no-quorum-policy' value='{policy}'/>\
+                 </cluster_property_set></crm_config><nodes><node id='1' uname='n1'/><node id='2' uname='n2'/></nodes></configuration></cib>"
+            );
+            let configuration = Configuration::new(xml::Document::parse(&text).expect("well-formed"));
+            let facts = facts(&configuration, &Cib::from_document(&configuration.document).0, None);
+            assert_eq!(facts.fencing.contains_key("n1"), is_impossible);
+        }
+    }
 
     #[test]
     fn the_margin_follows_corosyncs_votes() {
