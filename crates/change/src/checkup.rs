@@ -108,7 +108,7 @@ pub fn advice(configuration: &Configuration, is_over: impl Fn(NodeId) -> bool) -
 }
 
 fn option(configuration: &Configuration, names: &[&str]) -> Option<String> {
-    let all = properties::configured(configuration);
+    let all = properties::of_all_sets(configuration);
     all.into_iter().find(|(name, _)| names.contains(&name.as_str())).map(|(_, value)| value)
 }
 

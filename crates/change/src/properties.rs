@@ -30,7 +30,7 @@ pub fn configured(configuration: &Configuration) -> Vec<Pair> {
 }
 
 /// The first value of each property in any set. The bootstrap set takes precedence; rules and scores are not evaluated.
-pub(crate) fn of_all_sets(configuration: &Configuration) -> Vec<Pair> {
+pub fn of_all_sets(configuration: &Configuration) -> Vec<Pair> {
     let mut sets =
         configuration.section("crm_config").map(|it| configuration.children(it)).unwrap_or_default();
     sets.sort_by_key(|set| configuration.id(*set) != cib::nvpair::BOOTSTRAP_OPTIONS);

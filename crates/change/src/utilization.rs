@@ -1,7 +1,7 @@
 //! What nodes have and resources need.
 
 use crate::nodes::node;
-use crate::properties::configured;
+use crate::properties::of_all_sets;
 use crate::{Configuration, Note, Pair, Refusal, Review};
 
 pub(crate) fn set_of_node(
@@ -39,7 +39,7 @@ fn check(configuration: &Configuration, values: &[Pair], review: &mut Review) ->
         }
     }
     review.passed()?;
-    let strategy = configured(configuration).into_iter().find(|(name, _)| name == "placement-strategy");
+    let strategy = of_all_sets(configuration).into_iter().find(|(name, _)| name == "placement-strategy");
     if strategy.is_none_or(|(_, value)| value == "default") {
         review.tell(Note::UtilizationIgnored);
     }

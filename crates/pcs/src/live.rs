@@ -69,7 +69,7 @@ pub fn print_status(session: &mut Session, options: &Options) -> Result<ExitCode
 }
 
 fn cluster_name(session: &mut Session, document: &xml::Document) -> String {
-    let configured = change::properties::configured(&Configuration::new(document.clone()));
+    let configured = change::properties::of_all_sets(&Configuration::new(document.clone()));
     if let Some((_, name)) = configured.into_iter().find(|(name, _)| name == "cluster-name") {
         return name;
     }
@@ -223,16 +223,21 @@ pub fn print_status_xml(session: &mut Session) -> Result<ExitCode> {
 }
 
 pub fn print_location(session: &mut Session, id: &str, subject: &str) -> Result<()> {
-    let nodes = Outlook::of(&session.cib()?)?.active_on(subject);
-    eprintln!("Resource '{id}' {}", whereabouts(&nodes));
+    eprintln!("Resource '{id}' {}", whereabouts(&Outlook::of(&session.cib()?)?, subject));
     Ok(())
 }
 
-fn whereabouts(nodes: &[String]) -> String {
-    match nodes {
-        [] => "is not running on any node".to_owned(),
-        [one] => format!("is running on node '{one}'"),
-        _ => format!("is running on nodes '{}'", nodes.join("', '")),
+fn whereabouts(outlook: &Outlook, id: &str) -> String {
+    let on = |nodes: &[String]| {
+        format!("on node{} '{}'", if nodes.len() > 1 { "s" } else { "" }, nodes.join("', '"))
+    };
+    let (mut others, promoted) = (outlook.active_on(id), outlook.promoted_on(id));
+    others.retain(|node| !promoted.contains(node));
+    match (&promoted[..], &others[..]) {
+        ([], []) => "is not running on any node".to_owned(),
+        ([], _) => format!("is running {}", on(&others)),
+        (_, []) => format!("is promoted {}", on(&promoted)),
+        _ => format!("is promoted {}; unpromoted {}", on(&promoted), on(&others)),
     }
 }
 
@@ -245,7 +250,7 @@ pub fn check_location(session: &mut Session, ids: &[&str], running: Option<bool>
     // names of tags are nowhere
     for id in ids.iter().filter(|id| configuration.resource(id).is_some()) {
         let nodes = outlook.active_on(id);
-        let place = whereabouts(&nodes);
+        let place = whereabouts(&outlook, id);
         match running == Some(nodes.is_empty()) {
             true => wrong.push(format!("resource '{id}' {place}; 'systole why {id}' says why")),
             false => eprintln!("Resource '{id}' {place}"),

@@ -219,7 +219,7 @@ fn obstacles(configuration: &Configuration) -> Vec<String> {
     let mut found: Vec<String> = locks
         .map(|it| format!("the lock manager {} needs a running cluster", configuration.id(it)))
         .collect();
-    if change::properties::configured(configuration)
+    if change::properties::of_all_sets(configuration)
         .iter()
         .any(|(name, value)| name == "have-watchdog" && value == "true")
     {

@@ -83,8 +83,8 @@ impl Outcome {
 
 fn apply(arguments: &Arguments) -> Result<Outcome, Problem> {
     let text = read_file(Path::new(&arguments.file))?;
-    if text.trim().is_empty() {
-        return Err(arguments.unusable("the file is empty".to_owned()));
+    if text.trim().is_empty() && !arguments.prune {
+        eprintln!("Warning: {} is empty", arguments.file);
     }
     Session::open(None)?.strict().edit("systole", |configuration: &mut Configuration| {
         // read after the CIB, so that it covers every value in it
@@ -123,7 +123,7 @@ fn check(before: &Configuration, after: &Configuration, force: bool) -> Result<V
         let known = BTreeSet::from_iter(find(&before.document));
         find(&after.document).into_iter().filter(|text| !known.contains(text)).collect()
     };
-    let is_asymmetric = change::properties::configured(after)
+    let is_asymmetric = change::properties::of_all_sets(after)
         .iter()
         .any(|(name, value)| name == "symmetric-cluster" && !cib::value::is_true(Some(value)));
     let (agents, policy) =

@@ -117,7 +117,7 @@ fn fencing(scene: &Scene) -> Vec<Attention> {
     let (mut without, mut with): (Vec<String>, Vec<String>) =
         scene.fencing.keys().cloned().partition(|node| scene.fencing[node].devices.is_empty());
     if !scene.status.options.fencing_enabled {
-        let values = change::properties::configured(&scene.shown).into_iter();
+        let values = change::properties::of_all_sets(&scene.shown).into_iter();
         let values = values.filter(|(name, _)| ["stonith-enabled", "fencing-enabled"].contains(&&**name));
         let wish = Wish::Set {
             of: Owner::Options,

@@ -71,7 +71,7 @@ pub fn overview(scene: &Scene, user: Option<String>, time_ms: u64) -> Overview {
         (Tone::Bad, no_quorum(scene, votes.as_deref()))
     };
     let name =
-        || change::properties::configured(&scene.shown).into_iter().find(|(name, _)| name == "cluster-name");
+        || change::properties::of_all_sets(&scene.shown).into_iter().find(|(name, _)| name == "cluster-name");
     Overview {
         cluster: live.and_then(|live| live.cluster.clone()).or_else(|| Some(name()?.1)),
         node: live.map(|live| live.node.clone()),

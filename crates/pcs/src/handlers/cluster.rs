@@ -56,7 +56,7 @@ impl Context<'_> {
                 )
             }
             Err(_) => {
-                let set = change::properties::configured(&configuration);
+                let set = change::properties::of_all_sets(&configuration);
                 let name = set.into_iter().find(|(name, _)| name == "cluster-name").map(|(_, value)| value);
                 (name.unwrap_or_default(), Vec::new())
             }

@@ -15,7 +15,7 @@ impl Context<'_> {
         let is_on = |(name, value): &(String, String)| {
             name == "enable-acl" && cib::value::parse_boolean(value) == Some(true)
         };
-        let enabled = change::properties::configured(&configuration).iter().any(is_on);
+        let enabled = change::properties::of_all_sets(&configuration).iter().any(is_on);
         print_lines(&acl::config(&configuration, enabled))
     }
 }

@@ -18,7 +18,7 @@ pub fn check_property(session: &mut Session, words: &[&str], force: bool) -> Res
     if !words.iter().any(|word| turns_waiting_on(word)) {
         return Ok(());
     }
-    let properties = change::properties::configured(&Configuration::new(session.cib()?));
+    let properties = change::properties::of_all_sets(&Configuration::new(session.cib()?));
     let is_fed = properties.iter().any(|(name, value)| name == "have-watchdog" && value == "true");
     if !session.is_live() {
         let text = "stonith-watchdog-timeout can only be unset or set to 0 while SBD is disabled";
@@ -59,7 +59,7 @@ fn turns_waiting_on(word: &str) -> bool {
 /// Whether the cluster, if it runs, takes lost hosts for dead after a while.
 pub fn others_wait() -> bool {
     let document = Session::open(None).and_then(|mut session| session.cib());
-    let properties = document.map(|document| change::properties::configured(&Configuration::new(document)));
+    let properties = document.map(|document| change::properties::of_all_sets(&Configuration::new(document)));
     properties.is_ok_and(|all| all.iter().any(|(name, value)| turns_waiting_on(&format!("{name}={value}"))))
 }
 

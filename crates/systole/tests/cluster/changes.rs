@@ -94,7 +94,8 @@ fn a_file_is_reached_once() {
     says(&run(&host, "systole apply part.crm --prune"), 0, "- group G removed");
     host.tools.write("wanted.crm", &format!("primitive A ocf:pacemaker:Dummy\n{options}\n"));
     says(&run(&host, "systole apply wanted.crm --prune"), 0, "- primitive B removed");
-    says(&run(&host, "systole apply /dev/null"), 65, "the file is empty");
+    says(&run(&host, "systole apply /dev/null"), 0, "/dev/null is empty");
+    says(&run(&host, "systole apply /dev/null --prune"), 65, "would remove everything");
     host.tools.write("bad.crm", "primitive C ocf:pacemaker:Dummy\nprimitve D x\n");
     says(&run(&host, "systole apply bad.crm"), 65, "line 2");
     assert!(!host.cib().contains("\"C\""));
