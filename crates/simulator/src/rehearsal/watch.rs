@@ -86,7 +86,9 @@ impl Rehearsal {
     pub(super) fn tick(&mut self, watch: &mut Watch) -> bool {
         let seen = self.world.happened;
         self.world.run(SLICE);
-        if !self.fire_watchdogs() && self.world.happened == seen {
+        // no event tells of a fenced member until the others have noticed its loss
+        let is_stalled = self.world.hosts.values().any(|host| host.lost_at.is_some());
+        if !self.fire_watchdogs() && !is_stalled && self.world.happened == seen {
             return false;
         }
         self.restore_attributes();
