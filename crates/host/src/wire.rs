@@ -280,6 +280,8 @@ impl Request {
     pub(crate) fn patience(&self) -> Duration {
         Duration::from_secs(match self {
             Request::Leave { .. } | Request::Run(Job::StopManager) => 35 * 60,
+            // SBD_DELAY_START can add minutes
+            Request::Run(Job::Start) => 15 * 60,
             Request::Run(_) | Request::Forget { .. } | Request::SelfFencing { .. } => 150,
             Request::Report { .. } | Request::Certificate(_) => 300,
             Request::AwaitOnline { seconds, .. } => seconds.saturating_add(30),

@@ -581,8 +581,11 @@ fn a_frozen_corosync_is_lost_and_a_killed_one_too() {
 fn a_corosync_that_stalls_at_startup_is_awaited() {
     let world = World::corosync(&[], 1);
     let World::Corosync(hosts) = &world else { unreachable!() };
-    assert_eq!(hosts.signal("node1", "corosync", "-STOP").unwrap(), 1);
     let mut member = world.member("node1");
+    member.until_view("1");
+    member.kill();
+    assert_eq!(hosts.signal("node1", "corosync", "-STOP").unwrap(), 1);
+    member = world.member("node1");
     std::thread::sleep(Duration::from_secs(6));
     hosts.signal("node1", "corosync", "-CONT").unwrap();
     member.until_view("1");

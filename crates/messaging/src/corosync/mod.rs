@@ -98,6 +98,10 @@ impl CorosyncError {
             (Code::ACCESS | Code::SECURITY, _) => {
                 "run as root, or allow this user with a file in /etc/corosync/uidgid.d".to_owned()
             }
+            (Code::TRY_AGAIN, None) => {
+                "it may be waiting for other nodes or the quorum device; see 'journalctl -u corosync'"
+                    .to_owned()
+            }
             (_, Some(wrong)) => format!(
                 "its configuration is wrong: {wrong}. Mend it ('corosync -t' checks it), then start Corosync with \
                  'systemctl start corosync'"
