@@ -1,7 +1,8 @@
 //! Clusters of virtual machines. Each test is a [`script`] in `crates/system-tests/vms`, and finds the built packages in
 //! `target/dist`. The directives are `off`, `is-off`, `wait` (for a boot), `on`, `freeze` and `thaw` with a host, and `cut` and `heal`
 //! with a host and a network. Commands before `boot all` run in a chroot on each machine's disk. The host `qemu:node1` is the
-//! monitor of that machine's QEMU. [`crate::reference`] describes `writes`.
+//! monitor of that machine's QEMU. [`crate::reference`] describes `writes`. `fenced node1` checks that the power switch has fenced
+//! only that host, and only once, since the previous check; `fenced none` allows no fencing.
 //!
 //! The folder's shell and Python files are copied to `/root/tests`. Each command first loads `/root/functions.sh`, if it exists.
 
@@ -45,10 +46,9 @@ fn play(row: &str, count: usize, binary: &Path) -> io::Result<()> {
     copy_files(&vms, &root.join(FOLDER), &["sh", "py"], "/root/tests")?;
     let writes = Writes::default();
     vms.with_switch(|| {
-        play_script(&vms, &writes, &root.join(FOLDER).join(format!("{row}.txt"))).or_else(|error| {
-            show_state(&vms);
-            hold(&vms, &writes).and(Err(error))
-        })
+        let script = root.join(FOLDER).join(format!("{row}.txt"));
+        let outcome = play_script(&vms, &writes, &script).inspect_err(|_| show_state(&vms));
+        hold(&vms, &writes).and(outcome)
     })
 }
 
@@ -74,7 +74,7 @@ fn play_script(vms: &Vms, writes: &Writes, file: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// With `LIVE_HOLD` set, keeps the machines up after a failure, and runs further scripts on them.
+/// With `LIVE_HOLD` set, keeps the machines up after the script, and runs further scripts on them.
 fn hold(vms: &Vms, writes: &Writes) -> io::Result<()> {
     if std::env::var_os("LIVE_HOLD").is_none() {
         return Ok(());
@@ -114,6 +114,11 @@ fn obey(vms: &Vms, writes: &Writes, line: &Line) -> io::Result<()> {
                 Err(io::Error::other(format!("{host} is still on")))
             }
             ["is-off", _] => Ok(()),
+            ["fenced", wanted] => match &vms.take_fenced()[..] {
+                [] if wanted == "none" => Ok(()),
+                [host] if host == wanted => Ok(()),
+                hosts => Err(io::Error::other(format!("fenced: {hosts:?}, expected: {wanted}"))),
+            },
             ["on", host] => vms.get(host)?.power_on(),
             ["wait", host] => vms.get(host)?.wait_until_up(),
             ["freeze", host] => vms.get(host)?.freeze(true),

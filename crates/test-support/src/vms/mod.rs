@@ -28,7 +28,9 @@ const NETWORKS: [&str; 3] = ["admin", "ring", "data"];
 const DISK_BYTES: u64 = 512 << 20;
 const BOOT_TIMEOUT: Duration = Duration::from_secs(600);
 
-const KERNEL_OPTIONS: &str = "root=/dev/vda rw console=ttyS0 quiet net.ifnames=0 mitigations=off norandmaps no_timer_check cryptomgr.notests";
+/// Most of these switch off work that is slow under emulation.
+const KERNEL_OPTIONS: &str = "console=ttyS0 quiet net.ifnames=0 mitigations=off norandmaps no_timer_check cryptomgr.notests \
+    acpi=noirq tsc=reliable nowatchdog init_on_alloc=0 lsm=capability audit=0 cgroup_disable=memory";
 
 /// Commands share one connection, because a login takes seconds.
 const SSH_OPTIONS: &str = "BatchMode=yes StrictHostKeyChecking=no UserKnownHostsFile=/dev/null LogLevel=error \
@@ -66,6 +68,7 @@ pub struct Vms {
     vms: Vec<Vm>,
     network: String,
     folder: PathBuf,
+    fenced: Mutex<Vec<String>>,
     _guard: Guard,
 }
 
@@ -88,7 +91,7 @@ impl Vms {
         let vms = (1..=count)
             .map(|number| Vm::create(number, &image, &network, &folder))
             .collect::<io::Result<Vec<_>>>()?;
-        Ok(Vms { vms, network, folder, _guard: guard })
+        Ok(Vms { vms, network, folder, fenced: Mutex::default(), _guard: guard })
     }
 
     /// Starts those that are off, and waits until all answer.

@@ -4,6 +4,7 @@ use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream};
 use std::os::fd::AsFd;
+use std::sync::PoisonError;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Duration;
 
@@ -40,6 +41,11 @@ impl Vms {
         })
     }
 
+    /// The targets of all `off` and `reboot` requests since the last call.
+    pub fn take_fenced(&self) -> Vec<String> {
+        std::mem::take(&mut self.fenced.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
     /// Moves the calling thread into the machines' network.
     fn serve(&self, end: &Receiver<()>) -> io::Result<()> {
         rustix::thread::move_into_link_name_space(
@@ -66,6 +72,9 @@ impl Vms {
         let (action, name) = request.trim().split_once(' ').unwrap_or_default();
         println!("  power switch: {action} {name}");
         let vm = self.get(name)?;
+        if matches!(action, "off" | "reboot") {
+            self.fenced.lock().unwrap_or_else(PoisonError::into_inner).push(name.to_owned());
+        }
         match action {
             "status" => return writeln!(stream, "{}", if vm.is_on() { 0 } else { 2 }),
             "on" => vm.power_on()?,
