@@ -3,7 +3,7 @@
 
 use std::io::BufRead;
 use std::process::ExitCode;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use api::{CibQuery, Fencing, Operation};
 use client::Client;
@@ -95,13 +95,18 @@ fn fence(asked: &Asked) -> Result<(), Problem> {
     if asked.fail_time.is_some_and(|failed| last.is_some_and(|last| last >= failed)) {
         return Ok(());
     }
+    // the cluster's own fencing may finish before the request arrives
+    let since_failure = asked.fail_time.and_then(|failed| {
+        let failed = SystemTime::UNIX_EPOCH.checked_add(Duration::from_secs(failed.try_into().ok()?))?;
+        failed.elapsed().ok()
+    });
     client.set_timeout(Duration::from_millis(2 * TIMEOUT_MS));
     client.operate(&Operation::Fence {
         node,
         action: "reboot".to_owned(),
         timeout_ms: Some(TIMEOUT_MS),
         delay_ms: Some(0),
-        tolerance_s: 0,
+        tolerance_s: since_failure.unwrap_or_default().as_secs(),
         client: "dlm_stonith".to_owned(),
     })?;
     Ok(())
