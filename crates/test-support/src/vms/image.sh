@@ -3,7 +3,7 @@
 # Arguments: the Debian release, a new folder. Any change of this file makes a new image.
 set -eu
 suite=$1 out=$2 root=$2/root
-packages="linux-image-amd64 systemd-sysv udev dbus openssh-server iproute2 procps psmisc bzip2 corosync pacemaker-common resource-agents
+packages="linux-image-amd64 systemd-sysv udev dbus openssh-server iproute2 procps psmisc bzip2 xz-utils corosync pacemaker-common resource-agents
     pacemaker-resource-agents python3 netbase iputils-arping libpam-runtime sbd corosync-qdevice corosync-qnetd
     dlm-controld gfs2-utils lvm2 lvm2-lockd drbd-utils nfs-kernel-server fence-agents libpacemaker1"
 # The machines have no uplink, so what tests install later waits in apt's cache.
@@ -19,7 +19,6 @@ echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/tests"
 printf 'APT::Install-Recommends "false";\nAPT::Get::Assume-Yes "true";\n' >"$root/etc/apt/apt.conf.d/90tests"
 mkdir -p "$root/etc/initramfs-tools/conf.d"
 printf 'MODULES=list\nRESUME=none\n' >"$root/etc/initramfs-tools/conf.d/tests"
-printf '%s\n' virtio_pci virtio_blk ext4 crc32c_generic >"$root/etc/initramfs-tools/modules"
 # without /sys, so that the packages' scripts do not see this machine's disks
 DEBIAN_FRONTEND=noninteractive LC_ALL=C unshare -mpf --mount-proc="$root/proc" chroot "$root" sh -ec "
     apt-get install ${packages//$'\n'/}
@@ -39,6 +38,12 @@ for name in {getty,timers}.target modprobe@{drm,efi_pstore,fuse,loop}.service {d
     {e2scrub_reap,logd,lvm2-monitor,systemd-{binfmt,pstore,random-seed,sysusers,update-utmp,update-utmp-runlevel}}.service; do
     ln -sf /dev/null "$etc/system/$name"
 done
+# A reload of systemd takes seconds. It is faster with fewer units, and init scripts would cause two more for each 'enable'.
+rm -f "$root"/etc/init.d/{corosync*,sbd,dlm} "$etc"/system/{getty,timers}.target.wants/*
+unused='logind|getty|apt-daily|dpkg-db|e2scrub|fstrim|initrd|rescue|emergency|ask-password|pcrphase|repart|firstboot|sysext|networkd|fsck|binfmt'
+unused+='|hibernate|suspend|sleep|cryptsetup|integritysetup|veritysetup|initctl|kernel-debug|fuse|utmp|runlevel|user-sessions|machine-id'
+find "$root/lib/systemd/system" -regextype egrep -regex ".*/[^/]*($unused|login1)[^/]*" -prune -exec rm -r {} +
+rm "$root/usr/share/dbus-1/system-services/org.freedesktop.login1.service"
 printf '[Service]\nExecStart=\nExecStart=udevadm trigger --action=add --subsystem-match=block\n' \
     >"$etc/system/systemd-udev-trigger.service.d/tests.conf"
 printf '%s\n' i6300esb virtio_rng >"$root/etc/modules"
@@ -60,7 +65,23 @@ END
 ln -s ../addresses.service "$etc/system/multi-user.target.wants/"
 
 echo "  writing the disk"
-cp -L "$root/initrd.img" "$out/"
+# Debian's initramfs would take a third of each boot. This one only mounts the disk.
+chroot "$root" bash -e >"$out/initrd.img" <<'END'
+cd "$(mktemp -d)"
+mkdir dev root
+ln -s usr/lib lib
+modules=$(modprobe -aDS "$(ls /lib/modules)" virtio_pci virtio_blk ext4 | awk '/^insmod/ && !/intel/ && !seen[$2]++ { print "/usr" $2 }')
+cp --parents /usr/lib/klibc-*.so /usr/lib/klibc/bin/{sh,insmod,mount,run-init} $modules .
+find . -name '*.xz' -exec unxz {} +
+echo "#!/usr/lib/klibc/bin/sh
+PATH=/usr/lib/klibc/bin
+$(printf 'insmod %s\n' ${modules//.xz/})
+mount -t devtmpfs dev /dev
+mount -t ext4 /dev/vda /root
+exec run-init /root /sbin/init" >init
+chmod +x init
+find . | cpio --quiet -o -H newc
+END
 # The kernel is unpacked once here, and not at each boot. One that is not compressed with xz boots as it is.
 offset=$(LC_ALL=C grep -abo $'\xfd7zXZ' "$root/vmlinuz" | head -n 1 | cut -d: -f1)
 tail -c "+$((offset + 1))" "$root/vmlinuz" | xz -dc --single-stream >"$out/vmlinux" || cp -L "$root/vmlinuz" "$out/vmlinux"
