@@ -1,13 +1,13 @@
 # shellcheck shell=bash
 # Functions of the storage clusters' scripts.
 
-# await COMMAND...: repeats it for up to 15 minutes. The pause starts no process, which is expensive here.
+# await COMMAND...: repeats it for up to 15 minutes. Processes are expensive here, so the pause starts none, and grows with the command's time.
 await() {
-    local end=$((SECONDS + 900)) never
+    local end=$((SECONDS + 900)) never begun
     exec {never}<> <(:)
-    until "$@"; do
+    until begun=$SECONDS; "$@"; do
         if ((SECONDS > end)); then echo "timeout: $*"; return 1; fi
-        read -r -t 5 -u "$never" || true
+        read -r -t $((SECONDS - begun > 4 ? 20 : 3 + 4 * (SECONDS - begun))) -u "$never" || true
     done
 }
 
@@ -15,6 +15,7 @@ await() {
 pcs() {
     case "$1 $2" in
     'cluster setup') set -- "$@" totem token=10000 ;;
+    'quorum device') set -- "${@:1:3}" timeout=30000 "${@:4}" ;;
     'cluster cib-push') sed -Ei '/<op /{/timeout="601s"/!{s/ timeout="[^"]*"//; s/ interval="([1-9][0-9]*)/&0/; s/<op /&timeout="601s" /}}' "$3" ;;
     esac
     command pcs "$@"
@@ -35,6 +36,7 @@ wizard_cib() {
 writer() { exec python3 -IS /root/tests/writer.py "$@"; }
 idle() { crm_resource --wait --timeout=900s; }
 shows() { [[ $(crm_mon -1) == *"$1"* ]]; }
+online() { await shows "Online: [ $* ]"; }
 mounted() { [[ $(</proc/mounts) == *" $1 "* ]]; }
 
 no_failures() {
@@ -51,12 +53,12 @@ can_promote() { [[ $(crm_attribute -N "$1" -n master-disk -l reboot -Gq) == 1000
 # The last exit code of the fence handler: 4 if it found the peer alive, 7 if fenced, 5 if it gave up waiting.
 handler_result() { dmesg | grep 'fence-peer helper returned' | tail -n 1; }
 
-# Runs every command that status, why and doctor offer.
+# Runs every command that status, why and doctor offer. Advice in words is left to the script.
 follow_remedies() {
     local question remedy
     for question in status 'why disk-clone' 'why nfs-group' doctor; do eval "systole $question --json" || true; done >advice
+    grep -q '"command"' advice
     grep -oP '"command":\s*"\K(pcs|crm\w*|cibadmin|attrd_updater|stonith_admin|systole) (\\.|[^"])*' advice | sort -u >remedies
-    test -s remedies
     while read -r remedy; do
         echo "figure: remedy: $remedy"
         timeout 180 bash -c "${remedy//\\\"/\"}" </dev/null || true
@@ -71,7 +73,7 @@ dlm_members() {
 # These use dpkg, because apt is slow here.
 install_Systole() { dpkg -i target/dist/{systole,systole-pcs}_*.deb; sync; }
 install_Pacemaker() {
-    dpkg -r pcs pacemaker pacemaker-cli-utils systole-pcs systole
+    dpkg -r pcs pacemaker{,-cli-utils,-remote} systole-pcs systole
     dpkg -i /var/cache/apt/archives/pacemaker{,-cli-utils}_*.deb
     sync
 }

@@ -3,6 +3,7 @@
 Arguments: the file, the pause before each write in seconds, and for NFS the server's address.
 """
 
+import fcntl
 import os
 import sys
 import time
@@ -19,6 +20,9 @@ def server() -> str:
 def write(line: str) -> str:
     try:
         with open(sys.argv[1], "ab") as file:
+            if not sys.argv[3:]:
+                # on GFS2, two nodes that append at once can get the same offset
+                fcntl.flock(file, fcntl.LOCK_EX)
             # a crash may have left half a line
             file.write(f"\n{line}".encode())
             file.flush()
