@@ -28,7 +28,8 @@ fn a_deleted_resource_comes_back_enabled() {
     let events = run(&host, "systole events --resource A --since '1h ago'").out;
     assert!(events.contains("stop A on node1") && !events.contains("members:"), "{events}");
     assert!(events.contains("plan "), "{events}");
-    assert_eq!(run(&host, "systole events --resource members --resource plan --resource pcs").out, "");
+    // words of other events than notices, which have only their text
+    assert_eq!(run(&host, "systole events --resource came --resource plan --resource root").out, "");
     assert_eq!(run(&host, "systole events --until '1h ago'; systole events --node node10").out, "");
     wait("a saved input", || (host.run("find . -name 'pe-*.bz2' | grep .").code == 0).then_some(()));
     says(&run(&host, "crm_report -S -f 2020-01-01 --as-directory report && ls report/*/pengine"), 0, ".bz2");
