@@ -50,6 +50,9 @@ pub(super) struct Fencing {
     /// When the latest known daemon of each node started, in epoch milliseconds.
     #[serde(default)]
     starts: BTreeMap<crate::NodeName, i64>,
+    /// When this DC last planned a fencing that repeated the one before, in epoch milliseconds.
+    #[serde(default)]
+    repetitions: BTreeMap<crate::NodeName, i64>,
 }
 
 impl Fencing {
@@ -62,6 +65,7 @@ impl Fencing {
             waiting: BTreeMap::new(),
             count: 0,
             starts: BTreeMap::new(),
+            repetitions: BTreeMap::new(),
         }
     }
 

@@ -79,7 +79,7 @@ impl Node {
             // limit and delay are the scheduler's and the configuration's (rules 4.53.1, 4.54.3)
             Effect::Fence(action, target) => {
                 let number = |name: &str| action.meta(name).and_then(|text| cib::value::parse_interval(text));
-                let request = FenceRequest {
+                let mut request = FenceRequest {
                     target: target.into(),
                     action: FenceAction::of(&action),
                     timeout: self.options().fencing_timeout,
@@ -89,6 +89,9 @@ impl Node {
                     tolerance: 0,
                     client: DC_CLIENT.to_owned(),
                 };
+                if request.takes_down() {
+                    request.delay = request.delay.max(Some(self.repetition_delay(&request.target)));
+                }
                 let reason = action.reason.as_deref().unwrap_or_default().to_owned();
                 self.start_fence(request, None, reason, Waiting::Action(transition, action.id), out);
             }

@@ -4,10 +4,13 @@ use crate::fencing::loops::{self, FenceCause, FencingLoop, JOIN_WINDOW};
 use crate::join::Hello;
 use crate::node::Node;
 use crate::request::FenceRequest;
-use crate::{AnyNode, NodeName, Op};
+use crate::{AnyNode, FenceState, NodeName, Op};
 
 /// The protocol level from which fencing records have a cause.
 const LEVEL: u16 = 3;
+
+/// A fencing that is planned within so many milliseconds of the previous one's success repeats it.
+const REPEAT_WINDOW: u64 = 2000;
 
 impl Node {
     /// Notes when the daemons of these members started, by this node's clock.
@@ -38,6 +41,20 @@ impl Node {
         });
         let (reason, exit_reason) = failed_stop.unwrap_or_else(|| (planned_for.to_owned(), String::new()));
         Some(FenceCause { reason, exit_reason, after_join: self.has_just_joined(&request.target) })
+    }
+
+    /// Milliseconds by which a planned fencing is delayed. A fencing is repeated if its target joined while the device was
+    /// working, and a host that boots faster than the device acts would do that each time. So the second repetition waits as
+    /// long as the first took: the host joins, and the fencing is withdrawn.
+    pub(in crate::node) fn repetition_delay(&mut self, target: &NodeName) -> u64 {
+        let (now, window) = (self.now.epoch_ms, REPEAT_WINDOW + self.options().transition_delay);
+        let mut records = self.fencing.records().iter();
+        let last =
+            records.rfind(|it| it.target == *target && it.takes_down() && it.state == FenceState::Done);
+        let ended = last.map(|it| it.at).filter(|at| now.abs_diff(*at) <= window);
+        let begun = self.fencing.repetitions.remove(target);
+        self.fencing.repetitions.extend(ended.map(|_| (target.clone(), now)));
+        ended.zip(begun).and_then(|(ended, begun)| u64::try_from(ended - begun).ok()).unwrap_or(0)
     }
 
     /// The loops that have not ended. One ends when the node has joined and stayed.
