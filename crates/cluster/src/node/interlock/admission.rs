@@ -1,5 +1,6 @@
 //! Has the gate judge the operations that the DC dispatches (K2, K3).
 
+use cib::options::NoQuorumPolicy;
 use interlock::{Action, Gap, Host, Order, Policy, Verdict};
 
 use super::{any_node, host};
@@ -137,7 +138,8 @@ impl Node {
 
     /// A refusal that is repeated with backoff is reported once.
     pub(super) fn on_unproven(&mut self, report: Unproven, out: &mut Outbox) {
-        if report.refused && self.is_dc() && self.view.quorate {
+        let may_fence = self.view.quorate || self.options().no_quorum_policy == NoQuorumPolicy::Ignore;
+ if report.refused && self.is_dc() && may_fence {
             self.fence_for_proofs(&report.resource, &report.operation, out);
         }
         if self.interlock.refusals.contains(&report) {
