@@ -1,7 +1,7 @@
 //! Recurring actions, and cancelling them (rules 3.10, 3.11).
 
 use crate::model::book::{NOT_RUNNING, find_all, note_task, of_task, order, relate, request, request_cancel};
-use crate::model::{ActionId, Cause, Model, NodeId, Properties, ResourceId, Side, Task};
+use crate::model::{ActionId, Cause, Difference, Model, NodeId, Properties, ResourceId, Side, Task};
 use crate::state;
 use cib::value::Role;
 
@@ -141,14 +141,15 @@ fn order_after_changes(
 ) {
     let pulled = Properties::FIRST_PULLS_THEN | Properties::FIRST_GATES_THEN;
     let gated = Properties::PLAIN | Properties::FIRST_GATES_THEN;
+    let follows_promotion = next == Role::Promoted && model.applies(Difference::PromotedMonitor);
     let mut after = |first: Task, properties: Properties| {
         let (first, then) = (Side::task(resource, first), Side::Action(monitor));
         order(model, first, then, properties, Cause::Transition(resource));
     };
-    after(Task::Start, pulled);
+    after(Task::Start, if follows_promotion { gated } else { pulled });
     after(Task::Reload, pulled);
     if next == Role::Promoted {
-        after(Task::Promote, gated);
+        after(Task::Promote, if follows_promotion { pulled } else { gated });
     } else if role == Role::Promoted {
         after(Task::Demote, gated);
     }

@@ -89,4 +89,6 @@ differences! {
     GuestMigration = "guest-migration",
     /// Both ends of an anonymous clone's migration are found in the history.
     CloneMigration = "clone-migration",
+    /// The monitor of the promoted role is restarted by a promotion, not by a start.
+    PromotedMonitor = "promoted-monitor",
 }
