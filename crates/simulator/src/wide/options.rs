@@ -157,6 +157,11 @@ impl Setting {
             }
             Table::Meta | Table::Cluster => &mut resource.meta,
         };
+        // the schema allows only one of these
+        let exclusive = ["start-delay", "interval-origin"];
+        if exclusive.contains(&name) && exclusive.iter().any(|it| set.contains_key(it)) {
+            return None;
+        }
         set.insert(name, value.to_owned());
         Some(resource.statement())
     }
