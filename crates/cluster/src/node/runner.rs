@@ -456,6 +456,18 @@ impl Runner {
         }
         let some_busy = around.members.all().any(|member| member.load() > Load::None);
         self.looked_at = some_busy.then_some(now);
+        loop {
+            let blocked = self.blocked.len();
+            self.dispatch_within_limits(around, &mut steps);
+            // a blocked action frees its place, perhaps for the one that it waits for
+            if self.blocked.len() == blocked {
+                return steps;
+            }
+        }
+    }
+
+    fn dispatch_within_limits(&mut self, around: &Surroundings<'_>, steps: &mut Steps) {
+        let now = around.now;
         let bounds = self.bounds(around);
         let operations = |node: &str| bounds.operations.get(node).copied();
         let limits = Limits {
@@ -468,15 +480,14 @@ impl Runner {
         let of_unsaturated = |node: &str| if saturated.contains(node) { Some(0) } else { operations(node) };
         let unsaturated_only = Limits { operations: &of_unsaturated, ..limits };
         while let Some(action) = self.walker.next(&unsaturated_only) {
-            self.hand_out(action, around, &mut steps);
+            self.hand_out(action, around, steps);
         }
         let is_sent_anyway = !steps.work.is_empty() || self.batch_until.is_some_and(|until| until <= now);
         while let Some(action) = is_sent_anyway.then(|| self.walker.next(&limits)).flatten() {
-            self.hand_out(action, around, &mut steps);
+            self.hand_out(action, around, steps);
         }
         let waits = !saturated.is_empty() && self.walker.has_next(&limits);
         self.batch_until = waits.then(|| self.batch_until.unwrap_or(now + BATCH_DELAY));
-        steps
     }
 
     /// The plan as it is announced with work, or for the first time. `at`: epoch seconds.
@@ -527,7 +538,8 @@ impl Runner {
             reduced if reduced == batch => batch,
             reduced => reduced.map(|limit| (limit + slow).min(batch.unwrap_or(usize::MAX))),
         };
-        let with_paused = |limit: Option<usize>| limit.map(|limit| limit + self.paused.len());
+        let waiting = self.paused.len() + self.blocked.len();
+        let with_paused = |limit: Option<usize>| limit.map(|limit| limit + waiting);
         let paused = |node: &str| {
             let executors = self.paused.iter().filter_map(|action| action.head.executor());
             executors.filter(|executor| *executor.name == *node).count()
