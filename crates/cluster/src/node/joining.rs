@@ -413,7 +413,7 @@ impl Node {
         }
         self.take_remote_history();
         self.history.find_migrated();
-        if self.has_interlock() {
+        if self.is_interlock_enforced() {
             self.history.close_abandoned_migrations();
         }
         self.history.put_targets_before();

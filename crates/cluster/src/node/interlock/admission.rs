@@ -47,11 +47,9 @@ impl Node {
     pub(in crate::node) fn admit(&mut self, item: &Work, out: &mut Outbox) -> bool {
         let Task::Run(job) = &item.task else { return true };
         let is_enforced = self.options().interlock_enforced;
-        // even with `warn`, all members must know of a migration, or nobody would probe its target
-        let is_acknowledged_first = is_enforced || job.operation == Op::MigrateTo;
         let must_wait = match self.verdict(item, job) {
             Verdict::Admitted => false,
-            Verdict::AfterAcknowledgement => is_acknowledged_first,
+            Verdict::AfterAcknowledgement => is_enforced,
             Verdict::Refused(gaps) => {
                 let report = self.report(job, &gaps, is_enforced);
                 let reason = report.to_string();
@@ -60,7 +58,7 @@ impl Node {
                     self.refuse(&item.node, Job::clone(job), &reason);
                     return false;
                 }
-                is_acknowledged_first
+                false
             }
         };
         let waiting = &mut self.interlock.waiting;
