@@ -54,7 +54,9 @@ impl Node {
         let ended = last.map(|it| it.at).filter(|at| now.abs_diff(*at) <= window);
         let begun = self.fencing.repetitions.remove(target);
         self.fencing.repetitions.extend(ended.map(|_| (target.clone(), now)));
-        ended.zip(begun).and_then(|(ended, begun)| u64::try_from(ended - begun).ok()).unwrap_or(0)
+        let took = ended.zip(begun).and_then(|(ended, begun)| u64::try_from(ended - begun).ok());
+        // an older entry belongs to an earlier incident
+        took.filter(|took| *took <= self.options().fencing_timeout).unwrap_or(0)
     }
 
     /// The loops that have not ended. One ends when the node has joined and stayed.
