@@ -130,8 +130,7 @@ impl Copies {
         if instance.waiver == Some(Waiver::JustFound) {
             instance.witnesses = Witnesses::of(world, host);
         }
-        // a fencing erases what the cluster knew of the host
-        let mut is_unknown = || world.lacks_storage(host) || !instance.witnesses.spread(world);
+        let mut is_unknown = || !instance.witnesses.spread(world);
         let is_unprobed = policy.probes_off || resource.is_some_and(|it| it.limits_discovery);
         let launcher = world.remotes.get(host).and_then(|remote| remote.launcher.as_ref());
         let conditions = [
