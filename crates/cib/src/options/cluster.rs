@@ -160,7 +160,7 @@ impl Default for ClusterOptions {
             fencing_loop_keeps_out: false,
             early_fencing: false,
             early_fencing_hurry: false,
-            interlock_enforced: false,
+            interlock_enforced: true,
             load_threshold: 80,
             node_action_limit: 0,
         }

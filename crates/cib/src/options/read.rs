@@ -165,7 +165,7 @@ impl<'v> Checked<'v> {
             ),
             early_fencing: self.word("early-fencing", &[("if-off", true), ("no", false)], false),
             early_fencing_hurry: self.boolean("early-fencing-hurry"),
-            interlock_enforced: self.word("interlock", &[("enforce", true), ("warn", false)], false),
+            interlock_enforced: self.word("interlock", &[("enforce", true), ("warn", false)], true),
             load_threshold: self.integer("load-threshold").max(0) as u32,
             node_action_limit: self.integer("node-action-limit").max(0) as u32,
         }

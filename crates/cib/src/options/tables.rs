@@ -187,7 +187,7 @@ pub static CLUSTER_OPTIONS: &[OptionInfo] = &[
         .details("if-off: a silent host counts as fenced if its power switch or management board says that it is off, and recovery after a reboot begins as soon as the host is off. Needs 'systole fence test NODE' for each node."),
     option("early-fencing-hurry", Boolean, "false", "End Corosync's wait for a host that early fencing found off")
         .details("Makes recovery from a power loss independent of the token. Needs early-fencing=if-off, and has no effect where hosts have watchdogs."),
-    option("interlock", SelectIgnoringCase(&["warn", "enforce"]), "warn", "Whether a start needs proof that the resource is absent everywhere else")
+    option("interlock", SelectIgnoringCase(&["warn", "enforce"]), "enforce", "Whether a start needs proof that the resource is absent everywhere else")
         .details("enforce: a start, promotion or migration without that proof is refused, and the cluster probes or fences to obtain it. warn: it runs, and an event names the missing proof."),
     option("load-threshold", Percentage, "80%", "Processor load above which a node gets fewer operations at once"),
     option("node-action-limit", Integer, "0", "Most operations at once on a node").details("0 means twice the number of processor cores."),

@@ -501,7 +501,7 @@ impl Node {
             && !self.is_late(&result, was_in_flight)
         {
             self.record(&result);
-            if !known && !self.is_interlock_enforced() {
+            if !known && !self.has_interlock() {
                 self.doubt_target(&result);
             }
         } else if was_in_flight && result.entry.exit_code == ExitCode::PENDING && result.entry.changes_state()
@@ -555,7 +555,7 @@ impl Node {
         if let AnyNode::Remote(name) = &result.node {
             self.count_remote_call(name, result.entry.call_id);
         }
-        let is_enforced = self.is_interlock_enforced();
+        let has_interlock = self.has_interlock();
         let last_change = self.history.time_by_migrations(&result.node, &result.resource, &result.entry);
         let history = self.history.resource_mut(&result.node, &result.resource, &result.agent);
         if history.agent != result.agent {
@@ -574,7 +574,7 @@ impl Node {
         } else {
             history.record(&result.resource, &Entry { last_change, ..result.entry.clone() });
         }
-        if is_enforced {
+        if has_interlock {
             history.forget_abandoned_migration(&result.resource);
         }
         for other in self.history.follow_migrations(&result.node, &result.resource, &result.entry) {

@@ -350,7 +350,7 @@ impl Node {
     }
 
     fn begin_plan(&mut self, mut planned: Planned, edits: &InputEdits, out: &mut Outbox) {
-        if !self.is_interlock_enforced() {
+        if !self.has_interlock() {
             self.doubts.note_plan(&planned.migratable, &self.history);
         }
         let Some(dc) = &mut self.dc else { return };

@@ -413,7 +413,7 @@ impl Node {
         }
         self.take_remote_history();
         self.history.find_migrated();
-        if self.is_interlock_enforced() {
+        if self.has_interlock() {
             self.history.close_abandoned_migrations();
         }
         self.history.put_targets_before();

@@ -21,7 +21,7 @@ impl Node {
 
     /// Leaves migrations with an unknown outcome to the interlock, which has no proof for either end and obtains them.
     pub(super) fn review_migrations(&mut self, out: &mut Outbox) {
-        if self.is_interlock_enforced() {
+        if self.has_interlock() {
             self.history.close_abandoned_migrations();
         } else {
             self.look_into_lost_migrations(out);

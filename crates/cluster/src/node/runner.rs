@@ -80,7 +80,7 @@ pub struct Surroundings<'a> {
     pub repeats: &'a Repeats,
     /// Whether a resource has to be looked for again before it is started.
     pub is_doubted: &'a dyn Fn(&str) -> bool,
-    /// Only while the interlock is not enforced.
+    /// Only while a member has no interlock.
     pub migrations: Option<&'a OpenMigrations<'a>>,
     /// `cluster-delay` in milliseconds.
     pub cluster_delay: u64,

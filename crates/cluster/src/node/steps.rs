@@ -30,7 +30,7 @@ impl Node {
             history: &self.history,
             repeats: &self.repeats,
             is_doubted: &is_doubted,
-            migrations: (!self.is_interlock_enforced()).then_some(&migrations),
+            migrations: (!self.has_interlock()).then_some(&migrations),
             cluster_delay,
             action_limit,
         };

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use simulator::sabotage::Sabotage;
 use simulator::scenario::{Failure, Story, no_files, play_with, timeline};
-use simulator::wide::{enforced, generate, shrink, without_faults};
+use simulator::wide::{generate, shrink, without_faults};
 
 use super::PAUSE;
 
@@ -78,7 +78,7 @@ fn run(mut arguments: &[&str]) -> Outcome<ExitCode> {
         ["bugs", first, count] => search.bugs(number(first)?, number(count)?)?,
         ["routine", seed] => search.show(seed, &without_faults(number(seed)?))?,
         ["inspect", file] => {
-            let text = timeline(&search.extended(&read(Path::new(file))?), search.bug, save_input);
+            let text = timeline(&read(Path::new(file))?, search.bug, save_input);
             println!("{}", text.map_err(|fault| format!("{file}: {fault}"))?);
         }
         ["wide", seed] => search.show(seed, &generate(number(seed)?))?,
@@ -116,7 +116,7 @@ fn stem(file: &Path) -> String {
 
 impl Search {
     fn extended(&self, scenario: &str) -> String {
-        enforced(scenario).replacen("\nstart", &format!("{}\nstart", self.extra_lines), 1)
+        scenario.replacen("\nstart", &format!("{}\nstart", self.extra_lines), 1)
     }
 
     /// The scenario with its trace; without, if it panics or has a mistake.

@@ -23,13 +23,10 @@ pub fn without_faults(seed: u64) -> String {
     scenario(seed, false)
 }
 
-/// The scenario with `interlock=enforce`, unless it sets that option itself.
+/// The scenario with an interlock that refuses nothing.
 #[must_use]
-pub fn enforced(scenario: &str) -> String {
-    if scenario.contains(" interlock=") {
-        return scenario.to_owned();
-    }
-    scenario.replacen("\nstart", "\nproperty interlock=enforce\nstart", 1)
+pub fn without_interlock(scenario: &str) -> String {
+    scenario.replacen("\nstart", "\nproperty interlock=warn\nstart", 1)
 }
 
 fn scenario(seed: u64, has_faults: bool) -> String {

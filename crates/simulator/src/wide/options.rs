@@ -10,7 +10,7 @@ use super::cluster::{Cluster, Kind, Resource, pairs};
 
 /// Options that no seed sets, with the reason. Those that the cluster writes itself are exempt too.
 const EXEMPT: [(&[&str], &str); 6] = [
-    (&["interlock"], "the same seeds are run with each of its values"),
+    (&["interlock"], "warn gives up the guarantee that the seeds check"),
     (&["name", "id", "description"], "they only label an operation"),
     (&["fencing-loop-action"], "every node has to return at the end; tests/clusters/health.rs has it"),
     (&["container", "internal_rsc"], "the scheduler sets them for guests and bundles"),

@@ -3,7 +3,7 @@
 use cluster::{EventKind, Input, Levels, Request};
 use simulator::sabotage::Sabotage;
 use simulator::scenario::{Failure, no_files, play};
-use simulator::wide::{enforced, generate, without_faults};
+use simulator::wide::{generate, without_faults, without_interlock};
 use simulator::{World, demo};
 
 use super::wide::{SEEDS, scenarios};
@@ -22,7 +22,7 @@ fn leave(world: &mut World, name: &str) {
 #[test]
 fn a_planner_that_orders_at_random_starts_nothing_twice() {
     for seed in SEEDS {
-        let failure = Failure::of(&enforced(&generate(seed)), Some(Sabotage::RandomActions)).unwrap();
+        let failure = Failure::of(&generate(seed), Some(Sabotage::RandomActions)).unwrap();
         assert_eq!(failure, None, "seed {seed}");
     }
 }
@@ -30,35 +30,15 @@ fn a_planner_that_orders_at_random_starts_nothing_twice() {
 #[test]
 fn routine_work_needs_no_refusal() {
     for seed in SEEDS.take(8) {
-        assert_eq!(Failure::of_routine(&enforced(&without_faults(seed))).unwrap(), None, "seed {seed}");
+        assert_eq!(Failure::of_routine(&without_faults(seed)).unwrap(), None, "seed {seed}");
     }
-}
-
-#[test]
-fn interrupted_migrations_are_safe_without_the_old_safeguards() {
-    let mut all = scenarios("scenarios");
-    all.retain(|(name, text)| name.starts_with("migration-") && !text.contains("\nconfiguration "));
-    assert!(all.len() >= 5);
-    for (name, text) in all {
-        assert_eq!(Failure::of(&enforced(&text), None).unwrap(), None, "{name}");
-    }
-}
-
-/// The connection to the target is moving, and its stop blocks `migrate_to`.
-#[test]
-fn no_migration_is_received_without_being_sent() {
-    let document = xml::Document::parse(include_str!("half-migration.xml")).unwrap();
-    let now = cib::iso8601::DateTime::from_timestamp(1_800_004_200, 0);
-    let planned = planner().plan(&cib::Cib::from_document(&document).0, now);
-    let has = |key: &str| planned.graph.actions().any(|it| !it.is_pseudo() && &*it.key == key);
-    assert!(has("edge-far_stop_0") && has("edge-far_start_0") && !has("edge-far_migrate_from_0"));
 }
 
 #[test]
 fn the_stories_need_no_refusal_and_no_extra_fencing() {
     for (name, text) in scenarios("stories") {
         let [without, with] =
-            [text.clone(), enforced(&text)].map(|text| play(&text, &no_files).unwrap().text);
+            [without_interlock(&text), text].map(|text| play(&text, &no_files).unwrap().text);
         assert!(!with.contains("the interlock"), "{name}:\n{with}");
         assert_eq!(with.matches("was fenced").count(), without.matches("was fenced").count(), "{name}");
     }
@@ -72,7 +52,6 @@ fn a_rolling_upgrade_restarts_nothing_and_fences_nobody() {
     settled(&mut world, 60_000);
     world.request("node1", demo::load(&demo::with_database()));
     settled(&mut world, 60_000);
-    property(&mut world, "interlock", "enforce");
     property(&mut world, "maintenance-mode", "true");
     settled(&mut world, 60_000);
     let disturbs = |kind: &EventKind| match kind {
@@ -95,7 +74,6 @@ fn a_rolling_upgrade_restarts_nothing_and_fences_nobody() {
 #[test]
 fn a_service_recovers_while_the_last_old_node_is_away() {
     let mut world = demo_cluster(3901);
-    property(&mut world, "interlock", "enforce");
     leave(&mut world, "node3");
     world.oldest_release.insert(world.id("node3"));
     world.start("node3");
@@ -110,7 +88,6 @@ fn a_service_recovers_while_the_last_old_node_is_away() {
 /// node1 has left with the services on it, and the status no longer says so. The test then switches it off.
 fn refusing_cluster(seed: u64) -> World {
     let mut world = demo_cluster(seed);
-    property(&mut world, "interlock", "enforce");
     property(&mut world, "maintenance-mode", "true");
     settled(&mut world, 60_000);
     leave(&mut world, "node1");
@@ -141,4 +118,14 @@ fn a_refusal_names_the_host_and_ends_with_its_proof() {
     world.request("node3", Request::Fence(demo::fence("node1", "off")));
     wait(&mut world, 20_000, |world| world.active_on("WEB") == ["node2"]);
     assert_eq!(world.node("node3").status().refusals, []);
+}
+
+/// The connection to the target is moving, and its stop blocks `migrate_to`.
+#[test]
+fn no_migration_is_received_without_being_sent() {
+    let document = xml::Document::parse(include_str!("half-migration.xml")).unwrap();
+    let now = cib::iso8601::DateTime::from_timestamp(1_800_004_200, 0);
+    let planned = planner().plan(&cib::Cib::from_document(&document).0, now);
+    let has = |key: &str| planned.graph.actions().any(|it| !it.is_pseudo() && &*it.key == key);
+    assert!(has("edge-far_stop_0") && has("edge-far_start_0") && !has("edge-far_migrate_from_0"));
 }

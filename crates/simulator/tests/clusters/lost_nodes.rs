@@ -96,8 +96,12 @@ fn nor_if_those_others_hang_and_only_lend_their_votes() {
     // the vote counts for a while after its host was fenced
     (world.losses_noticed_after, world.reboot_after) = (10_000, None);
     world.split(&[&["node1"]]);
-    wait(&mut world, 400_000, |world| world.active_on("WEB") == ["node2"]);
-    assert!(!world.host("node1").powered, "{}", world.timeline_text());
+    wait(&mut world, 400_000, |world| !world.host("node1").powered);
+    // the interlock does not count that vote
+    world.run(5_000);
+    assert_eq!(world.active_on("WEB"), [""; 0]);
+    world.power_on_after("node3", 30_000);
+    wait(&mut world, 120_000, |world| world.active_on("WEB") == ["node2"]);
 }
 
 /// Seed 2000004345.

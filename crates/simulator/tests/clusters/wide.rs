@@ -8,7 +8,7 @@ use std::path::Path;
 
 use simulator::sabotage::Sabotage;
 use simulator::scenario::{Failure, Story};
-use simulator::wide::generate;
+use simulator::wide::{generate, without_interlock};
 
 pub const SEEDS: Range<u64> = 1..21;
 
@@ -32,8 +32,11 @@ fn the_first_seeds_pass() {
 
 #[test]
 fn a_planner_that_orders_at_random_causes_double_starts_and_promotions() {
-    let failures =
-        || SEEDS.filter_map(|seed| Failure::of(&generate(seed), Some(Sabotage::RandomActions)).unwrap());
+    let failures = || {
+        SEEDS.filter_map(|seed| {
+            Failure::of(&without_interlock(&generate(seed)), Some(Sabotage::RandomActions)).unwrap()
+        })
+    };
     for is_promotion in [false, true] {
         assert!(failures().any(|it| it.is_double_start() && it.kind().contains("promoted") == is_promotion));
     }
@@ -50,7 +53,8 @@ fn every_story_ends_well_without_a_fault() {
 
 fn interrupted_move(bug: Option<Sabotage>) -> Story {
     let text = include_str!("../stories/move.scenario");
-    let mut story = Story::begin(text, bug).expect("it plays");
+    let text = if bug.is_some() { without_interlock(text) } else { text.to_owned() };
+    let mut story = Story::begin(&text, bug).expect("it plays");
     assert!((0..5).all(|_| story.advance()));
     story
 }

@@ -47,9 +47,11 @@ impl Node {
     pub(in crate::node) fn admit(&mut self, item: &Work, out: &mut Outbox) -> bool {
         let Task::Run(job) = &item.task else { return true };
         let is_enforced = self.options().interlock_enforced;
+        // even with `warn`, all members must know of a migration, or nobody would probe its target
+        let is_acknowledged_first = is_enforced || job.operation == Op::MigrateTo;
         let must_wait = match self.verdict(item, job) {
             Verdict::Admitted => false,
-            Verdict::AfterAcknowledgement => is_enforced,
+            Verdict::AfterAcknowledgement => is_acknowledged_first,
             Verdict::Refused(gaps) => {
                 let report = self.report(job, &gaps, is_enforced);
                 let reason = report.to_string();
@@ -58,7 +60,7 @@ impl Node {
                     self.refuse(&item.node, Job::clone(job), &reason);
                     return false;
                 }
-                false
+                is_acknowledged_first
             }
         };
         let waiting = &mut self.interlock.waiting;

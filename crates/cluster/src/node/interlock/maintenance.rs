@@ -12,7 +12,7 @@ impl Node {
     /// Tells the members what a new plan leaves alone. True if a maintenance has ended: the plan lacks its probes, and is
     /// made again.
     pub(in crate::node) fn announce_unmanaged(&mut self, now: &Unmanaged, out: &mut Outbox) -> bool {
-        if *now == self.interlock.unmanaged || !self.is_interlock_enforced() {
+        if *now == self.interlock.unmanaged || self.gate().is_none() {
             return false;
         }
         self.send(Body::Interlock(InterlockMessage::Unmanaged(now.clone())), out);

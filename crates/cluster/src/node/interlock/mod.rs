@@ -78,14 +78,14 @@ fn any_node(host: &Host) -> AnyNode {
 }
 
 impl Node {
-    /// Otherwise [`super::legacy`] protects migrations.
-    pub(super) fn is_interlock_enforced(&self) -> bool {
-        self.level() >= LEVEL && self.options().interlock_enforced
+    /// Whether all members are of a release with the interlock.
+    pub(super) fn has_interlock(&self) -> bool {
+        self.level() >= LEVEL
     }
 
     /// The gate and its policy; `None` while a member is of a release without the interlock.
     fn gate(&mut self) -> Option<(&mut Gate, Configured<'_>)> {
-        if self.level() < LEVEL {
+        if !self.has_interlock() {
             return None;
         }
         let (Interlock { gate, limits, .. }, now) = (&mut self.interlock, self.now);
@@ -104,7 +104,7 @@ impl Node {
     }
 
     fn enforced_gate(&mut self) -> Option<(&mut Gate, Configured<'_>)> {
-        if self.is_interlock_enforced() { self.gate() } else { None }
+        if self.options().interlock_enforced { self.gate() } else { None }
     }
 
     /// Ends the gate's round. Returns this node's hello with the gate's part in it.

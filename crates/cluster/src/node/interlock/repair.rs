@@ -45,7 +45,7 @@ impl Node {
         let refused: BTreeSet<String> =
             self.interlock.refusals.iter().map(|it| it.resource.clone()).collect();
         let mut probes = Probes::new();
-        let Some((gate, policy)) = self.enforced_gate() else { return probes };
+        let Some((gate, policy)) = self.gate() else { return probes };
         let mut check = |host: &Host, resource: &str| {
             if needs_probe(gate, &policy, resource, host, refused.contains(resource)) {
                 probes.entry(any_node(host)).or_default().insert(resource.to_owned());
@@ -66,7 +66,7 @@ impl Node {
         if !self.is_dc() {
             return;
         }
-        let Some((gate, policy)) = self.enforced_gate() else { return };
+        let Some((gate, policy)) = self.gate() else { return };
         let is_due = |resource: &str| {
             policy.history.histories_of(resource).any(|(node, _)| {
                 needs_probe(gate, &policy, resource, &host(node), false)

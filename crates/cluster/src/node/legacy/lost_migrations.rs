@@ -132,7 +132,7 @@ impl Node {
     /// The member that has to know of this work before it begins, if that is another than its executor (rule 1.14.12).
     pub(in crate::node) fn receiver_of(&self, item: &Work) -> Option<NodeId> {
         let order = match &item.task {
-            Task::Run(order) if order.operation == Op::MigrateTo && !self.is_interlock_enforced() => order,
+            Task::Run(order) if order.operation == Op::MigrateTo && !self.has_interlock() => order,
             _ => return None,
         };
         let target =

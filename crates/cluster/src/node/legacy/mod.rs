@@ -1,6 +1,7 @@
-//! Protection of migrations while the interlock is not enforced: with `warn`, and at protocol levels 1 and 2 (rule 1.14.12).
+//! Protection of migrations while a member has no interlock (protocol levels 1 and 2, rule 1.14.12).
 //!
-//! A member of those levels waits for these messages and makes the same changes to its replica, so the code is frozen.
+//! Such a member waits for these messages and makes the same changes to its replica, so the code is frozen. A cluster at
+//! level 3 runs none of it. Delete this module when those levels are no longer supported.
 
 mod lost_migrations;
 mod second_look;
