@@ -91,4 +91,6 @@ differences! {
     CloneMigration = "clone-migration",
     /// The monitor of the promoted role is restarted by a promotion, not by a start.
     PromotedMonitor = "promoted-monitor",
+    /// No location constraint places an unrelated resource in a bundle's container.
+    BundleNode = "bundle-node",
 }

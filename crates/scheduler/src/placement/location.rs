@@ -5,8 +5,8 @@
 use super::find::{self, Meaning};
 use super::tables;
 use crate::model::{
-    Cause, Change, Discovery, Location, LocationId, Model, NodeEntry, NodeId, NodeTable, ResourceId,
-    ResourceKind, Severity,
+    Cause, Change, Difference, Discovery, Location, LocationId, Model, NodeEntry, NodeId, NodeTable,
+    ResourceId, ResourceKind, Severity,
 };
 use crate::state;
 use cib::config::LocationConstraint;
@@ -272,6 +272,9 @@ fn apply_here(model: &mut Model, id: LocationId, resource: ResourceId, strength:
         let (node, score) = model.locations[id].nodes[index];
         let score = if strength == Strength::Full { score } else { Score::ZERO };
         let known = model.resources[resource].allowed.contains(node);
+        if !known && is_foreign_container(model, resource, node) {
+            continue;
+        }
         let discovery = discovery.max(model.nodes[node].discovery);
         add_to_table(&mut model.resources[resource].allowed, node, score, discovery);
         let change = if known { Change::Add(score) } else { Change::Set(score) };
@@ -280,6 +283,13 @@ fn apply_here(model: &mut Model, id: LocationId, resource: ResourceId, strength:
     if discovery == Discovery::Exclusive && !model.locations[id].nodes.is_empty() {
         model.resources[resource].exclusive_discovery = true;
     }
+}
+
+/// Whether the node is a container of a bundle that the resource is no part of. No probe would ever find it there.
+fn is_foreign_container(model: &Model, resource: ResourceId, node: NodeId) -> bool {
+    let owner = model.nodes[node].connection.and_then(|connection| model.bundle_of(connection));
+    model.applies(Difference::BundleNode)
+        && owner.is_some_and(|it| it != resource && model.bundle_of(resource) != owner)
 }
 
 fn add_to_table(table: &mut NodeTable, node: NodeId, score: Score, discovery: Discovery) {

@@ -39,7 +39,7 @@ enum End {
 }
 
 impl<'a> Replay<'a> {
-    /// What the history of the resource  on the node of this name says of moves.
+    /// What the history of the resource on the node of this name says of moves.
     fn moves(&self, model: &mut Model<'a>, node: &Name) -> Rc<Moves<'a>> {
         let it = &model.resources[self.resource];
         let id =
