@@ -213,6 +213,18 @@ impl Gate {
         }
     }
 
+    /// To be called before [`Gate::fencing_finished`] if the fencing has left the host running.
+    pub fn note_survivors(&mut self, host: &Host) {
+        let record = self.table.record(host);
+        record.survivors.append(&mut record.claimed().map(str::to_owned).collect());
+    }
+
+    /// The resources that may have outlived the storage fencing of their hosts. They are harmless until the host returns.
+    pub fn survivors(&self) -> impl Iterator<Item = (&Host, &str)> {
+        let hosts = self.table.hosts.iter();
+        hosts.flat_map(|(host, record)| record.survivors.iter().map(move |it| (host, it.as_str())))
+    }
+
     pub fn fencing_finished(&mut self, id: &str, succeeded: bool) {
         if let Some(fencing) = self.table.fencings.remove(id).filter(|_| succeeded) {
             self.table.fenced(&fencing);

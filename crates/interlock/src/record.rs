@@ -1,6 +1,6 @@
 //! What is known of one host.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -97,11 +97,20 @@ pub(crate) struct Record {
     listed: BTreeMap<String, Presence>,
     /// By resource, oldest first.
     pub pending: BTreeMap<String, Vec<Pending>>,
+    /// What was claimed when the host was cut off from its storage, and has not been probed or stopped since.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub survivors: BTreeSet<String>,
 }
 
 impl Record {
     pub fn new(standing: Standing, others: Presence) -> Record {
-        Record { standing, others, listed: BTreeMap::new(), pending: BTreeMap::new() }
+        Record {
+            standing,
+            others,
+            listed: BTreeMap::new(),
+            pending: BTreeMap::new(),
+            survivors: BTreeSet::new(),
+        }
     }
 
     pub fn empty() -> Record {
@@ -157,6 +166,7 @@ impl Record {
         self.listed = combined.filter(|(_, presence)| *presence != others).collect();
         self.others = others;
         self.standing = self.standing.max(other.standing);
+        self.survivors.extend(other.survivors.iter().cloned());
         for (resource, pending) in &other.pending {
             self.pending.entry(resource.clone()).or_default().extend_from_slice(pending);
         }

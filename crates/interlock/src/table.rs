@@ -150,6 +150,7 @@ impl Table {
             Outcome::NoAnswer => {}
             Outcome::NotRun => record.update(resource, |presence| pending.before.unwrap_or(presence)),
             _ => {
+                record.survivors.remove(resource);
                 if pending.is_conclusive {
                     record.update(resource, |presence| presence.after(&pending.action, outcome));
                 }

@@ -132,7 +132,7 @@ impl Node {
             self.members.remove(id);
             self.fenced_hosts.add(id);
         }
-        self.take_proof_of_fencing(&record.id, down);
+        self.take_proof_of_fencing(&record, down);
         self.review_proofs(out);
         self.tell_waiting(&record, out);
         if target.is_some() && target == self.members.dc() {

@@ -3,10 +3,11 @@
 use interlock::{Host, Outcome, Policy, Role, Waiver};
 
 use super::host;
+use crate::fencing::method::Method;
 use crate::history::Entry;
 use crate::message::ResultMessage;
 use crate::node::Node;
-use crate::{AnyNode, ExecutionStatus, ExitCode, NodeId, Op};
+use crate::{AnyNode, ExecutionStatus, ExitCode, FenceRecord, NodeId, Op};
 
 /// `None` if it is of no interest to the gate.
 fn outcome(entry: &Entry) -> Option<Outcome> {
@@ -82,8 +83,13 @@ impl Node {
         }
     }
 
-    pub(in crate::node) fn take_proof_of_fencing(&mut self, id: &str, is_down: bool) {
-        self.interlock.gate.fencing_finished(id, is_down);
+    pub(in crate::node) fn take_proof_of_fencing(&mut self, record: &FenceRecord, is_down: bool) {
+        let mut devices = record.devices.iter().filter_map(|id| self.fencing.devices().get(id));
+        let keeps_running = is_down && devices.any(|it| it.method() == Method::Storage);
+        if let Some(target) = self.any_node(&record.target).filter(|_| keeps_running) {
+            self.interlock.gate.note_survivors(&host(&target));
+        }
+        self.interlock.gate.fencing_finished(&record.id, is_down);
         if is_down {
             self.check_guests(None);
             self.plan_second_probes(None);

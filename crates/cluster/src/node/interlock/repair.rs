@@ -58,6 +58,13 @@ impl Node {
                 (host(&node), policy.history.nodes.get(&node).into_iter().flat_map(BTreeMap::keys));
             known.chain(&refused).for_each(|resource| check(&host, resource));
         }
+        // also where resource discovery is off
+        for (host, resource) in gate.survivors() {
+            let node = any_node(host);
+            if policy.is_reachable(host) && policy.history.resource(&node, resource).is_none() {
+                probes.entry(node).or_default().insert(resource.to_owned());
+            }
+        }
         probes
     }
 
