@@ -448,12 +448,7 @@ impl Runner {
         let now = around.now;
         self.age_low_priority(low_priority_since, now);
         let mut steps = Steps::default();
-        let mut waiting = std::mem::take(&mut self.blocked);
-        waiting.append(&mut self.paused);
-        self.paused_until = None;
-        for action in waiting {
-            self.hand_out(action, around, &mut steps);
-        }
+        self.resume_waiting(around, &mut steps);
         let some_busy = around.members.all().any(|member| member.load() > Load::None);
         self.looked_at = some_busy.then_some(now);
         loop {
@@ -464,6 +459,27 @@ impl Runner {
                 return steps;
             }
         }
+    }
+
+    /// Blocked and paused actions have given up their places within `batch-limit`, and need one again.
+    fn resume_waiting(&mut self, around: &Surroundings<'_>, steps: &mut Steps) {
+        let mut waiting = std::mem::take(&mut self.blocked);
+        waiting.append(&mut self.paused);
+        self.paused_until = None;
+        let mut waiting = waiting.into_iter();
+        while let Some(action) = waiting.next() {
+            let idle =
+                waiting.len() + self.blocked.len() + self.paused.len() + usize::from(self.leave.is_some());
+            if self.batch_limit().is_some_and(|limit| self.walker.in_flight().count() > limit + idle) {
+                self.blocked.push(action);
+            } else {
+                self.hand_out(action, around, steps);
+            }
+        }
+    }
+
+    fn batch_limit(&self) -> Option<usize> {
+        self.walker.graph().batch_limit.parse().ok().filter(|limit| *limit > 0)
     }
 
     fn dispatch_within_limits(&mut self, around: &Surroundings<'_>, steps: &mut Steps) {
@@ -533,7 +549,7 @@ impl Runner {
             Some(now) => self.slow(now),
             None => Default::default(),
         };
-        let batch = graph.batch_limit.parse::<usize>().ok().filter(|limit| *limit > 0);
+        let batch = self.batch_limit();
         let reduced = match load::batch(batch, around.members.all().map(Member::load)) {
             reduced if reduced == batch => batch,
             reduced => reduced.map(|limit| (limit + slow).min(batch.unwrap_or(usize::MAX))),
