@@ -109,7 +109,9 @@ impl History {
             return Vec::new();
         }
         if matches!(entry.operation, Op::MigrateFrom | Op::Stop) {
-            self.close_migrations(MigrationState::Sent, |it| it.resource == resource && it.target == *node);
+            self.close_migrations(|history, it| {
+                it.resource == resource && it.target == *node && history.state_of(it) == MigrationState::Sent
+            });
         }
         match entry.operation {
             Op::MigrateTo => self.put_target_before(resource, entry),
@@ -183,23 +185,21 @@ impl History {
         self.migrations.iter().any(|it| it.target == *node && self.state_of(it) != MigrationState::Sent)
     }
 
-    fn close_migrations(&mut self, state: MigrationState, is_meant: impl Fn(&history::Migration) -> bool) {
+    fn close_migrations(&mut self, is_over: impl Fn(&History, &history::Migration) -> bool) {
         let mut open = std::mem::take(&mut self.migrations);
-        open.retain(|it| !(is_meant(it) && self.state_of(it) == state));
+        open.retain(|it| !is_over(self, it));
         self.migrations = open;
     }
 
     /// Closes the migrations that nobody will complete, so that later probes of their targets count.
     pub(crate) fn close_abandoned_migrations(&mut self) {
-        let mut open = std::mem::take(&mut self.migrations);
-        open.retain(|it| match self.state_of(it) {
-            MigrationState::Ordered => true,
-            MigrationState::Sent => self
+        self.close_migrations(|history, it| match history.state_of(it) {
+            MigrationState::Ordered => false,
+            MigrationState::Sent => history
                 .resource(&it.source, &it.resource)
-                .is_some_and(|source| source.has_just_sent(&it.resource)),
-            MigrationState::Unknown => false,
+                .is_none_or(|source| !source.has_just_sent(&it.resource)),
+            MigrationState::Unknown => true,
         });
-        self.migrations = open;
     }
 
     /// All that is known of the target is older than `sent`, and an arrival there was that of another migration.

@@ -65,7 +65,7 @@ fn followers(key: &InFlightKey, walker: &Walker, dependencies: &Dependencies) ->
     };
     let dependents = dependencies.dependents([key.resource.as_str()]);
     let waits = |action: &&Action| {
-        let is_there = || action.node.as_ref().is_some_and(|node| AnyNode::from_id(&node.id) == key.node);
+        let is_there = || is_on(action, &key.node);
         let resource = action.primitive.as_ref().map_or("", |it| &it.id);
         let is_same = || resource == key.resource && (!is_anonymous(action) || is_there());
         match action.work() {
@@ -87,11 +87,12 @@ fn followers_of_first_monitor(key: &InFlightKey, walker: &Walker) -> Vec<u32> {
     let own = || {
         walker.graph().actions().filter(|it| it.primitive.as_ref().is_some_and(|it| *it.id == *key.resource))
     };
-    let is_planned = |operation: Op| {
-        let is_there =
-            |action: &Action| action.node.as_ref().is_some_and(|node| AnyNode::from_id(&node.id) == key.node);
-        own().any(|action| Op::of(action) == operation && is_there(action))
-    };
+    let is_planned =
+        |operation: Op| own().any(|action| Op::of(action) == operation && is_on(action, &key.node));
     let is_switchover = is_planned(Op::Demote) && !is_planned(Op::Stop);
     own().filter(|_| is_switchover).map(|action| action.id).collect()
+}
+
+fn is_on(action: &Action, node: &AnyNode) -> bool {
+    action.node.as_ref().is_some_and(|it| AnyNode::from_id(&it.id) == *node)
 }

@@ -138,8 +138,8 @@ impl Node {
 
     /// A refusal that is repeated with backoff is reported once.
     pub(super) fn on_unproven(&mut self, report: Unproven, out: &mut Outbox) {
-        let may_fence = self.view.quorate || self.options().no_quorum_policy == NoQuorumPolicy::Ignore;
-        if report.refused && self.is_dc() && may_fence {
+        let has_quorum = self.view.quorate || self.options().no_quorum_policy == NoQuorumPolicy::Ignore;
+        if report.refused && self.is_dc() && has_quorum {
             self.fence_for_proofs(&report.resource, &report.operation, out);
         }
         if self.interlock.refusals.contains(&report) {
