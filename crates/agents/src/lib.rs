@@ -12,6 +12,7 @@ mod run;
 pub mod search;
 mod spawn;
 pub mod systemd;
+pub mod watch;
 pub mod watchdog;
 pub mod webserver;
 

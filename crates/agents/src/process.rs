@@ -61,6 +61,8 @@ pub struct Control {
     /// When its sender sends (or with `kill_on_drop` semantics the caller drops the whole future), the group
     /// is killed.
     pub cancelled: Option<oneshot::Receiver<()>>,
+    /// The file that is to list the processes that the child leaves running.
+    pub process_list: Option<PathBuf>,
 }
 
 /// How a child ended.
@@ -102,7 +104,8 @@ enum Killed {
 /// hold its output.
 pub async fn execute(spec: &Spec, control: Control) -> Ended {
     let began = Instant::now();
-    match spawn(spec) {
+    let tracked = control.process_list.as_ref().and_then(|list| crate::watch::tracker::wrap(spec, list));
+    match spawn(tracked.as_ref().unwrap_or(spec)) {
         Ok((child, stdout, stderr)) => supervise(spec, control, child, stdout, stderr, began).await,
         Err(error) => Ended {
             end: End::NotStarted(not_started(spec, error)),
@@ -273,7 +276,7 @@ impl Watched {
     /// For a process of this id, which need not be our child.
     pub fn open(pid: u32) -> io::Result<Watched> {
         let pid = checked(pid).ok_or(io::ErrorKind::InvalidInput)?;
-        let handle = rustix::process::pidfd_open(pid, PidfdFlags::NONBLOCK)?;
+        let handle = rustix::process::pidfd_open(pid, PidfdFlags::empty())?;
         // SAFETY: an OwnedFd names the same open descriptor for its whole life
         let handle = unsafe { AsyncFd::register(handle) };
         handle.map(Watched).map_err(io::Error::from)
@@ -285,10 +288,10 @@ impl Watched {
     }
 
     /// Waits for the end of our child, which is gone after it.
-    async fn status(&self) -> io::Result<WaitIdStatus> {
+    async fn status(&self, pid: u32) -> io::Result<WaitIdStatus> {
         self.ended().await?;
         loop {
-            let id = WaitId::PidFd(self.0.get_ref().as_fd());
+            let id = WaitId::Pid(checked(pid).ok_or(io::ErrorKind::InvalidInput)?);
             match rustix::process::waitid(id, WaitIdOptions::EXITED | WaitIdOptions::NOHANG)? {
                 Some(status) => return Ok(status),
                 // a tracer such as `strace -f` gets the status first, and nothing signals that it has taken it
@@ -326,7 +329,7 @@ impl Child {
 
     async fn ended(&mut self) -> io::Result<WaitIdStatus> {
         let Some(handle) = &self.handle else { return Err(io::Error::other("it has ended")) };
-        let status = handle.status().await;
+        let status = handle.status(self.pid).await;
         self.handle = None;
         status
     }
@@ -338,8 +341,9 @@ impl Drop for Child {
         let Some(handle) = self.handle.take() else { return };
         self.kill();
         if let Ok(runtime) = tokio::runtime::Handle::try_current() {
+            let pid = self.pid;
             runtime.spawn(async move {
-                let _ = handle.status().await;
+                let _ = handle.status(pid).await;
             });
         }
     }
@@ -536,7 +540,7 @@ mod tests {
     fn cancelling_kills() {
         let (cancel, cancelled) = oneshot::channel();
         let started = Box::new(move |_| cancel.send(()).unwrap());
-        let control = Control { started: Some(started), cancelled: Some(cancelled) };
+        let control = Control { started: Some(started), cancelled: Some(cancelled), process_list: None };
         let ended = run(&shell("sleep 300", 600), control);
         assert!(matches!(ended.end, End::Cancelled), "{ended:?}");
     }
@@ -549,7 +553,7 @@ mod tests {
             let started = Box::new(move |pid| tell.send(pid).unwrap());
             let spec = shell("sleep 300", 600);
             let pid = tokio::select! {
-                ended = execute(&spec, Control { started: Some(started), cancelled: None }) => panic!("{ended:?}"),
+                ended = execute(&spec, Control { started: Some(started), cancelled: None, process_list: None }) => panic!("{ended:?}"),
                 pid = pid => pid.unwrap(),
             };
             // not even a zombie is left

@@ -299,9 +299,9 @@ fn nagios_arguments(parameters: &BTreeMap<String, String>) -> Vec<OsString> {
 async fn nagios_start(mut spec: Spec, control: Control) -> Outcome {
     let (began, timeout) = (Instant::now(), spec.timeout);
     let pause = (timeout / 10).min(NAGIOS_PAUSE);
-    let Control { mut started, mut cancelled } = control;
+    let Control { mut started, mut cancelled, .. } = control;
     loop {
-        let attempt = Control { started: started.take(), cancelled: None };
+        let attempt = Control { started: started.take(), ..Control::default() };
         let mut last = tokio::select! {
             ended = process::execute(&spec, attempt) => outcome(ended, "Resource agent", timeout, nagios_code),
             Ok(()) = process::wait_for(&mut cancelled) => Outcome::plain(Status::Cancelled, exit_code::ERROR, ""),

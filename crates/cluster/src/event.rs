@@ -119,6 +119,9 @@ pub enum EventKind {
         executed: u64,
         /// A probe that finds its resource running has not.
         failed: bool,
+        /// Milliseconds since the event that `fast-detection` saw.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        detected_after: Option<u64>,
     },
     /// A transition ended: everything done, or stopped early.
     TransitionDone {

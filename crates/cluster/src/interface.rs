@@ -31,6 +31,8 @@ pub enum Input {
     Request { id: RequestId, client: Client, request: Request },
     /// An [`Output::Run`] or a leftover ended (also after [`Output::Cancel`], as `Cancelled`).
     OperationDone(OperationResult),
+    /// From the watcher of a resource on this host.
+    Watch(crate::watch::WatchReport),
     /// An [`Output::Fence`] ended. `Done` with exit code 0 is success.
     FenceDone(OperationResult),
     /// Answer to [`Output::FetchMetadata`]; `None` if the agent gave none.

@@ -42,6 +42,7 @@ mod state_form;
 pub mod text;
 pub mod time;
 mod unproven;
+pub mod watch;
 
 pub use alerts::AlertRun;
 pub use changes::{Changes, ConfigurationChange};

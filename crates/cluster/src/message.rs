@@ -107,6 +107,8 @@ pub enum Body {
     Interlock(InterlockMessage),
     /// From level 3 on: a JSON list of stored events, for the nodes that were away. They change no node's state.
     PastEvents { events: String },
+    /// From level 3 on: what `fast-detection` watches of a resource.
+    Watching { node: AnyNode, resource: String, subject: String },
 }
 
 /// None of these outlives its round.
@@ -216,6 +218,9 @@ pub struct ResultMessage {
     pub repeated: bool,
     /// `on-fail` as the operation was told.
     pub on_fail: Option<String>,
+    /// From level 3 on: what made the monitor run early.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub alarm: Option<crate::watch::Alarm>,
 }
 
 /// Whose history is forgotten.

@@ -18,7 +18,7 @@
 //! | --- | --- | --- |
 //! | 1 | 0.1.0 (b948fccf) | |
 //! | 2 | 0.2.0 | `dc-version` is the DC's release; `node_state` has words, not times; work for a fenced member is dropped; a fenced node that returns is unfenced again |
-//! | 3 | 0.3.0 | the interlock: proofs in join rounds, and [`Body::Interlock`]; the history combines writes; [`Body::PastEvents`] |
+//! | 3 | 0.3.0 | the interlock: proofs in join rounds, and [`Body::Interlock`]; the history combines writes; [`Body::PastEvents`]; [`Body::Watching`] |
 //!
 //! `tests/messages` in the simulator has recorded messages of each level, which must be read and written alike as long as
 //! the level is spoken.

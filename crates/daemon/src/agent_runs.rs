@@ -18,6 +18,7 @@ use tokio::sync::{mpsc, oneshot};
 use crate::alerts::Admitted;
 use crate::records::{Record, Records};
 use crate::remote::Links;
+use crate::watchers::Watchers;
 
 /// Most bytes of an agent's output that the node is given: fence agents' lists are far shorter.
 const MAX_OUTPUT: usize = 64 << 10;
@@ -50,11 +51,13 @@ pub(crate) struct AgentRuns {
     metadata: Arc<MetadataCache>,
     cancels: Arc<Mutex<BTreeMap<OperationId, oneshot::Sender<()>>>>,
     links: Links,
+    watchers: Arc<Watchers>,
 }
 
 impl AgentRuns {
     pub(crate) fn new(agents: Arc<Agents>, results: mpsc::Sender<Input>, records: Records) -> AgentRuns {
         AgentRuns {
+            watchers: Arc::new(Watchers::new(&agents, records.directory.clone(), results.clone())),
             agents,
             links: Links::new(results.clone()),
             results,
@@ -104,12 +107,31 @@ impl AgentRuns {
         let cancelled = self.cancellable(operation.id);
         let (agents, results, records, cancels) =
             (self.agents.clone(), self.results.clone(), self.records.clone(), self.cancels.clone());
+        let watchers = self.watchers.clone();
         tokio::spawn(async move {
-            let id = operation.id;
-            let queued = asked.elapsed();
-            let outcome = run_agent(&agents, operation, &records, cancelled).await;
+            let (id, queued, run) = (operation.id, asked.elapsed(), run_of(&operation));
+            let outcome = match &run {
+                Ok(run) => {
+                    let control = Control {
+                        started: None,
+                        cancelled: Some(cancelled),
+                        process_list: watchers.prepare(&operation, run),
+                    };
+                    run_agent(&agents, run, Record::of(&operation), &records, control).await
+                }
+                Err(error) => broken_definition(error.to_string()),
+            };
             lock(&cancels).remove(&id);
-            let _ = results.send(Input::OperationDone(result(id, outcome, queued))).await;
+            let result = result(id, outcome, queued);
+            let is_running = result.status == ExecutionStatus::Done && result.exit_code.is_active();
+            let Ok(permit) = results.reserve().await else { return };
+            // before the node can order the next operation, which may end the watcher
+            if let Some(monitor) =
+                run.ok().filter(|_| is_running && operation.interval > 0 && operation.is_watched())
+            {
+                watchers.found_running(monitor);
+            }
+            permit.send(Input::OperationDone(result));
         });
     }
 
@@ -125,7 +147,8 @@ impl AgentRuns {
                 input: run.input,
                 timeout: Duration::from_millis(run.timeout),
             };
-            let outcome = agents.fence(&run, Control { started: None, cancelled: Some(cancelled) }).await;
+            let outcome =
+                agents.fence(&run, Control { cancelled: Some(cancelled), ..Control::default() }).await;
             log_failure(&run.agent, "fence", &outcome);
             lock(&cancels).remove(&id);
             let _ = results.send(Input::FenceDone(result(id, outcome, queued))).await;
@@ -157,38 +180,36 @@ impl AgentRuns {
     }
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
+}
+
+fn run_of(operation: &AgentRun) -> Result<agents::Run, agents::NameError> {
+    Ok(agents::Run {
+        agent: agent_of(&operation.agent)?,
+        action: operation.action.to_string(),
+        resource: operation.resource.clone(),
+        parameters: operation.parameters.clone(),
+        timeout: Duration::from_millis(operation.timeout),
+        interval: Duration::from_millis(operation.interval),
+        spare_group: operation.spare_group,
+    })
 }
 
 async fn run_agent(
     agents: &Agents,
-    operation: AgentRun,
+    run: &agents::Run,
+    record: Record,
     records: &Arc<Records>,
-    cancelled: oneshot::Receiver<()>,
+    control: Control,
 ) -> Outcome {
-    let agent = match agent_of(&operation.agent) {
-        Ok(agent) => agent,
-        Err(error) => return broken_definition(error.to_string()),
-    };
-    let record = Record::of(&operation);
-    let run = agents::Run {
-        agent,
-        action: operation.action.to_string(),
-        resource: operation.resource,
-        parameters: operation.parameters,
-        timeout: Duration::from_millis(operation.timeout),
-        interval: Duration::from_millis(operation.interval),
-        spare_group: operation.spare_group,
-    };
     let (noted, noting) = (Arc::new(Mutex::new(None)), records.clone());
     let remember = noted.clone();
     let started = Box::new(move |pid| {
         noting.add(record.of_process(pid));
         *lock(&remember) = Some(pid);
     });
-    let control = Control { started: Some(started), cancelled: Some(cancelled) };
-    let outcome = agents.run(&run, control).await;
+    let outcome = agents.run(run, Control { started: Some(started), ..control }).await;
     let pid = lock(&noted).take();
     if let Some(pid) = pid {
         records.remove(pid);
@@ -261,7 +282,7 @@ fn result(id: OperationId, outcome: Outcome, queued: Duration) -> OperationResul
     }
 }
 
-fn milliseconds(duration: Duration) -> u64 {
+pub(crate) fn milliseconds(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }
 

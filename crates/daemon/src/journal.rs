@@ -442,6 +442,7 @@ fn operation(kind: &EventKind) -> String {
         exit_reason,
         executed,
         failed,
+        ..
     } = kind
     else {
         return String::new();
@@ -573,6 +574,7 @@ mod tests {
                 exit_reason: String::new(),
                 executed: 12,
                 failed: false,
+                detected_after: None,
             };
             assert_eq!(operation(&kind), format!("probe WEB on node2: {found}, 12 ms"));
         }
@@ -591,6 +593,7 @@ mod tests {
             exit_reason: "gone".into(),
             executed: 12,
             failed: true,
+            detected_after: None,
         };
         let journal = Journal::new("node1");
         journal.node(cluster::Event {

@@ -34,6 +34,7 @@ mod shutdown;
 mod silences;
 pub mod storage;
 mod supervisor;
+mod watchers;
 mod wire;
 
 use std::io::ErrorKind;

@@ -68,6 +68,7 @@ impl Record {
 /// The records: one file of slots of equal size, so that an agent's start and end cost one small write each
 /// and no change of a directory. A free slot begins with a space.
 pub(crate) struct Records {
+    pub directory: std::path::PathBuf,
     file: Option<File>,
     slots: Mutex<Slots>,
 }
@@ -98,7 +99,7 @@ impl Records {
         if let Err(error) = &file {
             tracing::warn!(%error, path = %path.display(), "running agents cannot be written down");
         }
-        Records { file: file.ok(), slots: Mutex::default() }
+        Records { directory: directory.to_owned(), file: file.ok(), slots: Mutex::default() }
     }
 
     fn slots(&self) -> MutexGuard<'_, Slots> {

@@ -1,7 +1,8 @@
 //! How many copies of each resource the configuration allows, and where they are probed: what the interlock checks plans
 //! against. No status and no placement goes into it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use cib::iso8601::Clock;
 use cib::value::Role;
@@ -16,6 +17,8 @@ pub struct Limits {
     pub resources: BTreeMap<String, ResourceLimits>,
     /// By id.
     pub nodes: BTreeMap<String, NodeFacts>,
+    /// The managed resources with `fast-detection`. They are listed here so that each node reads its configuration only once.
+    pub watched: Arc<BTreeSet<String>>,
     /// Epoch seconds at which a rule may change these values.
     pub valid_until: Option<i64>,
 }
@@ -53,7 +56,9 @@ impl Limits {
         let mut model = state::build(cib, clock, PlanOptions::default());
         constraints::unpack(&mut model);
         placement::apply_node_criteria(&mut model);
-        let mut limits = Limits { valid_until: model.recheck_by, ..Limits::default() };
+        let watched = model.resources.values().filter(|it| it.fast_detection && it.managed);
+        let watched = Arc::new(watched.map(|it| it.printable_id().to_string()).collect());
+        let mut limits = Limits { watched, valid_until: model.recheck_by, ..Limits::default() };
         for (index, node) in model.node_order.iter().enumerate() {
             limits.nodes.insert(model.nodes[*node].id.to_string(), node_facts(&model, *node, index));
         }

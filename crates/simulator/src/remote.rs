@@ -212,7 +212,7 @@ impl World {
     }
 
     /// Gives the daemon of a remote host an input, and performs the effects.
-    fn step_remote(&mut self, name: &str, input: impl FnOnce(&mut Server, Now, &mut Vec<Effect>)) {
+    pub(crate) fn step_remote(&mut self, name: &str, input: impl FnOnce(&mut Server, Now, &mut Vec<Effect>)) {
         let Some(daemon) = self.remotes.get_mut(name).and_then(|host| host.daemon.as_mut()) else { return };
         let mut effects = Vec::new();
         input(daemon, Now { monotonic: self.time, ..Now::default() }, &mut effects);
@@ -235,6 +235,7 @@ impl World {
     }
 
     fn begin(&mut self, name: &str, run: AgentRun) {
+        self.follow_run(name, &run);
         let fixed = self.agents.fixed_duration(&run.resource, run.action.as_str());
         let duration = fixed.unwrap_or_else(|| self.ordinary_duration());
         let duration = self.agents.limit(duration, run.timeout);

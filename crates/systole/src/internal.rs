@@ -17,6 +17,8 @@ pub enum Command {
     WebCheck { url: String },
     /// Hold a loopback address until killed
     HoldAddress { address: IpAddr },
+    /// Run an agent, and list the processes that it leaves running
+    Track { list: PathBuf, agent: PathBuf, arguments: Vec<String> },
     /// Write a text of so many bytes from standard input over a file
     Overwrite { file: PathBuf, length: u64 },
     /// Read a user's name, a zero byte and a password; print the user's groups if it is the password
@@ -33,6 +35,7 @@ pub fn run(command: Command) -> ExitCode {
         Command::Overwrite { file, length } => {
             commands::overwrite::take_and_write(&file, length, std::io::stdin().lock())
         }
+        Command::Track { list, agent, arguments } => agents::watch::tracker::run(&list, &agent, &arguments),
         Command::CheckPassword => check_password(),
         Command::ManPages { directory, names } => crate::man_pages::write(&directory, &names),
     };

@@ -14,6 +14,7 @@ mod sender_tests;
 #[cfg(test)]
 mod tests;
 pub mod units;
+mod watch;
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};

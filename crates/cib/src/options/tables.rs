@@ -250,6 +250,8 @@ pub static RESOURCE_META_ATTRIBUTES: &[OptionInfo] = &[
         .details("Resources of lower priority are stopped first to keep those of higher priority."),
     option("critical", Boolean, "true", "Default of influence for colocations of this resource")
         .details("If false, others are not moved to keep this resource running."),
+    option("fast-detection", Boolean, "false", "Run the monitor as soon as the service appears to have failed")
+        .details("Watches its main processes, systemd unit, address or mount. Needs a recurring monitor. A restart by hand is then seen as a failure."),
     option(
         "target-role",
         SelectIgnoringCase(&["Stopped", "Started", "Unpromoted", "Promoted"]),

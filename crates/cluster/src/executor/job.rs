@@ -117,4 +117,6 @@ pub struct Finished {
     pub entry: Entry,
     /// Not the first result of a recurring operation.
     pub repeated: bool,
+    /// What made the monitor run early.
+    pub alarm: Option<crate::watch::Alarm>,
 }

@@ -3,6 +3,7 @@
 //!
 //! It decides nothing about resources: it carries out orders and reports what became of them.
 
+mod alarms;
 mod deadlines;
 mod job;
 mod slot;
@@ -25,6 +26,7 @@ use crate::operation::{
 use crate::request::RunningOperation;
 use crate::started::Started;
 use crate::time::Now;
+use alarms::Alarms;
 use deadlines::Deadlines;
 pub use job::{Finished, Job};
 use slot::{Queued, Recurring, Running, Slot, What};
@@ -59,6 +61,8 @@ pub struct Executor {
     started: Started,
     /// When each resource has something to do by the clock.
     deadlines: Deadlines,
+    #[serde(default)]
+    alarms: Alarms,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -93,6 +97,7 @@ impl Executor {
             free_devices: BTreeSet::new(),
             started: Started::default(),
             deadlines: Deadlines::default(),
+            alarms: Alarms::default(),
         };
         for leftover in leftovers {
             executor.runs.insert(leftover.id, leftover.resource.clone());
@@ -198,7 +203,7 @@ impl Executor {
         let result =
             OperationResult::plain(OperationId(0), ExecutionStatus::Refused, ExitCode::ERROR, reason);
         let entry = self.entry(&order, &result, -1, now.epoch());
-        Finished { order: Arc::new(order), entry, repeated: false }
+        Finished { order: Arc::new(order), entry, repeated: false, alarm: None }
     }
 
     /// Ends a recurring operation. Returns the results of what never ran.
@@ -253,7 +258,7 @@ impl Executor {
         let result = OperationResult::plain(OperationId(0), ExecutionStatus::Cancelled, ExitCode::OK, "");
         let finished = |order: Arc<Job>| {
             let entry = self.entry(&order, &result, -1, 0);
-            Finished { order, entry, repeated: false }
+            Finished { order, entry, repeated: false, alarm: None }
         };
         orders.into_iter().map(finished).collect()
     }
@@ -570,6 +575,9 @@ impl Executor {
         }
         let mut parameters = self.started.parameters(order);
         parameters.remove("CRM_meta_op_target_rc");
+        if self.alarms.watched.contains(&order.resource) {
+            parameters.insert(crate::watch::PARAMETER.to_owned(), true.to_string());
+        }
         Output::Run(AgentRun {
             id,
             resource: order.resource.clone(),
@@ -621,10 +629,11 @@ impl Executor {
             if let Some(slot) = self.keep(&order) {
                 slot.recurring.insert(order.key.clone(), recurring);
             }
+            self.reset_alarm(&order.resource, now);
             self.note_deadline(&order.resource);
         }
         let entry = self.entry(&order, result, call, started);
-        Finished { order, entry, repeated: false }
+        Finished { order, entry, repeated: false, alarm: None }
     }
 
     /// The place for a recurring operation, unless something that ends it waits already.
@@ -649,15 +658,14 @@ impl Executor {
         let Some(recurring) = slot.and_then(|slot| slot.recurring.get_mut(key)) else { return Vec::new() };
         recurring.due = Some(deadlines::next_run(now.monotonic, recurring.order.interval));
         let essence = essence(result);
-        let first = recurring.last.is_none();
-        if recurring.last.as_ref() == Some(&essence) {
+        let (last, order) = (recurring.last.replace(essence), recurring.order.clone());
+        let alarm = self.answer_alarm(resource, key, now);
+        if last == Some(essence) {
             return Vec::new();
         }
-        recurring.last = Some(essence);
         self.next_call += 1;
-        let order = recurring.order.clone();
         let entry = self.entry(&order, result, call, now.epoch());
-        vec![Finished { order, entry, repeated: !first }]
+        vec![Finished { order, entry, repeated: last.is_some(), alarm }]
     }
 
     /// A number for a result that no agent gave (rule 4.10.11). What is run later must count as later, so it is one of
@@ -760,5 +768,5 @@ fn postponed(order: Arc<Job>, now: Now) -> Vec<Finished> {
         return Vec::new();
     }
     let entry = order.pending_entry(now.epoch());
-    vec![Finished { order, entry, repeated: false }]
+    vec![Finished { order, entry, repeated: false, alarm: None }]
 }

@@ -17,17 +17,27 @@ pub struct ResourceHistory {
     pub shutdown_lock: Option<i64>,
     /// Confirmed results by slot. Not inline: the map has room for eleven, and most have one or two.
     pub entries: BTreeMap<String, Arc<Entry>>,
+    /// What `fast-detection` watches.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub watched: Option<String>,
 }
 
 impl ResourceHistory {
     /// Nothing known yet.
     #[must_use]
     pub fn new(agent: AgentName) -> ResourceHistory {
-        ResourceHistory { agent, container: None, shutdown_lock: None, entries: BTreeMap::new() }
+        ResourceHistory {
+            agent,
+            container: None,
+            shutdown_lock: None,
+            entries: BTreeMap::new(),
+            watched: None,
+        }
     }
 
     /// Recurring operations have ended. A failure of one stays in its own slot.
     pub fn forget_recurring(&mut self) {
+        self.watched = None;
         self.entries.retain(|slot, entry| entry.interval == 0 || slot != entry.key.as_str());
     }
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use cib::live::{Attributes, HistoryChange, HistoryElement};
 use cib::status::{self, HistoryText};
+use scheduler::state::WATCHED;
 
 use super::{Digests, Entry, History, InFlight, ResourceHistory};
 use crate::membership::AnyNode;
@@ -150,6 +151,7 @@ impl ResourceHistory {
             container: shown.container.as_ref().map(ToString::to_string),
             shutdown_lock: shown.shutdown_lock,
             entries,
+            watched: None,
         };
         pending.values().for_each(|entry| history.record_interrupted(&shown.id, entry));
         (pending.is_empty() || !history.entries.is_empty()).then_some(history)
@@ -172,7 +174,7 @@ impl ResourceHistory {
             container: self.container.as_deref().map(Into::into),
             shutdown_lock: self.shutdown_lock.filter(|lock| *lock != 0),
             is_stopping: false,
-            other_attributes: Vec::new(),
+            other_attributes: self.watched.iter().map(|it| (WATCHED.into(), it.as_str().into())).collect(),
             entries: self.entries.iter().map(|(slot, entry)| entry.typed(slot)).collect(),
             line: 0,
         }
@@ -217,6 +219,7 @@ fn resource_attributes<'a>(
     all.extend(container.map(|container| ("container", printable(container))));
     let lock = confirmed.and_then(|history| history.shutdown_lock);
     all.extend(lock.map(|lock| ("shutdown-lock", Cow::Owned(lock.to_string()))));
+    all.extend(confirmed.and_then(|history| Some((WATCHED, printable(history.watched.as_deref()?)))));
     all
 }
 

@@ -93,6 +93,7 @@ impl Node {
             Body::Interlock(message) => self.on_interlock(from, message, out),
             // the daemon stores them
             Body::PastEvents { .. } => {}
+            Body::Watching { node, resource, subject } => self.on_watching(&node, &resource, subject),
             Body::PowerChecked(check) => self.on_power_checked(check, out),
             Body::Load(load) => {
                 self.members.set_load(from, load);
@@ -604,8 +605,9 @@ impl Node {
             exit_reason: entry.exit_reason.clone(),
             executed: entry.executed,
             failed: entry.is_failure() && !entry.has_found(),
+            detected_after: result.alarm.as_ref().map(|alarm| alarm.age),
         };
-        self.event(kind, None, causes, out)
+        self.event(kind, result.alarm.as_ref().map(|alarm| alarm.cause.clone()), causes, out)
     }
 
     pub(super) fn on_cancelled(&mut self, key: &InFlightKey) {

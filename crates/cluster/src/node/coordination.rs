@@ -318,6 +318,7 @@ impl Node {
                 recorded: operation.entry.operation.is_recorded(),
                 repeated: false,
                 on_fail: None,
+                alarm: None,
             };
             self.send(Body::Results(vec![message]), out);
         } else if let Some(action) = action {

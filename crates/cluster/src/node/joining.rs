@@ -415,6 +415,9 @@ impl Node {
         self.history.find_migrated();
         if self.has_interlock() {
             self.history.close_abandoned_migrations();
+        } else {
+            // older members would not write it into their replicas
+            self.history.nodes.values_mut().flat_map(BTreeMap::values_mut).for_each(|it| it.watched = None);
         }
         self.history.put_targets_before();
     }

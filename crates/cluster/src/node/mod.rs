@@ -34,6 +34,7 @@ mod runner;
 mod steps;
 mod tools;
 mod trigger;
+mod watching;
 
 use std::borrow::Cow;
 
@@ -224,6 +225,7 @@ impl Node {
                 return;
             }
             self.take(input, outbox);
+            self.update_watched();
         }
         self.check_fencing_configuration(outbox);
         self.check_deadlines(outbox);
@@ -283,6 +285,7 @@ impl Node {
                 let finished = self.executor.done(result, now, outbox);
                 self.tell_results(finished);
             }
+            Input::Watch(report) => self.on_watch_report(self.config.id.into(), report, outbox),
             Input::FenceDone(result) => self.on_fence_run_done(result, outbox),
             Input::Metadata { id, metadata } => {
                 self.tell_remotes_metadata(id, metadata.as_ref(), outbox);
@@ -541,7 +544,7 @@ impl Node {
 
     /// The same for operations that this node carried out on this one or another.
     fn tell_results_of(&mut self, node: &AnyNode, finished: Vec<Finished>) {
-        for Finished { order, entry, repeated } in finished {
+        for Finished { order, entry, repeated, alarm } in finished {
             let urgent =
                 order.awaited || repeated || entry.status != ExecutionStatus::Done || entry.is_failure();
             let until = if urgent { 0 } else { self.now.monotonic + BATCH_DELAY };
@@ -556,6 +559,7 @@ impl Node {
                 shutdown_lock: order.shutdown_lock,
                 entry,
                 repeated,
+                alarm,
             };
             self.outgoing.add_result(result, until);
         }
@@ -678,11 +682,15 @@ fn leaves_status_alone(input: &Input) -> bool {
         Input::OperationDone(_)
         | Input::Metadata { .. }
         | Input::CibWritten { .. }
+        | Input::Watch(_)
         | Input::Load(_)
         | Input::Peers(_)
         | Input::Deadline => true,
         Input::Message(message) => {
-            matches!(message.body, Body::Execute { .. } | Body::Results(_) | Body::Cancelled { .. })
+            matches!(
+                message.body,
+                Body::Execute { .. } | Body::Results(_) | Body::Cancelled { .. } | Body::Watching { .. }
+            )
         }
         _ => false,
     }

@@ -46,7 +46,7 @@ impl Body {
                 | Body::ClearFailures { .. }
                 | Body::Idle { .. }
                 | Body::Differs { .. }
-                | Body::Interlock(_) | Body::Rejoin { .. }
+                | Body::Interlock(_) | Body::Watching { .. } | Body::Rejoin { .. }
                 | Body::Load(_)
                 | Body::FenceWithdrawn { .. }
                 | Body::Hello(_)

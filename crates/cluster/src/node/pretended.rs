@@ -52,6 +52,7 @@ impl Node {
             recorded: true,
             repeated: false,
             on_fail: None,
+            alarm: None,
         };
         self.send(Body::Results(vec![message]), out);
     }

@@ -72,6 +72,10 @@ impl Remotes {
         self.all.get_mut(name).map(|one| &mut one.executor)
     }
 
+    pub fn executors(&mut self) -> impl Iterator<Item = &mut Executor> {
+        self.all.values_mut().map(|one| &mut one.executor)
+    }
+
     /// The operations that run on a remote node now, and the number of its recurring ones.
     pub fn activity(&self, name: &str, now: Now) -> (Vec<RunningOperation>, usize) {
         self.all
@@ -202,6 +206,7 @@ impl Node {
                         });
                     }
                 }
+                Effect::Watch(report) => self.on_watch_report(AnyNode::Remote(name.to_owned()), report, out),
                 Effect::Proxy(proxy) => self.on_tool(name, proxy, out),
             }
         }
@@ -317,6 +322,7 @@ impl Node {
         let executor = executor.numbered(self.remotes.executors, last_call.unwrap_or(0) + 1);
         if let Some(remote) = self.remotes.all.get_mut(name) {
             remote.executor = executor;
+            remote.executor.set_watched(self.executor.watched().clone(), self.now);
         }
         let up = RemoteUp {
             name: name.to_owned(),

@@ -21,6 +21,7 @@ pub enum News {
     /// The remote host takes orders now.
     Ready(Registered),
     Done(OperationResult),
+    Watch(crate::watch::WatchReport),
     /// The remote host has answered [`Connection::poke`].
     Alive,
     /// Somebody else has connected to the remote host.
@@ -212,6 +213,7 @@ impl Connection {
                 self.poked_until = None;
                 out.news.push(News::Alive);
             }
+            Some(Answer::Notice(Notice::Watch(report))) => out.news.push(News::Watch(report)),
             Some(Answer::Notice(Notice::NewClient)) => out.news.push(News::Rival),
             Some(Answer::Notice(Notice::Proxy(proxy))) => out.news.push(News::Proxy(proxy)),
             // a broken message in a good frame is skipped (rule 4.92.6)

@@ -53,6 +53,7 @@ pub enum Effect {
     },
     /// An operation behind the connection ended.
     Remote(OperationResult),
+    Watch(crate::watch::WatchReport),
     Proxy(Proxy),
 }
 
@@ -372,6 +373,7 @@ impl Host {
                               cluster with the same key, or a test program";
                 self.lose(reason.to_owned(), out);
             }
+            News::Watch(report) => out.push(Effect::Watch(report)),
             News::Proxy(proxy) => out.push(Effect::Proxy(proxy)),
             News::Broken(why) if self.is_up() => self.lose(why.to_string(), out),
             News::Broken(why) => self.broken_at_start(&why, out),

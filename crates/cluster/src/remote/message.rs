@@ -9,6 +9,7 @@ use xml::{Document, Element, NodeId};
 use super::proxy::Proxy;
 use crate::operation::{AgentName, ExitCode, Op};
 use crate::text::printable;
+use crate::watch::{Alarm, WatchKind, WatchReport};
 
 /// The version of the protocol that this program announces (rule 4.90.2).
 pub const VERSION: &str = "1.1";
@@ -31,6 +32,9 @@ const DROP_RECURRING: &str = "3";
 
 /// `lrmd_callopt` of an operation: a repeated result is told only when it changes.
 const TELL_CHANGES: &str = "4";
+
+/// The most characters of a watcher's text, which goes into the CIB and the events.
+const MAX_WATCH_TEXT: usize = 500;
 
 /// Cluster to remote host.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -122,6 +126,8 @@ pub struct Registered {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Notice {
     Result(RunResult),
+    /// Only from Systole's daemon.
+    Watch(WatchReport),
     Poked,
     /// Somebody else has connected (rule 4.95.4).
     NewClient,
@@ -334,6 +340,7 @@ impl Notice {
                 set(&mut xml, root, "lrmd_op", "lrmd_rsc_exec");
                 result.write(&mut xml);
             }
+            Notice::Watch(report) => write_watch(&mut xml, report),
             Notice::Poked => set(&mut xml, root, "lrmd_op", "lrmd_rsc_poke"),
             Notice::NewClient => set(&mut xml, root, "lrmd_op", "lrmd_rsc_new_client"),
             Notice::Other(operation) => set(&mut xml, root, "lrmd_op", operation),
@@ -350,6 +357,7 @@ impl Notice {
         }
         Some(match root.attr("lrmd_op")? {
             "lrmd_rsc_exec" => Notice::Result(RunResult::read(root)),
+            "systole_watch" => Notice::Watch(read_watch(root)),
             "lrmd_rsc_poke" => Notice::Poked,
             "lrmd_rsc_new_client" => Notice::NewClient,
             other => Notice::Other(other.to_owned()),
@@ -392,6 +400,28 @@ impl RunResult {
             started: number(root, "lrmd_run_time").unwrap_or(0),
         }
     }
+}
+
+fn write_watch(xml: &mut Document, report: &WatchReport) {
+    let root = xml.root();
+    set(xml, root, "lrmd_op", "systole_watch");
+    set(xml, root, "lrmd_rsc_id", &report.resource);
+    match &report.kind {
+        WatchKind::Watching(subject) => set(xml, root, "text", subject),
+        WatchKind::Alarm(Alarm { cause, age }) => {
+            set(xml, root, "text", cause);
+            set(xml, root, "alarm_age", &age.to_string());
+        }
+    }
+}
+
+fn read_watch(from: Element<'_>) -> WatchReport {
+    let text = text_of(from, "text").chars().take(MAX_WATCH_TEXT).collect();
+    let kind = match number(from, "alarm_age") {
+        Some(age) => WatchKind::Alarm(Alarm { cause: text, age }),
+        None => WatchKind::Watching(text),
+    };
+    WatchReport { resource: text_of(from, "lrmd_rsc_id"), kind }
 }
 
 /// The element that names a request's resource.

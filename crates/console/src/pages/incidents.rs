@@ -216,7 +216,14 @@ fn failure(event: &Event) -> String {
         ("", status) => status.to_lowercase(),
         (reason, _) => reason.to_owned(),
     };
-    format!("{} failed on {} ({}: {reason})", event.resource(), event.field("node"), event.field("action"))
+    let alarm =
+        Some(event.field("why")).filter(|it| !it.is_empty()).map(|it| format!("{it}; ")).unwrap_or_default();
+    format!(
+        "{} failed on {} ({alarm}{}: {reason})",
+        event.resource(),
+        event.field("node"),
+        event.field("action")
+    )
 }
 
 /// A resource, or its promoted role.
@@ -260,7 +267,15 @@ impl<'e> Outages<'e> {
             ("fence_done", "off" | "reboot") if event.field("client") == cluster::fencing::DC_CLIENT => {
                 self.unfenced.insert(event.field("target"));
             }
-            ("operation_done", _) if event.has_failed() => self.ends((resource, false), node, now),
+            ("operation_done", _) if event.has_failed() => {
+                // with fast detection, the moment of the crash is known
+                let since = now.saturating_sub(event.number("detected_after"));
+                if since < now && self.nodes.get(&(resource, true)).is_some_and(|nodes| nodes.contains(node))
+                {
+                    self.ends((resource, true), node, since);
+                }
+                self.ends((resource, false), node, since)
+            }
             ("operation_done", action @ ("stop" | "demote")) => {
                 self.ends((resource, action == "demote"), node, begun)
             }

@@ -50,7 +50,13 @@ fn part(mut it: ResourceWhy, scene: &Scene) -> Why {
         obstacles: obstacles
             .map(|it| Attention { text: scene.mask.text(&it.sentence()), ..Attention::of(&it.cause, scene) })
             .collect(),
-        remarks: it.remarks.into_iter().chain(next).map(|text| scene.mask.text(&text)).collect(),
+        remarks: it
+            .remarks
+            .into_iter()
+            .chain(next)
+            .chain(it.fast_detection)
+            .map(|text| scene.mask.text(&text))
+            .collect(),
         failover: failover.collect(),
         id: it.id,
         active_on: it.active_on,

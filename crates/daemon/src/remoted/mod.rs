@@ -154,6 +154,7 @@ impl Driver {
         match input {
             Input::Remote { link, event } => self.server.link(link, event, now, out),
             Input::OperationDone(result) => self.server.done(result, now, out),
+            Input::Watch(report) => self.server.watch_report(report, out),
             _ => {}
         }
     }

@@ -137,6 +137,7 @@ pub struct Resource {
     pub promotable: bool,
     pub notify: bool,
     pub critical: bool,
+    pub fast_detection: bool,
     pub allow_migrate: bool,
     pub allow_remote_nesting: bool,
     pub exclusive_discovery: bool,

@@ -16,6 +16,7 @@ mod resources;
 mod running;
 mod stop_only;
 mod values;
+mod watch;
 
 pub use bundle::MOST_REPLICAS;
 pub use clone::{child_id, is_universal};
@@ -36,6 +37,7 @@ pub use stop_only::{FailureRecord, failure_records, found_multiply_active_on};
 pub use values::{
     Table, definition, operation, operation_meta, operation_parameters, operations, parameters,
 };
+pub use watch::{WATCHED, Watch, watch};
 
 use crate::model::{
     Attributes, Budget, Difference, Index, Model, Name, NodeId, PlanOptions, ResourceId, Severity, Tag,

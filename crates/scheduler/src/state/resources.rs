@@ -287,6 +287,10 @@ fn apply_settings(model: &Model, resource: &mut Resource, meta: &Attributes, in_
         _ => MultipleActive::StopStart,
     };
     resource.notify = is_true("notify");
+    resource.fast_detection = is_true("fast-detection")
+        && resource.is_primitive()
+        && !resource.is_fence_device
+        && !resource.is_remote_connection;
     resource.internal = is_true("internal_rsc");
     resource.allow_migrate = match text("allow-migrate") {
         Some(it) => value::parse_boolean(it) == Some(true),
@@ -413,6 +417,7 @@ fn blank(id: Name, configured_id: Name, kind: ResourceKind) -> Resource {
         promotable: false,
         notify: false,
         critical: true,
+        fast_detection: false,
         allow_migrate: false,
         allow_remote_nesting: false,
         exclusive_discovery: false,

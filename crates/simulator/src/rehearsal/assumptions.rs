@@ -43,6 +43,14 @@ pub(super) fn all(cluster: &Rehearsal, present: Option<&Catalog>) -> Vec<String>
             "agents work unless the status says otherwise, and take as long as they did last (one second without a record)",
         ),
         (
+            parts().any(|it| it.is_watched),
+            "fast detection sees a crash at once; a service that hangs is found only at its monitor's interval",
+        ),
+        (
+            parts().any(|it| it.is_watched && it.is_watch_unreported),
+            "resources with fast-detection have a process, unit, address or mount to watch; the status does not confirm that",
+        ),
+        (
             parts().any(|it| it.is_promotable),
             "promotion scores stay as they are, and a promotion succeeds; real agents may refuse it or choose another node",
         ),

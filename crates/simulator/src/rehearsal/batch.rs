@@ -106,7 +106,7 @@ impl Rehearsal {
     fn crash_together(mut self, batch: &[Failure]) -> Option<Vec<Option<Outcome>>> {
         let base = self.base.clone();
         let detection = |it: &Failure| {
-            base.catalog.parts[it.name()].interval()
+            base.catalog.parts[it.name()].detection_time()
                 + self.world.agents.fixed_duration(it.name(), "monitor").unwrap_or(0)
         };
         let detections: Vec<u64> = batch.iter().map(detection).collect();

@@ -113,6 +113,9 @@ impl Rehearsal {
             Some(remote) => remote.active.retain(|one| *one != name),
             None => self.world.break_resource(&host, &name),
         }
+        if self.base.catalog.parts.get(part).is_some_and(|it| it.is_watched) {
+            self.world.alarm(&host, &name);
+        }
         self.world.end_guests();
     }
 

@@ -7,7 +7,7 @@ use cib::value::Role;
 use scheduler::model::{Model, ResourceId};
 use scheduler::state;
 
-use crate::world::World;
+use crate::world::{ALARM_DELAY, World};
 
 /// All services of a cluster.
 #[derive(Debug, Default)]
@@ -36,6 +36,10 @@ pub(super) struct Part {
     pub promoted_max: usize,
     /// See [`view::health::waits_for_standby`].
     pub waits_for_standby: bool,
+    /// Its crash raises an alarm of `fast-detection`.
+    pub is_watched: bool,
+    /// That is only assumed.
+    pub is_watch_unreported: bool,
     monitors: Vec<Monitor>,
 }
 
@@ -96,6 +100,11 @@ impl Part {
         self.monitor().map_or(0, |it| it.interval)
     }
 
+    /// The most milliseconds from a crash to the next monitor.
+    pub fn detection_time(&self) -> u64 {
+        if self.is_watched { self.interval().min(ALARM_DELAY) } else { self.interval() }
+    }
+
     fn of(model: &mut Model<'_>, id: ResourceId, service: usize) -> Part {
         let (it, top) = (&model.resources[id], &model.resources[model.top_of(id)]);
         let monitors = state::operations(model, id).iter().filter_map(Monitor::of);
@@ -107,6 +116,8 @@ impl Part {
             is_managed: it.managed,
             promoted_max: top.clone_settings().map_or(0, |it| it.promoted_max.unsigned_abs() as usize),
             waits_for_standby: view::health::waits_for_standby(it),
+            is_watched: it.fast_detection && it.managed,
+            is_watch_unreported: false,
             monitors: monitors.collect(),
         }
     }
@@ -177,6 +188,9 @@ impl Catalog {
             let container = state::launcher_of_node(model, node).filter(|it| model.bundle_of(*it).is_some());
             let host = container.and_then(|it| state::current_node(model, it)).unwrap_or(node);
             part.place.add(&model.nodes[host].name, it.current_role == Role::Promoted);
+            let watch = state::watch(model, id, node, it.current_role);
+            part.is_watched &= watch != state::Watch::Nothing;
+            part.is_watch_unreported |= watch == state::Watch::Unreported;
         }
     }
 

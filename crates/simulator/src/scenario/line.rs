@@ -47,7 +47,11 @@ pub(super) enum Deed {
     Fail {
         resource: String,
         node: Option<String>,
+        /// No watcher notices.
+        is_silent: bool,
     },
+    /// The resource's watchers on all hosts raise an alarm.
+    Alarm(String),
     Launch {
         resource: String,
         node: String,
@@ -94,7 +98,7 @@ impl Deed {
 type Parsed<T> = Result<T, Fault>;
 
 /// Lines by their first word, with how they are written.
-const LINES: [(&str, &str, fn(&mut Line<'_>) -> Parsed<Deed>); 28] = [
+const LINES: [(&str, &str, fn(&mut Line<'_>) -> Parsed<Deed>); 29] = [
     ("start", "start [NODE...]", start),
     ("stop", "stop NODE...", |line| Ok(Deed::Stop(line.hosts()?))),
     ("power", "power off NODE..., or power on NODE...", power),
@@ -105,9 +109,10 @@ const LINES: [(&str, &str, fn(&mut Line<'_>) -> Parsed<Deed>); 28] = [
     ("resume", "resume NODE...", |line| Ok(Deed::Resume(line.nodes()?))),
     ("split", "split NODE... [| NODE...]", split),
     ("heal", "heal", |_| Ok(Deed::Heal)),
-    ("fail", "fail RESOURCE [on NODE]", |line| {
-        Ok(Deed::Fail { resource: line.resource()?, node: line.place()? })
+    ("fail", "fail RESOURCE [on NODE] [silently]", |line| {
+        Ok(Deed::Fail { resource: line.resource()?, node: line.place()?, is_silent: line.has("silently") })
     }),
+    ("alarm", "alarm RESOURCE", |line| Ok(Deed::Alarm(line.resource()?))),
     ("launch", "launch RESOURCE on NODE", launch),
     ("standby", "standby NODE...", |line| standby(line, true)),
     ("unstandby", "unstandby NODE...", |line| standby(line, false)),

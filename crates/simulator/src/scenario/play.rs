@@ -281,7 +281,13 @@ impl Player {
                     return Err(Fault::new(place, format!("{node} has no power at this moment")));
                 }
             }
-            Deed::Fail { resource, node } => self.fail(resource, node.as_deref(), place)?,
+            Deed::Fail { resource, node, is_silent } => {
+                self.fail(resource, node.as_deref(), *is_silent, place)?
+            }
+            Deed::Alarm(resource) => {
+                let hosts: Vec<String> = self.world.services().map(|(host, ..)| host.to_owned()).collect();
+                hosts.iter().for_each(|host| self.world.alarm(host, resource));
+            }
             Deed::Start(nodes) => self.for_each(nodes, place, Player::start)?,
             Deed::Stop(nodes) => self.for_each(nodes, place, Player::stop)?,
             Deed::PowerOff(nodes) => self.for_each(nodes, place, Player::power_off)?,
@@ -364,7 +370,13 @@ impl Player {
     }
 
     /// Without a node, the copy on the first host that has one fails.
-    fn fail(&mut self, resource: &str, node: Option<&str>, place: Place) -> Result<(), Fault> {
+    fn fail(
+        &mut self,
+        resource: &str,
+        node: Option<&str>,
+        is_silent: bool,
+        place: Place,
+    ) -> Result<(), Fault> {
         let copy = self.world.services().filter(|(host, ..)| node.is_none_or(|node| node == *host)).find_map(
             |(host, active, _)| {
                 Some((host.to_owned(), active.iter().find(|one| cib::base_name(one) == resource)?.clone()))
@@ -380,6 +392,9 @@ impl Player {
                 host.promoted.retain(|one| *one != instance);
             }
             None => self.world.break_resource(&node, &instance),
+        }
+        if !is_silent {
+            self.world.alarm(&node, &instance);
         }
         Ok(())
     }

@@ -26,7 +26,14 @@ const FAULTS: [(&str, &[&str]); 31] = [
     ("connection moves", &["location REMOTE-place REMOTE SCORE: NODE"]),
     (
         "service crash",
-        &["fail SERVICE", "fail SERVICE on HOST", "agent STATEFUL promote verifies;fail STATEFUL"],
+        &[
+            "fail SERVICE",
+            "fail SERVICE on HOST",
+            "agent STATEFUL promote verifies;fail STATEFUL",
+            "rsc_defaults fast-detection=true|fail SERVICE|fail SERVICE",
+            "rsc_defaults fast-detection=true|fail SERVICE silently|alarm SERVICE",
+            "rsc_defaults fast-detection=true|MOVE;alarm SERVICE|alarm SERVICE",
+        ],
     ),
     (
         "failing agent",

@@ -145,6 +145,7 @@ impl World {
     }
 
     pub(super) fn run_agent(&mut self, id: NodeId, operation: AgentRun) {
+        self.follow_run(&self.hosts[&id].name.clone(), &operation);
         let duration = self.duration(id, &operation.resource, operation.action.as_str());
         let duration = self.agents.limit(duration, operation.timeout);
         let name = self.hosts.get(&id).map_or("", |host| &host.name);

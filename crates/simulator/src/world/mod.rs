@@ -7,6 +7,7 @@ mod quirk;
 mod ring;
 mod services;
 mod timeline;
+mod watchers;
 mod wiring;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,6 +22,7 @@ pub use disk::{Damage, Disk};
 pub use host::Host;
 pub use quirk::Quirk;
 pub use ring::Ring;
+pub(crate) use watchers::ALARM_DELAY;
 
 use crate::bus::{Bus, Delivery};
 use crate::invariants::{self, Watch};

@@ -55,6 +55,7 @@
   <rsc_defaults>
     <meta_attributes id="rsc_defaults-meta_attributes">
       <nvpair id="rsc_defaults-meta_attributes-resource-stickiness" name="resource-stickiness" value="100"/>
+      <nvpair id="rsc_defaults-meta_attributes-fast-detection" name="fast-detection" value="true"/>
     </meta_attributes>
   </rsc_defaults>
 </configuration>

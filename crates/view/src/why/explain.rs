@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use cib::value::{Role, Score};
 use scheduler::model::{ActionId, Cause as Reason, Change, Id, Model, NodeId, ResourceId, Task};
+use scheduler::state::{Watch, watch};
 
 use super::reasons::{action, cause, origin_text};
 use super::run::{Run, host, in_progress, leaves, planned, unavailable};
@@ -51,6 +52,9 @@ impl Run<'_> {
             Some(format!("{} is {}", node_name(*node), Whereabouts::of(model, *node, place)?))
         };
         ResourceWhy {
+            fast_detection: active_on
+                .first()
+                .and_then(|node| fast_detection(watch(model, resource, *node, role))),
             whereabouts: active_on.iter().filter_map(whereabouts).collect(),
             name: it.printable_id().to_string(),
             id: it.id.to_string(),
@@ -235,6 +239,18 @@ fn remarks(model: &Model, resource: ResourceId) -> Vec<String> {
         (it.removed, "it is not in the configuration any more"),
     ];
     all.into_iter().filter(|(holds, _)| *holds).map(|(_, text)| text.to_owned()).collect()
+}
+
+fn fast_detection(watch: Watch<'_>) -> Option<String> {
+    let state = match watch {
+        Watch::Off => return None,
+        Watch::Active(subject) => &format!("watches {subject}"),
+        Watch::Unmanaged => "is paused while the resource is unmanaged or in maintenance",
+        Watch::NoMonitor => "has no effect: this role has no recurring monitor",
+        Watch::Unreported => "is on, but the node has not reported what it watches",
+        Watch::Nothing => "found nothing to watch; the monitor runs at its interval",
+    };
+    Some(format!("fast detection {state}"))
 }
 
 fn is_usable(node: &NodeWhy) -> bool {

@@ -44,6 +44,7 @@ fn part(part: &ResourceWhy) -> Value {
             })
         }),
         "remarks": part.remarks,
+        "fast_detection": part.fast_detection,
         "failover": readiness(&part.failover),
         "actions": actions.collect::<Vec<Value>>(),
         "nodes": nodes.collect::<Vec<Value>>(),

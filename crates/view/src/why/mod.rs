@@ -73,6 +73,8 @@ pub struct ResourceWhy {
     pub prospect: Option<Prospect>,
     /// What else is notable: it failed and is recovered, it is no longer configured, …
     pub remarks: Vec<String>,
+    /// What is watched, as a sentence.
+    pub fast_detection: Option<String>,
     pub nodes: Vec<NodeWhy>,
     /// Why it gets that role.
     pub role_cause: String,

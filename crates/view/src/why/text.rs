@@ -40,7 +40,9 @@ pub fn lines(why: &Why) -> Lines {
 /// `said` are the obstacles of the parts before: instances of a clone mostly share them.
 fn part<'w>(part: &'w ResourceWhy, said: &mut Vec<&'w [Obstacle]>) -> Lines {
     let mut out = vec![(Style::Title, format!("{}: {}", part.name, verdict(part)))];
-    out.extend(part.whereabouts.iter().map(|line| (Style::Plain, format!("  {line}"))));
+    out.extend(
+        part.whereabouts.iter().chain(&part.fast_detection).map(|line| (Style::Plain, format!("  {line}"))),
+    );
     if part.obstacles.is_empty() || !said.contains(&part.obstacles.as_slice()) {
         said.push(&part.obstacles);
         obstacles(part, &mut out);

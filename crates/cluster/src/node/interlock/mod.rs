@@ -103,6 +103,10 @@ impl Node {
         Some((gate, policy))
     }
 
+    pub(super) fn limits(&mut self) -> Option<&Limits> {
+        self.gate().map(|(_, policy)| policy.limits)
+    }
+
     fn enforced_gate(&mut self) -> Option<(&mut Gate, Configured<'_>)> {
         if self.options().interlock_enforced { self.gate() } else { None }
     }

@@ -104,6 +104,11 @@ impl Server {
         self.operate(out, |operations, progress| operations.done(result, now, progress));
     }
 
+    /// Passes a watcher's report to the cluster node, which decides when monitors run.
+    pub fn watch_report(&mut self, report: crate::watch::WatchReport, out: &mut Vec<Effect>) {
+        self.notify(Notice::Watch(report), out);
+    }
+
     /// Does what is due.
     pub fn deadline(&mut self, now: Now, out: &mut Vec<Effect>) {
         self.operate(out, |operations, progress| operations.deadline(now, progress));

@@ -1,0 +1,93 @@
+//! Waits for the exit of a resource's main processes, and follows a service that replaces them.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use tokio::task::JoinSet;
+
+use super::process_table::{Details, Process, Scanner, read_list, update_list};
+use super::{Event, SETTLING_TIME};
+use crate::Run;
+use crate::process::Watched;
+
+/// The longest wait for a possible successor to take over, for example to write its pid file.
+const HANDOVER_TIME: Duration = Duration::from_secs(1);
+
+pub(super) struct MainProcesses {
+    list: PathBuf,
+    /// As in [`Details::origin`].
+    origin: (String, String),
+    /// Those that were watched at the last event.
+    former: Vec<Details>,
+}
+
+impl MainProcesses {
+    pub fn new(monitor: &Run, list: &Path) -> MainProcesses {
+        let node = monitor.parameters.get("CRM_meta_on_node").cloned().unwrap_or_default();
+        MainProcesses { list: list.to_owned(), origin: (monitor.resource.clone(), node), former: Vec::new() }
+    }
+
+    /// `None` if there are none.
+    pub async fn next_exit(&mut self, scanner: &Scanner, announce: impl Fn(String)) -> Option<Event> {
+        if !self.former.is_empty() || read_list(&self.list).is_none() {
+            update_list(&self.list, self.search(scanner).await).ok()?;
+            self.former.clear();
+        }
+        let listed = read_list(&self.list).filter(|it| !it.is_empty())?;
+        let read = |it: Process| it.current().unwrap_or(it).details();
+        let watched: Vec<Details> =
+            tokio::task::spawn_blocking(move || listed.into_iter().map(read).collect()).await.ok()?;
+        announce(watched.iter().map(|it| it.process.to_string()).collect::<Vec<_>>().join(", "));
+        let mut exits: JoinSet<_> = watched.iter().map(|it| exit_of(it.process.clone())).collect();
+        let exited = exits.join_next().await?.ok()??;
+        let event = Event { cause: format!("{exited} exited"), at: Instant::now() };
+        self.former = watched;
+        let _ = tokio::time::timeout(HANDOVER_TIME, self.settle(&exited, scanner)).await;
+        Some(event)
+    }
+
+    /// Ends when nothing is left that a monitor could misjudge: neither a zombie nor a successor.
+    async fn settle(&self, exited: &Process, scanner: &Scanner) {
+        loop {
+            tokio::time::sleep(SETTLING_TIME).await;
+            let successors = self.search(scanner).await;
+            if successors.is_empty() && exited.current().is_none() {
+                return;
+            }
+            for successor in successors {
+                exit_of(successor).await;
+            }
+        }
+    }
+
+    /// Main processes that no tracked operation has started: the service has replaced itself, or is older than the setting.
+    /// A wrong guess costs one monitor.
+    async fn search(&self, scanner: &Scanner) -> Vec<Process> {
+        let all = scanner.scan().await;
+        let related: Vec<&Process> =
+            all.iter().filter(|it| self.is_related(it)).map(|it| &it.process).collect();
+        // this daemon's children are agents
+        let parents: BTreeSet<u32> = related.iter().map(|it| it.pid).chain([std::process::id()]).collect();
+        let is_new = |it: &&Process| self.former.iter().all(|former| former.process.pid != it.pid);
+        related.into_iter().filter(|it| !parents.contains(&it.parent)).filter(is_new).cloned().collect()
+    }
+
+    fn is_related(&self, it: &Details) -> bool {
+        let follows = |former: &Details| {
+            let is_alike = it.process.group == former.process.group
+                || !it.command.is_empty() && it.command == former.command;
+            is_alike && it.process.started >= former.process.started
+        };
+        it.origin.as_ref().map_or_else(|| self.former.iter().any(follows), |origin| *origin == self.origin)
+    }
+}
+
+/// `None` if the process cannot be watched.
+async fn exit_of(process: Process) -> Option<Process> {
+    let handle = Watched::open(process.pid);
+    if process.is_alive() {
+        handle.ok()?.ended().await.ok()?;
+    }
+    Some(process)
+}
