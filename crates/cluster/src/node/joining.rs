@@ -32,7 +32,7 @@ use crate::state_form::StateForm;
 use crate::text::Fragment;
 use crate::{Incarnation, NodeName};
 
-/// How long a manager may be away while its host is there, in milliseconds.
+/// How long a manager may be away while its host is there, at least, in milliseconds.
 const MANAGER_RETURN: u64 = 3_000;
 
 /// The attribute that asks for an orderly leave.
@@ -689,7 +689,9 @@ impl Node {
             state.is_some_and(|state| state.expected.as_deref() == Some("member"))
         };
         let mut gone = self.view.hosts.iter().filter(|id| !self.view.members.contains(id));
-        gone.any(vanished).then_some(self.now.monotonic + MANAGER_RETURN)
+        // the token timeout says for how long a host of this cluster may stall
+        let token = self.hearing.times().map_or(0, |times| times.token);
+        gone.any(vanished).then_some(self.now.monotonic + MANAGER_RETURN.max(token))
     }
 
     /// Nodes that were never seen may still be starting (rules 4.21.2 and 4.41.1).
