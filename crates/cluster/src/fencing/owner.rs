@@ -329,13 +329,15 @@ impl FenceOperation {
         self.last_failure.clone().unwrap_or((ExecutionStatus::Error, "it failed".to_owned()))
     }
 
-    /// Follows the target while its watchdog is waited for (rule 4.59.8). `has_restarted`: it has joined as a new incarnation,
-    /// for which this fencing does not count anyway.
+    /// Follows the target while its watchdog is waited for (rule 4.59.8). `has_restarted`: it has joined as a new incarnation.
+    /// If its host never left the membership, only the daemon has restarted.
     pub fn watch_target(&mut self, is_present: bool, has_quorum: bool, has_restarted: bool) {
         let Some(awaited) = &mut self.awaiting else { return };
         awaited.was_absent |= !is_present;
         awaited.may_have_recovered |= awaited.was_absent && (is_present || !has_quorum);
-        awaited.may_have_recovered &= !has_restarted;
+        if has_restarted {
+            awaited.may_have_recovered = !awaited.was_absent;
+        }
     }
 
     /// Ends the awaited attempt if its executor is lost or its time is over; a watchdog whose time is over
