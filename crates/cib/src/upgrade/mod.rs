@@ -45,6 +45,9 @@ pub static SCHEMAS: [&str; 26] = [
 /// The schema that everything is upgraded to.
 pub const NEWEST: &str = "pacemaker-4.0";
 
+/// The schema of a new CIB: the newest of Pacemaker 2.1.5, the version that the tools report.
+pub const DEFAULT: &str = "pacemaker-3.9";
+
 /// The pseudo-schema that turns validation and upgrade off.
 pub const NO_SCHEMA: &str = "none";
 
@@ -305,21 +308,21 @@ impl Editor<'_> {
             .any(|pair| self.doc.attribute(pair, "name") == Some(name))
     }
 
-    /// Adds a pair to the first block `tag` below `parent`, making the block if there is none.
+    /// Adds a pair to the first unconditional block `tag` below `parent`, or to a new one.
     fn add_pair(&mut self, parent: NodeId, tag: &str, block_id: &str, name: &str, value: &str) {
-        let block = match self.doc.child(parent, tag) {
-            Some(block) => block,
-            None => {
-                let block = self.doc.append_element(parent, tag);
-                self.doc.set_attribute(block, "id", block_id);
-                block
-            }
-        };
-        let id = format!("{}-{name}", self.id_of(block));
-        let pair = self.doc.append_element(block, "nvpair");
-        self.doc.set_attribute(pair, "id", &id);
+        let plain = self.children(parent, tag).into_iter().find(|it| self.doc.child(*it, "rule").is_none());
+        let block = plain.unwrap_or_else(|| self.append(parent, tag, block_id));
+        let pair = self.append(block, "nvpair", &format!("{}-{name}", self.id_of(block)));
         self.doc.set_attribute(pair, "name", name);
         self.doc.set_attribute(pair, "value", value);
+    }
+
+    /// Appends an element with this id, numbered if it is taken.
+    fn append(&mut self, parent: NodeId, tag: &str, id: &str) -> NodeId {
+        let id = references::free_id(self, id);
+        let element = self.doc.append_element(parent, tag);
+        self.doc.set_attribute(element, "id", &id);
+        element
     }
 }
 

@@ -112,12 +112,12 @@ fn drop_emptied(editor: &mut Editor<'_>) {
     }
 }
 
-fn free_id(editor: &Editor<'_>, id: &str) -> String {
+pub(super) fn free_id(editor: &Editor<'_>, id: &str) -> String {
     let all: BTreeSet<&str> = editor
         .doc
         .descendants(editor.doc.root())
         .filter_map(|node| editor.doc.attribute(node, "id"))
         .collect();
-    let mut candidates = (1..).map(|number| format!("{id}-{number}"));
+    let mut candidates = std::iter::once(id.to_owned()).chain((1..).map(|number| format!("{id}-{number}")));
     candidates.find(|candidate| !all.contains(&**candidate)).unwrap_or_default()
 }

@@ -45,11 +45,17 @@ pub(super) fn apply(editor: &mut Editor<'_>) {
     for resource in editor.all(&["primitive", "template"]) {
         instance_attributes(editor, resource);
         meta_attributes(editor, resource);
+        let mut required = Vec::new();
         for operations in editor.children(resource, "operations") {
             for op in editor.children(operations, "op") {
-                operation(editor, resource, op);
+                required.extend(take_requires(editor, op));
+                editor
+                    .children(op, "instance_attributes")
+                    .into_iter()
+                    .for_each(|block| move_to_meta(editor, op, block));
             }
         }
+        require(editor, resource, &required);
     }
     for colocation in editor.all(&["rsc_colocation"]) {
         for name in ["score-attribute", "score-attribute-mangle"] {
@@ -165,28 +171,45 @@ fn meta_attributes(editor: &mut Editor<'_>, resource: NodeId) {
     }
 }
 
-fn operation(editor: &mut Editor<'_>, resource: NodeId, op: NodeId) {
-    let starts = matches!(editor.doc.attribute(op, "name"), Some("start" | "promote"));
-    if let Some(value) = editor.attr(op, "requires") {
+/// Removes `requires` from an operation. Returns the values that had an effect.
+fn take_requires(editor: &mut Editor<'_>, op: NodeId) -> Vec<String> {
+    let mut values = Vec::from_iter(editor.attr(op, "requires"));
+    if !values.is_empty() {
         editor.changed(op, "Moved requires to the resource's meta-attributes");
         editor.doc.remove_attribute(op, "requires");
-        require(editor, resource, starts, &value);
     }
     for block in operation_blocks(editor, op) {
         for pair in editor.pairs(block) {
-            let Some(name) = editor.attr(pair, "name") else { continue };
-            let value = editor.attr(pair, "value").unwrap_or_default();
-            if name == "requires" {
+            if editor.doc.attribute(pair, "name") == Some("requires") {
+                values.extend(editor.attr(pair, "value"));
                 editor.drop(pair, "it is a meta-attribute of the resource now");
-                require(editor, resource, starts, &value);
-            } else if editor.doc.name(block) == "instance_attributes"
-                && OPERATION_META.contains(&name.as_str())
-            {
-                editor.drop(pair, "it is a meta-attribute of the operation now");
-                let block_id = format!("{}-meta_attributes", editor.id_of(op));
-                editor.add_pair(op, "meta_attributes", &block_id, &name, &value);
             }
         }
+    }
+    if matches!(editor.doc.attribute(op, "name"), Some("start" | "promote")) { values } else { Vec::new() }
+}
+
+/// Moves an operation's settings out of a block of parameters, into a new block with the same score and rule.
+fn move_to_meta(editor: &mut Editor<'_>, op: NodeId, block: NodeId) {
+    let mut pairs = editor.pairs(block);
+    pairs.retain(|it| editor.doc.attribute(*it, "name").is_some_and(|name| OPERATION_META.contains(&name)));
+    if pairs.is_empty() {
+        return;
+    }
+    let meta = editor.append(op, "meta_attributes", &format!("{}-meta_attributes", editor.id_of(op)));
+    if let Some(score) = editor.attr(block, "score") {
+        editor.doc.set_attribute(meta, "score", &score);
+    }
+    if let Some(id) = editor.doc.child(block, "rule").map(|rule| editor.id_of(rule)) {
+        let rule = editor.doc.append_element(meta, "rule");
+        editor.doc.set_attribute(rule, "id-ref", &id);
+    }
+    for pair in pairs {
+        let [name, value] = ["name", "value"].map(|it| editor.attr(pair, it).unwrap_or_default());
+        editor.drop(pair, "it is a meta-attribute of the operation now");
+        let moved = editor.append(meta, "nvpair", &format!("{}-{name}", editor.id_of(meta)));
+        editor.doc.set_attribute(moved, "name", &name);
+        editor.doc.set_attribute(moved, "value", &value);
     }
 }
 
@@ -196,8 +219,14 @@ fn operation_blocks(editor: &Editor<'_>, op: NodeId) -> Vec<NodeId> {
     blocks
 }
 
-fn require(editor: &mut Editor<'_>, resource: NodeId, starts: bool, value: &str) {
-    if starts && !editor.has_pair(resource, "meta_attributes", "requires") {
+/// Gives a resource the strictest of these requirements, unless it has its own.
+fn require(editor: &mut Editor<'_>, resource: NodeId, values: &[String]) {
+    const ORDER: [&str; 4] = ["nothing", "quorum", "fencing", "unfencing"];
+    let strictest =
+        values.iter().max_by_key(|value| ORDER.iter().position(|it| it.eq_ignore_ascii_case(value)));
+    if let Some(value) = strictest
+        && !editor.has_pair(resource, "meta_attributes", "requires")
+    {
         let block_id = format!("{}-meta_attributes", editor.id_of(resource));
         editor.add_pair(resource, "meta_attributes", &block_id, "requires", value);
     }

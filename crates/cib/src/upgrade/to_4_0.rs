@@ -214,6 +214,13 @@ fn forget(editor: &mut Editor<'_>, gone: &BTreeSet<String>) {
             editor.drop(permission, "the resource is gone");
         }
     }
+    for tag in editor.all(&["tag"]) {
+        if editor.doc.contains(tag) && editor.doc.child(tag, "obj_ref").is_none() {
+            let gone = BTreeSet::from([editor.id_of(tag)]);
+            editor.drop(tag, "nothing is left in it");
+            forget(editor, &gone);
+        }
+    }
 }
 
 fn meta_attributes(editor: &mut Editor<'_>) {
@@ -324,6 +331,9 @@ fn several_rules(editor: &mut Editor<'_>) {
         for kept in 0..rules.len() {
             let copy = editor.doc.duplicate(parent, Some(editor.doc.position(constraint)), constraint);
             editor.doc.set_attribute(copy, "id", &format!("{PREFIX}{id}-{}", kept + 1));
+            if kept > 0 {
+                refer_to_sets(editor, copy);
+            }
             let copies = editor.children(copy, "rule");
             for (position, rule) in copies.into_iter().enumerate() {
                 if position != kept {
@@ -332,6 +342,16 @@ fn several_rules(editor: &mut Editor<'_>) {
             }
         }
         editor.doc.remove(constraint);
+    }
+}
+
+/// Turns the resource sets of a copied constraint into references, because ids are unique.
+fn refer_to_sets(editor: &mut Editor<'_>, copy: NodeId) {
+    for set in editor.children(copy, "resource_set") {
+        let Some(id) = editor.attr(set, "id") else { continue };
+        editor.doc.clear_children(set);
+        editor.doc.clear_attributes(set);
+        editor.doc.set_attribute(set, "id-ref", &id);
     }
 }
 
