@@ -33,12 +33,21 @@ pub struct Finding {
     /// Path of the element, as patch sets write it.
     pub path: String,
     pub message: String,
+    /// The finding for someone who typed a command and never saw the XML: it names the object, and has no line or path.
+    pub plain: String,
 }
 
 impl Finding {
     /// A warning about the document as a whole.
     pub(crate) fn of_document(message: String) -> Finding {
-        Finding { severity: Severity::Warning, line: 0, column: 0, path: String::new(), message }
+        Finding {
+            severity: Severity::Warning,
+            line: 0,
+            column: 0,
+            path: String::new(),
+            plain: message.clone(),
+            message,
+        }
     }
 }
 
@@ -111,6 +120,20 @@ fn number(schema: &str) -> Number {
     parsed.unwrap_or((u8::MAX, 0))
 }
 
+/// The kind and id of the primitive or top-level object that an element belongs to.
+fn object_name(element: Element<'_>) -> String {
+    let is_object = |it: &Element<'_>| {
+        it.name() == "primitive"
+            || it.parent().and_then(|it| it.parent()).is_some_and(|it| it.name() == "configuration")
+    };
+    let object = std::iter::successors(Some(element), |it| it.parent()).find(is_object).unwrap_or(element);
+    let kind = object.name().trim_start_matches("rsc_").replace(['_', '-'], " ");
+    match object.attr("uname").or(object.attr("id")) {
+        Some(id) => format!("{kind} '{id}'"),
+        None => kind,
+    }
+}
+
 fn meant(candidate: Option<&str>) -> String {
     candidate.map_or_else(String::new, |candidate| format!("; did you mean '{candidate}'?"))
 }
@@ -138,14 +161,15 @@ impl<'a> Validator<'a> {
     }
 
     fn error(&mut self, element: Element<'a>, message: impl Into<String>) {
-        self.find(Severity::Error, element, message.into());
+        self.find(Severity::Error, element, message.into(), None);
     }
 
     fn warn(&mut self, element: Element<'a>, message: impl Into<String>) {
-        self.find(Severity::Warning, element, message.into());
+        self.find(Severity::Warning, element, message.into(), None);
     }
 
-    fn find(&mut self, severity: Severity, element: Element<'a>, message: String) {
+    /// `plain` is the same without XML terms, if the message has any.
+    fn find(&mut self, severity: Severity, element: Element<'a>, message: String, plain: Option<String>) {
         if self.findings.len() < MAX_FINDINGS {
             let path = xml::diff::path_of(self.document, element.id);
             self.findings.push(Finding {
@@ -153,6 +177,7 @@ impl<'a> Validator<'a> {
                 line: element.line(),
                 column: element.column(),
                 path,
+                plain: format!("{}: {}", object_name(element), plain.as_ref().unwrap_or(&message)),
                 message,
             });
         }
@@ -206,7 +231,13 @@ impl<'a> Validator<'a> {
                 }
                 None => {
                     let hint = meant(closest(known.iter().map(|attribute| attribute.name), name));
-                    self.error(element, format!("{} has no attribute '{name}'{hint}", element.name()));
+                    let message = format!("{} has no attribute '{name}'{hint}", element.name());
+                    self.find(
+                        Severity::Error,
+                        element,
+                        message,
+                        Some(format!("invalid option '{name}'{hint}")),
+                    );
                 }
             }
         }
@@ -247,7 +278,8 @@ impl<'a> Validator<'a> {
             Kind::Devices => "ids of fence devices with commas between".to_owned(),
         };
         let message = format!("{} has {name}='{value}', which should be {expected}", element.name());
-        self.error(element, message);
+        let plain = format!("'{value}' is not a valid {name} value, use {expected}");
+        self.find(Severity::Error, element, message, Some(plain));
     }
 
     fn score_size(&mut self, element: Element<'a>, name: &str, value: &str) {
@@ -260,7 +292,8 @@ impl<'a> Validator<'a> {
         if self.redefined.contains(&element.id) {
             let first = self.ids.get(id).map_or(0, |first| self.document.line(*first));
             let place = if first > 0 { format!(" (first in line {first})") } else { String::new() };
-            self.error(element, format!("ID {id} redefined{place}"));
+            let plain = format!("the id '{id}' would be used twice, choose another one");
+            self.find(Severity::Error, element, format!("ID {id} redefined{place}"), Some(plain));
         }
         if !is_xml_name(id) {
             let message = format!(
@@ -281,7 +314,9 @@ impl<'a> Validator<'a> {
         }
         let hint =
             if self.findings.len() < MAX_HINTS { meant(self.similar_id(target)) } else { String::new() };
-        self.error(element, format!("IDREF attribute {name} references an unknown ID \"{target}\"{hint}"));
+        let message = format!("IDREF attribute {name} references an unknown ID \"{target}\"{hint}");
+        let plain = format!("it needs '{target}', which would not exist{hint}");
+        self.find(Severity::Error, element, message, Some(plain));
     }
 
     /// Ids of top-level things that constraints may name, closest to `target`.
