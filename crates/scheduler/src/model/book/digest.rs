@@ -84,11 +84,13 @@ fn add(all: &mut Parameters, more: &Attributes) {
 
 /// Whether `resource` connects to a bundle node at the address of its container's host.
 pub(crate) fn has_host_address(model: &mut Model<'_>, resource: ResourceId) -> bool {
+    // for every resource: evaluating its rules without a node can set the recheck time (rule 3.17.1)
+    let parameters = state::parameters(model, resource, None);
     let it = &model.resources[resource];
     it.is_remote_connection
         && it.launcher.is_some()
         && model.bundle_of(resource).is_some()
-        && state::parameters(model, resource, None).get("addr").is_some_and(|addr| **addr == *"#uname")
+        && parameters.get("addr").is_some_and(|addr| **addr == *"#uname")
 }
 
 /// The host that stands for the address `#uname` of a bundle's connection: where its container goes, or
