@@ -379,7 +379,10 @@ fn fence_reply(record: &FenceRecord) -> Reply {
     }
     let code = if record.status == ExecutionStatus::TimedOut.number() {
         RefusalCode::TimedOut
-    } else if record.status == ExecutionStatus::NoFenceDevice.number() {
+    } else if [ExecutionStatus::NoFenceDevice, ExecutionStatus::NotInstalled]
+        .iter()
+        .any(|it| it.number() == record.status)
+    {
         RefusalCode::NotFound
     } else {
         RefusalCode::Failed
