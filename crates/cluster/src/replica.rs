@@ -706,7 +706,7 @@ fn read_document<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Ci
 
 /// A CIB older than any other (rule 4.23.9).
 fn empty() -> CibDocument {
-    let mut document = CibDocument::empty(cib::upgrade::NEWEST, FEATURE_SET).into_document();
+    let mut document = CibDocument::empty(cib::upgrade::DEFAULT, FEATURE_SET).into_document();
     let root = document.root();
     for counter in cib::version::VERSION_ATTRIBUTES {
         document.set_attribute(root, counter, "0");

@@ -119,7 +119,7 @@ fn a_stored_cib_of_an_unknown_schema_is_left_alone() {
     world.kill("node3");
     world.run(1000);
     let stored = world.host("node3").disk.cib.clone().expect("it was stored");
-    let future = stored.replace("validate-with=\"pacemaker-4.0\"", "validate-with=\"pacemaker-9.9\"");
+    let future = stored.replace(cib::upgrade::DEFAULT, "pacemaker-9.9");
     assert_ne!(future, stored);
     world.set_disk("node3", &future);
     world.start("node3");

@@ -71,7 +71,7 @@ const CRM: &[Part] = &[
             Do("crm configure delete d5"),
             Refused("crm_resource -r d5 -q", "d5"),
             Refused("crm configure order bad Mandatory: d1 nothere", "nothere"),
-            Shows("crm configure schema", "pacemaker-4.0"),
+            Shows("crm configure schema", "pacemaker-3.9"),
             Do("crm cib new bare empty && crm -c bare configure property stonith-enabled=false"),
             Do("crm -c bare configure primitive P ocf:pacemaker:Stateful"),
             Do("crm -c bare configure ms M P"),
