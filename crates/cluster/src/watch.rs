@@ -1,4 +1,4 @@
-//! What passes between a node and the watchers of `fast-detection` (`docs/fast-detection.md`).
+//! What passes between a node and the watchers of `fast-detection` (`docs/configure/fast-detection.md`).
 //!
 //! Watchers get no orders: they follow the agent runs that have [`PARAMETER`]. So they work alike on a remote host.
 

@@ -126,6 +126,8 @@ fn is_node_of(places: &Places, name: &str) -> bool {
 pub fn welcome(places: &Places) -> cluster::Result<()> {
     start_service();
     fencing::offer();
+    println!("\nTo notice a crashed service at once (a restart by hand then counts as a failure):\n");
+    println!("    pcs resource defaults update fast-detection=true");
     tell_next(places)
 }
 

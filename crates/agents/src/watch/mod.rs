@@ -1,4 +1,4 @@
-//! Waits for signs that a service has failed, without polling (`docs/fast-detection.md`).
+//! Waits for signs that a service has failed, without polling (`docs/configure/fast-detection.md`).
 
 mod kernel;
 mod main_processes;
