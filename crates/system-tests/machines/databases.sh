@@ -109,3 +109,12 @@ follow_remedies() {
         timeout 180 bash -c "${remedy//\\\"/\"}" </dev/null || true
     done </tmp/remedies
 }
+
+# Kills the server with all its processes.
+kill_postgresql() { { postmaster; pgrep -P "$(postmaster)"; } | xargs kill -KILL || true; }
+
+# Patroni has a synchronous and an asynchronous standby. The primary becomes 'old'.
+patroni_ready() {
+    test "$(sql postgresql "SELECT sync_state FROM pg_stat_replication WHERE state = 'streaming' ORDER BY 1" | xargs)" = 'async sync'
+    name_roles "$(server postgresql)"
+}

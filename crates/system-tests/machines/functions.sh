@@ -94,3 +94,13 @@ served() { curl -sSf -m 5 -o /dev/null --retry 120 --retry-all-errors --retry-de
 for_containers() {
     printf 'system {\n allow_knet_handle_fallback: yes\n sched_rr: no\n move_to_root_cgroup: no\n}\n' >>/etc/corosync/corosync.conf
 }
+
+# watching RESOURCE TEXT: fast detection watches this.
+watching() { systole why "$1" | grep -F "fast detection watches $2"; }
+
+# recovered RESOURCE COUNT: it has failed so often on this node, and is watched again.
+recovered() {
+    test "$(crm_failcount -r "$1" -N "$(hostname)" -G -q)" = "$2"
+    crm_resource --wait --timeout=60s
+    watching "$1"
+}

@@ -28,7 +28,7 @@ const POSTGRESQL: Kind = Kind::Database("postgresql");
 pub const IN_CI: [&str; 2] = ["setup", "postgresql"];
 
 /// Names, with the machines that each needs.
-pub const ROWS: [(&str, Kind, usize); 23] = [
+pub const ROWS: [(&str, Kind, usize); 27] = [
     ("setup", Kind::Fresh, 3),
     ("documents", Kind::Fresh, 4),
     ("kills", Kind::Fresh, 3),
@@ -51,6 +51,10 @@ pub const ROWS: [(&str, Kind, usize); 23] = [
     ("postgresql-changeover", POSTGRESQL, 4),
     ("postgresql-upgrade", POSTGRESQL, 4),
     ("postgresql-downtime", POSTGRESQL, 4),
+    ("fast-detection", POSTGRESQL, 2),
+    ("postgresql-detection", POSTGRESQL, 4),
+    ("postgresql-outage", POSTGRESQL, 4),
+    ("patroni-outage", POSTGRESQL, 4),
     ("galera", Kind::Database("mariadb-server"), 4),
 ];
 

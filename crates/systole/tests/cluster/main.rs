@@ -6,6 +6,7 @@
 mod agents;
 mod changes;
 mod demo;
+mod fast_detection;
 mod fencing;
 mod front_ends;
 mod history;

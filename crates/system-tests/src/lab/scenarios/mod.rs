@@ -49,7 +49,7 @@ impl Scenario {
 /// What was measured, and how much. What is not in seconds says its unit in brackets at the end.
 pub type Figure = (&'static str, f64);
 
-pub const ALL: [Scenario; 51] = [
+pub const ALL: [Scenario; 52] = [
     three("cold-start", true, cold_start),
     three("fail", true, failed_resource),
     three("standby", true, standby),
@@ -59,6 +59,7 @@ pub const ALL: [Scenario; 51] = [
     three("slow-stop", true, load::slow_stop),
     three("minute-stop", false, load::minute_stop),
     three("website", true, services::website),
+    three("fast-detection", false, services::fast_detection),
     three("database", false, services::database),
     three("disk-full", true, disk_full),
     three("node-loss", true, loss::node),

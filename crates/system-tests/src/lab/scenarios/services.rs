@@ -60,7 +60,7 @@ fn start_client(cluster: &mut Cluster, command: &str, address: &str) -> io::Resu
 }
 
 /// The tutorial's floating address and web server, with a client that polls every 20 ms.
-pub fn website(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
+fn start_website(cluster: &mut Cluster, monitor: Duration) -> io::Result<Log> {
     for name in cluster.names() {
         prepare_website(&cluster.hosts.disk(&name), &name)?;
     }
@@ -70,14 +70,34 @@ pub fn website(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
          type=\"apache\">{}{}</primitive></group>",
         address("vip", WEBSITE),
         parameters("site", &SITE),
-        operations("site", &["name=\"monitor\" interval=\"1s\" timeout=\"20s\""]),
+        operations(
+            "site",
+            &[&format!("name=\"monitor\" interval=\"{}s\" timeout=\"20s\"", monitor.as_secs())]
+        ),
     );
     cluster.replace("resources", &format!("{group}{}", cluster.fence_device("")))?;
     let log = Log::new(&start_client(cluster, "poll", &format!("{WEBSITE}:80"))?);
     let begun = now();
     served(&log, begun, "the website", |_| true)?;
     cluster.settle()?;
-    let killed = killed(cluster, &log)?;
+    Ok(log)
+}
+
+/// Pacemaker ignores the setting.
+pub fn fast_detection(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
+    let monitor = Duration::from_secs(30);
+    let log = start_website(cluster, monitor)?;
+    cluster.ask(&["crm_resource", "-r", "web", "--meta", "-p", "fast-detection", "-v", "true"])?;
+    cluster.settle()?;
+    Ok(vec![(
+        "apache killed at any moment, monitor 30 s, fast detection: mean outage",
+        killed(cluster, &log, monitor, 10)?,
+    )])
+}
+
+pub fn website(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
+    let log = start_website(cluster, MONITOR)?;
+    let killed = killed(cluster, &log, MONITOR, KILLS)?;
     let standby = put_in_standby(cluster, &log)?;
     let moved = moved(cluster, &log)?;
     let by_hand = moved_by_hand(cluster, &log)?;
@@ -98,17 +118,17 @@ fn served(log: &Log, since: f64, what: &str, wanted: impl Fn(&str) -> bool) -> i
 }
 
 /// Apache dies several times, at moments spread over the interval of its monitor; mean of the outages.
-fn killed(cluster: &Cluster, log: &Log) -> io::Result<f64> {
+fn killed(cluster: &Cluster, log: &Log, monitor: Duration, kills: usize) -> io::Result<f64> {
     // the golden section spreads the moments of any number of runs evenly
-    let offset = (cluster.run as f64 * 0.618_034).fract();
-    let outages = (0..KILLS).map(|kill| {
-        std::thread::sleep(MONITOR.mul_f64((kill as f64 + offset) / KILLS as f64));
+    let offset = (0.5 + cluster.run as f64 * 0.618_034).fract();
+    let outages = (0..kills).map(|kill| {
+        std::thread::sleep(monitor.mul_f64((kill as f64 + offset) / kills as f64));
         killed_once(cluster, log)
     });
     let sum = outages.sum::<io::Result<f64>>()?;
     cluster.ask(&["crm_resource", "--cleanup", "-r", "site"])?;
     cluster.settle()?;
-    Ok(sum / KILLS as f64)
+    Ok(sum / kills as f64)
 }
 
 fn killed_once(cluster: &Cluster, log: &Log) -> io::Result<f64> {
