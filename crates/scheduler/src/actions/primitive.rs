@@ -82,6 +82,7 @@ impl Demands {
             }
         } else if is_multiply_active(model, resource) {
             demands.stop |= demands_of_multiple_active(model, resource);
+            demands.may_migrate &= !model.applies(Difference::MultipleActiveMigration);
         }
         demands
     }

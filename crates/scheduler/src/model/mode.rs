@@ -93,4 +93,6 @@ differences! {
     PromotedMonitor = "promoted-monitor",
     /// No location constraint places an unrelated resource in a bundle's container.
     BundleNode = "bundle-node",
+    /// A resource that is active on several nodes does not migrate.
+    MultipleActiveMigration = "multiple-active-migration",
 }
