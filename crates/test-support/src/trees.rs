@@ -9,7 +9,7 @@ use std::sync::{Mutex, PoisonError};
 use super::hosts::run;
 
 /// Where trees are kept. The number changes with what is in them.
-pub(crate) const CACHE: &str = "/var/cache/systole-tests";
+pub const CACHE: &str = "/var/cache/systole-tests";
 const EDITION: u32 = 2;
 
 /// What a machine has on which a cluster is to be set up.

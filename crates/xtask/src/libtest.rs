@@ -75,6 +75,7 @@ impl Reader {
             self.pending = Some(format!("{}/{name}", self.program));
             self.add_outcome(outcome);
         } else if let Some(program) = program(line) {
+            crate::timeline::note(&format!("start of {program}"));
             program.clone_into(&mut self.program);
         } else {
             self.add_outcome(line);
@@ -89,6 +90,7 @@ impl Reader {
         else {
             return;
         };
+        crate::timeline::note(&name);
         if let Some(reason) = reason {
             self.ignored += 1;
             self.report.skip(name, reason);

@@ -11,6 +11,7 @@ mod soak;
 mod system;
 mod test;
 mod tidy;
+mod timeline;
 mod unit;
 
 use std::os::unix::process::CommandExt;

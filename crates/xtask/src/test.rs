@@ -8,7 +8,7 @@ use test_support::packages;
 use test_support::program::{self, cargo, succeed};
 use test_support::report::{self, Report};
 
-use crate::{full, lint, system, tidy, unit};
+use crate::{full, lint, system, tidy, timeline, unit};
 
 /// The steps, as `--only` names them.
 pub const STEPS: [&str; 9] = ["tidy", "fmt", "lint", "clippy", "unit", "seeds", "demo", "console", "live"];
@@ -70,6 +70,7 @@ pub fn check(root: &Path) -> ExitCode {
 /// No processor stays idle: packages are installed beside the build, and clippy and the seeds run while tests wait. What
 /// fails in the installation is reported by the step that needs it.
 fn everything(root: &Path) -> Report {
+    timeline::begin();
     let mut report = steps(root, &["tidy", "fmt"]);
     // before the other packages, whose installation holds apt's lock
     let _ = unit::provide_dbus_daemon();
@@ -114,6 +115,7 @@ pub fn steps(root: &Path, steps: &[&str]) -> Report {
             _ => unreachable!("STEPS lists only these"),
         }
         println!("== {step}: {:.0} s", begun.elapsed().as_secs_f64());
+        timeline::note(&format!("end of {step}"));
     }
     report
 }
