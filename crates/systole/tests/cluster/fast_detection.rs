@@ -44,7 +44,7 @@ fn start(settings: &str) -> Host {
 }
 
 fn run(host: &Host, line: &str) -> String {
-    let answer = host.run(line);
+    let answer = host.run(&format!("'{}' {line}", env!("CARGO_BIN_EXE_systole")));
     assert_eq!(answer.code, 0, "{line}: {answer:?}");
     answer.out
 }
@@ -63,7 +63,7 @@ fn watched_process(host: &Host, other_than: &str) -> String {
 fn a_daemon_without_session_and_environment_is_followed() {
     let host = start("launcher='setsid env -i' meta fast-detection=true");
     let first = watched_process(&host, "");
-    assert!(run(&host, "systole why app").contains(&format!("fast detection watches process {first} ")));
+    assert!(run(&host, "why app").contains(&format!("fast detection watches process {first} ")));
     host.tools.write("calls", "");
     host.tools.write("replace", "");
     let second = watched_process(&host, &first);
@@ -71,14 +71,14 @@ fn a_daemon_without_session_and_environment_is_followed() {
     host.tools.write("crash", "");
     watched_process(&host, &second);
     assert_eq!(read(&host.tools.path("calls")), "monitor\nmonitor\nstop\nstart\nmonitor\n");
-    assert!(run(&host, "systole events").contains(&format!("process {second} (sh) exited")));
+    assert!(run(&host, "events").contains(&format!("process {second} (sh) exited")));
     assert_eq!(run(&host, "crm_failcount -r app -G -q"), "1\n");
 }
 
 #[test]
 fn a_running_service_is_found_and_an_agents_signal_is_reported() {
     let host = start("");
-    assert!(!run(&host, "systole why app").contains("fast detection"));
+    assert!(!run(&host, "why app").contains("fast detection"));
     run(&host, "pcs resource defaults update fast-detection=true");
     watched_process(&host, "");
     host.tools.write("signal", "");
