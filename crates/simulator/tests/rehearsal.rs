@@ -374,3 +374,10 @@ fn the_reference_clusters_fail_over_as_they_did_on_real_hosts() {
     assert_eq!(ends(&after_loss("drbd-healthy", "node1")), "disk-clone: node2; nfs-group: node2");
     assert_eq!(after_loss("postgresql-primary-lost", "node3").verdict, Fails);
 }
+
+#[test]
+fn fast_detection_takes_the_monitor_interval_out_of_a_crash() {
+    let (cluster, start) = begin(&[FENCE, WEB, STICKY, "rsc_defaults fast-detection=true"], "web|", None);
+    assert_down_for(&after(&cluster, Service, "web"), 200 + 2000);
+    assert!(start.assumptions.iter().any(|it| it.contains("the status does not confirm")));
+}

@@ -514,3 +514,22 @@ fn rule_4_12_3_digests_are_of_what_stands_for_a_secret() {
     let finished = executor.done(ended(run.id, 0), at(1), &mut out);
     assert_eq!(finished[0].entry.digests.all, digest);
 }
+
+#[test]
+fn a_monitor_that_began_before_an_alarm_runs_once_more() {
+    let (mut executor, mut out) = (Executor::new("node1", Vec::new()), Vec::new());
+    executor.set_watched(Arc::new(["web".to_owned()].into()), at(0));
+    executor.order(order("monitor", 30_000), at(0), &mut out);
+    executor.done(ended(runs(&mut out)[0].0, 0), at(0), &mut out);
+    assert_eq!(executor.next_deadline(), Some(30_000));
+    executor.deadline(at(30_000), &mut out);
+    for time in 30_001..30_100 {
+        executor.alarm("web", crate::watch::Alarm { cause: "exit".to_owned(), age: 0 }, at(time));
+    }
+    assert!(executor.done(ended(runs(&mut out)[0].0, 0), at(30_500), &mut out).is_empty());
+    assert_eq!(executor.next_deadline(), Some(30_750));
+    executor.deadline(at(30_750), &mut out);
+    let failure = executor.done(ended(runs(&mut out)[0].0, 7), at(31_000), &mut out);
+    assert_eq!(failure[0].alarm.as_ref().map(|alarm| alarm.age), Some(999));
+    assert_eq!(executor.next_deadline(), Some(61_000));
+}

@@ -346,6 +346,17 @@ mod tests {
     }
 
     #[test]
+    fn a_watched_service_is_down_from_its_crash() {
+        let journal = "1 operation_done action=start resource=db node=node1
+            2 operation_done action=promote resource=db node=node1
+            900 operation_done action=monitor resource=db node=node1 failed=true exit_reason=gone detected_after=300 why=exited
+            950 operation_done action=demote resource=db node=node1
+            970 operation_done action=start resource=db node=node1
+            1000 operation_done action=promote resource=db node=node1";
+        assert_eq!(told(journal), [r#"db failed on node1 (exited; monitor: gone) {"db": 400} {}"#]);
+    }
+
+    #[test]
     fn an_incident_lasts_until_a_failed_fencing_succeeds() {
         let journal = "1 operation_done action=start resource=web node=node2
             1000 view lost=node2
