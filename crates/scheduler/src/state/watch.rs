@@ -30,7 +30,9 @@ pub fn watch<'m>(model: &'m Model<'_>, resource: ResourceId, node: NodeId, role:
     let operations =
         super::operations(model, resource).iter().filter(|it| it.interval > 0 && it.is_enabled());
     let mut roles = operations.map(|it| it.attributes.get("role").and_then(Role::parse));
-    if !roles.any(|wanted| wanted.map_or(role != Role::Promoted, |wanted| wanted == role)) {
+    if !roles.any(|wanted| {
+        wanted != Some(Role::Stopped) && (wanted == Some(Role::Promoted)) == (role == Role::Promoted)
+    }) {
         return Watch::NoMonitor;
     }
     let mut histories =

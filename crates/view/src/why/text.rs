@@ -67,6 +67,10 @@ fn verdict(part: &ResourceWhy) -> String {
     let now = match &part.in_progress {
         Some(task) => format!("{task} in progress on {}", part.active_on.join(", ")),
         None if part.is_failed => format!("failed or lost on {}", part.active_on.join(", ")),
+        // the history shows an instance that was never demoted as started
+        None if (part.role, part.next_role) == (Role::Started, Role::Unpromoted) => {
+            state_text(part.next_role, &part.active_on)
+        }
         None => state_text(part.role, &part.active_on),
     };
     let then = state_text(part.next_role, part.planned_on.as_slice());
