@@ -5,8 +5,10 @@ use std::collections::BTreeSet;
 use std::process::{Command, ExitCode};
 
 use change::Configuration;
+use cib::rule::RuleInput;
 use commands::outlook::Outlook;
-use commands::{Session, files};
+use commands::{Session, clock, files};
+use platform::watchdog::SelfFencing;
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -58,6 +60,10 @@ const STEPS: [&str; 7] = [
     "nothing would be started or stopped",
     "the cluster acts again",
 ];
+
+const DISKLESS_SBD: &str = "sbd runs without disks, and releases the watchdog only when Corosync stops";
+const WATCHDOG_WITH_DISKS: &str = "stonith-watchdog-timeout is set, but sbd with disks does not reset a node that loses quorum: \
+    make sure that there is a fence_sbd device, then run 'pcs property set stonith-watchdog-timeout=0'";
 
 pub fn run(_: &Arguments) -> ExitCode {
     match look() {
@@ -191,7 +197,17 @@ fn judged(manager: Manager, pacemaker: BTreeSet<String>, cib: String) -> Result<
     // watching is what it is there for
     planned.retain(|action| !matches!(action.planned_task.as_deref(), Some("monitor" | "cancel")));
     let planned = planned.iter().map(ToString::to_string).collect();
-    Ok(Seen { manager, pacemaker, maintenance, troubles, planned, obstacles: obstacles(&without) })
+    let options =
+        cib::Cib::from_document(&without.document).0.cluster_options(&RuleInput::at(clock::now())).options;
+    let mut obstacles = lock_managers(&without);
+    match SelfFencing::of_host() {
+        // sbd keeps running on its disks, and connects to the next manager
+        SelfFencing::Disks { .. } if options.fencing_watchdog_timeout == 0 => {}
+        SelfFencing::Disks { .. } => troubles.push(WATCHDOG_WITH_DISKS.to_owned()),
+        _ if options.have_watchdog => obstacles.push(DISKLESS_SBD.to_owned()),
+        _ => {}
+    }
+    Ok(Seen { manager, pacemaker, maintenance, troubles, planned, obstacles })
 }
 
 fn end_maintenance(configuration: &mut Configuration) {
@@ -210,22 +226,13 @@ fn pacemaker_nodes() -> Result<BTreeSet<String>, String> {
     Ok(members.into_iter().filter(|member| ids.contains(&member.id)).map(|member| member.name).collect())
 }
 
-/// What cannot stay up while the manager changes.
-fn obstacles(configuration: &Configuration) -> Vec<String> {
+/// They cannot stay up while the manager changes.
+fn lock_managers(configuration: &Configuration) -> Vec<String> {
     let locks = configuration
         .resources()
         .into_iter()
         .filter(|it| ["controld", "o2cb"].contains(&configuration.attribute(*it, "type")));
-    let mut found: Vec<String> = locks
-        .map(|it| format!("the lock manager {} needs a running cluster", configuration.id(it)))
-        .collect();
-    if change::properties::of_all_sets(configuration)
-        .iter()
-        .any(|(name, value)| name == "have-watchdog" && value == "true")
-    {
-        found.push("the running sbd watches Pacemaker, and restarts only together with Corosync".to_owned());
-    }
-    found
+    locks.map(|it| format!("the lock manager {} needs a running cluster", configuration.id(it))).collect()
 }
 
 fn output(program: &str, words: &[&str]) -> Result<String, String> {
@@ -281,7 +288,7 @@ mod tests {
     #[test]
     fn a_lock_manager_bars_the_change_with_services_up() {
         let cib = "<cib><configuration><resources><clone id='c'><primitive id='dlm' type='controld'/></clone></resources></configuration></cib>";
-        let obstacles = obstacles(&Configuration::new(xml::Document::parse(cib).unwrap()));
+        let obstacles = lock_managers(&Configuration::new(xml::Document::parse(cib).unwrap()));
         let next = next(&Seen { obstacles, ..seen(Manager::Pacemaker, &["a"]) });
         assert!(next.refused && next.text.contains("lock manager dlm"), "{next:?}");
     }
