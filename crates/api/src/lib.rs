@@ -363,7 +363,7 @@ impl Quorum {
 }
 
 /// A fencing operation (rule 4.62.1).
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Fencing {
     /// Unique id.

@@ -3,7 +3,7 @@
 
 use std::io::BufRead;
 use std::process::ExitCode;
-use std::time::{Duration, SystemTime};
+use std::time::{Duration, Instant, SystemTime};
 
 use api::{CibQuery, Fencing, Operation};
 use client::Client;
@@ -15,6 +15,9 @@ use super::target;
 
 /// How long one request may take, in milliseconds.
 const TIMEOUT_MS: u64 = 300_000;
+
+/// Between two looks at a pending fencing.
+const POLL: Duration = Duration::from_millis(200);
 
 const HELP: &str = "dlm_stonith: fence a node for the DLM, unless it was fenced since it failed
 
@@ -91,8 +94,9 @@ fn fence(asked: &Asked) -> Result<(), Problem> {
     let id = asked.node.ok_or_else(|| Problem::new(exit::USAGE, format!("no node is given\n{HELP}")))?;
     let mut client = connect()?;
     let node = name_of(&mut client, id)?;
-    let last = last_fenced(&client.status()?.fencing, &node);
-    if asked.fail_time.is_some_and(|failed| last.is_some_and(|last| last >= failed)) {
+    if let Some(failed) = asked.fail_time
+        && is_fenced_since(&node, failed, || Ok(client.status()?.fencing))?
+    {
         return Ok(());
     }
     // the cluster's own fencing may finish before the request arrives
@@ -112,6 +116,29 @@ fn fence(asked: &Asked) -> Result<(), Problem> {
     Ok(())
 }
 
+/// Waits for a pending fencing. DLM sees a failure with the membership that also ends the cluster's own fencing, so a request
+/// would often come just too late to be merged with that one, and reset the host again.
+fn is_fenced_since(
+    node: &str,
+    failed: i64,
+    mut history: impl FnMut() -> Result<Vec<Fencing>, Problem>,
+) -> Result<bool, Problem> {
+    let deadline = Instant::now() + Duration::from_millis(TIMEOUT_MS);
+    loop {
+        let all = history()?;
+        let is_fenced = last_fenced(&all, node) >= Some(failed);
+        let is_pending = all.iter().any(|one| takes_down(one, node) && one.state == "pending");
+        if is_fenced || !is_pending || Instant::now() > deadline {
+            return Ok(is_fenced);
+        }
+        std::thread::sleep(POLL);
+    }
+}
+
+fn takes_down(fencing: &Fencing, node: &str) -> bool {
+    fencing.target.eq_ignore_ascii_case(node) && fencing.action != "on"
+}
+
 /// A node's name by its number; the number itself if no node has it.
 pub fn name_of(client: &mut Client, id: u32) -> Result<String, Problem> {
     let xpath = Some(format!("/cib/configuration/nodes/node[@id='{id}']"));
@@ -129,14 +156,29 @@ pub fn name_of(client: &mut Client, id: u32) -> Result<String, Problem> {
 
 /// When a node was last taken down, in seconds since the epoch.
 pub fn last_fenced(all: &[Fencing], node: &str) -> Option<i64> {
-    let down =
-        |one: &&Fencing| one.target.eq_ignore_ascii_case(node) && one.state == "done" && one.action != "on";
-    all.iter().filter(down).map(|one| one.at).max()
+    all.iter().filter(|one| takes_down(one, node) && one.state == "done").map(|one| one.at).max()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_pending_fencing_counts_only_if_it_succeeds_after_the_failure() {
+        let after = |target: &str, states: &[&str], at| {
+            let mut states = states.iter();
+            let history = || {
+                let state = (*states.next().unwrap()).to_owned();
+                let (target, action) = (target.to_owned(), "off".to_owned());
+                Ok(vec![Fencing { target, action, state, at, ..Fencing::default() }])
+            };
+            is_fenced_since("node2", 100, history).ok()
+        };
+        assert_eq!(after("node2", &["pending", "done"], 100), Some(true));
+        assert_eq!(after("node2", &["pending", "failed"], 100), Some(false));
+        assert_eq!(after("node2", &["done"], 99), Some(false));
+        assert_eq!(after("node3", &["pending"], 100), Some(false));
+    }
 
     #[test]
     fn both_ways_to_ask_mean_the_same() {
