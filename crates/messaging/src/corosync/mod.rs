@@ -294,9 +294,11 @@ fn connect(
     let cfg = patience.until("cfg", || Ok(shutdown::Connection::open(libraries.cfg)?))?;
     let quorum =
         patience.until("quorum", || quorum::Connection::open(libraries.quorum, libraries.votes, local))?;
+    let ring = patience.until("cmap", || Ok(ring::RingWatch::open(libraries.cmap, NodeId(local))?))?;
+    // before the watch starts: Corosync is most likely to stall now, while it forms its first membership
+    shared.token.store(ring.token().unwrap_or(0), Ordering::Relaxed);
     listen(libraries.cmap, shared, quorum, cfg, events)?;
     follow_configuration(shared, cmap, configuration.clone(), events)?;
-    let ring = patience.until("cmap", || Ok(ring::RingWatch::open(libraries.cmap, NodeId(local))?))?;
     watch_ring(shared, ring, events)?;
     patience.until("cpg", || Ok(cpg.join()?))?;
     let member = Member::new(

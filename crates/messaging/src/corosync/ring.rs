@@ -54,6 +54,10 @@ impl RingWatch {
         Ok(RingWatch { keys, statistics, local, hosts: BTreeMap::new(), looked_at: Instant::now() })
     }
 
+    pub fn token(&self) -> Option<u64> {
+        self.keys.number("runtime.config.totem.token")
+    }
+
     /// Runs until the engine is closed. The other threads report the loss of Corosync.
     pub fn run(mut self, shared: &Shared, orders: &Receiver<Order>, tell: impl Fn(RingEvent)) {
         let mut known: Option<Settings> = None;
@@ -103,12 +107,8 @@ impl RingWatch {
             (0..LINKS).filter(|_| is_knet).filter_map(interval).unzip();
         let pace = Pace::of(intervals.into_iter().max().unwrap_or(0), links.len());
         let silence = (!links.is_empty()).then_some(pace.silence);
-        let times = RingTimes {
-            token: totem("token")?,
-            consensus: totem("consensus")?,
-            hold: totem("hold")?,
-            silence,
-        };
+        let times =
+            RingTimes { token: self.token()?, consensus: totem("consensus")?, hold: totem("hold")?, silence };
         let quorum_delay = self.keys.text("quorum.device.model").map_or(0, |_| {
             self.keys.number("quorum.device.sync_timeout").unwrap_or(DEFAULT_QUORUM_DEVICE_TIMEOUT)
         });
