@@ -35,7 +35,7 @@ groups:
         expr: systole_votes{kind="present"} == ignoring (kind) systole_votes{kind="needed"}
         for: 15m
         labels: { severity: warning }
-        annotations: { summary: "{{ $labels.instance }} loses quorum with the next vote" }
+        annotations: { summary: "{{ $labels.instance }} will lose quorum if one more vote is lost" }
       - alert: SystoleFencingOff
         expr: min without (instance) (systole_fencing_enabled) == 0
         for: 1h
@@ -53,7 +53,7 @@ groups:
         expr: max without (instance) (increase(systole_plans_total[15m])) > 30
         for: 15m
         labels: { severity: warning }
-        annotations: { summary: "The cluster keeps making plans" }
+        annotations: { summary: "The cluster keeps running transitions" }
       - alert: SystoleLongMaintenance
         expr: max without (instance) (systole_maintenance) == 1
         for: 12h

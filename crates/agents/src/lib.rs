@@ -71,10 +71,10 @@ pub struct Agent {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NameError {
     /// No such class.
-    #[error("'{0}' is not a class of agents (ocf, lsb, systemd, service, nagios, stonith)")]
+    #[error("'{0}' is not an agent class (ocf, lsb, systemd, service, nagios, stonith)")]
     UnknownClass(String),
     /// A part is missing.
-    #[error("'{0}' does not name an agent: CLASS:TYPE or ocf:PROVIDER:TYPE is needed")]
+    #[error("'{0}' is not a valid agent name: expected CLASS:TYPE or ocf:PROVIDER:TYPE")]
     Incomplete(String),
 }
 

@@ -113,17 +113,16 @@ pub fn internal(words: &[String]) -> u8 {
     let result = match words[..] {
         ["web-server", address, port, node] => match (address.parse(), port.parse()) {
             (Ok(address), Ok(port)) => run(address, port, node),
-            _ => Err(io::Error::new(io::ErrorKind::InvalidInput, "ADDRESS PORT NODE are needed")),
+            _ => Err(io::Error::new(io::ErrorKind::InvalidInput, "expected ADDRESS PORT NODE")),
         },
         ["web-check", url] => check(url),
         ["hold-address", address] => match address.parse() {
             Ok(address) => hold_address(address),
             Err(_) => Err(io::Error::new(io::ErrorKind::InvalidInput, "an address is needed")),
         },
-        _ => Err(io::Error::new(
-            io::ErrorKind::InvalidInput,
-            "web-server, web-check or hold-address is needed",
-        )),
+        _ => {
+            Err(io::Error::new(io::ErrorKind::InvalidInput, "expected web-server, web-check or hold-address"))
+        }
     };
     match result {
         Ok(()) => 0,

@@ -6,11 +6,11 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Change {
-    /// Counts from 1; the same on every node.
+    /// Change number, starting at 1; the same on every node.
     pub number: u64,
     /// Seconds since 1970-01-01 UTC.
     pub at: i64,
-    /// Who was logged in, if that is known.
+    /// The login user, if known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub user: Option<String>,
     /// The agent or hook that made the change, if that is known.
@@ -22,18 +22,18 @@ pub struct Change {
     /// How many differences are not listed, because the entry was too large to be copied to this node.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub omitted: usize,
-    /// The program that asked.
+    /// The program that requested the change.
     pub program: String,
-    /// Its whole command, if it told that; passwords are left out.
+    /// Its full command line, if reported; passwords are omitted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub command: Option<String>,
-    /// The node that was asked.
+    /// The node that received the request.
     pub node: String,
     /// Version of the CIB after it: `admin_epoch.epoch.num_updates`.
     pub version: String,
-    /// What became different.
+    /// The differences.
     pub differences: Vec<Difference>,
-    /// Patch sets (`diff` elements), if they were asked for and are kept.
+    /// Patch sets (`diff` elements), if they were requested and are stored.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub patches: Option<Patches>,
 }
@@ -48,20 +48,20 @@ fn is_zero<T: Default + PartialEq>(number: &T) -> bool {
 pub struct Difference {
     /// Element name: `primitive`, `rsc_location`, `node`, or a section of settings such as `crm_config`.
     pub kind: String,
-    /// Its id (of a node the name); empty for a section.
+    /// Its id (for a node, its name); empty for a section.
     pub id: String,
-    /// What became of it.
+    /// The kind of difference.
     pub what: DifferenceKind,
-    /// The setting that is different; none if the whole came or went.
+    /// The setting that changed; absent if the whole object was added or removed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub setting: Option<String>,
-    /// The setting's value before; none if it had none.
+    /// The old value, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub before: Option<String>,
-    /// The setting's value after it; none if it has none any more.
+    /// The new value, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<String>,
-    /// The same as a line for people.
+    /// Human-readable summary.
     pub text: String,
 }
 
@@ -70,11 +70,11 @@ pub struct Difference {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum DifferenceKind {
-    /// It was not there before.
+    /// The object was added.
     Added,
-    /// It is not there any more.
+    /// The object was removed.
     Removed,
-    /// One of its settings has another value.
+    /// One of its settings changed.
     Changed,
 }
 
@@ -82,9 +82,9 @@ pub enum DifferenceKind {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Patches {
-    /// From before to after.
+    /// Applies the change.
     pub forward: String,
-    /// From after to before.
+    /// Reverts the change.
     pub backward: String,
 }
 
@@ -95,7 +95,7 @@ pub struct ChangesQuery {
     /// Only changes after the one with this number.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<u64>,
-    /// With their patch sets.
+    /// Include the patch sets.
     #[serde(default)]
     pub patches: bool,
 }

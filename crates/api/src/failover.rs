@@ -6,11 +6,11 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Failover {
-    /// Corosync's token timeout in force, with the share of each node beyond the second.
+    /// Corosync's effective token timeout, including `token_coefficient`.
     pub token_ms: u64,
     /// Corosync's consensus timeout.
     pub consensus_ms: u64,
-    /// The shortest silence that is seen; none on transports other than knet.
+    /// The shortest detectable silence; absent on transports other than knet.
     pub silence_ms: Option<u64>,
     /// One for each member.
     pub forecasts: Vec<LossForecast>,
@@ -18,9 +18,9 @@ pub struct Failover {
     pub observed_days: usize,
     /// How often in those days the token was lost and all hosts stayed.
     pub near_misses: u64,
-    /// The longest token timeout that ran out in one of them.
+    /// The longest token timeout that expired in one of them.
     pub lost_token_ms: Option<u64>,
-    /// The longest silence of a living host in those days.
+    /// The longest silence of a running host in those days.
     pub longest_silence: Option<Silence>,
     /// Resources that were recovered after the last loss of each host, since this daemon started.
     pub recoveries: Vec<Recovery>,
@@ -32,9 +32,9 @@ pub struct Failover {
 pub struct LossForecast {
     /// The host.
     pub node: String,
-    /// Until the membership without it.
+    /// Time until a new membership forms without it.
     pub noticed_after_ms: u64,
-    /// Why, in words.
+    /// Human-readable explanation.
     pub reason: String,
     /// For how long it has been silent, if it is.
     pub silent_for_ms: Option<u64>,
@@ -46,7 +46,7 @@ pub struct LossForecast {
 pub struct Silence {
     /// The host.
     pub node: String,
-    /// For how long.
+    /// Duration.
     pub length_ms: u64,
     /// Epoch seconds of its end.
     pub at: i64,
@@ -64,6 +64,6 @@ pub struct Recovery {
     pub at: i64,
     /// From then until the resource ran again.
     pub took_ms: u64,
-    /// Where the time went, in words.
+    /// Human-readable breakdown of that time.
     pub timeline: String,
 }

@@ -13,7 +13,7 @@ pub const SESSION_HEADER: &str = "x-session";
 pub struct SignIn {
     pub user: String,
     pub password: String,
-    /// Address of the browser or program that signs in, for the log and against guessing.
+    /// Address of the browser or program that signs in, for logging and rate limiting.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from: Option<String>,
 }
@@ -29,10 +29,10 @@ impl fmt::Debug for SignIn {
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Session {
-    /// To be sent as `x-session` with each request. Only this node knows it, and only until its daemon ends.
+    /// To be sent as `x-session` with each request. Valid only on this node, until its daemon exits.
     pub key: String,
     pub user: String,
-    /// Seconds until it ends by itself.
+    /// Seconds until the session expires.
     pub lifetime: u64,
 }
 
@@ -50,6 +50,6 @@ pub struct Rights {
     pub read_all: bool,
     /// Some part of it may be changed.
     pub write_some: bool,
-    /// The right to write `/cib`.
+    /// Permission to write `/cib`.
     pub write_all: bool,
 }

@@ -78,9 +78,9 @@ pub fn give(
 ) -> Result<(), String> {
     check_id(name, if is_group { "group" } else { "user" })?;
     let role = match role {
-        Some(id) => {
-            Some(ROLES.iter().find(|role| role.id == id).ok_or(format!("there is no ready role '{id}'"))?)
-        }
+        Some(id) => Some(
+            ROLES.iter().find(|role| role.id == id).ok_or(format!("there is no predefined role '{id}'"))?,
+        ),
         None => None,
     };
     let section = configuration.section_or_new("acls");

@@ -63,16 +63,14 @@ impl Topic {
     /// Why it matters.
     pub fn why(self) -> &'static str {
         match self {
-            Topic::FenceRace => "if two nodes lose sight of each other, both fence, and both may go down",
-            Topic::SplitBrain => {
-                "each part of a cluster that falls apart runs all services, on the same data"
-            }
+            Topic::FenceRace => "if two nodes lose contact with each other, both fence, and both may go down",
+            Topic::SplitBrain => "each partition of a split cluster runs all services, on the same data",
             Topic::WatchdogWithoutQuorum => {
-                "after a split neither node resets itself, and each takes the other for fenced"
+                "after a split neither node resets itself, and each assumes that the other is fenced"
             }
             Topic::UnusedPriorityDelay => "it delays nothing while all nodes have the same priority",
             Topic::LeftByMove | Topic::LeftPromotionBan => {
-                "it was made by hand for a moment, and keeps the resource from going elsewhere when it must"
+                "it was meant to be temporary, and can prevent a failover"
             }
             Topic::Unwatched | Topic::PromotedUnwatched => "the cluster does not notice when it fails",
             Topic::ShortTimeout => {
@@ -81,7 +79,9 @@ impl Topic {
             Topic::MovesBack => {
                 "when its preferred node comes back it moves again, which is one more interruption"
             }
-            Topic::ApartThoughOrdered => "an order says when, not where: they may run on different nodes",
+            Topic::ApartThoughOrdered => {
+                "an order constraint does not affect placement: they may run on different nodes"
+            }
         }
     }
 
@@ -259,7 +259,7 @@ fn left_by_moves(configuration: &Configuration, is_over: impl Fn(NodeId) -> bool
     };
     let advice = |it: NodeId| {
         let (id, resource) = (configuration.id(it), configuration.attribute(it, "rsc"));
-        let what = format!("the constraint {id} is left from a move or ban of {resource}");
+        let what = format!("the constraint {id} is left over from a move or ban of {resource}");
         match bans_promotion(configuration, it) && !is_over(it) {
             true => Advice::new(Topic::LeftPromotionBan, what, CHECK_REPLICATION),
             false => Advice::new(Topic::LeftByMove, what, format!("pcs constraint delete {id}")),
@@ -373,7 +373,7 @@ fn short_timeouts(configuration: &Configuration) -> Vec<Advice> {
             topic: Topic::ShortTimeout,
             colocation: None,
             what: format!(
-                "{operation} of {id} has taken {} s, and may take {} s",
+                "{operation} of {id} has taken {} s, and its timeout is {} s",
                 time.div_ceil(1000),
                 limit / 1000
             ),
@@ -408,7 +408,7 @@ fn moves_back(configuration: &Configuration) -> Option<Advice> {
     Some(Advice {
         topic: Topic::MovesBack,
         colocation: None,
-        what: format!("{resource} prefers a node, and nothing holds it where it runs (resource-stickiness)"),
+        what: format!("{resource} prefers a node and has no resource-stickiness"),
         command: "pcs resource defaults update resource-stickiness=100".to_owned(),
     })
 }
@@ -444,7 +444,7 @@ fn apart_though_ordered(configuration: &Configuration) -> Vec<Advice> {
         is_apart.then(|| Advice {
             topic: Topic::ApartThoughOrdered,
             colocation: Some((then.to_owned(), first.to_owned())),
-            what: format!("{then} starts after {first}, and need not run where that runs"),
+            what: format!("{then} starts after {first}, but is not colocated with it"),
             command: format!("pcs constraint colocation add {then} with {first}"),
         })
     };

@@ -39,7 +39,7 @@ pub const MAX_LINKS: usize = 8;
 /// Refuses an empty value, and one that would end a line or a section of the file.
 pub fn check_value(value: &str) -> Result<(), String> {
     match value.is_empty() || setup::has_break(value) {
-        true => Err(format!("{value:?} must not be empty or contain braces or line ends")),
+        true => Err(format!("{value:?} must not be empty or contain braces or line breaks")),
         false => Ok(()),
     }
 }
@@ -153,10 +153,10 @@ impl Section {
         let members = self.members();
         for member in &members {
             if member.name == name {
-                return Err(format!("the cluster has a node '{name}' already"));
+                return Err(format!("the cluster already has a node '{name}'"));
             }
             if let Some(address) = addresses.iter().find(|address| member.addresses.contains(address)) {
-                return Err(format!("address '{address}' is that of node '{}'", member.name));
+                return Err(format!("address '{address}' is used by node '{}'", member.name));
             }
             if member.addresses.len() != addresses.len() {
                 let (links, given) = (member.addresses.len(), addresses.len());
@@ -202,7 +202,7 @@ impl Section {
     pub fn rename_member(&mut self, old: &str, new: &str) -> Result<(), String> {
         check_value(new)?;
         if self.members().iter().any(|member| member.name == new) {
-            return Err(format!("the cluster has a node '{new}' already"));
+            return Err(format!("the cluster already has a node '{new}'"));
         }
         self.node_mut(old)?.set("name", new);
         Ok(())

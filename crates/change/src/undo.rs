@@ -39,9 +39,9 @@ impl fmt::Display for Conflict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Conflict::Changed { id } => write!(f, "'{id}' was changed again"),
-            Conflict::Gone { id } => write!(f, "'{id}' is gone"),
+            Conflict::Gone { id } => write!(f, "'{id}' no longer exists"),
             Conflict::Taken { id } => write!(f, "there is another '{id}'"),
-            Conflict::Needed { id, by } => write!(f, "'{by}' refers to '{id}', which would not be there"),
+            Conflict::Needed { id, by } => write!(f, "'{by}' refers to '{id}', which would not exist"),
         }
     }
 }

@@ -88,7 +88,7 @@ fn reach_node(editor: &mut Editor<'_>, section: NodeId, new: Element<'_>) -> Res
         // cluster nodes appear when they join
         None if new.children().next().is_none() => {}
         None if new.attr("type") == Some("remote") => _ = editor.add(section, None, new),
-        None => return Err(format!("the file has attributes of the node '{name}', which is not there")),
+        None => return Err(format!("the file has attributes of the node '{name}', which does not exist")),
     }
     Ok(())
 }

@@ -228,7 +228,7 @@ impl fmt::Display for Difference {
                 let subject = subject(&self.kind, &self.id);
                 match (before, after) {
                     (Some(before), Some(after)) if before == SECRET && after == SECRET => {
-                        write!(f, "{subject}: {name}={after} (was another)")
+                        write!(f, "{subject}: {name}={after} (changed)")
                     }
                     (Some(before), Some(after)) => write!(f, "{subject}: {name}={after} (was {before})"),
                     (None, Some(after)) => write!(f, "{subject}: {name}={after}"),
@@ -296,7 +296,7 @@ mod tests {
             )
         };
         assert_eq!(told("<resources><primitive id='f'/></resources>", &with("a")), ["f: passwd=(secret)"]);
-        assert_eq!(told(&with("a"), &with("b")), ["f: passwd=(secret) (was another)"]);
+        assert_eq!(told(&with("a"), &with("b")), ["f: passwd=(secret) (changed)"]);
     }
 
     #[test]

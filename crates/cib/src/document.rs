@@ -212,7 +212,7 @@ impl CibDocument {
         if touched.configuration && prepared.patch_version().is_none() {
             let gone = options::take_back_other_names(old, &mut self.document);
             told.extend(
-                gone.iter().map(|(old, new)| format!("'{old}' is removed: it is another name of '{new}'")),
+                gone.iter().map(|(old, new)| format!("'{old}' is removed: it is an alias of '{new}'")),
             );
         }
         let told: Vec<schema::Finding> = told.into_iter().map(schema::Finding::of_document).collect();
@@ -277,7 +277,7 @@ impl CibDocument {
             return Ok(());
         }
         let message = format!(
-            "crm_feature_set='{needed}' is of a newer cluster than this one, whose feature set is {own}: upgrade it first"
+            "crm_feature_set='{needed}' is newer than this cluster's feature set {own}: upgrade the cluster first"
         );
         Err(Refusal::new(RefusalCode::Schema, message))
     }
@@ -373,14 +373,14 @@ fn next_version(
 ) -> Result<Version, Refusal> {
     let wanted = prepared.patch_version().unwrap_or(wanted);
     if let Some((name, value)) = wanted.attributes().into_iter().find(|(_, value)| *value > MAX_COUNTER) {
-        let message = format!("{name}='{value}' is too large: at most {MAX_COUNTER} can be set");
+        let message = format!("{name}='{value}' is too large: the maximum is {MAX_COUNTER}");
         return Err(Refusal::new(RefusalCode::Invalid, message));
     }
     if prepared.patch_version().is_some() && wanted > before {
         return Ok(wanted);
     }
     if (wanted.admin_epoch, wanted.epoch) < (before.admin_epoch, before.epoch) {
-        let message = format!("the request would take the version back from {before} to {wanted}");
+        let message = format!("the request would lower the version from {before} to {wanted}");
         return Err(Refusal::new(RefusalCode::OldVersion, message));
     }
     let is_configuration = touched.configuration || prepared.forces_epoch();

@@ -449,7 +449,7 @@ fn an_option_that_is_set_by_one_name_is_not_set_by_another_any_more() {
         }
     }
     let told = cib.apply(&property("stonith-enabled", "true"), &origin()).expect("accepted").warnings;
-    assert_eq!(told[0].to_string(), "'fencing-enabled' is removed: it is another name of 'stonith-enabled'");
+    assert_eq!(told[0].to_string(), "'fencing-enabled' is removed: it is an alias of 'stonith-enabled'");
     // with both at once it is not known which one is meant
     let both = property("fencing-timeout", "1min'/><nvpair id='x' name='stonith-timeout' value='2min");
     cib.apply(&both, &origin()).expect("accepted");

@@ -145,8 +145,8 @@ impl Editor<'_> {
     fn create_below(&mut self, parent: NodeId, xml: &Document, given: NodeId) -> Result<(), Refusal> {
         if let Some(existing) = self.twin(parent, xml, given, 0) {
             let message = match xml.attribute(given, "id") {
-                Some(id) => format!("{} '{id}' exists already", xml.name(given)),
-                None => format!("{} exists already", xml.name(given)),
+                Some(id) => format!("{} '{id}' already exists", xml.name(given)),
+                None => format!("{} already exists", xml.name(given)),
             };
             let place = path(self.document, existing);
             return Err(Refusal::new(RefusalCode::Exists, message)
@@ -391,7 +391,7 @@ impl Editor<'_> {
         let mut new = xml.clone();
         let has_version = VERSION_ATTRIBUTES.iter().any(|name| new.attribute(new.root(), name).is_some());
         if !has_version && new.child(new.root(), "configuration").is_none() {
-            let message = format!("the replacement has no version, and the present one is {old_version}");
+            let message = format!("the replacement has no version, and the current one is {old_version}");
             return Err(Refusal::new(RefusalCode::OldVersion, message));
         }
         old_version.write_missing_to(&mut new);

@@ -85,7 +85,7 @@ impl Edit {
             Edit::Expecting(version, _) => Err(Refusal::new(
                 RefusalCode::OldVersion,
                 format!(
-                    "the configuration has changed from {} to {} meanwhile: nothing was done",
+                    "the configuration has changed from {} to {} in the meantime: nothing was done",
                     epochs(version),
                     epochs(&current)
                 ),
@@ -229,7 +229,7 @@ pub(crate) fn section(scope: Option<&str>) -> Result<Option<String>, Refusal> {
         Some(name) if SECTIONS.contains(&name) => Ok(Some(name.to_owned())),
         Some(name) => Err(Refusal::new(
             RefusalCode::Invalid,
-            format!("there is no section '{name}'; known are {}", SECTIONS.join(", ")),
+            format!("there is no section '{name}'; valid sections: {}", SECTIONS.join(", ")),
         )),
     }
 }

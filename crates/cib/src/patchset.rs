@@ -81,10 +81,10 @@ impl Patchset {
     /// Reads a `diff` element inside another document.
     pub fn parse_element(document: &Document, root: NodeId) -> Result<Patchset, Refusal> {
         if document.name(root) != "diff" {
-            return Err(malformed(document, root, "a patch set is an element 'diff'"));
+            return Err(malformed(document, root, "a patch set must be a 'diff' element"));
         }
         if document.attribute(root, "format") != Some("2") {
-            return Err(malformed(document, root, "only patch sets of format 2 are known"));
+            return Err(malformed(document, root, "only patch sets of format 2 are supported"));
         }
         let version = |name| {
             let element = document.child(document.child(root, "version")?, name)?;
@@ -168,7 +168,7 @@ fn read_change(document: &Document, id: NodeId) -> Result<Change, Refusal> {
     };
     let position = document.attribute(id, "position").map(|text| text.parse::<usize>());
     let position = match position {
-        Some(Err(_)) => return Err(malformed(document, id, "the position of a change is no number")),
+        Some(Err(_)) => return Err(malformed(document, id, "the position of a change is not a number")),
         Some(Ok(position)) => Some(position),
         None => None,
     };

@@ -208,7 +208,7 @@ impl Translation<'_> {
                 self.atom = None;
                 Ok(())
             }
-            Some('1'..='9') => Err("references to groups are not supported"),
+            Some('1'..='9') => Err("backreferences are not supported"),
             Some(other) => {
                 self.literal(other);
                 Ok(())

@@ -93,7 +93,7 @@ impl<'a> Reader<'a> {
                 }
             }
         }
-        self.error(element, "Ignoring reference that leads back to itself");
+        self.error(element, "Ignoring circular reference");
         None
     }
 

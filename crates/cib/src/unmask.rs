@@ -175,7 +175,7 @@ impl<'d> Stored<'d> {
             _ => Err(Refusal::new(
                 RefusalCode::MaskedValue,
                 format!(
-                    "{name} of {owner} is the mask {MASKED}, and several stored values fit: give the real value"
+                    "{name} of {owner} is the mask {MASKED}, and several stored values match: give the real value"
                 ),
             )),
         }

@@ -44,7 +44,7 @@ fn verification_takes_any_input(inputs: &[Input]) {
         let notices = cib::verify::verify(&cib, now);
         let says = |text: &str| notices.iter().any(|notice| notice.text.contains(text));
         assert!(!says("not a valid resource or tag"), "{name}: {notices:?}");
-        assert_eq!(says("in a circle"), CYCLIC.contains(&name.as_str()), "{name}: {notices:?}");
+        assert_eq!(says("form a cycle"), CYCLIC.contains(&name.as_str()), "{name}: {notices:?}");
     }
 }
 

@@ -22,8 +22,8 @@ use crate::{Error, Result};
 const MAX_ANSWER: usize = 256 << 20;
 
 /// What a node does to those who come when it has no place even for telling them so.
-const UNANSWERED: &str = "the node closed the connection without an answer: it is ending, or this user has too many \
-                          connections open; try again";
+const UNANSWERED: &str = "the node closed the connection without a response: it is shutting down, or this user has too many connections \
+                          open; try again";
 
 /// What moves the bytes of a connection while somebody waits.
 pub(crate) struct Driver {
@@ -185,7 +185,7 @@ impl Connection {
             let frame = frame.map_err(|error| broken(&self.path, error))?;
             if let Some(data) = frame.data_ref() {
                 if bytes.len() + data.len() > MAX_ANSWER {
-                    return Err(broken(&self.path, "the answer is longer than 256 MiB"));
+                    return Err(broken(&self.path, "the response is longer than 256 MiB"));
                 }
                 bytes.extend_from_slice(data);
             }

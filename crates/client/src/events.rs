@@ -54,7 +54,7 @@ impl Events {
         frame: std::result::Result<hyper::body::Frame<hyper::body::Bytes>, hyper::Error>,
     ) -> Result<()> {
         let frame = frame
-            .map_err(|_| self.broken("the connection broke: has the node's daemon ended?".to_owned()))?;
+            .map_err(|_| self.broken("connection lost: the node's daemon may have exited".to_owned()))?;
         if let Some(data) = frame.data_ref() {
             self.buffer.extend_from_slice(data);
         }
@@ -75,7 +75,7 @@ impl Events {
             }
             return serde_json::from_str(&data.join("\n"))
                 .map(Some)
-                .map_err(|error| self.broken(format!("an event is not understood: {error}")));
+                .map_err(|error| self.broken(format!("cannot parse an event: {error}")));
         }
         Ok(None)
     }

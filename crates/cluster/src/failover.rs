@@ -57,7 +57,7 @@ impl Loss {
         };
         let steps = [
             ("silence".to_owned(), Some(self.silent)),
-            (format!("question ({devices}: off)"), self.answered),
+            (format!("status check ({devices}: off)"), self.answered),
             ("ring".to_owned(), Some(self.ring)),
             (fence, self.fenced),
             (Op::Start.to_string(), running),

@@ -345,7 +345,7 @@ fn owners_of_names(hellos: &BTreeMap<NodeId, Hello>) -> BTreeMap<NodeName, NodeI
 
 fn name_taken(hello: &Hello, owner: NodeId) -> String {
     format!(
-        "the name {} belongs to the node with id {owner}, and this one has id {}: give each node a name of its own \
+        "the name {} belongs to the node with id {owner}, and this one has id {}: give each node a unique name \
          in corosync.conf",
         hello.name, hello.id
     )
@@ -370,8 +370,8 @@ fn distance(one: &Hello, other: &Hello) -> Option<String> {
     let (ours, theirs) = (one.levels, other.levels);
     (ours.oldest > theirs.newest || theirs.oldest > ours.newest).then(|| {
         format!(
-            "the releases of {} and {} are too far apart (protocol levels {} to {} and {} to {}): upgrade one release \
-             after the other",
+            "the releases of {} and {} are too far apart (protocol levels {} to {} and {} to {}): upgrade one \
+             release at a time",
             one.name, other.name, ours.oldest, ours.newest, theirs.oldest, theirs.newest
         )
     })
@@ -556,7 +556,7 @@ mod tests {
         assert_eq!((both.members.len(), both.refused.len()), (2, 0));
         let three = round(vec![speaks(1, 1, 1), speaks(2, 1, 2), speaks(3, 2, 3)]);
         assert_eq!(three.members, [NodeId(1), NodeId(2)]);
-        assert!(three.refused[0].1.contains("one release after the other"), "{:?}", three.refused);
+        assert!(three.refused[0].1.contains("one release at a time"), "{:?}", three.refused);
         // whoever leads the others stays
         let (mut leads, newcomer) = (speaks(3, 2, 3), speaks(1, 1, 1));
         leads.is_dc = true;

@@ -134,9 +134,9 @@ impl Message {
 
 /// The protocol's number, whether the sender had quorum, and what follows.
 fn read_header(bytes: &[u8]) -> Result<(u16, bool, &[u8]), &'static str> {
-    let header = bytes.strip_prefix(MARK).ok_or("it is not of this program")?;
-    let (protocol, rest) = read_number(header).ok_or("its header is cut off")?;
-    let (had_quorum, content) = rest.split_first().ok_or("its header is cut off")?;
+    let header = bytes.strip_prefix(MARK).ok_or("not a Systole message")?;
+    let (protocol, rest) = read_number(header).ok_or("its header is truncated")?;
+    let (had_quorum, content) = rest.split_first().ok_or("its header is truncated")?;
     Ok((protocol, *had_quorum == 1, content))
 }
 

@@ -23,7 +23,7 @@ struct Header {
 
 /// The release that wrote a recording with this first line, unless this one can replay it.
 pub fn other_release(header: &[u8]) -> Result<Option<String>, String> {
-    let header: Header = serde_json::from_slice(header).map_err(|_| "this is no recording of Systole")?;
+    let header: Header = serde_json::from_slice(header).map_err(|_| "not a Systole recording")?;
     Ok(((header.systole_recording, header.release.as_str()) != (FORMAT, RELEASE)).then_some(header.release))
 }
 

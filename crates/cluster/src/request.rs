@@ -171,14 +171,14 @@ impl Request {
                 };
                 format!("{change} of ticket {ticket}")
             }
-            Request::ConfirmFenced { target } => format!("{target} to count as down"),
+            Request::ConfirmFenced { target } => format!("confirmation that {target} is down"),
             Request::ForgetFencing { target } => {
-                format!("finished fencing of {} to be forgotten", of(target, "all nodes"))
+                format!("cleanup of the fencing history of {}", of(target, "all nodes"))
             }
             Request::Register(_) => "a change of the fence devices registered with this node".to_owned(),
             Request::RemoveNode { name } => format!("removal of {name}"),
-            Request::Shutdown { now: true } => "this node to leave at once".to_owned(),
-            Request::Shutdown { now: false } => "this node to leave".to_owned(),
+            Request::Shutdown { now: true } => "immediate shutdown of this node".to_owned(),
+            Request::Shutdown { now: false } => "shutdown of this node".to_owned(),
             Request::Change(_)
             | Request::UpdateAttribute(_)
             | Request::Fence(_)

@@ -38,7 +38,7 @@ impl fmt::Display for Unproven {
         let Unproven { operation, resource, node, .. } = self;
         let role = if *operation == Op::Promote { "promoted" } else { "active" };
         let reason = |(host, gap): &(NodeName, Gap)| match gap {
-            Gap::NotFenced => format!("{host} is absent and has no fencing that counts"),
+            Gap::NotFenced => format!("{host} is absent and is not known to be fenced"),
             Gap::Claimed => format!("it may still be {role} on {host}"),
             Gap::Unknown => format!("its state on {host} is not proven"),
             Gap::Untrusted => format!("{host} has not yet had quorum with all nodes present or fenced"),

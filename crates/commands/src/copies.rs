@@ -59,7 +59,7 @@ pub(crate) fn check(document: &xml::Document) -> Result<(), Problem> {
     match seen {
         Some(seen) if seen != view::preview::version(document) => Err(Problem::new(
             exit::ERROR,
-            "the configuration was changed while you looked at the preview: nothing was done; look again",
+            "the configuration was changed after the preview: nothing was done; try again",
         )),
         _ => Ok(()),
     }
@@ -71,14 +71,13 @@ pub(crate) fn check(document: &xml::Document) -> Result<(), Problem> {
 /// The command is only tried, and this is not a copy; or [`host::guard`] protects the file.
 pub fn refuse_to_write(path: &Path) -> Result<(), Problem> {
     match directory() {
-        Some(directory) if !path.starts_with(directory) => Err(Problem::new(
-            exit::ERROR,
-            format!("{} is not written by a command that is only tried (--dry-run)", path.display()),
-        )),
+        Some(directory) if !path.starts_with(directory) => {
+            Err(Problem::new(exit::ERROR, format!("{} is not written with --dry-run", path.display())))
+        }
         _ => host::guard::check_path(path).map_err(|error| Problem::new(exit::ERROR, error.to_string())),
     }
 }
 
 pub(crate) fn failed(error: std::io::Error) -> Problem {
-    Problem::new(exit::CANNOT_CREATE, format!("cannot make a copy to try the command on: {error}"))
+    Problem::new(exit::CANNOT_CREATE, format!("cannot create a copy for the dry run: {error}"))
 }

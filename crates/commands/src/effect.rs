@@ -102,8 +102,8 @@ impl Declared {
         }
         if !self.effect.works_in_demo() && !is_on_file && Place::shown().is_some() {
             return Err(format!(
-                "'{}' would act on this real host, and this terminal is pointed at the demonstration: nothing was \
-                 done. 'systole demo --help' has what can be done to its nodes; for the real host, use another terminal",
+                "'{}' would act on this real host, but this terminal is set up for the demo: nothing was done. \
+                 'systole demo --help' lists the commands for its nodes; for the real host, use another terminal",
                 self.name
             ));
         }

@@ -62,7 +62,7 @@ pub fn tell_if_unchecked(document: &Document) {
 fn tell_if_useless(document: &Document) {
     static TOLD: std::sync::Once = std::sync::Once::new();
     if let Some(reason) = cib::typed::useless(document) {
-        TOLD.call_once(|| eprintln!("warning: nothing of this CIB can be used: {reason}"));
+        TOLD.call_once(|| eprintln!("warning: this CIB cannot be used: {reason}"));
     }
 }
 

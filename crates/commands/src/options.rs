@@ -65,7 +65,8 @@ pub struct Table {
 impl Table {
     /// The options for help, manual page and completion.
     pub fn documented(&self) -> impl Iterator<Item = Opt> {
-        let dry_run = maybe(NO_SHORT, "dry-run", "text|json", "Show what would happen, and do nothing");
+        let dry_run =
+            maybe(NO_SHORT, "dry-run", "text|json", "Show what would happen without changing anything");
         let options = self.options.iter().copied().chain(COMMON).filter(|option| !option.help.is_empty());
         options.chain(self.effect.has_preview().then_some(dry_run))
     }
@@ -73,9 +74,9 @@ impl Table {
 
 /// What every tool understands.
 const COMMON: [Opt; 7] = [
-    flag('V', "verbose", "Say more (may be given several times)"),
-    value(NO_SHORT, "output-as", "FORMAT", "Format of the answer: text or xml"),
-    value(NO_SHORT, "output-to", "DEST", "File for the answer, '-' for standard output"),
+    flag('V', "verbose", "Increase verbosity (may be repeated)"),
+    value(NO_SHORT, "output-as", "FORMAT", "Output format: text or xml"),
+    value(NO_SHORT, "output-to", "DEST", "Output file, '-' for standard output"),
     old_flag(NO_SHORT, "text-fancy", "text-fancy"),
     flag('$', "version", "Show the version and exit"),
     flag('h', "help", "Show this help and exit"),

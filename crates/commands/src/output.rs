@@ -179,7 +179,7 @@ pub fn unwritten(reason: &str) -> u8 {
         return 141;
     }
     // if even this fails, the exit code is left
-    let _ = writeln!(std::io::stderr(), "the answer could not be written: {reason}");
+    let _ = writeln!(std::io::stderr(), "the output could not be written: {reason}");
     exit::IO
 }
 

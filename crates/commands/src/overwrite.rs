@@ -17,7 +17,8 @@ pub fn by_another_process(path: &Path, text: &[u8]) -> io::Result<()> {
         .stderr(Stdio::piped())
         .process_group(0)
         .spawn()?;
-    let mut input = child.stdin.take().ok_or_else(|| io::Error::other("no way to hand over the text"))?;
+    let mut input =
+        child.stdin.take().ok_or_else(|| io::Error::other("cannot pass the text to the writer process"))?;
     // a writer that gave up says why below
     let _ = input.write_all(text);
     drop(input);
@@ -33,7 +34,7 @@ pub fn take_and_write(path: &Path, length: u64, input: impl Read) -> io::Result<
     let mut bytes = Vec::new();
     input.take(length).read_to_end(&mut bytes)?;
     if bytes.len() as u64 != length {
-        return Err(io::Error::new(io::ErrorKind::UnexpectedEof, "the text did not come whole"));
+        return Err(io::Error::new(io::ErrorKind::UnexpectedEof, "the text is incomplete"));
     }
     write_over(path, &bytes)
 }

@@ -105,7 +105,7 @@ impl Place {
             return Err(Problem::new(
                 1,
                 format!(
-                    "a demonstration is running in {}; '{} stop' ends it",
+                    "a demonstration is running in {}; '{} stop' stops it",
                     self.directory.display(),
                     self.command()
                 ),
@@ -126,7 +126,7 @@ impl Place {
         }
         for node in NODES {
             fs::create_dir_all(self.node(node))
-                .map_err(|error| failed("cannot make the demonstration's directory", error))?;
+                .map_err(|error| failed("cannot create the demonstration's directory", error))?;
         }
         Ok(())
     }
@@ -175,7 +175,7 @@ impl Place {
     pub fn start(&self, name: &str) -> Result<(), Problem> {
         self.number(name)?;
         if self.is_running(name) {
-            return Err(Problem::new(1, format!("{name} is running already")));
+            return Err(Problem::new(1, format!("{name} is already running")));
         }
         let log = fs::OpenOptions::new()
             .create(true)
@@ -306,7 +306,7 @@ pub fn end_process(pid: u32) -> Result<(), Problem> {
     let pid = i32::try_from(pid).ok().and_then(rustix::process::Pid::from_raw);
     let pid = pid.ok_or_else(|| Problem::new(1, "not a process id"))?;
     rustix::process::kill_process(pid, rustix::process::Signal::KILL)
-        .map_err(|error| Problem::new(1, format!("cannot end process {}: {error}", pid.as_raw_nonzero())))
+        .map_err(|error| Problem::new(1, format!("cannot kill process {}: {error}", pid.as_raw_nonzero())))
 }
 
 /// A path as a word for the shell.
@@ -322,5 +322,5 @@ fn belongs_to_a_server(name: &std::ffi::OsStr) -> bool {
 }
 
 fn own_binary() -> Result<PathBuf, Problem> {
-    platform::program::path().map_err(|error| failed("cannot find the own program", error))
+    platform::program::path().map_err(|error| failed("cannot find this program's executable", error))
 }

@@ -157,7 +157,7 @@ impl From<client::Error> for Problem {
         if let client::Error::NotRunning { hint, .. } = &mut error
             && let Some(demo) = Place::unused()
         {
-            *hint = format!("to talk to the demonstration that runs, type: . {}", demo.settings().display());
+            *hint = format!("to connect to the running demo, run: . {}", demo.settings().display());
         }
         let (code, message) = (error.exit_code(), error.to_string());
         match &error {

@@ -11,7 +11,7 @@ use host::plan::{Plan, Step, Voice};
 use crate::say::Say;
 use crate::shell::{Done, Given, Shell, Trouble};
 
-pub const DRY_RUN: Opt = flag(NO_SHORT, "dry-run", "Show the steps, and do nothing");
+pub const DRY_RUN: Opt = flag(NO_SHORT, "dry-run", "Show the steps without changing anything");
 
 impl From<Failure> for Trouble {
     fn from(failure: Failure) -> Trouble {

@@ -25,7 +25,7 @@ pub struct Options {
 
 const HELP: &str = "\
 Usage: crm [OPTIONS] [LEVEL [COMMAND [ARGUMENTS]]]
-Administer a cluster in the words of the crm shell. Without a command: interactive, or a script from standard input.
+Administer a cluster with crm shell syntax. Without a command: interactive, or a script from standard input.
 
 Levels:
   configure    the configuration as text: primitive, group, location, order, show, edit, commit, ...
@@ -36,8 +36,8 @@ Levels:
   ra           agents: list, info, classes
   site         tickets
   maintenance  on and off, for everything or one resource
-  script       wizards: usual services from a few answers
-  history      what happened, from logs and plans
+  script       wizards for common services
+  history      past events, from logs and transitions
   corosync     the messaging layer's configuration
   options      settings of this shell
 
@@ -46,10 +46,10 @@ Levels:
 
 Options:
   -F, --force        answer questions with yes; commit despite errors
-  -w, --wait         wait until the cluster is at rest after each change
+  -w, --wait         wait until the cluster is idle after each change
   -n, --no           answer questions with no
   -c, --cib=NAME     work on a shadow copy
-  -f, --file=FILE    run the commands of a file, one a line ('-': standard input)
+  -f, --file=FILE    run the commands of a file, one per line ('-': standard input)
   -H, --history=DIR  read events from a report instead of this host
   -o, --opt=NAME=VAL set an option of the shell; 'crm options show all' lists them
   -h, --help         this text; 'crm help LEVEL' lists a level's commands

@@ -42,7 +42,7 @@ const fn known(name: &'static str, kind: Kind, default: &'static str, about: &'s
 }
 
 const STYLES: &[&str] = &["plain", "color-always", "color", "uppercase"];
-const KEPT: &str = "kept for scripts that set it; nothing here depends on it";
+const KEPT: &str = "accepted for compatibility; has no effect";
 
 pub const KNOWN: &[Known] = &[
     known("color.style", Kind::Choice(STYLES), "color", "colours on a terminal, or none"),
@@ -52,19 +52,19 @@ pub const KNOWN: &[Known] = &[
         "core.check_frequency",
         Kind::Choice(&["always", "on-verify", "never"]),
         "always",
-        "when agents are asked",
+        "when to check against agent metadata",
     ),
     known(
         "core.check_mode",
         Kind::Choice(&["strict", "relaxed"]),
         "strict",
-        "relaxed: commit in spite of what agents say",
+        "relaxed: commit despite errors from agent checks",
     ),
     known("core.colorscheme", Kind::Text, "", KEPT),
     known("core.debug", Kind::YesNo, "false", KEPT),
     known("core.dot", Kind::Text, "", KEPT),
     known("core.dotty", Kind::Text, "", KEPT),
-    known("core.editor", Kind::Text, "", "the program of 'configure edit'; EDITOR if this is empty"),
+    known("core.editor", Kind::Text, "", "the editor for 'configure edit'; EDITOR if this is empty"),
     known("core.force", Kind::YesNo, "false", "answer questions with yes"),
     known("core.ignore_missing_metadata", Kind::YesNo, "no", "agents need not be installed here"),
     known("core.lock_timeout", Kind::Text, "120", KEPT),
@@ -72,16 +72,16 @@ pub const KNOWN: &[Known] = &[
         "core.manage_children",
         Kind::Choice(&["ask", "never", "always"]),
         "ask",
-        "members that have a setting of their own",
+        "whether to override the settings of child resources",
     ),
-    known("core.obscure_pattern", Kind::Text, "passw*", "names of values that are shown as stars"),
+    known("core.obscure_pattern", Kind::Text, "passw*", "names of values that are masked"),
     known("core.pager", Kind::Text, "", KEPT),
     known("core.ptest", Kind::Text, "", KEPT),
     known("core.report_tool_options", Kind::Text, "", "more options of 'crm report'"),
     known("core.skill_level", Kind::Choice(&["operator", "administrator", "expert"]), "expert", KEPT),
-    known("core.sort_elements", Kind::YesNo, "yes", "no: show objects of one kind as they stand in the CIB"),
+    known("core.sort_elements", Kind::YesNo, "yes", "no: show objects of one kind in CIB order"),
     known("core.user", Kind::Text, "", KEPT),
-    known("core.wait", Kind::YesNo, "false", "wait until the cluster is at rest after each change"),
+    known("core.wait", Kind::YesNo, "false", "wait until the cluster is idle after each change"),
 ];
 
 /// The setting with this name; `wait` is `core.wait`.

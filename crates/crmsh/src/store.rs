@@ -34,7 +34,7 @@ impl Store {
         if path.is_file() {
             Ok(path)
         } else {
-            Err(Error::other(format!("{name} does not exist; 'list' has what does")))
+            Err(Error::other(format!("{name} does not exist; 'list' shows the available names")))
         }
     }
 

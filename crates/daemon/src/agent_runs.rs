@@ -233,7 +233,7 @@ fn broken_definition(reason: String) -> Outcome {
 /// Rule 4.2.6.
 fn log_failure(subject: &str, action: &str, outcome: &Outcome) {
     if outcome.status == Status::Done && matches!(outcome.exit_code, 0 | 7 | 8) {
-        tracing::debug!(subject, action, stderr = %shown(&outcome.stderr), "agent ended");
+        tracing::debug!(subject, action, stderr = %shown(&outcome.stderr), "agent exited");
         return;
     }
     tracing::info!(
@@ -244,7 +244,7 @@ fn log_failure(subject: &str, action: &str, outcome: &Outcome) {
         reason = outcome.exit_reason,
         stderr = %shown(&outcome.stderr),
         stdout = %shown(&outcome.stdout),
-        "agent ended"
+        "agent exited"
     );
 }
 

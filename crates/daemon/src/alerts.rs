@@ -32,7 +32,7 @@ impl Alerts {
     /// Makes room for a run that will be started; none if there are too many.
     pub(crate) fn admit(self: &Arc<Alerts>, run: AlertRun) -> Option<Admitted> {
         if *self.under_way.borrow() >= MOST {
-            tracing::warn!(alert = run.alert, "not run: {MOST} alert agents are running already");
+            tracing::warn!(alert = run.alert, "not run: {MOST} alert agents are already running");
             return None;
         }
         self.longest.fetch_max(run.timeout, Ordering::Relaxed);
@@ -45,7 +45,7 @@ impl Alerts {
         let limit = Duration::from_millis(self.longest.load(Ordering::Relaxed)) + GRACE;
         let mut count = self.under_way.subscribe();
         if tokio::time::timeout(limit, count.wait_for(|count| *count == 0)).await.is_err() {
-            tracing::warn!("alert agents that do not end are left behind");
+            tracing::warn!("no longer waiting for alert agents that are still running");
         }
     }
 }
@@ -84,7 +84,7 @@ impl Admitted {
         let limit = Duration::from_millis(*timeout);
         let outcome = agents.alert(PathBuf::from(path), &environment, limit, identity).await;
         if (outcome.status, outcome.exit_code) == (Status::Done, 0) {
-            tracing::debug!(alert, path, "alert agent ended");
+            tracing::debug!(alert, path, "alert agent exited");
         } else {
             let (code, reason) = (outcome.exit_code, &outcome.exit_reason);
             let stderr = outcome.stderr.trim_end();

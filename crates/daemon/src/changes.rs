@@ -33,7 +33,7 @@ pub fn read(state: &Path) -> Result<Changes, String> {
         let aside = state.join("changes.unreadable.json");
         // what cannot be moved is written over
         let _ = std::fs::rename(&path, &aside);
-        format!("the history of the configuration begins anew: {problem}; the old one is {}", aside.display())
+        format!("starting a new configuration history: {problem}; the old one is {}", aside.display())
     })
 }
 
@@ -56,7 +56,7 @@ fn parse(text: &str) -> Result<Changes, String> {
     }
     let marked: Marked = serde_json::from_str(text).map_err(|error| error.to_string())?;
     if marked.format != FORMAT {
-        return Err(format!("it has format {}, and this program knows {FORMAT}", marked.format));
+        return Err(format!("it has format {}, but this release supports {FORMAT}", marked.format));
     }
     let stored: Stored = serde_json::from_str(text).map_err(|error| error.to_string())?;
     Ok(stored.changes)

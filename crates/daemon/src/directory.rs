@@ -33,7 +33,7 @@ async fn ask(what: &str, user: &str) -> Vec<String> {
     let ended = process::execute(&spec, Control::default()).await;
     if !matches!(ended.end, End::Exited(0)) {
         let said = String::from_utf8_lossy(&ended.stderr);
-        tracing::debug!(user, end = ?ended.end, said = said.trim(), "nobody knows this user");
+        tracing::debug!(user, end = ?ended.end, said = said.trim(), "unknown user");
         return Vec::new();
     }
     let text = String::from_utf8_lossy(&ended.stdout);

@@ -221,7 +221,7 @@ impl Driver {
             Some(Event::Peers(peers)) => Some(Input::Peers(peers)),
             Some(Event::Ring(event)) => Some(Input::Ring(event)),
             Some(Event::Lost { reason }) => Some(Input::MessagingLost { reason }),
-            None => Some(Input::MessagingLost { reason: "the messaging engine has ended".to_owned() }),
+            None => Some(Input::MessagingLost { reason: "the messaging layer has stopped".to_owned() }),
         }
     }
 
@@ -241,7 +241,7 @@ impl Driver {
         }
         let more = match std::mem::take(&mut said.untold) {
             0 => String::new(),
-            count => format!(" ({count} more of this kind before)"),
+            count => format!(" ({count} similar messages suppressed)"),
         };
         said.at = Some(now);
         self.journal.daemon(Severity::Error, format!("{text}{more}"));
@@ -357,7 +357,7 @@ impl Driver {
     /// A node that cannot say what it has to say is no member any more.
     fn broadcast(&mut self, message: Message) -> Option<Ending> {
         let error = self.engine.broadcast(self.wire.encode(message)).err()?;
-        let reason = format!("a message to the other nodes was not taken: {error}");
+        let reason = format!("cannot send a message to the other nodes: {error}");
         self.journal.daemon(Severity::Error, reason.clone());
         Some(Ending::Left { code: 1, reason })
     }

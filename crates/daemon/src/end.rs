@@ -41,7 +41,7 @@ fn reset_host() {
     platform::watchdog::sbd::processes().into_iter().for_each(|pid| agents::process::kill(pid, false));
     for (file, word) in [("/proc/sys/kernel/sysrq", "1"), ("/proc/sysrq-trigger", key)] {
         if let Err(error) = fs::write(file, word) {
-            tracing::error!(file, %error, "no emergency reset");
+            tracing::error!(file, %error, "emergency reset failed");
         }
     }
     // switching off takes the kernel a moment
@@ -51,7 +51,7 @@ fn reset_host() {
         _ => RebootCommand::Restart,
     };
     if let Err(error) = rustix::system::reboot(command) {
-        tracing::error!(%error, "this host cannot be brought down");
+        tracing::error!(%error, "cannot reset or power off this host");
     }
 }
 

@@ -89,7 +89,9 @@ impl Content {
         match self {
             Content::Text(text) => text.clone(),
             Content::Received { from, count } => format!("missed events received from {from}: {count}"),
-            Content::PlanInput { transition, file } => format!("the input of plan {transition} is {file}"),
+            Content::PlanInput { transition, file } => {
+                format!("the input of transition {transition} is {file}")
+            }
             Content::Event { kind, why: Some(why) } => format!("{} ({why})", words(kind)),
             Content::Event { kind, why: None } => words(kind),
         }
@@ -364,7 +366,7 @@ fn words(kind: &EventKind) -> String {
         EventKind::View { members, came, lost, quorate } => {
             let mut text = format!("members: {}", list(members));
             if !came.is_empty() {
-                text.push_str(&format!("; came: {}", list(came)));
+                text.push_str(&format!("; joined: {}", list(came)));
             }
             if !lost.is_empty() {
                 text.push_str(&format!("; lost: {}", list(lost)));
@@ -388,8 +390,8 @@ fn words(kind: &EventKind) -> String {
             format!("{name} removed on {node}{}", by(asker))
         }
         EventKind::Planned { transition, actions, summary } => match summary.as_slice() {
-            [] => format!("plan {transition}: {actions} actions"),
-            lines => format!("plan {transition}: {}", without_repeats(lines)),
+            [] => format!("transition {transition}: {actions} actions"),
+            lines => format!("transition {transition}: {}", without_repeats(lines)),
         },
         EventKind::ActionStarted { operation, resource, node, probe, .. } => {
             let operation = if *probe { "probe" } else { operation };
@@ -399,10 +401,10 @@ fn words(kind: &EventKind) -> String {
         }
         EventKind::OperationDone { .. } => operation(kind),
         EventKind::TransitionDone { transition, complete: true, .. } => {
-            format!("plan {transition} is carried out")
+            format!("transition {transition} is complete")
         }
         EventKind::TransitionDone { transition, complete: false, incomplete_actions } => {
-            format!("plan {transition} ended with {incomplete_actions} actions left")
+            format!("transition {transition} ended with {incomplete_actions} actions left")
         }
         EventKind::FenceStarted(record) => {
             let user = record.user.as_ref().map(|user| format!("{user} with ")).unwrap_or_default();
@@ -411,10 +413,10 @@ fn words(kind: &EventKind) -> String {
         EventKind::FenceDone(record) => fence_end(record),
         EventKind::Interlock(report) => report.to_string(),
         EventKind::FenceHistoryChanged { how } => how.clone(),
-        EventKind::ShutdownRequested { node, asker } => format!("{node} asks to leave{}", by(asker)),
-        EventKind::Settled => "nothing left to do".to_owned(),
+        EventKind::ShutdownRequested { node, asker } => format!("{node} requested shutdown{}", by(asker)),
+        EventKind::Settled => "the cluster is idle".to_owned(),
         EventKind::Notice { text, .. } => text.clone(),
-        EventKind::Ended { reason } => format!("this node ends: {reason}"),
+        EventKind::Ended { reason } => format!("this node is exiting: {reason}"),
     }
 }
 
@@ -458,7 +460,7 @@ fn operation(kind: &EventKind) -> String {
     match (failed, status.as_str()) {
         (true, "Done") => text.push_str(&format!("failed, {result} (exit code {exit_code})")),
         (true, status) => text.push_str(&format!("failed, {status}, exit code {exit_code}")),
-        (false, "Pending") => return text + "its first run comes later",
+        (false, "Pending") => return text + "its first run is delayed",
         (false, _) => text.push_str(&result),
     }
     if !exit_reason.is_empty() {

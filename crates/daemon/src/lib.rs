@@ -104,7 +104,7 @@ pub enum DaemonError {
         source: std::io::Error,
     },
     /// Somebody looks after this node already.
-    #[error("the daemon of this node is running already (process {pid}); stop it first")]
+    #[error("the daemon of this node is already running (process {pid}); stop it first")]
     AlreadyRunning {
         /// The supervisor's process.
         pid: String,

@@ -142,11 +142,11 @@ impl Patience {
         self.idle = if works { 0 } else { self.idle + 1 };
         if self.idle >= MOST_IDLE {
             return Err(format!(
-                "the daemon hangs: it did nothing and gave no answer {MOST_IDLE} times in a row"
+                "the daemon is hung: it was inactive and missed {MOST_IDLE} health checks in a row"
             ));
         }
         if self.silent >= MOST_SILENT {
-            return Err(format!("the daemon works, but gave no answer {MOST_SILENT} times in a row"));
+            return Err(format!("the daemon is active, but missed {MOST_SILENT} health checks in a row"));
         }
         Ok(())
     }

@@ -97,7 +97,7 @@ impl Records {
         let path = directory.join("agents");
         let file = File::options().read(true).write(true).create(true).truncate(false).open(&path);
         if let Err(error) = &file {
-            tracing::warn!(%error, path = %path.display(), "running agents cannot be written down");
+            tracing::warn!(%error, path = %path.display(), "cannot record running agents");
         }
         Records { directory: directory.to_owned(), file: file.ok(), slots: Mutex::default() }
     }
@@ -111,7 +111,7 @@ impl Records {
         let Some(file) = &self.file else { return };
         let slot = self.slots().take(record.pid);
         if let Err(error) = write(file, slot, &record) {
-            tracing::warn!(%error, resource = record.resource, "a running agent could not be written down");
+            tracing::warn!(%error, resource = record.resource, "cannot record a running agent");
         }
     }
 
@@ -120,7 +120,7 @@ impl Records {
         let (Some(file), Some(slot)) = (&self.file, slots.used.remove(&pid)) else { return };
         slots.free.push(slot);
         if let Err(error) = file.write_all_at(b" ", slot * SLOT) {
-            tracing::warn!(%error, pid, "the record of an agent that has ended could not be removed");
+            tracing::warn!(%error, pid, "the record of a finished agent could not be removed");
         }
     }
 

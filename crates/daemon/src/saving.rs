@@ -41,7 +41,7 @@ pub(crate) fn start_storage(
                 }
                 Save::Silences(silences) => {
                     if let Err(error) = crate::silences::keep(&state, silences) {
-                        tracing::warn!("the statistics of silences were not stored: {error}");
+                        tracing::warn!("the link silence statistics were not stored: {error}");
                     }
                 }
                 Save::Changes(changes) => history.unwritten = Some(changes),
@@ -85,7 +85,7 @@ impl HistoryWriter {
             match crate::changes::keep(state, changes.clone()) {
                 Ok(()) => (self.unwritten, self.not_before) = (None, Instant::now() + BETWEEN_HISTORIES),
                 Err(error) => {
-                    tracing::warn!("the history of the configuration was not stored: {error}");
+                    tracing::warn!("the configuration history was not stored: {error}");
                     self.not_before = Instant::now() + RETRY;
                 }
             }
@@ -118,7 +118,7 @@ fn start_plan_inputs(
     let (plans_in, waiting) = blocking::sync_channel::<PlanInput>(WAITING_PLANS);
     let work = move || {
         if let Err(error) = rustix::process::setpriority_process(None, NICEST) {
-            tracing::debug!(%error, "inputs of plans are compressed at the usual priority");
+            tracing::debug!(%error, "cannot lower the priority for compressing scheduler inputs");
         }
         while let Ok(first) = waiting.recv() {
             let until = Instant::now() + BEFORE_COMPRESSING;
@@ -129,7 +129,7 @@ fn start_plan_inputs(
                 take_plan(&mut plans, next, &journal);
             }
             for (path, error) in plans.write() {
-                tracing::warn!(%error, "the input of a plan was not saved in {}", path.display());
+                tracing::warn!(%error, "a scheduler input was not saved in {}", path.display());
             }
         }
     };

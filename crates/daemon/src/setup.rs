@@ -161,7 +161,7 @@ pub(crate) fn log_to(log: &Log) -> Result<(), DaemonError> {
             failed => {
                 if let Some(Err(error)) = failed {
                     // no reason to keep a node out of the cluster
-                    eprintln!("systole daemon: no log in a file: {error}");
+                    eprintln!("systole daemon: cannot log to a file: {error}");
                 }
                 BoxMakeWriter::new(io::stderr)
             }
@@ -351,7 +351,7 @@ async fn finish(
             code
         }
         Ending::Panic { reason } => {
-            tracing::error!(reason, "this node brings itself down");
+            tracing::error!(reason, "this node is fencing itself");
             end::panic(config.panic, &config.paths.state);
             101
         }
@@ -462,7 +462,7 @@ pub(crate) fn surroundings(paths: &Paths, log: &Log) -> Agents {
 pub(crate) async fn forward_signals(commands: mpsc::Sender<Command>) {
     let (Ok(mut term), Ok(mut int)) = (signal(SignalKind::terminate()), signal(SignalKind::interrupt()))
     else {
-        tracing::error!("signals cannot be received; end this daemon through its API");
+        tracing::error!("cannot handle signals; stop this daemon through its API");
         return;
     };
     let mut escalate = false;

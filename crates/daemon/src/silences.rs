@@ -21,7 +21,7 @@ pub fn read(state: &Path) -> Silences {
     match serde_json::from_slice(&bytes) {
         Ok(Stored { format: FORMAT, silences }) => silences,
         _ => {
-            tracing::warn!("{} is damaged or of a newer release: its statistics begin anew", path.display());
+            tracing::warn!("{} is damaged or from a newer release: resetting its statistics", path.display());
             Silences::default()
         }
     }

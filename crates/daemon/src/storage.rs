@@ -269,14 +269,14 @@ fn examine_with(path: &Path, signature: &Path) -> Candidate {
     let Ok(text) = String::from_utf8(bytes) else { return Candidate::Bad("it is not UTF-8".to_owned()) };
     let document = match xml::Document::parse(&text) {
         Ok(document) => document,
-        Err(error) => return Candidate::Bad(format!("it is not good XML: {error}")),
+        Err(error) => return Candidate::Bad(format!("it is not well-formed XML: {error}")),
     };
     if document.name(document.root()) != "cib" {
         return Candidate::Bad("it is not a configuration: its root is not 'cib'".to_owned());
     }
     match fs::read_to_string(signature) {
         Ok(signature) if signature.trim() == file_digest(&document) => Candidate::Good { text, signed: true },
-        Ok(_) => Candidate::Bad("its content does not fit its signature file".to_owned()),
+        Ok(_) => Candidate::Bad("its content does not match its signature file".to_owned()),
         Err(_) => Candidate::Good { text, signed: false },
     }
 }

@@ -51,7 +51,7 @@ pub(crate) fn is_active() -> bool {
 pub fn check(action: impl Display) -> io::Result<()> {
     let reason = match reasons().last() {
         None => return Ok(()),
-        Some(Reason::Demo) => "this terminal is pointed at the demonstration; use another terminal",
+        Some(Reason::Demo) => "this terminal is set up for the demo; use another terminal",
         Some(Reason::DryRun) => "this is a dry run",
     };
     Err(io::Error::other(format!("refusing to {action} on a real host: {reason}")))

@@ -38,7 +38,7 @@ impl FromStr for Invitation {
 
     fn from_str(text: &str) -> Result<Invitation, String> {
         let wrong = || {
-            "this is no invitation: copy the whole line that 'systole cluster init' or 'systole host invite' printed"
+            "not a valid invitation: copy the whole line that 'systole cluster init' or 'systole host invite' printed"
                 .to_owned()
         };
         let (proof, place) = text.trim().split_once('@').ok_or_else(wrong)?;
@@ -81,7 +81,7 @@ pub fn invite(places: &Places, identity: &Identity, lifetime: i64) -> io::Result
         given.retain(|one| one.until > now());
         if given.len() >= MOST {
             return Err(io::Error::other(format!(
-                "{MOST} invitations stand already; wait until one expires"
+                "{MOST} invitations are already open; wait until one expires"
             )));
         }
         given.push(Given { digest: secret.digest(), until: now() + lifetime, used_by: None });

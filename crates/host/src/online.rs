@@ -73,8 +73,8 @@ fn is_online(node: &NodeState, others: &[String]) -> bool {
 
 fn reason((corosync, manager): (bool, bool), node: Option<&NodeState>, others: &[String]) -> String {
     match node {
-        _ if !corosync => "Corosync does not run: 'journalctl -u corosync' says why".to_owned(),
-        _ if !manager => "the cluster manager does not run: 'journalctl -u pacemaker' says why".to_owned(),
+        _ if !corosync => "Corosync is not running: 'journalctl -u corosync' shows why".to_owned(),
+        _ if !manager => "the cluster manager is not running: 'journalctl -u pacemaker' shows why".to_owned(),
         None => "the cluster manager does not answer yet".to_owned(),
         Some(node) => {
             let unseen: Vec<&str> =
@@ -98,7 +98,7 @@ mod tests {
         assert!(!is_online(&node, &others) && is_online(&node, &others[..1]));
         for (running, node, told) in [
             ((false, true), None, "Corosync"),
-            ((true, false), None, "manager does not run"),
+            ((true, false), None, "manager is not running"),
             ((true, true), None, "not answer"),
             ((true, true), Some(&node), "not see b: are UDP ports"),
         ] {

@@ -72,7 +72,7 @@ unsafe extern "C" fn answer(
 /// It is not, or PAM cannot be asked; the text says which.
 pub fn check(user: &str, password: &Secret) -> Result<(), String> {
     let service = SERVICES.into_iter().find(|name| Path::new("/etc/pam.d").join(name).exists());
-    let no_zero = |_| "neither user nor password can hold a zero byte".to_owned();
+    let no_zero = |_| "user name and password must not contain a NUL byte".to_owned();
     let service = CString::new(service.unwrap_or("other")).map_err(no_zero)?;
     let user = CString::new(user).map_err(no_zero)?;
     let password = CString::new(password.bytes()).map_err(no_zero)?;
@@ -95,7 +95,7 @@ unsafe fn ask(service: &CStr, user: &CStr, password: &CStr) -> Result<(), String
         let mut handle = ptr::null_mut();
         let started = start(service.as_ptr(), user.as_ptr(), &conversation, &mut handle);
         if started != SUCCESS {
-            return Err(format!("PAM does not start ({started})"));
+            return Err(format!("cannot initialize PAM ({started})"));
         }
         let mut code = authenticate(handle, 0);
         if code == SUCCESS {

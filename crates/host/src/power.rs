@@ -64,7 +64,7 @@ impl Machine<'_> {
         let package =
             self.needs("fence_ipmilan", "fence-agents").or_else(|| self.needs("ipmitool", "ipmitool"));
         Some(Offer {
-            what: "an IPMI management board".to_owned(),
+            what: "a BMC (IPMI)".to_owned(),
             setup: format!(
                 "fence_ipmilan ip={} lanplus=1 username=USER password=PASSWORD",
                 address.unwrap_or("ADDRESS")

@@ -18,7 +18,7 @@ impl Secret {
         let mut bytes = vec![0; length];
         ring::rand::SystemRandom::new()
             .fill(&mut bytes)
-            .map_err(|_| std::io::Error::other("the system gives no random bytes"))?;
+            .map_err(|_| std::io::Error::other("cannot get random bytes from the system"))?;
         Ok(Secret(bytes))
     }
 

@@ -50,7 +50,7 @@ pub fn run(places: &Places, port: u16) -> io::Result<()> {
         tokio::runtime::Builder::new_current_thread().enable_all().max_blocking_threads(16).build()?;
     runtime.block_on(async {
         let listener = listen(port).await?;
-        tracing::info!(port, "hosts are answered");
+        tracing::info!(port, "the host service is listening");
         tokio::spawn(upkeep(places.clone()));
         serve(places, listener).await
     })
@@ -70,7 +70,7 @@ async fn serve(places: &Places, listener: TcpListener) -> io::Result<()> {
             Ok(accepted) => accepted,
             Err(error) => {
                 // out of descriptors, say: that passes
-                tracing::warn!(%error, "a connection was not taken");
+                tracing::warn!(%error, "cannot accept a connection");
                 tokio::time::sleep(Duration::from_millis(100)).await;
                 continue;
             }
@@ -107,7 +107,7 @@ async fn upkeep(places: Places) {
     loop {
         let places = places.clone();
         if let Ok(Err(error)) = tokio::task::spawn_blocking(move || look_after(&places)).await {
-            tracing::warn!(%error, "certificate or list of hosts may be old");
+            tracing::warn!(%error, "the certificate or host list may be out of date");
         }
         tokio::time::sleep(UPKEEP).await;
     }
@@ -179,7 +179,7 @@ impl Service {
             return Err(Refusal::new(Reason::Denied, text));
         }
         let Ok(_permit) = self.strangers.try_acquire() else {
-            return Err(Refusal::new(Reason::Denied, "too many hosts ask at once: try again in a moment"));
+            return Err(Refusal::new(Reason::Denied, "too many concurrent requests: try again in a moment"));
         };
         let reply = self.perform(request).await;
         if reply.as_ref().is_err_and(|refusal| refusal.reason == Reason::Denied) {
@@ -197,7 +197,9 @@ fn key_of(stream: &TlsStream<TcpStream>) -> Option<String> {
 fn refuse(identity: &Identity, nodes: &[String], key: Option<&str>) -> Refusal {
     let former = key.and_then(|key| identity.hosts().former_owner(key));
     match former.is_some_and(|name| !nodes.is_empty() && nodes.iter().all(|node| node != name)) {
-        true => Refusal::new(Reason::Removed, format!("this host was removed, as {} knows", identity.name)),
+        true => {
+            Refusal::new(Reason::Removed, format!("this host was removed, according to {}", identity.name))
+        }
         false => Refusal::new(Reason::Unknown, format!("{} does not know this host", identity.name)),
     }
 }

@@ -83,7 +83,7 @@ fn pairs(value: Value) -> Result<Vec<(Value, Value)>, Fault> {
     match value.kind {
         Kind::Pairs(pairs) => Ok(pairs),
         Kind::Text { text, quoted: false } if text.is_empty() || text == "~" => Ok(Vec::new()),
-        _ => Err(Fault::new(value.place, "names with a colon are expected here, such as 'primitive:'")),
+        _ => Err(Fault::new(value.place, "keys are expected here, such as 'primitive:'")),
     }
 }
 
@@ -168,7 +168,7 @@ impl<'a> Reader<'a> {
             Some(Ok((event, Span { start, .. }))) => Ok(Some((event, place(start.line(), start.col())))),
             Some(Err(error)) => {
                 let at = error.marker();
-                Err(Fault::new(place(at.line(), at.col()), format!("the YAML: {}", error.info())))
+                Err(Fault::new(place(at.line(), at.col()), format!("invalid YAML: {}", error.info())))
             }
         }
     }
@@ -188,7 +188,7 @@ impl<'a> Reader<'a> {
     /// The value that begins with this event; `None` where a list or a mapping ends.
     fn value(&mut self, event: Event<'a>, place: Place, depth: usize) -> Result<Option<Value>, Fault> {
         if depth > DEPTH {
-            return Err(Fault::new(place, "this lies too deep in other things"));
+            return Err(Fault::new(place, "too deeply nested"));
         }
         let kind = match event {
             Event::Scalar(text, style, ..) => {
@@ -201,13 +201,13 @@ impl<'a> Reader<'a> {
                 while let (Some(name), Some(value)) = (values.next(), values.next()) {
                     let twin = name.word()?;
                     if pairs.iter().any(|(other, _)| other.is(&twin.text)) {
-                        return Err(Fault::new(twin.place, format!("{} is there twice", twin.text)));
+                        return Err(Fault::new(twin.place, format!("{} is defined twice", twin.text)));
                     }
                     pairs.push((name, value));
                 }
                 Kind::Pairs(pairs)
             }
-            Event::Alias(_) => return Err(Fault::new(place, "references (*NAME) are not read here")),
+            Event::Alias(_) => return Err(Fault::new(place, "aliases (*NAME) are not supported")),
             _ => return Ok(None),
         };
         Ok(Some(Value { place, kind }))

@@ -135,7 +135,7 @@ pub enum SendError {
     #[error("a message of {0} bytes is longer than the limit of {MAX_MESSAGE} bytes")]
     TooLong(usize),
     /// The queue of messages that the others have not taken is full.
-    #[error("the queue of unsent messages is full: the other nodes do not take messages")]
+    #[error("the queue of unsent messages is full: the other nodes are not accepting messages")]
     Full,
     /// The engine has ended.
     #[error("the connection to the other nodes has ended")]
@@ -166,7 +166,7 @@ pub enum OpenError {
     /// Neither asked for a bus nor is there a Corosync configuration.
     #[error(
         "no cluster is configured: there is no {}, and no bus was named with --bus DIRECTORY (`systole demo` \
-         makes one)", corosync_configuration().display()
+         creates one)", corosync_configuration().display()
     )]
     NotConfigured,
     /// The bus cannot be used.

@@ -650,7 +650,7 @@ fn one_daemon_a_node() {
     first.until_view("1");
     let choice = Choice::Embedded { bus: bus.path().into(), node: "node1".into() };
     let Err(error) = messaging::open(Some(choice)) else { panic!("two daemons are one node") };
-    assert!(error.to_string().contains("running already"), "{error}");
+    assert!(error.to_string().contains("already running"), "{error}");
     assert_eq!(embedded::process_of(bus.path(), "node1").unwrap(), Some(first.child.id()));
     let choice = Choice::Embedded { bus: bus.path().into(), node: "node9".into() };
     let Err(error) = messaging::open(Some(choice)) else { panic!("an unknown node is on the bus") };

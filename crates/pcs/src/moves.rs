@@ -130,9 +130,7 @@ fn wish(
             [] => return Err("You must specify a node when moving/banning a stopped resource".into()),
             several => {
                 let count = several.len();
-                return Err(
-                    format!("'{subject}' is running on {count} nodes, name the one that is meant").into()
-                );
+                return Err(format!("'{subject}' is running on {count} nodes, specify one").into());
             }
         },
     };
@@ -196,7 +194,7 @@ pub(crate) fn move_resource(context: &Context<'_>, words: &[&str]) -> Result<Exi
     let target = Target::read(words)?;
     if target.until.is_some() {
         return Err(
-            "a move leaves nothing behind that could end; use 'pcs resource move-with-constraint'".into()
+            "a move leaves no constraint that could expire; use 'pcs resource move-with-constraint'".into()
         );
     }
     refuse_move_to_itself(&configuration, id, target.node, promoted)?;

@@ -86,11 +86,11 @@ pub(crate) fn update(context: &Context<'_>, id: &str, words: &[String]) -> Resul
     if unfenced.is_err() {
         session.edit("pcs", |it: &mut Configuration| set_disks(it, id, &old))?;
         wait_until_settled(&mut session, Some(PATIENCE)).map_err(|it| {
-            it.with_hint(format!("the old disks are set again; services stay in maintenance until {until}"))
+            it.with_hint(format!("the old disks are restored; services stay in maintenance until {until}"))
         })?;
     }
     session.edit("pcs", end)?;
-    unfenced.map(|()| ExitCode::SUCCESS).map_err(|it| it.with_hint("the old disks are set again"))
+    unfenced.map(|()| ExitCode::SUCCESS).map_err(|it| it.with_hint("the old disks are restored"))
 }
 
 fn disks(configuration: &Configuration, id: &str) -> Result<String> {

@@ -4,16 +4,16 @@ use crate::table::{GROUPS, Group, Help};
 
 pub const SYNTAX: &str = "[-f file] [-h] [commands]...";
 
-pub const ABOUT: &str = "Control and configure a cluster in the words of pcs.";
+pub const ABOUT: &str = "Control and configure a cluster with pcs syntax.";
 
 /// The general options, each with its description.
 pub const OPTIONS: &[(&str, &str)] = &[
     ("-h, --help", "Display usage and exit; 'pcs COMMAND --help' says more."),
     ("-f file", "Work on a file instead of the cluster."),
-    ("--force", "Do what is only warned of."),
-    ("--wait[=n]", "Wait until the cluster has done it, for at most n seconds."),
+    ("--force", "Override errors that can be forced."),
+    ("--wait[=n]", "Wait until the cluster has applied the change, for at most n seconds."),
     ("--dry-run", "Change nothing: show what would happen, and for how long."),
-    ("--debug", "Print each request to the cluster, and how it was answered."),
+    ("--debug", "Print each request to the cluster, and its response."),
     ("--version", "Print the version."),
 ];
 

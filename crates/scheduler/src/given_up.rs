@@ -31,8 +31,8 @@ fn text(spent: &Model<'_>) -> String {
     names.extend(roots.take(MOST_NAMES).map(|root| &spent.resources[root].id));
     let names = names.iter().map(|name| &***name).collect::<Vec<_>>().join(", ");
     format!(
-        "Making a plan takes too much work, so nothing is started, stopped or moved until the configuration is \
-         simpler; most of it is for the constraints and instances of {names}"
+        "The scheduler exceeded its work limit, so nothing is started, stopped or moved until the configuration \
+         is simpler; most of the work is for the constraints and instances of {names}"
     )
 }
 

@@ -102,7 +102,7 @@ fn tell_amendments(model: &mut Model<'_>) {
     for resource in model.book.amendments.unmigrated.clone() {
         let id = &model.resources[resource].id;
         let text = format!(
-            "{id} is stopped and started instead of migrated: no order of actions keeps what it needs up meanwhile"
+            "{id} is stopped and started instead of migrated: no order of actions keeps its dependencies running during the migration"
         );
         model.notice(Severity::Warning, text, None);
     }
@@ -110,7 +110,7 @@ fn tell_amendments(model: &mut Model<'_>) {
         let Some(Constraint::Order(order)) = model.cib.configuration.constraints.get(index as usize) else {
             continue;
         };
-        let text = format!("Ordering constraint '{}' is not kept, since with it {why}", order.id);
+        let text = format!("Ordering constraint '{}' is ignored, because with it {why}", order.id);
         model.notice(Severity::Warning, text, Some(order.line));
     }
 }

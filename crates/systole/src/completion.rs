@@ -8,12 +8,12 @@ use commands::Session;
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  . <(systole completion)      commands, options, ids, nodes and agents by Tab; the package does this"
+    after_help = "Examples:\n  . <(systole completion)      Tab completes commands, options, ids, nodes and agents; the package does this"
 )]
 pub struct Arguments {
-    /// Only for this name of the program, such as pcs
+    /// Only for this command name, such as pcs
     name: Option<String>,
-    /// Print what can stand at the end of this command line
+    /// Print the completions for this command line
     #[arg(long, value_name = "TEXT")]
     line: Option<String>,
 }

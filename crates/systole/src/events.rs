@@ -12,13 +12,13 @@ use subject::Subjects;
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole events                  what happened so far\n  systole events --follow         and go on as it happens\n  systole events --severity warning\n  systole events --since 03:00 --node node2\n  systole events --since '2h ago' --resource Website\n  systole events --json | jq .fields"
+    after_help = "Examples:\n  systole events                  past events\n  systole events --follow         also new events as they happen\n  systole events --severity warning\n  systole events --since 03:00 --node node2\n  systole events --since '2h ago' --resource Website\n  systole events --json | jq .fields"
 )]
 pub struct Arguments {
-    /// Go on and show new events as they happen
+    /// Keep running and show new events as they happen
     #[arg(short, long)]
     follow: bool,
-    /// Show only this and what is worse: debug, info, notice, warning, error
+    /// Minimum severity: debug, info, notice, warning, error
     #[arg(long, default_value = "info", value_parser = severity)]
     severity: api::Severity,
     /// Show only events from this time on: 03:10, '2026-12-24 03:10' or '20m ago'
@@ -40,7 +40,7 @@ pub struct Arguments {
 
 fn severity(text: &str) -> Result<api::Severity, String> {
     serde_json::from_value(serde_json::Value::String(text.to_lowercase()))
-        .map_err(|_| "one of debug, info, notice, warning, error is wanted".to_owned())
+        .map_err(|_| "expected one of debug, info, notice, warning, error".to_owned())
 }
 
 pub fn run(arguments: &Arguments) -> ExitCode {

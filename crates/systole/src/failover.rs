@@ -60,14 +60,14 @@ fn observed(failover: &Failover) -> String {
     match (&failover.longest_silence, failover.silence_ms) {
         (Some(one), _) => {
             format!(
-                "longest silence of a living host {days}: {} ({}, {})",
+                "longest silence of a running host {days}: {} ({}, {})",
                 seconds(one.length_ms),
                 one.node,
                 time(one.at)
             )
         }
         (None, Some(shortest)) => {
-            format!("no living host was silent for {} or more {days}", seconds(shortest))
+            format!("no running host was silent for {} or more {days}", seconds(shortest))
         }
         (None, None) => "silences are measured only on the transport knet".to_owned(),
     }
@@ -132,15 +132,15 @@ fn token(failover: &Failover, nodes: usize) -> Option<Proposal> {
         number: if is_short { 15 } else { 16 },
         is_warning: is_short,
         what: format!(
-            "Corosync waits {} for a silent host, and {} would fit: {}; near misses: {}",
+            "Corosync waits {} for a silent host, and {} is recommended: {}; near misses: {}",
             seconds(timeout),
             seconds(proposed),
             observed(failover),
             failover.near_misses
         ),
         why: match is_short {
-            true => "a living host that stands still a little longer is fenced",
-            false => "a host that hangs would be noticed sooner; keep the token if longer pauses are to come (backups, migrations)",
+            true => "a running host that stalls a little longer is fenced",
+            false => "a host that hangs would be noticed sooner; keep the token if longer pauses are expected (backups, migrations)",
         },
         command: format!("pcs cluster config update totem token={token}"),
     })
@@ -194,7 +194,7 @@ mod tests {
                 "  * Corosync waits 3.63 s (token 1.65 s, consensus 1.98 s)",
                 "  * a, b: power loss noticed after 3.63 s: early-fencing is off",
                 "  * c: SILENT for 0.90 s; power loss noticed after 3.63 s: early-fencing is off",
-                "  * no living host was silent for 0.45 s or more in 3 days; near misses of the token: 0",
+                "  * no running host was silent for 0.45 s or more in 3 days; near misses of the token: 0",
             ]
         );
     }

@@ -2,10 +2,10 @@
 
 #[derive(Debug, clap::Args)]
 pub struct Format {
-    /// The answer as JSON
+    /// Print the output as JSON
     #[arg(long)]
     json: bool,
-    /// Format of the answer: text or json
+    /// Output format: text or json
     #[arg(long, value_name = "FORMAT", value_parser = ["text", "json"])]
     output_as: Option<String>,
 }

@@ -13,13 +13,13 @@ use crate::format::Format;
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole history                who changed what, the newest change last\n  systole history Website -n 5   the last five that touched Website\n  systole history --json | jq '.[-1].command'\n\n'systole diff' shows what several changes came to, 'systole undo NUMBER' takes one back."
+    after_help = "Examples:\n  systole history                who changed what, the newest change last\n  systole history Website -n 5   the last five that touched Website\n  systole history --json | jq '.[-1].command'\n\n'systole diff' shows the combined effect of several changes, 'systole undo NUMBER' reverts one."
 )]
 pub struct Arguments {
     /// Only changes of this resource, constraint, node or setting
     #[arg(value_name = "RESOURCE|NODE|ID")]
     about: Option<String>,
-    /// Only the last so many
+    /// Show only this many of the latest changes
     #[arg(short = 'n', long, value_name = "NUMBER")]
     last: Option<usize>,
     /// Also list the changes that agents and hooks made; --json always has them
@@ -31,12 +31,12 @@ pub struct Arguments {
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole diff 12                what is different since change 12\n  systole diff 12 15             what changes 13, 14 and 15 came to"
+    after_help = "Examples:\n  systole diff 12                the differences since change 12\n  systole diff 12 15             the combined effect of changes 13, 14 and 15"
 )]
 pub struct DiffArguments {
     /// Number of a change: the configuration as it was after it (0: before the first)
     from: u64,
-    /// Another one; without it the configuration as it is now
+    /// The change to compare with (default: the current configuration)
     to: Option<u64>,
     #[command(flatten)]
     format: Format,
@@ -125,7 +125,7 @@ fn print(change: &Change) {
         0 if change.omitted > 0 => {
             println!("        {} differences, which are not stored on this node", change.omitted)
         }
-        0 => println!("        no value is different afterwards"),
+        0 => println!("        no values changed"),
         number if number > SHOWN => println!("        and {} more", number - SHOWN),
         _ => {}
     }
@@ -151,7 +151,7 @@ fn compare(arguments: &DiffArguments) -> Result<(), Problem> {
         ));
     }
     if from + 1 < oldest || to > newest {
-        let text = format!("the history reaches from {} to {newest}", oldest.saturating_sub(1));
+        let text = format!("the history covers changes {} to {newest}", oldest.saturating_sub(1));
         return Err(Problem::new(exit::NO_SUCH, text));
     }
     let between = all.iter().filter(|it| it.number > from && it.number <= to);
@@ -195,7 +195,7 @@ fn net<'d>(all: impl Iterator<Item = &'d Difference>) -> Vec<String> {
         .filter_map(|((kind, id), state)| match state {
             (false, true) => Some(line(kind, id, What::Added)),
             (true, false) => Some(line(kind, id, What::Removed)),
-            (true, true) => Some(format!("{} and made anew", line(kind, id, What::Removed))),
+            (true, true) => Some(format!("{} and recreated", line(kind, id, What::Removed))),
             (false, false) => None,
         })
         .collect();

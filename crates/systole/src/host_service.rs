@@ -17,7 +17,7 @@ pub const HOUR: i64 = 60 * 60 * 1000;
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole host                   the known hosts, and how they are\n  systole host invite            a line with which one more host joins\n  systole host invite --for 10m\n  systole host forget node3      its certificate is refused from now on"
+    after_help = "Examples:\n  systole host                   the known hosts and their status\n  systole host invite            print the join command for one more host\n  systole host invite --for 10m\n  systole host forget node3      its certificate is refused from now on"
 )]
 pub struct Arguments {
     #[command(subcommand)]
@@ -26,14 +26,14 @@ pub struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Answer other hosts (systole-host.service runs this)
+    /// Run the host service (systole-host.service runs this)
     #[command(after_help = "Example:\n  systole host serve --port 2225")]
     Serve {
         /// TCP port
         #[arg(long, default_value_t = PORT)]
         port: u16,
     },
-    /// Print an invitation: one further host joins with it, once
+    /// Print a single-use invitation for another host
     #[command(after_help = "Example:\n  systole host invite --for 10m")]
     Invite {
         /// How long it is valid: 90s, 10m, 1h, 1d
@@ -46,14 +46,14 @@ enum Command {
     /// Send this host's corosync.conf, keys and secret parameters to nodes that have missed a change
     #[command(after_help = "Example:\n  systole host sync --dry-run")]
     Sync {
-        /// Go on if nodes cannot be reached
+        /// Continue even if nodes are unreachable
         #[arg(long)]
         skip_offline: bool,
         /// Show what would be done, and do nothing
         #[arg(long)]
         dry_run: bool,
     },
-    /// No longer trust a host
+    /// Stop trusting a host
     #[command(after_help = "Example:\n  systole host forget node3")]
     Forget { host: String },
 }
@@ -78,7 +78,7 @@ fn span(text: &str) -> Result<i64, String> {
         "m" | "min" => 60,
         "h" => 3600,
         "d" => 24 * 3600,
-        _ => return Err("write 90s, 10m, 1h or 1d".to_owned()),
+        _ => return Err("expected 90s, 10m, 1h or 1d".to_owned()),
     };
     let seconds = number.parse::<i64>().ok().and_then(|number| number.checked_mul(factor));
     match seconds {
@@ -172,7 +172,7 @@ fn status(places: &Places) -> ExitCode {
                         ),
                     }
                 }
-                _ => "in no cluster".to_owned(),
+                _ => "not in a cluster".to_owned(),
             },
             Ok(_) => "gave an answer that does not fit".to_owned(),
             Err(trouble) => {

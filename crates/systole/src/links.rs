@@ -10,9 +10,9 @@ use std::process::ExitCode;
     after_help = "Examples:\n  systole install-links /usr/sbin\n  systole install-links ~/bin --without pcs    keep using the distribution's pcs"
 )]
 pub struct Arguments {
-    /// Directory to make the links in
+    /// Directory to create the links in
     directory: PathBuf,
-    /// Leave out this name (may be given several times)
+    /// Skip this name (may be repeated)
     #[arg(long, value_name = "NAME")]
     without: Vec<String>,
     /// Replace files and links of other programs
@@ -29,7 +29,7 @@ pub fn run(arguments: &Arguments, names: &[&str]) -> ExitCode {
     let program = match std::env::current_exe() {
         Ok(program) => program,
         Err(error) => {
-            eprintln!("systole install-links: cannot tell where this program is: {error}");
+            eprintln!("systole install-links: cannot find this program's executable: {error}");
             return ExitCode::from(71);
         }
     };
@@ -58,7 +58,9 @@ fn link(program: &Path, path: &Path, force: bool) -> io::Result<()> {
         Err(error) => return Err(error),
         Ok(_) if std::fs::canonicalize(path).is_ok_and(|target| target == program) => return Ok(()),
         Ok(_) if !force => {
-            return Err(io::Error::other("exists already and is something else (use --force to replace it)"));
+            return Err(io::Error::other(
+                "already exists and is not a link to this program (use --force to replace it)",
+            ));
         }
         Ok(_) => std::fs::remove_file(path)?,
     }

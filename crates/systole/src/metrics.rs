@@ -10,7 +10,7 @@ use commands::{Problem, Session};
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole metrics                                  everything, once\n  systole metrics >systole.new && mv systole.new systole.prom    from a timer, in the folder that node_exporter reads\n\nA node whose manager does not answer is systole_up 0, with exit code 0: that is an answer, too."
+    after_help = "Examples:\n  systole metrics                                  everything, once\n  systole metrics >systole.new && mv systole.new systole.prom    from a timer, in the directory that node_exporter reads\n\nIf the daemon does not respond, the output is systole_up 0 and the exit code is still 0."
 )]
 pub struct Arguments {}
 

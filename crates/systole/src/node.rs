@@ -14,16 +14,16 @@ pub struct Arguments {
     /// Name of this node on the embedded bus
     #[arg(long, requires = "bus")]
     node: Option<String>,
-    /// Keep everything below this directory (default: the places of an installed node)
+    /// Keep all state in this directory (default: the system paths)
     #[arg(long)]
     state_dir: Option<PathBuf>,
     /// Append log lines to this file instead of standard error
     #[arg(long)]
     log_file: Option<PathBuf>,
-    /// Nobody starts this daemon again when it dies (always so with --bus)
+    /// Do not restart the daemon when it dies (implied by --bus)
     #[arg(long)]
     unsupervised: bool,
-    /// Process of the supervisor, which starts the daemon proper in this way
+    /// Process id of the supervisor that started this daemon
     #[arg(long, hide = true)]
     supervisor: Option<u32>,
 }
@@ -75,7 +75,7 @@ fn action_limit() -> Option<u32> {
     let text = daemon::host_setting("node_action_limit")?;
     let limit = text.trim().parse().ok().filter(|limit| *limit > 0);
     if limit.is_none() {
-        eprintln!("systole daemon: PCMK_node_action_limit={text} is no positive number, and is ignored");
+        eprintln!("systole daemon: ignoring PCMK_node_action_limit={text}: not a positive number");
     }
     limit
 }

@@ -15,7 +15,7 @@ pub struct Arguments {
     /// TCP port to listen on (default: PCMK_remote_port, else 3121)
     #[arg(short, long, value_parser = clap::value_parser!(u16).range(1..))]
     port: Option<u16>,
-    /// Keep everything below this directory (default: the places of an installed node)
+    /// Keep all state in this directory (default: the system paths)
     #[arg(long)]
     state_dir: Option<PathBuf>,
     /// Append log lines to this file instead of standard error

@@ -13,10 +13,10 @@ use view::plain::plain;
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole replay --since 03:10 --until 03:15       what this node saw and decided then\n  systole replay --since '1h ago' --step           wait for Enter after each plan\n  systole replay --until 03:12:07 --cib >then.xml  the CIB of that moment, for 'systole why -x'\n  systole replay ./recordings --inputs             those of another host, with every input\n\nA TIME is 03:10[:07] (the last one), '2026-12-24 03:10' or '20m ago'. Ends with 65 if a part could not be replayed."
+    after_help = "Examples:\n  systole replay --since 03:10 --until 03:15       what this node saw and decided then\n  systole replay --since '1h ago' --step           wait for Enter after each transition\n  systole replay --until 03:12:07 --cib >then.xml  the CIB of that moment, for 'systole why -x'\n  systole replay ./recordings --inputs             those of another host, with every input\n\nA TIME is 03:10[:07] (the last one), '2026-12-24 03:10' or '20m ago'. Exits with 65 if a part could not be replayed."
 )]
 pub struct Arguments {
-    /// A recording or a directory of them; else this node's
+    /// A recording or a directory of them (default: this node's)
     path: Option<PathBuf>,
     /// Show nothing before this time
     #[arg(long, value_name = "TIME", value_parser = commands::clock::moment)]
@@ -24,7 +24,7 @@ pub struct Arguments {
     /// End at this time
     #[arg(long, value_name = "TIME", value_parser = commands::clock::moment)]
     until: Option<i64>,
-    /// Wait for Enter after each plan
+    /// Wait for Enter after each transition
     #[arg(long)]
     step: bool,
     /// Show each input too, as JSON, also from recordings of other releases; passwords are not hidden
@@ -52,7 +52,7 @@ fn replay(arguments: &Arguments) -> Result<ExitCode, Problem> {
         if let Err(problem) = player.play(&path) {
             let rest = match player.reached {
                 Some(at) => format!("It was replayed up to {}", clock::precise(at)),
-                None => "Nothing of it was replayed".to_owned(),
+                None => "None of it was replayed".to_owned(),
             };
             eprintln!(
                 "systole replay: {}: {}. {rest}; other files do not depend on it",
@@ -76,8 +76,10 @@ fn replay(arguments: &Arguments) -> Result<ExitCode, Problem> {
 fn files(arguments: &Arguments) -> Result<Vec<PathBuf>, Problem> {
     let path = arguments.path.clone().unwrap_or_else(own_directory);
     let unreadable = |error| {
-        let text =
-            format!("cannot read {}: {error}. Recordings are on each node, for root alone", path.display());
+        let text = format!(
+            "cannot read {}: {error}. Recordings are on each node, readable only by root",
+            path.display()
+        );
         Problem::new(exit::NO_INPUT, text)
     };
     let mut files = if path.is_file() { vec![path.clone()] } else { list(&path).map_err(unreadable)? };
@@ -134,7 +136,7 @@ impl Player<'_> {
             Some(release) => {
                 let (path, release) = (path.display(), plain(&release));
                 eprintln!(
-                    "systole replay: {path}: only inputs are shown; events and plans need Systole {release}"
+                    "systole replay: {path}: only inputs are shown; events and transitions need Systole {release}"
                 );
                 self.list_inputs(batches)
             }
@@ -223,7 +225,7 @@ impl Screen<'_> {
     fn show_plan(&self, actions: &[String]) {
         actions.iter().for_each(|action| println!("{:17}{}", "", plain(action)));
         if self.arguments.step && std::io::stdin().is_terminal() {
-            eprint!("Enter: on to the next plan, Ctrl-C: end ");
+            eprint!("Enter: next transition, Ctrl-C: quit ");
             let _ = std::io::stdin().read_line(&mut String::new());
         }
     }

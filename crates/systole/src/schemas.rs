@@ -15,7 +15,7 @@ const OUTPUT: &str = include_str!("api-result.rng");
     after_help = "Clients such as crmsh read the schema that a configuration declares to know its elements.\n\nExample:\n  systole install-schemas /usr/share/pacemaker"
 )]
 pub struct Arguments {
-    /// Where the files go; it is made if it is missing
+    /// Output directory; created if it is missing
     directory: PathBuf,
 }
 
@@ -35,7 +35,7 @@ pub fn run(arguments: &Arguments) -> ExitCode {
 fn install(directory: &Path) -> Result<usize, Problem> {
     let api = directory.join("api");
     std::fs::create_dir_all(&api)
-        .map_err(|error| Problem::new(73, format!("cannot make {}: {error}", api.display())))?;
+        .map_err(|error| Problem::new(73, format!("cannot create {}: {error}", api.display())))?;
     replace_file(&api.join("api-result.rng"), OUTPUT)?;
     let mut count = 1;
     for schema in cib::upgrade::SCHEMAS {

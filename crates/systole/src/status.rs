@@ -19,19 +19,19 @@ use crate::history;
     after_help = "Examples:\n  systole status                  nodes, resources, failures\n  systole status --attributes --fail-counts\n  systole status --json | jq .problems\n  systole status --exit-code      in a script: 1 if something is wrong"
 )]
 pub struct Arguments {
-    /// Only active resources
+    /// Show only active resources
     #[arg(long)]
     active: bool,
-    /// Also node attributes
+    /// Show node attributes
     #[arg(short = 'A', long)]
     attributes: bool,
-    /// Also failure counts
+    /// Show fail counts
     #[arg(short = 'f', long)]
     fail_counts: bool,
-    /// Instances one by one, technical words
+    /// Show individual instances and technical details
     #[arg(short = 'R', long)]
     detail: bool,
-    /// Exit with 1 if there is a problem; a warning about failover is none
+    /// Exit with 1 if there is a problem; failover warnings do not count
     #[arg(long)]
     exit_code: bool,
     #[command(flatten)]

@@ -16,7 +16,7 @@ const ASK_VARIABLE: &str = "SYSTOLE_CONFIRM";
 // for the help of our own commands; `guard` takes `--dry-run` before they see it.
 #[derive(Debug, clap::Args)]
 pub struct Options {
-    /// Show what would happen, and do nothing; formats: text, json
+    /// Show what would happen without changing anything; formats: text, json
     #[arg(long, value_name = "FORMAT", num_args = 0..=1, require_equals = true, default_missing_value = "text")]
     dry_run: Option<String>,
     /// Do not ask before services are interrupted
@@ -131,7 +131,7 @@ fn is_wanted(name: &str, words: &[String]) -> bool {
     for line in preview["summary"].as_array().into_iter().flatten().filter_map(|line| line.as_str()) {
         eprintln!("{line}");
     }
-    eprint!("Go on? [y/N] ");
+    eprint!("Continue? [y/N] ");
     let _ = std::io::stderr().flush();
     let mut answer = String::new();
     let _ = std::io::stdin().read_line(&mut answer);

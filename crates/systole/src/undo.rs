@@ -14,7 +14,7 @@ use crate::{agent_values, trial};
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole history                the numbers of the changes\n  systole undo 14 --dry-run      what would happen, and for how long services are interrupted\n  systole undo 14\n  systole undo 15                an undo is a change as well, and can be taken back\n\nWhat was changed again since is not touched: nothing is undone then, and the later change is named."
+    after_help = "Examples:\n  systole history                the numbers of the changes\n  systole undo 14 --dry-run      what would happen, and for how long services are interrupted\n  systole undo 14\n  systole undo 15                an undo is a change as well, and can be undone\n\nIf a later change conflicts, nothing is undone and that change is reported."
 )]
 pub struct Arguments {
     /// Number of the change, from 'systole history'
@@ -68,10 +68,10 @@ fn take_back(number: u64, options: &agent_values::Protection) -> Result<String, 
     if !is_changed && !kept.is_empty() {
         return Err(Problem::new(
             exit::ERROR,
-            format!("{what} has only values of agents; nothing was changed"),
+            format!("{what} contains only values written by agents; nothing was changed"),
         ));
     }
-    Ok(if is_changed { format!("Taken back: {what}") } else { format!("Nothing is left of {what}") })
+    Ok(if is_changed { format!("Taken back: {what}") } else { format!("Nothing is left to undo of {what}") })
 }
 
 fn patch(text: &str) -> Result<Patchset, Problem> {
@@ -81,7 +81,7 @@ fn patch(text: &str) -> Result<Patchset, Problem> {
 
 /// All conflicts, each with the later change that made it.
 fn refusal(number: u64, conflicts: &[Conflict], later: &[Change]) -> Problem {
-    let mut text = format!("change {number} cannot be taken back by itself; nothing was changed:");
+    let mut text = format!("change {number} cannot be undone on its own; nothing was changed:");
     for conflict in conflicts {
         text.push_str(&format!("\n  {conflict}"));
         if let Some(change) = later.iter().rev().find(|it| touches(it, conflict.id())) {

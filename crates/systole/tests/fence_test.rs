@@ -60,7 +60,7 @@ fn a_node_that_is_back_before_its_agent_returns_is_proven_until_its_outlet_chang
 
     cluster.run("pcs stonith update pdu pcmk_host_map=node1:1;node2:2;node3:4");
     assert!(!is_proven(&cluster));
-    assert!(cluster.run("fence status").contains("not proven since its devices were changed"));
+    assert!(cluster.run("fence status").contains("not tested since its devices were changed"));
     cluster.run("pcs stonith update pdu pcmk_host_map=node1:8;node2:9;node3:3");
     assert!(is_proven(&cluster), "the stored result holds for the outlet that was tested");
 }

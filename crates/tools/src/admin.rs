@@ -18,9 +18,9 @@ pub const TABLE: Table = Table {
         flag('P', "pacemakerd", "Show the state of the local daemon"),
         flag('D', "dc_lookup", "Show which node is DC"),
         maybe('N', "nodes", "TYPE", "Show the nodes: all, cluster, guest or remote"),
-        value('t', "timeout", "TIME", "How long to wait for an answer (30 s unless told)"),
+        value('t', "timeout", "TIME", "Timeout (default: 30 s)"),
         flag('B', "bash-export", "With --nodes: as lines 'export NAME=ID'"),
-        flag('q', "quiet", "Show only the essential word"),
+        flag('q', "quiet", "Show only the value"),
         old_value('i', "ipc-name", "ipc-name"),
     ],
     examples: &["crmadmin -D", "crmadmin -S node1", "crmadmin --nodes=cluster --quiet"],
@@ -54,7 +54,7 @@ fn ask(given: &Given, server: &str, out: &mut Output) -> Result<Status, Problem>
     let limit = match given.value("timeout") {
         None => Duration::from_secs(30),
         Some(text) => cib::value::parse_interval(text).map(Duration::from_millis).ok_or_else(|| {
-            usage(format!("Invalid value '{text}' for --timeout: a time such as 30s is needed"))
+            usage(format!("Invalid value '{text}' for --timeout: a duration such as 30s is needed"))
         })?,
     };
     let answer = Client::connect(Client::default_socket()).and_then(|mut client| {

@@ -12,15 +12,15 @@ use xml::Document;
 pub const TABLE: Table = Table {
     tool: "crm_diff",
     effect: commands::Effect::Reads,
-    about: "compare two configurations, or apply what a comparison gave",
+    about: "compare two configurations, or apply a patch set",
     options: &[
         value('o', "original", "FILE", "The first configuration; '-' is standard input"),
         value('O', "original-string", "XML", "The first configuration as text"),
         value('n', "new", "FILE", "Compare with this configuration; '-' is standard input"),
         value('N', "new-string", "XML", "Compare with this configuration as text"),
         value('p', "patch", "FILE", "Apply this patch set to the first configuration"),
-        flag('c', "cib", "With versions, and with a digest of what the patch set makes"),
-        flag('u', "no-version", "Without versions, and as if these were equal"),
+        flag('c', "cib", "Include versions and a digest of the result"),
+        flag('u', "no-version", "Ignore and omit versions"),
         old_flag('s', "stdin", "stdin"),
     ],
     examples: &[
@@ -90,7 +90,7 @@ fn compare(original: &Document, new: &Document, given: &Given, out: &mut Output)
     let (old_root, new_root) = (original.name(original.root()), new.name(new.root()));
     if old_root != new_root {
         let message = format!(
-            "a '{old_root}' and a '{new_root}' cannot be compared: the outermost elements must be of one name"
+            "a '{old_root}' and a '{new_root}' cannot be compared: the outermost elements must have the same name"
         );
         return Err(Problem::new(exit::DATA, message));
     }

@@ -10,7 +10,7 @@ use commands::{Problem, exit};
 pub const TABLE: Table = Table {
     tool: "crm_error",
     effect: commands::Effect::Reads,
-    about: "say what a result or exit code means",
+    about: "explain a result or exit code",
     options: &[
         flag('l', "list", "List all codes"),
         flag('n', "name", "Show names too"),

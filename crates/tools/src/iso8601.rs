@@ -12,7 +12,7 @@ pub const TABLE: Table = Table {
     effect: commands::Effect::Reads,
     about: "show and check ISO 8601 dates, periods and durations",
     options: &[
-        flag('n', "now", "Show the present moment"),
+        flag('n', "now", "Show the current date and time"),
         value('d', "date", "DATE", "Read a date with or without time of day"),
         value('p', "period", "PERIOD", "Read a period: START/END, START/DURATION or DURATION/END"),
         value('D', "duration", "DURATION", "Read a duration; with a date also show when it ends"),
@@ -26,7 +26,7 @@ pub const TABLE: Table = Table {
     examples: &[
         "iso8601 -n",
         "iso8601 -d '2026-02-30'             (is it a date? exit code 2 if not)",
-        "iso8601 -d 2026-01-31 -D P1M        (when is that over?)",
+        "iso8601 -d 2026-01-31 -D P1M        (when does it end?)",
         "iso8601 -p 2026-01-01/P1W --week",
     ],
 };

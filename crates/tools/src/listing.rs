@@ -44,13 +44,13 @@ pub fn resource_options(given: &Given, out: &mut Output) -> Result<u8, Problem> 
         Some("primitive") => List {
             name: "primitive-meta",
             title: "Primitive meta-attributes",
-            description: "Meta-attributes that every primitive resource understands",
+            description: "Meta-attributes common to all primitive resources",
             options: of_primitives(),
         },
         Some("fencing") => List {
             name: "fence-attributes",
             title: "Fencing device parameters",
-            description: "Parameters that every fencing device understands, whatever its agent",
+            description: "Parameters common to all fence devices",
             options: FENCING_PARAMETERS,
         },
         other => {

@@ -14,7 +14,7 @@ use super::target;
 pub const TABLE: Table = Table {
     tool: "crm_node",
     effect: commands::Effect::ActsOnCluster,
-    about: "show the nodes of the cluster, or forget one",
+    about: "show the nodes of the cluster, or remove one",
     options: &[
         flag('n', "name", "Show this node's name"),
         flag('i', "cluster-id", "Show this node's id"),
@@ -22,7 +22,7 @@ pub const TABLE: Table = Table {
         flag('l', "list", "Show all known nodes: id, name, state"),
         flag('p', "partition", "Show the names of the nodes in this partition"),
         flag('q', "quorum", "Show 1 if this partition has quorum, else 0"),
-        value('R', "remove", "NAME", "Forget a node that is down (needs --force)"),
+        value('R', "remove", "NAME", "Remove a node that is down (needs --force)"),
         flag('f', "force", "Do what is dangerous"),
         flag('Q', "quiet", "Say less"),
         old_flag('C', "corosync", "corosync"),

@@ -12,7 +12,7 @@ use xml::Document;
 pub const TABLE: Table = Table {
     tool: "crm_rule",
     effect: commands::Effect::Reads,
-    about: "say whether rules of the configuration are in effect",
+    about: "check whether rules of the configuration are in effect",
     options: &[
         flag('c', "check", "Check the rules given with --rule"),
         value('r', "rule", "ID", "Id of a rule (may be given several times)"),

@@ -17,14 +17,14 @@ pub const TABLE: Table = Table {
     tool: "cibsecret",
     effect: commands::Effect::Local,
     about: "keep sensitive parameters of resources out of the configuration",
-    options: &[flag('C', "no-cib", "Do not look at the configuration: only at the files")],
+    options: &[flag('C', "no-cib", "Use only the files, not the CIB")],
     examples: &[
         "cibsecret set ipmi1 password VALUE      keep a value as a secret",
         "cibsecret stash ipmi1 password          make a secret of the configured value",
         "cibsecret unstash ipmi1 password        put the value back into the configuration",
         "cibsecret get ipmi1 password            show it (as root)",
-        "cibsecret check ipmi1 password          does the file still fit its digest?",
-        "cibsecret delete ipmi1 password         forget it",
+        "cibsecret check ipmi1 password          verify the file against its digest",
+        "cibsecret delete ipmi1 password         delete it",
         "cibsecret sync                          copy all secrets to the other nodes",
     ],
 };
@@ -92,9 +92,7 @@ impl<'s> Secret<'s> {
             .iter()
             .any(|part| part.contains('/') || part.starts_with('.') || part.is_empty())
         {
-            return Err(usage(format!(
-                "'{resource}' and '{parameter}' must be names: they become names of files"
-            )));
+            return Err(usage(format!("'{resource}' and '{parameter}' must be valid file names")));
         }
         let mut secret = Secret { store, resource, parameter, session: None, configured: None };
         if !alone {

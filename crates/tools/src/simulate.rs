@@ -24,14 +24,14 @@ Examples:
   crm_simulate -LS -d node1            and if node1 went down
   crm_simulate -x cib.xml -R -s        a saved CIB, with scores
   crm_simulate -x cib.xml -S -i db_monitor_10000@node1=7 -F db_stop_0@node1=1 -O next.xml
-                                       a failure, and a failure of its recovery; then go on with next.xml
+                                       a failure, and a failure of its recovery; then continue with next.xml
   crm_simulate -x cib.xml -S -G graph.xml -D graph.dot
   crm_simulate -x cib.xml -R --output-as=xml
   crm_simulate -x cib.xml -R --explain why each resource is where it is
   crm_simulate -x pe-input-7.bz2 --cluster-plan
-                                       the plan that the DC made from this saved input
+                                       the transition that the DC calculated from this saved input
 
-Exit status: 0 done (whatever the plan is), 1 the plan could not be carried out, 64 wrong usage,
+Exit status: 0 done (with or without actions), 1 the transition failed, 64 wrong usage,
   65 unreadable input, 74 a file could not be written, 78 the configuration cannot be used";
 
 #[derive(Debug, Parser)]
@@ -44,16 +44,16 @@ Exit status: 0 done (whatever the plan is), 1 the plan could not be carried out,
     after_help = EXAMPLES
 )]
 pub struct Arguments {
-    /// Make a plan and show it
+    /// Calculate the transition and show it
     #[arg(short = 'R', long)]
     run: bool,
-    /// Make a plan, carry it out on a copy, show the result
+    /// Simulate the transition and show the resulting status
     #[arg(short = 'S', long)]
     simulate: bool,
     /// As --simulate, and write the result back to the file
     #[arg(short = 'X', long)]
     in_place: bool,
-    /// Show the plan that this cluster executes, not Pacemaker's (implies --run)
+    /// Show the transition that this cluster executes, not Pacemaker's (implies --run)
     #[arg(long)]
     cluster_plan: bool,
     /// Show scores
@@ -68,19 +68,19 @@ pub struct Arguments {
     /// Show node attributes
     #[arg(short = 'A', long)]
     show_attrs: bool,
-    /// Show failures of resources and how often
+    /// Show fail counts
     #[arg(short = 'c', long)]
     show_failcounts: bool,
-    /// Format of the answer: text or xml
+    /// Output format: text or xml
     #[arg(long, value_name = "FORMAT", default_value = "text")]
     output_as: String,
-    /// Write the answer to this file, or - for standard output
+    /// Write the output to this file, or - for standard output
     #[arg(long, value_name = "DEST", default_value = "-")]
     output_to: String,
-    /// Accepted: text always has headings and bullets, but with --quiet
+    /// Accepted for compatibility: text has headings and bullets unless --quiet is given
     #[arg(long)]
     text_fancy: bool,
-    /// Why each resource is where it is
+    /// Explain the placement of each resource
     #[arg(long)]
     explain: bool,
     /// The running cluster's configuration
@@ -92,10 +92,10 @@ pub struct Arguments {
     /// Standard input
     #[arg(short = 'p', long)]
     xml_pipe: bool,
-    /// A directory of saved inputs, each planned and timed
+    /// Time the scheduler on each saved input in this directory
     #[arg(short = 'P', long, value_name = "DIR")]
     profile: Option<String>,
-    /// With --profile: how often
+    /// With --profile: number of repetitions
     #[arg(short = 'N', long, default_value_t = 1)]
     repeat: u32,
     /// Assume this time
@@ -107,19 +107,19 @@ pub struct Arguments {
     /// Take a node down cleanly
     #[arg(short = 'd', long, value_name = "NODE")]
     node_down: Vec<String>,
-    /// Let a node fail
+    /// Simulate a node failure
     #[arg(short = 'f', long, value_name = "NODE")]
     node_fail: Vec<String>,
     /// Inject a result, RSC_TASK_INTERVAL@NODE=RC
     #[arg(short = 'i', long, value_name = "OPSPEC")]
     op_inject: Vec<String>,
-    /// Let an operation fail when it is carried out
+    /// Make an operation fail when it is executed
     #[arg(short = 'F', long, value_name = "OPSPEC")]
     op_fail: Vec<String>,
     /// Set quorum: true or false
     #[arg(short = 'q', long, value_name = "QUORUM")]
     quorum: Option<String>,
-    /// Set whether a watchdog is there
+    /// Set whether a watchdog is present
     #[arg(short = 'w', long, value_name = "DEVICE")]
     watchdog: Option<String>,
     /// Grant a ticket
@@ -143,16 +143,16 @@ pub struct Arguments {
     /// Save the transition graph here
     #[arg(short = 'G', long, value_name = "FILE")]
     save_graph: Option<String>,
-    /// Save a drawing of the graph here
+    /// Save the graph in DOT format here
     #[arg(short = 'D', long, value_name = "FILE")]
     save_dotfile: Option<String>,
     /// Draw all actions, also those that are not needed
     #[arg(short = 'a', long)]
     all_actions: bool,
-    /// Accepted: pending operations are always shown
+    /// Accepted for compatibility: pending operations are always shown
     #[arg(short = 'j', long)]
     pending: bool,
-    /// Draw action numbers; also tell what crm_verify finds in the configuration (a terminal is told anyway)
+    /// Draw action numbers; also report crm_verify's findings (always done on a terminal)
     #[arg(short = 'V', long, action = clap::ArgAction::Count)]
     verbose: u8,
 }
@@ -186,7 +186,7 @@ fn check(arguments: &Arguments) -> Result<(), Problem> {
     let wrong = if arguments.in_place && input_file(arguments).is_none() {
         Some("--in-place stores the result in the input: name a file with --xml-file")
     } else if arguments.explain && is_xml(arguments) {
-        Some("--explain is text: leave out --output-as=xml")
+        Some("--explain supports only text: omit --output-as=xml")
     } else {
         None
     };

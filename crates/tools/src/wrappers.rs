@@ -17,7 +17,7 @@ pub const MASTER: Table = Table {
         flag('G', "query", "Show the score"),
         value('v', "update", "SCORE", "Set the score"),
         flag('D', "delete", "Delete the score"),
-        value('l', "lifetime", "LIFETIME", "forever (unless told) or reboot"),
+        value('l', "lifetime", "LIFETIME", "forever (default) or reboot"),
         value('N', "node", "NODE", "Score on this node"),
         flag('q', "quiet", "Show only the value"),
         old_flag('Q', "old-quiet", "quiet"),
@@ -54,11 +54,11 @@ pub const STANDBY: Table = Table {
 pub const FAILCOUNT: Table = Table {
     tool: "crm_failcount",
     effect: commands::Effect::ActsOnCluster,
-    about: "query and forget a resource's failures",
+    about: "query and clear a resource's fail count",
     options: &[
         value('r', "resource", "RSC", "The resource"),
         flag('G', "query", "Show the number of failures (the default)"),
-        flag('D', "delete", "Forget them"),
+        flag('D', "delete", "Clear the fail count"),
         value('v', "update", "COUNT", "Only 0: as --delete"),
         value('N', "node", "NODE", "On this node"),
         value('n', "operation", "OP", "Only of this operation"),
@@ -175,7 +175,7 @@ fn count_failures(given: &Given, out: &mut Output) -> Result<u8, Problem> {
     }
     let interval = match given.value("interval") {
         Some(text) => cib::value::parse_interval(text)
-            .ok_or_else(|| usage(format!("Invalid value '{text}' for --interval: a time is needed")))?,
+            .ok_or_else(|| usage(format!("Invalid value '{text}' for --interval: a duration is needed")))?,
         None => 0,
     };
     match given.value("update") {

@@ -30,7 +30,7 @@ impl fmt::Display for Cut {
         write!(f, "Left out of the plan: {}", self.violation)?;
         let shown: Vec<&str> = self.held_back.iter().take(MOST_NAMES).map(|key| &**key).collect();
         if !shown.is_empty() {
-            write!(f, "; with that wait {}", shown.join(", "))?;
+            write!(f, "; this also delays {}", shown.join(", "))?;
         }
         match self.held_back.len().saturating_sub(MOST_NAMES) {
             0 => Ok(()),

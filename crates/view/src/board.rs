@@ -95,7 +95,7 @@ fn headline(status: &Status) -> Vec<Span> {
         }
     }
     if status.maintenance_mode {
-        spans.push(span(Tone::Notable, "maintenance: nothing is touched"));
+        spans.push(span(Tone::Notable, "maintenance: resources are not managed"));
     }
     if status.stop_all_resources {
         spans.push(span(Tone::Notable, "stop-all-resources: everything is stopped"));

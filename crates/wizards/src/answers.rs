@@ -103,7 +103,7 @@ fn expected(kind: Kind, value: &str) -> Option<String> {
         Kind::Address => (value.parse::<IpAddr>().is_ok(), "an IP address such as 192.0.2.10".to_owned()),
         Kind::Number(least, most) => {
             let fits = value.parse().is_ok_and(|number: u32| (least..=most).contains(&number));
-            (fits, format!("a whole number from {least} to {most}"))
+            (fits, format!("an integer from {least} to {most}"))
         }
         Kind::YesNo => (is_yes(value).is_some(), "yes or no".to_owned()),
         Kind::Choice(words) => (words.contains(&value), format!("one of {}", words.join(", "))),

@@ -29,9 +29,9 @@ pub(crate) const IP: Parameter = optional("ip", Kind::Address, "address that com
 pub(crate) const NETMASK: Parameter =
     optional("cidr_netmask", Kind::Number(1, 128), "length of the address's network prefix, such as 24");
 pub(crate) const DEVICE: Parameter =
-    optional("device", Kind::Text, "block device or share that is mounted before");
-pub(crate) const DIRECTORY: Parameter = usual("directory", Kind::Path, "/srv", "where it is mounted");
-pub(crate) const FSTYPE: Parameter = usual("fstype", Kind::Text, "ext4", "kind of file system");
+    optional("device", Kind::Text, "block device or share that is mounted before the service starts");
+pub(crate) const DIRECTORY: Parameter = usual("directory", Kind::Path, "/srv", "mount point");
+pub(crate) const FSTYPE: Parameter = usual("fstype", Kind::Text, "ext4", "file system type");
 
 /// For clones whose agent has the action `notify`.
 pub(crate) const NOTIFY: (&str, &str) = ("notify", "true");

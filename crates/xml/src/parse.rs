@@ -255,7 +255,7 @@ impl<'a> Reader<'a> {
             Some(b'?') => self.processing_instruction(),
             Some(b'!') if self.starts_with("<!--") => self.comment(),
             Some(b'!') if self.starts_with("<![CDATA[") => self.cdata(),
-            Some(b'!') => self.fail("a declaration cannot stand here"),
+            Some(b'!') => self.fail("a declaration is not allowed here"),
             _ => self.start_tag(),
         }
     }
@@ -291,7 +291,7 @@ impl<'a> Reader<'a> {
                 }
                 Some(b'/') => return self.fail("'/>' is expected here"),
                 None => return self.fail_at(start, "this tag is not closed"),
-                Some(_) if before == self.at => return self.fail("a blank is expected here"),
+                Some(_) if before == self.at => return self.fail("a space is expected here"),
                 Some(_) => {}
             }
             if attributes == self.limits.attributes {
@@ -425,7 +425,7 @@ impl<'a> Reader<'a> {
 
     fn end_tag(&mut self) -> Read<()> {
         let Some((element, _)) = self.open.pop() else {
-            return self.fail("nothing is open that could end here");
+            return self.fail("closing tag without an opening tag");
         };
         let start = self.at;
         self.at += 2;
@@ -527,7 +527,7 @@ impl<'a> Reader<'a> {
         let content = &self.input[self.at..self.at + length];
         self.at += length;
         if !self.starts_with("-->") {
-            return self.fail("'--' may not stand inside a comment");
+            return self.fail("'--' is not allowed inside a comment");
         }
         self.at += "-->".len();
         if let Some((parent, _)) = self.open.last().copied() {
@@ -544,10 +544,10 @@ impl<'a> Reader<'a> {
         self.at += "<?".len();
         let target = self.name()?;
         if target.eq_ignore_ascii_case("xml") {
-            return self.fail_at(start, "an XML declaration may stand only once, before the document");
+            return self.fail_at(start, "an XML declaration may appear only once, before the document");
         }
         if !self.starts_with("?>") && !self.bytes.get(self.at).is_some_and(u8::is_ascii_whitespace) {
-            return self.fail("a blank is expected here");
+            return self.fail("a space is expected here");
         }
         self.skip_past("?>", "this processing instruction")
     }

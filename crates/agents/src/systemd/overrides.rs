@@ -88,7 +88,7 @@ impl Overrides {
             match bus.reload_configuration().await {
                 Ok(()) => *known = covered,
                 Err(error) => {
-                    tracing::warn!(%error, "systemd does not take over in which order it is to stop the cluster's units");
+                    tracing::warn!(%error, "cannot set the order in which systemd stops the cluster's units");
                 }
             }
         }

@@ -31,7 +31,7 @@ impl Section {
         match self.section("totem").and_then(|totem| totem.get("transport")).unwrap_or("knet") {
             "knet" => Ok(()),
             other => {
-                Err(format!("links are not added or removed with transport '{other}', only with 'knet'"))
+                Err(format!("links cannot be added or removed with transport '{other}', only with 'knet'"))
             }
         }
     }
@@ -47,8 +47,8 @@ impl Section {
             None => !used.contains(link),
         });
         let link = free.ok_or_else(|| match wanted {
-            Some(wanted) => format!("link '{wanted}' is in use, or no number from 0 to {}", MAX_LINKS - 1),
-            None => format!("there are {MAX_LINKS} links already, and more cannot be"),
+            Some(wanted) => format!("link '{wanted}' is in use, or not a number from 0 to {}", MAX_LINKS - 1),
+            None => format!("the maximum of {MAX_LINKS} links is reached"),
         })?;
         for member in &members {
             if !addresses.iter().any(|(name, _)| *name == member.name) {
@@ -108,7 +108,7 @@ impl Section {
         for (name, address) in addresses {
             check_value(address)?;
             if let Some(other) = self.members().iter().find(|member| member.addresses.contains(address)) {
-                return Err(format!("address '{address}' is that of node '{}' already", other.name));
+                return Err(format!("address '{address}' is already used by node '{}'", other.name));
             }
             self.node_mut(name)?.set_first(&address_of(link), address);
         }

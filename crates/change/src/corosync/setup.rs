@@ -113,9 +113,9 @@ impl Setup {
         let pairs = [&self.transport_options, &self.compression, &self.totem, &self.quorum].into_iter();
         for (name, value) in pairs.chain(&self.links).flatten().chain(self.crypto.given()) {
             let text = format!("{name}{value}");
-            say(has_break(&text), format!("Option '{name}' must not contain braces or line ends"));
+            say(has_break(&text), format!("Option '{name}' must not contain braces or line breaks"));
         }
-        say(has_break(&self.name), "Cluster name must not contain braces or line ends".to_owned());
+        say(has_break(&self.name), "Cluster name must not contain braces or line breaks".to_owned());
         self.option_problems(&mut say);
         problems
     }

@@ -49,7 +49,7 @@ pub fn set_in_text(text: &str, path: &str, value: &str, index: Option<usize>) ->
     let (section, name) = path.rsplit_once('.').ok_or("SECTION.NAME is expected, such as totem.token")?;
     let setting = format!("{name}: {value}");
     if has_break(&setting) {
-        return Err(format!("{setting:?} must not contain braces or line ends"));
+        return Err(format!("{setting:?} must not contain braces or line breaks"));
     }
     let (mut known, mut end) = (Vec::new(), None);
     parse_and_visit(text, |line, around, item| {
@@ -74,7 +74,7 @@ pub fn set_in_text(text: &str, path: &str, value: &str, index: Option<usize>) ->
             let end = end.ok_or_else(|| format!("there is no section {section}"))?;
             lines.insert(end, "    ".repeat(section.split('.').count()) + &setting);
         }
-        _ => return Err(format!("{path} is there {} times: add an index, from 0", known.len())),
+        _ => return Err(format!("{path} occurs {} times: add an index, starting at 0", known.len())),
     }
     Ok(lines.join("\n") + "\n")
 }

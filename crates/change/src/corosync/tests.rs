@@ -77,7 +77,7 @@ fn hosts_that_come_and_go_change_ids_and_quorum() {
     assert!(whole.to_string().contains("two_node: 1"));
     assert_eq!(whole.add_member("node9", &["192.168.0.19".to_owned()]), Ok(1));
     let taken = whole.add_member("x", &["192.168.0.19".to_owned()]).unwrap_err();
-    assert_eq!(taken, "address '192.168.0.19' is that of node 'node9'");
+    assert_eq!(taken, "address '192.168.0.19' is used by node 'node9'");
     assert!(whole.add_member("x", &["1".to_owned(), "2".to_owned()]).unwrap_err().contains("1 link(s)"));
 }
 

@@ -378,7 +378,7 @@ mod parse {
     ) -> Result<Option<DateTime>, DateError> {
         let fail = |reason| error(text, "date/time", reason);
         if text.is_empty() || !text.is_ascii() {
-            return Err(fail("it is empty or has characters that no date has"));
+            return Err(fail("it is empty or contains invalid characters"));
         }
         if let Some(rest) =
             text.get(..5).filter(|head| head.eq_ignore_ascii_case("epoch")).map(|_| &text[5..])
@@ -407,7 +407,7 @@ mod parse {
             {
                 Ok(Some(date))
             }
-            Some(_) => Err(fail("there is text after the date that is no time of day")),
+            Some(_) => Err(fail("the text after the date is not a time of day")),
         }
     }
 
@@ -585,7 +585,7 @@ mod parse {
             'D' => total.days = more(total.days)?,
             'H' => total.hours = more(total.hours)?,
             'S' => total.seconds = more(total.seconds)?,
-            _ => return Err("the unit is none of Y, M, W, D, H, S"),
+            _ => return Err("the unit is not one of Y, M, W, D, H, S"),
         }
         Ok(())
     }

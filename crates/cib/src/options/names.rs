@@ -29,7 +29,7 @@ impl OptionInfo {
         let other = set.find(|other| !self.are_equal(first.1, other.1))?;
         let chosen = if self.risk(other.1) < self.risk(first.1) { other } else { first };
         let text = format!(
-            "'{}' ({}) and '{}' ({}) are names of one option and contradict each other: remove one; until then '{}' counts",
+            "'{}' ({}) and '{}' ({}) are aliases of one option and contradict each other: remove one; until then '{}' is used",
             first.0, first.1, other.0, other.1, chosen.0
         );
         Some((chosen.0, text))

@@ -156,78 +156,78 @@ use OptionKind::*;
 /// Cluster options, by name of the property.
 pub static CLUSTER_OPTIONS: &[OptionInfo] = &[
     option("dc-version", Version, "", "Version of the software on the DC")
-        .details("Written by the cluster for people who look for problems.")
+        .details("Set by the cluster, for diagnostics.")
         .generated(),
-    option("cluster-infrastructure", Text, "", "Messaging layer in use").details("Written by the cluster for information.").generated(),
+    option("cluster-infrastructure", Text, "", "Messaging layer in use").details("Set by the cluster, for information.").generated(),
     option("cluster-name", Text, "", "Name of the cluster")
         .details("Free text. Available to rules as node attribute #cluster-name.")
         .no_default(),
     option("dc-deadtime", Duration, "20s", "How long a starting node waits for others")
         .details("Raise it for slow or busy networks and nodes that start at very different times."),
-    option("cluster-recheck-interval", Duration, "15min", "How often the cluster looks at everything again without an event")
-        .details("The cluster acts on events and knows when rules on dates change. This is the safety net under that; 0 turns it off."),
+    option("cluster-recheck-interval", Duration, "15min", "How often the cluster rechecks its state when nothing happens")
+        .details("The cluster reacts to events and to date rules on its own, so this is only a fallback; 0 disables it."),
     option("fencing-reaction", Select(&["stop", "panic"]), "stop", "What a node does when it learns that it was fenced but still runs")
         .legacy(&["fence-reaction"])
         .details("stop leaves the cluster at once; panic restarts or powers off the machine at once."),
-    option("election-timeout", Duration, "2min", "How long choosing a DC may take").advanced(),
-    option("shutdown-escalation", Duration, "20min", "After how long a node that cannot leave in order leaves without").advanced(),
+    option("election-timeout", Duration, "2min", "Timeout for a DC election").advanced(),
+    option("shutdown-escalation", Duration, "20min", "How long a clean shutdown may take before the node exits anyway").advanced(),
     option("join-integration-timeout", Duration, "3min", "How long joining nodes have to answer").legacy(&["crmd-integration-timeout"]).advanced(),
     option("join-finalization-timeout", Duration, "30min", "How long joining nodes have to finish").legacy(&["crmd-finalization-timeout"]).advanced(),
-    option("transition-delay", Duration, "0s", "Pause before acting, to let related events arrive")
+    option("transition-delay", Duration, "0s", "Delay before a transition, to let related events arrive")
         .legacy(&["crmd-transition-delay"])
-        .details("Delays every recovery by this much. Only of use with event storms.")
+        .details("Delays every recovery by this much. Only useful with event storms.")
         .advanced(),
-    option("fencing-watchdog-timeout", Timeout, "0", "When a lost node can be taken for dead because its watchdog fired")
+    option("fencing-watchdog-timeout", Timeout, "0", "How long to wait before assuming that a lost node's watchdog has reset it")
         .legacy(&["stonith-watchdog-timeout"])
         .details("0 turns watchdog fencing off. A negative value means twice the watchdog timeout of the host. With a watchdog daemon running without disks, unseen nodes count as fenced after this time."),
-    option("fencing-max-attempts", Positive, "10", "How many times fencing a target may fail before the cluster stops trying at once").legacy(&["stonith-max-attempts"]),
+    option("fencing-max-attempts", Positive, "10", "How many times fencing a target may fail before the cluster stops retrying immediately").legacy(&["stonith-max-attempts"]),
     option("fencing-loop-action", SelectIgnoringCase(&["report", "keep-out"]), "report", "What to do with a node that is fenced twice in a row for the same cause right after joining")
         .details("keep-out: it may not join again until 'pcs stonith history cleanup NODE'."),
-    option("early-fencing", SelectIgnoringCase(&["no", "if-off"]), "no", "Ask the power switch of a silent host before Corosync gives the host up")
-        .details("if-off: a silent host counts as fenced if its power switch or management board says that it is off, and recovery after a reboot begins as soon as the host is off. Needs 'systole fence test NODE' for each node."),
+    option("early-fencing", SelectIgnoringCase(&["no", "if-off"]), "no", "Query a silent host's power state before Corosync declares it lost")
+        .details("if-off: a silent host counts as fenced if its power switch or BMC reports that it is off, and recovery after a reboot begins as soon as the host is off. Needs 'systole fence test NODE' for each node."),
     option("early-fencing-hurry", Boolean, "false", "End Corosync's wait for a host that early fencing found off")
         .details("Makes recovery from a power loss independent of the token. Needs early-fencing=if-off, and has no effect where hosts have watchdogs."),
     option("interlock", SelectIgnoringCase(&["warn", "enforce"]), "enforce", "Whether a start needs proof that the resource is absent everywhere else")
         .details("enforce: a start, promotion or migration without that proof is refused, and the cluster probes or fences to obtain it. warn: it runs, and an event names the missing proof."),
-    option("load-threshold", Percentage, "80%", "Processor load above which a node gets fewer operations at once"),
-    option("node-action-limit", Integer, "0", "Most operations at once on a node").details("0 means twice the number of processor cores."),
+    option("load-threshold", Percentage, "80%", "CPU load above which a node runs fewer operations in parallel"),
+    option("node-action-limit", Integer, "0", "Maximum number of parallel operations on a node").details("0 means twice the number of processor cores."),
     option("no-quorum-policy", SelectIgnoringCase(&["stop", "freeze", "ignore", "demote", "fence", "suicide"]), "stop", "What to do in a partition without quorum")
-        .details("stop: stop everything. freeze: keep what runs, recover nothing from lost nodes. ignore: go on as with quorum. demote: demote promoted instances, stop the rest. fence: fence all nodes of the partition."),
-    option("shutdown-lock", Boolean, "false", "Keep resources of a node that shuts down for that node")
+        .details("stop: stop everything. freeze: keep active resources running, recover nothing from lost nodes. ignore: continue as with quorum. demote: demote promoted instances, stop the rest. fence: fence all nodes of the partition."),
+    option("shutdown-lock", Boolean, "false", "Lock resources to a node that is shut down cleanly")
         .details("Resources that were active on a node when it was shut down cleanly are started again only there, until the limit passes or the lock is cleared."),
-    option("shutdown-lock-limit", Duration, "0", "How long a shutdown lock holds").details("0 means until the node is back."),
+    option("shutdown-lock-limit", Duration, "0", "How long a shutdown lock lasts").details("0 means until the node is back."),
     option("enable-acl", Boolean, "false", "Enforce access control lists"),
-    option("symmetric-cluster", Boolean, "true", "Whether resources may run on any node unless told otherwise"),
-    option("maintenance-mode", Boolean, "false", "Leave all resources alone")
+    option("symmetric-cluster", Boolean, "true", "Whether resources may run on any node by default"),
+    option("maintenance-mode", Boolean, "false", "Put the whole cluster in maintenance mode")
         .details("Nothing is started, stopped or monitored until this is false again."),
     option("start-failure-is-fatal", Boolean, "true", "One failed start bans a resource from the node")
         .details("If false, the fail count and migration-threshold decide."),
-    option("enable-startup-probes", Boolean, "true", "Look for resources that are already active when a node joins").deprecated(),
+    option("enable-startup-probes", Boolean, "true", "Probe for resources that are already active when a node joins").deprecated(),
     option("fencing-enabled", Boolean, "true", "Fence nodes that cannot be trusted")
         .legacy(&["stonith-enabled"])
         .details("Turning it off puts data at risk: a lost node is then only assumed to be dead.")
         .advanced(),
     option("fencing-action", Select(&["reboot", "off"]), "reboot", "What fencing does to a node").legacy(&["stonith-action"]),
-    option("fencing-timeout", Duration, "60s", "How long a fence action may take unless the device says otherwise").legacy(&["stonith-timeout"]),
-    option("have-watchdog", Boolean, "false", "Whether watchdog fencing is available").details("Written by the cluster."). advanced().generated_with_default("false"),
-    option("concurrent-fencing", Boolean, "true", "Fence several nodes at once").deprecated(),
+    option("fencing-timeout", Duration, "60s", "Default timeout for fence actions").legacy(&["stonith-timeout"]),
+    option("have-watchdog", Boolean, "false", "Whether watchdog fencing is available").details("Set by the cluster."). advanced().generated_with_default("false"),
+    option("concurrent-fencing", Boolean, "true", "Fence several nodes in parallel").deprecated(),
     option("startup-fencing", Boolean, "true", "Fence nodes that have never been seen")
         .details("Turning it off is only safe when it is certain that unseen nodes run nothing.")
         .advanced(),
     option("priority-fencing-delay", Duration, "0", "Extra delay for fencing the node that runs the more important resources")
-        .details("Lets the better half of a split cluster survive. Choose it clearly longer than the random delays of the devices."),
-    option("node-pending-timeout", Duration, "0", "How long a node may be a member without its cluster process before it is fenced").details("0 means for ever."),
+        .details("Lets the partition with the higher priority win a fence race. Set it well above the devices' random delays."),
+    option("node-pending-timeout", Duration, "0", "How long a node may be a member without its cluster process before it is fenced").details("0 means no timeout."),
     option("fence-remote-without-quorum", Boolean, "false", "Allow fencing of remote nodes without quorum"),
-    option("cluster-delay", Duration, "60s", "Longest round trip over the network").details("Added to timeouts of operations that run on other nodes."),
-    option("batch-limit", Integer, "0", "Most operations at once in the whole cluster").details("0 adapts to the load, a negative value means no limit."),
-    option("migration-limit", Integer, "-1", "Most live migrations at once on a node").details("A negative value means no limit."),
-    option("stop-all-resources", Boolean, "false", "Stop everything"),
+    option("cluster-delay", Duration, "60s", "Maximum network round-trip time").details("Added to timeouts of operations that run on other nodes."),
+    option("batch-limit", Integer, "0", "Maximum number of parallel operations in the cluster").details("0 adapts to the load, a negative value means no limit."),
+    option("migration-limit", Integer, "-1", "Maximum number of parallel live migrations on a node").details("A negative value means no limit."),
+    option("stop-all-resources", Boolean, "false", "Stop all resources"),
     option("stop-removed-resources", Boolean, "true", "Stop resources that are no longer configured").legacy(&["stop-orphan-resources"]).deprecated(),
     option("cancel-removed-actions", Boolean, "true", "Cancel recurring operations that are no longer configured").legacy(&["stop-orphan-actions"]).deprecated(),
-    option("pe-error-series-max", Integer, "-1", "How many inputs with errors to keep").details("0 keeps none, a negative value all."),
-    option("pe-warn-series-max", Integer, "5000", "How many inputs with warnings to keep").details("0 keeps none, a negative value all."),
-    option("pe-input-series-max", Integer, "4000", "How many other inputs to keep").details("0 keeps none, a negative value all."),
-    option("node-health-strategy", SelectIgnoringCase(&["none", "migrate-on-red", "only-green", "progressive", "custom"]), "none", "What the health of a node means for its resources")
+    option("pe-error-series-max", Integer, "-1", "How many scheduler inputs with errors to keep").details("0 keeps none, a negative value all."),
+    option("pe-warn-series-max", Integer, "5000", "How many scheduler inputs with warnings to keep").details("0 keeps none, a negative value all."),
+    option("pe-input-series-max", Integer, "4000", "How many other scheduler inputs to keep").details("0 keeps none, a negative value all."),
+    option("node-health-strategy", SelectIgnoringCase(&["none", "migrate-on-red", "only-green", "progressive", "custom"]), "none", "How node health affects resource placement")
         .details("Health is in node attributes whose names begin with #health: red, yellow, green or a score."),
     option("node-health-base", Score, "0", "Score that a node has before health attributes are added").details("Only with the strategy progressive."),
     option("node-health-green", Score, "0", "Score for green").details("Only with the strategies progressive and custom."),
@@ -235,7 +235,7 @@ pub static CLUSTER_OPTIONS: &[OptionInfo] = &[
     option("node-health-red", Score, "-INFINITY", "Score for red").details("Only with the strategies progressive and custom."),
     option("placement-strategy", SelectIgnoringCase(&["default", "utilization", "minimal", "balanced"]), "default", "How utilization and load decide placement")
         .details("default: by number of resources. utilization: only nodes with enough capacity. minimal: as few nodes as possible. balanced: evenly by free capacity."),
-    option("cluster-ipc-limit", NonNegative, "500", "Most messages waiting for a client before it is cut off").deprecated(),
+    option("cluster-ipc-limit", NonNegative, "500", "Maximum number of queued messages before a client is disconnected").deprecated(),
 ];
 
 impl OptionInfo {
@@ -259,7 +259,7 @@ pub static RESOURCE_META_ATTRIBUTES: &[OptionInfo] = &[
         "Highest role the cluster may give the resource",
     ),
     option("is-managed", Boolean, "true", "Whether the cluster may start and stop the resource"),
-    option("maintenance", Boolean, "false", "Leave the resource alone, monitors included"),
+    option("maintenance", Boolean, "false", "Put the resource in maintenance mode, which also pauses its monitors"),
     option("resource-stickiness", Score, "", "Preference for staying where it is")
         .details("Default 1 for instances of clones and 0 for others.")
         .no_default(),
@@ -267,7 +267,7 @@ pub static RESOURCE_META_ATTRIBUTES: &[OptionInfo] = &[
         "requires",
         Select(&["nothing", "quorum", "fencing", "unfencing"]),
         "",
-        "What must be given before the resource may start",
+        "Conditions for starting the resource",
     )
     .details("The default depends on the kind of resource and on whether fencing is enabled.")
     .no_default(),
@@ -278,7 +278,7 @@ pub static RESOURCE_META_ATTRIBUTES: &[OptionInfo] = &[
         "Failures on a node after which the resource must leave it",
     )
     .details("0 means never."),
-    option("failure-timeout", Duration, "0", "After how long failures are forgotten")
+    option("failure-timeout", Duration, "0", "Time after which failures expire")
         .details("0 means never."),
     option(
         "multiple-active",
@@ -286,7 +286,7 @@ pub static RESOURCE_META_ATTRIBUTES: &[OptionInfo] = &[
         "stop_start",
         "What to do when the resource is active on several nodes",
     ),
-    option("allow-migrate", Boolean, "", "Move the resource live if its agent can")
+    option("allow-migrate", Boolean, "", "Use live migration if the agent supports it")
         .details("Default true for remote node connections and false for others.")
         .no_default(),
     option("allow-unhealthy-nodes", Boolean, "false", "Let the resource run where node health forbids it"),
@@ -303,20 +303,20 @@ pub static RESOURCE_META_ATTRIBUTES: &[OptionInfo] = &[
         .details("The default is the name of the guest node.")
         .no_default(),
     option("remote-port", Port, "3121", "Port of the guest node"),
-    option("remote-connect-timeout", Timeout, "60s", "How long connecting to the guest node may take"),
-    option("remote-allow-migrate", Boolean, "true", "Whether the connection to the guest node may move live"),
-    option("provides", Text, "", "unfencing: this fence device must run on before a node may be used")
+    option("remote-connect-timeout", Timeout, "60s", "Timeout for connecting to the guest node"),
+    option("remote-allow-migrate", Boolean, "true", "Whether the connection to the guest node may be live-migrated"),
+    option("provides", Text, "", "unfencing: this device must unfence a node before the node can be used")
         .no_default(),
-    option("notify", Boolean, "false", "Tell the agent before and after actions on other instances"),
+    option("notify", Boolean, "false", "Notify the agent before and after actions on other instances"),
     option("clone-max", NonNegative, "", "Number of instances")
         .details("The default is the number of nodes.")
         .no_default(),
-    option("clone-node-max", NonNegative, "1", "Most instances on a node"),
+    option("clone-node-max", NonNegative, "1", "Maximum number of instances on a node"),
     option(
         "clone-min",
         NonNegative,
         "0",
-        "Instances that must run before what depends on the clone may start",
+        "Instances that must run before dependent resources may start",
     ),
     option("globally-unique", Boolean, "false", "Whether each instance is different")
         .details("The default is true if clone-node-max is greater than 1."),
@@ -324,8 +324,8 @@ pub static RESOURCE_META_ATTRIBUTES: &[OptionInfo] = &[
         .details("For groups the default is true."),
     option("interleave", Boolean, "false", "Order and place instances with those on the same node only"),
     option("promotable", Boolean, "false", "Whether instances can be promoted"),
-    option("promoted-max", NonNegative, "1", "Most promoted instances").legacy(&["master-max"]),
-    option("promoted-node-max", NonNegative, "1", "Most promoted instances on a node")
+    option("promoted-max", NonNegative, "1", "Maximum number of promoted instances").legacy(&["master-max"]),
+    option("promoted-node-max", NonNegative, "1", "Maximum number of promoted instances on a node")
         .legacy(&["master-node-max"]),
     option("collocated", Boolean, "true", "Keep the members of a group on one node").deprecated(),
     option("container", Text, "", "Resource that launches this one").no_default().advanced(),
@@ -336,7 +336,7 @@ pub static RESOURCE_META_ATTRIBUTES: &[OptionInfo] = &[
 pub static OPERATION_ATTRIBUTES: &[OptionInfo] = &[
     option("name", Text, "", "Action").no_default(),
     option("interval", Duration, "0", "How often it runs").details("0 means when needed."),
-    option("timeout", Timeout, "20s", "How long it may take"),
+    option("timeout", Timeout, "20s", "Timeout of the operation"),
     option(
         "on-fail",
         Select(&["ignore", "block", "demote", "stop", "restart", "standby", "fence", "restart-container"]),
@@ -366,49 +366,47 @@ pub static FENCING_PARAMETERS: &[OptionInfo] = &[
         .details("The default is port or plug, whichever the agent has. none leaves it out.")
         .no_default()
         .advanced(),
-    option("pcmk_host_map", Text, "", "Names of nodes in the words of the device").details("For example node1:1;node2:2,3 for node1 on outlet 1 and node2 on outlets 2 and 3.").no_default(),
-    option("pcmk_host_list", Text, "", "Nodes that the device can fence").details("Needed unless the device can be asked for its targets.").no_default(),
+    option("pcmk_host_map", Text, "", "Mapping of node names to the device's ports").details("For example node1:1;node2:2,3 for node1 on outlet 1 and node2 on outlets 2 and 3.").no_default(),
+    option("pcmk_host_list", Text, "", "Nodes that the device can fence").details("Needed unless the device can list its targets.").no_default(),
     option("pcmk_host_check", Select(&["dynamic-list", "static-list", "status", "none"]), "", "How to find out which nodes the device can fence")
         .details("static-list if a list or map is given, else dynamic-list or status if the agent can, else none (it can fence any).")
         .no_default(),
-    option("pcmk_delay_max", Duration, "0s", "Upper bound of the delay before a node is fenced").details("The delay is chosen at random between pcmk_delay_base and this."),
+    option("pcmk_delay_max", Duration, "0s", "Maximum delay before a node is fenced").details("The delay is chosen at random between pcmk_delay_base and this."),
     option("pcmk_delay_base", Text, "0s", "Delay before a node is fenced").details("One value, or one for each node: node1:5s;node2:0."),
-    option("pcmk_action_limit", Integer, "1", "Most actions at once with the device").details("-1 means no limit."),
-    option("pcmk_early_fencing", Boolean, "", "Whether early fencing believes the device when it says that a host is off")
-        .details("By default only power switches and management boards are believed. Never set it for virtual machines that migrate.")
+    option("pcmk_action_limit", Integer, "1", "Maximum number of parallel actions on the device").details("-1 means no limit."),
+    option("pcmk_early_fencing", Boolean, "", "Whether early fencing trusts the device when it reports that a host is off")
+        .details("By default only power switches and BMCs are trusted. Never set it for virtual machines that migrate.")
         .no_default(),
     action_word("pcmk_reboot_action", "reboot", "Command sent for reboot"),
-    action_timeout("pcmk_reboot_timeout", "Time allowed for reboot"),
-    action_retries("pcmk_reboot_retries", "Attempts at reboot"),
+    action_timeout("pcmk_reboot_timeout", "Timeout for reboot"),
+    action_retries("pcmk_reboot_retries", "Maximum attempts for reboot"),
     action_word("pcmk_off_action", "off", "Command sent for off"),
-    action_timeout("pcmk_off_timeout", "Time allowed for off"),
-    action_retries("pcmk_off_retries", "Attempts at off"),
+    action_timeout("pcmk_off_timeout", "Timeout for off"),
+    action_retries("pcmk_off_retries", "Maximum attempts for off"),
     action_word("pcmk_on_action", "on", "Command sent for on"),
-    action_timeout("pcmk_on_timeout", "Time allowed for on"),
-    action_retries("pcmk_on_retries", "Attempts at on"),
+    action_timeout("pcmk_on_timeout", "Timeout for on"),
+    action_retries("pcmk_on_retries", "Maximum attempts for on"),
     action_word("pcmk_list_action", "list", "Command sent for list"),
-    action_timeout("pcmk_list_timeout", "Time allowed for list"),
-    action_retries("pcmk_list_retries", "Attempts at list"),
+    action_timeout("pcmk_list_timeout", "Timeout for list"),
+    action_retries("pcmk_list_retries", "Maximum attempts for list"),
     action_word("pcmk_monitor_action", "monitor", "Command sent for monitor"),
-    action_timeout("pcmk_monitor_timeout", "Time allowed for monitor"),
-    action_retries("pcmk_monitor_retries", "Attempts at monitor"),
+    action_timeout("pcmk_monitor_timeout", "Timeout for monitor"),
+    action_retries("pcmk_monitor_retries", "Maximum attempts for monitor"),
     action_word("pcmk_status_action", "status", "Command sent for status"),
-    action_timeout("pcmk_status_timeout", "Time allowed for status"),
-    action_retries("pcmk_status_retries", "Attempts at status"),
+    action_timeout("pcmk_status_timeout", "Timeout for status"),
+    action_retries("pcmk_status_retries", "Maximum attempts for status"),
 ];
 
 const fn action_word(name: &'static str, default: &'static str, description: &'static str) -> OptionInfo {
-    option(name, Text, default, description).details("For devices that know another word.").advanced()
+    option(name, Text, default, description).details("For devices that use a different command.").advanced()
 }
 
 const fn action_timeout(name: &'static str, description: &'static str) -> OptionInfo {
-    option(name, Timeout, "60s", description).details("Instead of fencing-timeout.").advanced()
+    option(name, Timeout, "60s", description).details("Overrides fencing-timeout.").advanced()
 }
 
 const fn action_retries(name: &'static str, description: &'static str) -> OptionInfo {
-    option(name, Integer, "2", description)
-        .details("Further attempts are made only while time is left.")
-        .advanced()
+    option(name, Integer, "2", description).details("Retries stop when the timeout expires.").advanced()
 }
 
 /// The entry of `table` with this name or alias.

@@ -23,7 +23,7 @@ fn count(element: Element<'_>, name: &str) -> usize {
 pub(super) fn name_value_set<'a>(validator: &mut Validator<'a>, element: Element<'a>) {
     reference_or_id(validator, element);
     if count(element, "rule") > 1 {
-        validator.error(element, format!("{} may hold only one rule", element.name()));
+        validator.error(element, format!("{} may contain only one rule", element.name()));
     }
     forbidden_names(validator, element);
     repeated_names(validator, element);
@@ -43,7 +43,7 @@ fn reference_or_id<'a>(validator: &mut Validator<'a>, element: Element<'a>) {
             validator.error(element, message);
         }
         (false, true) if element.attributes().count() > 1 => {
-            let message = format!("{} with 'id-ref' can have no other attribute", element.name());
+            let message = format!("{} with 'id-ref' cannot have any other attribute", element.name());
             validator.error(element, message);
         }
         _ => {}
@@ -176,7 +176,7 @@ fn repeated_names<'a>(validator: &mut Validator<'a>, element: Element<'a>) {
         let Some(name) = pair.attr("name") else { continue };
         if !names.insert(name) {
             validator
-                .warn(pair, format!("'{name}' is set twice in this {}; the first counts", element.name()));
+                .warn(pair, format!("'{name}' is set twice in this {}; the first is used", element.name()));
         }
     }
 }
@@ -193,7 +193,8 @@ pub(super) fn name_value_pair<'a>(validator: &mut Validator<'a>, element: Elemen
             validator.error(element, message);
         } else if has(element, "id") || has(element, "value") || has(element, "name") && !may_have_name {
             let besides = if may_have_name { " but 'name'" } else { "" };
-            validator.error(element, format!("nvpair with 'id-ref' can have no other attribute{besides}"));
+            validator
+                .error(element, format!("nvpair with 'id-ref' cannot have any other attribute{besides}"));
         }
         return;
     }
@@ -226,7 +227,7 @@ pub(super) fn primitive<'a>(validator: &mut Validator<'a>, element: Element<'a>)
     let name = element.name();
     if has(element, "template") {
         if ["class", "provider", "type"].iter().any(|attribute| has(element, attribute)) {
-            let message = format!("{name} has 'template', so it can have no 'class', 'provider' or 'type'");
+            let message = format!("{name} has 'template', so it cannot have 'class', 'provider' or 'type'");
             validator.error(element, message);
         }
         return;
@@ -244,7 +245,7 @@ pub(super) fn primitive<'a>(validator: &mut Validator<'a>, element: Element<'a>)
         }
         ("ocf", true) | (_, false) => {}
         (_, true) => {
-            validator.error(element, format!("{name} of class {class} can have no attribute 'provider'"));
+            validator.error(element, format!("{name} of class {class} cannot have the attribute 'provider'"));
         }
     }
     if matches!(class, "upstart" | "nagios") && validator.schema >= (4, 0) {
@@ -277,7 +278,7 @@ pub(super) fn port_mapping<'a>(validator: &mut Validator<'a>, element: Element<'
         (true, true) => validator.error(element, "port-mapping can have 'port' or 'range', not both"),
         (false, false) => validator.error(element, "port-mapping needs an attribute 'port' or 'range'"),
         (false, true) if has(element, "internal-port") => {
-            validator.error(element, "port-mapping with 'range' can have no 'internal-port'");
+            validator.error(element, "port-mapping with 'range' cannot have 'internal-port'");
         }
         _ => {}
     }
@@ -329,10 +330,10 @@ pub(super) fn date_expression<'a>(validator: &mut Validator<'a>, element: Elemen
     let open_end = validator.schema >= (3, 9);
     let problem = match operation {
         "in_range" if !start && !end => Some("needs 'start' or 'end'"),
-        "in_range" if duration && !start => Some("needs 'start' beside its duration"),
+        "in_range" if duration && !start => Some("needs 'start' with its duration"),
         "in_range" if duration && end => Some("can have 'end' or a duration, not both"),
         "in_range" if !end && !duration && !open_end => Some("needs 'end' or a duration before schema 3.9"),
-        "in_range" if spec => Some("can have no date_spec"),
+        "in_range" if spec => Some("cannot have a date_spec"),
         "gt" if !start => Some("needs 'start'"),
         "gt" if end || duration || spec => Some("can have 'start' only"),
         "lt" if !end => Some("needs 'end'"),
@@ -356,7 +357,8 @@ pub(super) fn location<'a>(validator: &mut Validator<'a>, element: Element<'a>) 
         validator.error(element, message);
     }
     if sets > 0 && has(element, "role") {
-        validator.error(element, "rsc_location with resource sets can have no 'role'; the sets may have one");
+        validator
+            .error(element, "rsc_location with resource sets cannot have a 'role'; the sets may have one");
     }
     let rules = count(element, "rule");
     if has(element, "node") {
@@ -369,9 +371,9 @@ pub(super) fn location<'a>(validator: &mut Validator<'a>, element: Element<'a>) 
     } else if rules == 0 {
         validator.error(element, "rsc_location needs 'node' and 'score', or a rule");
     } else if has(element, "score") {
-        validator.error(element, "rsc_location with a rule has its 'score' there");
+        validator.error(element, "rsc_location with a rule must have its 'score' in the rule");
     } else if rules > 1 && validator.schema >= (4, 0) {
-        validator.error(element, "rsc_location may hold only one rule");
+        validator.error(element, "rsc_location may contain only one rule");
     }
 }
 
@@ -401,7 +403,7 @@ fn pair_or_sets<'a>(
     let name = element.name();
     let sets = count(element, "resource_set") > 0;
     if let Some(attribute) = of_pairs.iter().find(|attribute| sets && has(element, attribute)) {
-        validator.error(element, format!("{name} with resource sets can have no '{attribute}'"));
+        validator.error(element, format!("{name} with resource sets cannot have '{attribute}'"));
     }
     match (has(element, one), has(element, other)) {
         (true, _) | (_, true) if sets => {
@@ -428,7 +430,7 @@ pub(super) fn ticket<'a>(validator: &mut Validator<'a>, element: Element<'a>) {
         validator.error(element, "rsc_ticket needs either 'rsc' or resource sets");
     }
     if has(element, "rsc-role") && !has(element, "rsc") {
-        validator.error(element, "rsc_ticket can have 'rsc-role' only beside 'rsc'");
+        validator.error(element, "rsc_ticket can have 'rsc-role' only with 'rsc'");
     }
 }
 

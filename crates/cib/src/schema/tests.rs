@@ -144,7 +144,7 @@ fn forms_exclude_each_other() {
         ),
         (
             "<primitive id='b' class='lsb' provider='p' type='x'/>",
-            "error: primitive of class lsb can have no attribute 'provider'",
+            "error: primitive of class lsb cannot have the attribute 'provider'",
         ),
         ("<clone id='c'/>", "error: clone needs exactly one primitive or group"),
         ("<group id='c'/>", "error: group needs an element primitive"),

@@ -119,7 +119,7 @@ impl<'c> Check<'c> {
         let Some(last) = constraints.values().max_by_key(|order| order.line) else { return };
         let names: Vec<&str> = constraints.keys().copied().collect();
         let text = format!(
-            "Order constraints go in a circle, so none of this can happen: {} (constraints {})",
+            "Order constraints form a cycle, so these actions cannot run: {} (constraints {})",
             steps.join(" then "),
             names.join(", ")
         );

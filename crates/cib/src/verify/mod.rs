@@ -297,7 +297,7 @@ impl<'c> Check<'c> {
         for level in &configuration.fencing_levels {
             if let FencingTarget::Node(name) = &level.target {
                 if !self.known.has_node(name) {
-                    let text = format!("Fencing level {} is for '{name}', which is no node", level.id);
+                    let text = format!("Fencing level {} is for '{name}', which is not a node", level.id);
                     let text = text + &hint(closest(self.known.nodes.iter().map(String::as_str), name));
                     self.report(Severity::Note, "fencing-level", Some(&level.id), level.line, text);
                 }
@@ -305,7 +305,7 @@ impl<'c> Check<'c> {
             for device in level.devices.iter().filter(|device| &***device != "watchdog") {
                 if !self.known.resources.contains_key(&**device) {
                     let text =
-                        format!("Fencing level {} names '{device}', which is no fence device", level.id);
+                        format!("Fencing level {} names '{device}', which is not a fence device", level.id);
                     let text = text + &hint(closest(self.known.resources.keys().copied(), device));
                     self.report(Severity::Note, "fencing-level", Some(&level.id), level.line, text);
                 }

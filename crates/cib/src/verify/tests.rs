@@ -57,8 +57,8 @@ fn names_that_lead_nowhere() {
             "info: Constraint 'l' is for node 'alhpa', which is not known (did you mean 'alpha'?)",
             "error: Ignoring constraint 'k' because 'webserver' is not a valid resource or tag (did you mean 'webservre'?)",
             "error: s: No resource found for nothing",
-            "info: Fencing level f is for 'beta', which is no node",
-            "info: Fencing level f names 'webserver', which is no fence device (did you mean 'webservre'?)",
+            "info: Fencing level f is for 'beta', which is not a node",
+            "info: Fencing level f names 'webserver', which is not a fence device (did you mean 'webservre'?)",
         ]
     );
 }
@@ -126,7 +126,7 @@ fn circles_of_orders() {
     assert_eq!(
         found(&[("a", "b"), ("b", "c"), ("c", "a")]),
         [
-            "warning: Order constraints go in a circle, so none of this can happen: start a then start b then start c then start a (constraints o0, o1, o2)"
+            "warning: Order constraints form a cycle, so these actions cannot run: start a then start b then start c then start a (constraints o0, o1, o2)"
         ]
     );
     assert_eq!(found(&[("m2", "m1")]).len(), 1, "against the order of the group");
@@ -213,8 +213,8 @@ fn slips_of_the_finger_are_told_with_what_was_meant() {
             &pair("pcmk_dealy_max", "5s")
         ),
         [
-            "'3x' is no value for the resource meta-attribute 'migration-threshold': use an integer or INFINITY or -INFINITY",
-            "'stp' is no value for the cluster option 'no-quorum-policy': use 'demote', 'fence', 'freeze', 'ignore', 'stop', 'suicide' (did you mean 'stop'?)",
+            "'3x' is not a valid value for the resource meta-attribute 'migration-threshold': use an integer or INFINITY or -INFINITY",
+            "'stp' is not a valid value for the cluster option 'no-quorum-policy': use 'demote', 'fence', 'freeze', 'ignore', 'stop', 'suicide' (did you mean 'stop'?)",
             "Unknown fence device parameter 'pcmk_dealy_max' (did you mean 'pcmk_delay_max'?)",
         ]
     );
@@ -236,7 +236,7 @@ fn a_word_behind_the_time_is_told() {
         let (cib, _) = Cib::from_document(&xml::Document::parse(&text).unwrap());
         super::typos(&cib, DateTime::from_timestamp(0, 0)).texts().into_iter().collect::<Vec<_>>()
     };
-    assert!(typos("2026-01-01 10pm")[0].contains("is not read"));
+    assert!(typos("2026-01-01 10pm")[0].contains("is ignored: write hours"));
     assert_eq!(typos("2026-01-01 22:00:00Z"), [] as [&str; 0]);
 }
 
@@ -274,7 +274,7 @@ fn a_node_is_in_standby_or_not() {
     };
     assert_eq!(
         typos("standby", "maybe"),
-        ["'maybe' is no value for the node attribute 'standby': use true or false"]
+        ["'maybe' is not a valid value for the node attribute 'standby': use true or false"]
     );
     assert_eq!(typos("maintenance", "On"), [] as [&str; 0]);
     assert_eq!(typos("site", "maybe"), [] as [&str; 0]);
@@ -304,12 +304,12 @@ fn times_that_mean_something_else_are_told_wherever_they_stand() {
             "<nvpair id=\"g\" name=\"path\" value=\"/srv&#13;\"/>",
         ),
         [
-            "op 'a' (line 1): '1d' is no value for the operation attribute 'interval', so the operation is never repeated: use '24h'",
-            "op 'a' (line 1): 'PT5S' is no value for the operation attribute 'timeout': use '5s'",
-            "nvpair 'bt' (line 1): '1,5s' is no value for the operation attribute 'timeout': use '1500ms'",
-            "nvpair 'c' (line 1): '1h30m' is no value for the cluster option 'cluster-delay', and counts as 1h: use '90min'",
-            "nvpair 'f' (line 1): '10\u{a0}s' is no value for the resource meta-attribute 'failure-timeout': use '10s'",
-            "nvpair 'g' (line 1): The value of 'path' ends in a carriage return or stands in typographic quotes, which the agent gets as well",
+            "op 'a' (line 1): '1d' is not a valid value for the operation attribute 'interval', so the operation is never repeated: use '24h'",
+            "op 'a' (line 1): 'PT5S' is not a valid value for the operation attribute 'timeout': use '5s'",
+            "nvpair 'bt' (line 1): '1,5s' is not a valid value for the operation attribute 'timeout': use '1500ms'",
+            "nvpair 'c' (line 1): '1h30m' is not a valid value for the cluster option 'cluster-delay', and is treated as 1h: use '90min'",
+            "nvpair 'f' (line 1): '10\u{a0}s' is not a valid value for the resource meta-attribute 'failure-timeout': use '10s'",
+            "nvpair 'g' (line 1): The value of 'path' ends in a carriage return or is enclosed in typographic quotes, which are passed to the agent",
         ]
     );
 }
@@ -339,8 +339,8 @@ fn an_option_with_two_values_is_an_error_and_fencing_stays_on() {
         assert_eq!(
             found[0],
             format!(
-                "error: 'fencing-enabled' ({new}) and 'stonith-enabled' ({old}) are names of one option and contradict each \
-                 other: remove one; until then '{safe}' counts"
+                "error: 'fencing-enabled' ({new}) and 'stonith-enabled' ({old}) are aliases of one option and contradict each \
+                 other: remove one; until then '{safe}' is used"
             )
         );
         assert!(found.last().unwrap().contains("Resource start-up disabled"), "fencing is on: {found:?}");

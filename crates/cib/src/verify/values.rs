@@ -55,8 +55,8 @@ impl<'c> Check<'c> {
         for pair in all_pairs(blocks).filter(|pair| &*pair.name == "resource-stickiness") {
             if Score::parse(&pair.value).is_some_and(|score| score < Score::ZERO) {
                 let text = format!(
-                    "resource-stickiness={} has no effect: only a positive value keeps a resource where it is, and none \
-                     drives it away",
+                    "resource-stickiness={} has no effect: only a positive value keeps a resource where it is, \
+                     and no value moves it away",
                     pair.value
                 );
                 self.report_pair(Severity::Note, pair, text).kind = NoticeKind::NoEffect;
@@ -91,7 +91,7 @@ impl<'c> Check<'c> {
             // the value itself may be a password
             if without_strays(&pair.value).is_some() {
                 let text = format!(
-                    "The value of '{}' ends in a carriage return or stands in typographic quotes, which the agent gets as well",
+                    "The value of '{}' ends in a carriage return or is enclosed in typographic quotes, which are passed to the agent",
                     pair.name
                 );
                 self.report_pair(Severity::Note, pair, text);
@@ -122,7 +122,7 @@ impl<'c> Check<'c> {
             };
             for it in bounds.into_iter().flatten().filter(|it| crate::iso8601::ends_in_word(&it.text)) {
                 let text = format!(
-                    "The word at the end of '{}' is not read: write hours from 00 to 23, and a zone as Z or +HH:MM",
+                    "The word at the end of '{}' is ignored: write hours from 00 to 23, and a zone as Z or +HH:MM",
                     it.text
                 );
                 self.report(Severity::Note, "date_expression", Some(&date.id), date.line, text);
@@ -143,7 +143,7 @@ impl<'c> Check<'c> {
     fn node_switch(&mut self, pair: &Pair) {
         if matches!(&*pair.name, "standby" | "maintenance") && parse_boolean(&pair.value).is_none() {
             let text = format!(
-                "'{}' is no value for the node attribute '{}': use true or false",
+                "'{}' is not a valid value for the node attribute '{}': use true or false",
                 pair.value, pair.name
             );
             self.report_pair(Severity::Note, pair, text).kind = NoticeKind::InvalidValue;
@@ -182,7 +182,7 @@ fn problem(info: &OptionInfo, name: &str, value: &str, what: &str) -> Option<Str
         Meant::Unclear(expected) => expected,
     };
     let read_as = read_as(info, value);
-    Some(format!("'{value}' is no value for the {what} '{name}'{read_as}: use {use_instead}"))
+    Some(format!("'{value}' is not a valid value for the {what} '{name}'{read_as}: use {use_instead}"))
 }
 
 /// What a time is taken for: nothing else shows that it is not what was meant.
@@ -193,7 +193,7 @@ fn read_as(info: &OptionInfo, value: &str) -> String {
         _ => return String::new(),
     };
     match read {
-        Some(read) => format!(", and counts as {}", readable_duration(read)),
+        Some(read) => format!(", and is treated as {}", readable_duration(read)),
         None if info.name == "interval" => ", so the operation is never repeated".to_owned(),
         None => String::new(),
     }

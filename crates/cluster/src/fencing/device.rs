@@ -195,25 +195,25 @@ fn warnings(id: &str, parameters: &BTreeMap<String, String>) -> Vec<String> {
         && !matches!(check, "static-list" | "dynamic-list" | "status" | "none")
     {
         warnings.push(format!(
-            "{id}: pcmk_host_check={check} is none of static-list, dynamic-list, status, none and is ignored"
+            "{id}: ignoring pcmk_host_check={check}: expected static-list, dynamic-list, status or none"
         ));
     }
     if text("pcmk_host_check") == Some("static-list")
         && ["pcmk_host_list", "pcmk_host_map"].iter().all(|name| text(name).is_none())
     {
-        warnings.push(format!("{id}: pcmk_host_check=static-list without a list: it fences nobody"));
+        warnings.push(format!("{id}: pcmk_host_check=static-list without a list: it cannot fence any node"));
     }
     if let Some(limit) = text("pcmk_action_limit")
         && !limit.parse::<i64>().is_ok_and(|limit| limit == -1 || limit > 0)
     {
-        warnings.push(format!("{id}: pcmk_action_limit={limit} is no limit: 1 is used"));
+        warnings.push(format!("{id}: pcmk_action_limit={limit} is invalid: using 1"));
     }
     for (name, value) in parameters {
         let timing = name.starts_with("pcmk_") && name.ends_with("_timeout")
             || matches!(name.as_str(), "pcmk_delay_max")
             || name == "pcmk_delay_base" && !value.contains([':', '=']);
         if timing && parse_interval(value.trim()).is_none() {
-            warnings.push(format!("{id}: {name}={value} is no time and is ignored"));
+            warnings.push(format!("{id}: ignoring {name}={value}: invalid duration"));
         }
     }
     let bound = text("pcmk_delay_max").and_then(parse_interval).filter(|max| *max > 0);
@@ -340,10 +340,10 @@ mod tests {
     #[test]
     fn mistakes_in_parameters_are_told() {
         let told = |parameters: &[(&str, &str)]| device(parameters).warnings.join("; ");
-        assert!(told(&[("pcmk_host_check", "static")]).contains("none of static-list"));
-        assert!(told(&[("pcmk_action_limit", "0")]).contains("1 is used"));
+        assert!(told(&[("pcmk_host_check", "static")]).contains("expected static-list"));
+        assert!(told(&[("pcmk_action_limit", "0")]).contains("using 1"));
         assert!(told(&[("pcmk_delay_base", "9s"), ("pcmk_delay_max", "5s")]).contains("the maximum"));
-        assert!(told(&[("pcmk_reboot_timeout", "fast")]).contains("no time"));
+        assert!(told(&[("pcmk_reboot_timeout", "fast")]).contains("invalid duration"));
         assert_eq!(told(&[("pcmk_host_list", "a"), ("pcmk_delay_base", "a:5s;b:7s")]), "");
     }
 }

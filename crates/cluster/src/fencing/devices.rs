@@ -231,10 +231,10 @@ fn node_values(cib: &cib::Cib, input: &RuleInput<'_>) -> Vec<(String, Values)> {
 pub(super) fn watchdog_problem(id: &str, agent: &str, enabled: bool) -> Option<String> {
     match (id == WATCHDOG_DEVICE, agent == WATCHDOG_AGENT) {
         (true, false) => Some(format!(
-            "{id}: this name is kept for a device of the agent {WATCHDOG_AGENT}, and this one is of {agent}: not used"
+            "{id}: ignoring this device: its name is reserved for {WATCHDOG_AGENT}, but its agent is {agent}"
         )),
         (false, true) => Some(format!(
-            "{id}: a device of the agent {WATCHDOG_AGENT} must have the name {WATCHDOG_DEVICE}: not used"
+            "{id}: ignoring this device: a {WATCHDOG_AGENT} device must be named {WATCHDOG_DEVICE}"
         )),
         (true, true) if !enabled => {
             Some(format!("{id}: fencing-watchdog-timeout is not set: watchdog fencing is off"))

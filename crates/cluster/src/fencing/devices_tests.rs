@@ -117,8 +117,8 @@ fn rule_4_59_4_the_watchdog_device_has_one_name_and_one_agent() {
     let good = read("watchdog", "fence_watchdog", &on);
     assert!(good.watchdog_applies_to("node1") && !good.watchdog_applies_to("node2"));
     for (bad, word) in [
-        (read("other", "fence_watchdog", &on), "must have the name"),
-        (read("watchdog", "fence_x", &on), "kept for"),
+        (read("other", "fence_watchdog", &on), "device must be named"),
+        (read("watchdog", "fence_x", &on), "reserved for"),
         (read("watchdog", "fence_watchdog", ""), "not set"),
     ] {
         assert!(bad.devices.is_empty(), "{:?}", bad.devices);

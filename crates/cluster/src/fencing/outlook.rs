@@ -35,13 +35,13 @@ pub fn outlook(devices: &Devices, nodes: &[String], watchdog: bool) -> Vec<NodeO
 pub fn gaps(devices: &Devices, nodes: &[String], watchdog: bool, starts: bool) -> Vec<String> {
     if devices.devices.is_empty() && !watchdog {
         let result = if starts {
-            "what a lost node ran is recovered nowhere, unless fencing-watchdog-timeout lets its watchdog count"
+            "a lost node's resources cannot be recovered unless fencing-watchdog-timeout enables watchdog fencing"
         } else {
             "no resource is started"
         };
         return vec![format!(
-            "fencing is enabled, and no fence device is configured: {result}. Configure one \
-             ('pcs stonith create') for every node, then prove it ('systole fence test NODE')"
+            "fencing is enabled, and no fence device is configured: {result}. Configure one ('pcs stonith \
+             create') for every node, then test it ('systole fence test NODE')"
         )];
     }
     let all = outlook(devices, nodes, watchdog);
@@ -49,7 +49,7 @@ pub fn gaps(devices: &Devices, nodes: &[String], watchdog: bool, starts: bool) -
     unfenced
         .map(|one| {
             format!(
-                "{} cannot be fenced: {}. If it is lost, what it ran is recovered nowhere",
+                "{} cannot be fenced: {}. If it is lost, its resources cannot be recovered",
                 one.node,
                 one.missing.join("; ")
             )
@@ -125,7 +125,7 @@ fn problem(devices: &Devices, id: &str, node: &str, nodes: &[String], by_watchdo
         return (!by_watchdog).then(|| "its topology names watchdog, and watchdog fencing is off".to_owned());
     }
     let Some(device) = devices.get(id) else {
-        return Some(format!("its topology names {id}, which is no fence device in use"));
+        return Some(format!("its topology names {id}, which is not an enabled fence device"));
     };
     if !device.may_fence(node) {
         return Some(format!("its topology names {id}, which does not list it"));
@@ -167,7 +167,7 @@ mod tests {
         assert!(told(&read("", "<constraints/>"), false).contains("no fence device is configured"));
         assert!(told(&read("", "<constraints/>"), false).contains("no resource is started"));
         let with_watchdog = gaps(&read("", "<constraints/>"), &nodes(), false, true).join(" | ");
-        assert!(with_watchdog.contains("what a lost node ran is recovered nowhere"), "{with_watchdog}");
+        assert!(with_watchdog.contains("a lost node's resources cannot be recovered"), "{with_watchdog}");
         assert_eq!(told(&read("", "<constraints/>"), true), "");
         let one = told(&read(&device("a", "n1"), "<constraints/>"), false);
         assert!(one.starts_with("n2 cannot be fenced: none of the fence devices (a) lists it"), "{one}");

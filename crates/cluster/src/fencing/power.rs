@@ -113,9 +113,9 @@ impl PowerLevel {
         };
         let problem = match (levels.into_iter().find(is_tested), is_current(proof, target, all)) {
             (Some(devices), Some(true)) => return Ok(PowerLevel { devices, proof: proof.to_owned() }),
-            (Some(_), Some(false)) => "not proven since its fence devices were changed",
+            (Some(_), Some(false)) => "not tested since its fence devices were changed",
             (Some(_), None) => "the last test did not record the devices' settings",
-            (None, _) => "not proven yet by a test",
+            (None, _) => "not tested yet",
         };
         Err(format!("{problem}: systole fence test {target}"))
     }

@@ -172,7 +172,7 @@ fn parse_target(text: &str) -> Result<FencingTarget, String> {
     if let Some(pattern) = text.strip_prefix('@') {
         return match Pattern::expression(pattern) {
             Ok(_) if !pattern.is_empty() => Ok(FencingTarget::Pattern(pattern.into())),
-            _ => Err(format!("'{pattern}' is no regular expression for names of nodes")),
+            _ => Err(format!("'{pattern}' is not a valid regular expression for node names")),
         };
     }
     match text.split_once('=') {
@@ -180,7 +180,7 @@ fn parse_target(text: &str) -> Result<FencingTarget, String> {
             Ok(FencingTarget::Attribute { name: name.into(), value: value.into() })
         }
         None if !text.is_empty() => Ok(FencingTarget::Node(text.into())),
-        _ => Err(format!("'{text}' is no target: use NAME, @PATTERN or ATTRIBUTE=VALUE")),
+        _ => Err(format!("'{text}' is not a valid target: use NAME, @PATTERN or ATTRIBUTE=VALUE")),
     }
 }
 
@@ -284,13 +284,13 @@ mod tests {
         for (change, problem) in [
             (level("node1", 0, "a"), "no topology level 0"),
             (level("node1", 10, "a"), "1 to 9"),
-            (level("", 1, "a"), "no target"),
-            (level("=1", 1, "a"), "no target"),
-            (level("@(", 1, "a"), "no regular expression"),
+            (level("", 1, "a"), "not a valid target"),
+            (level("=1", 1, "a"), "not a valid target"),
+            (level("@(", 1, "a"), "not a valid regular expression"),
             (RegistryChange::Level { target: "n".into(), index: 1, devices: Vec::new() }, "needs a device"),
             (RegistryChange::NoLevel { target: "n".into(), index: 12 }, "no topology level 12"),
-            (device("watchdog", "fence_x"), "kept for a device"),
-            (device("w", "fence_watchdog"), "must have the name watchdog"),
+            (device("watchdog", "fence_x"), "reserved for"),
+            (device("w", "fence_watchdog"), "device must be named watchdog"),
             (device("a", ""), "needs a name and an agent"),
         ] {
             let told = registry.change(change).unwrap_err();

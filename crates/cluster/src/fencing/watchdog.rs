@@ -35,9 +35,7 @@ impl Timing {
             return Ok(());
         }
         let shortest = SHORTEST_BOUND / 1000;
-        Err(format!(
-            "a watchdog timeout of {bound} ms is too short to be kept: declare at least {shortest} s"
-        ))
+        Err(format!("a watchdog timeout of {bound} ms is too short: set at least {shortest} s"))
     }
 
     /// The whole seconds to which a device may be set for a bound, best first: half of it, then what is nearest above,
@@ -83,8 +81,8 @@ pub fn with_quorum_delay(wait: u64, bound: Option<u64>, delay: u64) -> u64 {
 pub fn check(wait: u64, problem: Option<&str>, bound: Option<u64>) -> Result<(), String> {
     if let Some(problem) = problem {
         return Err(format!(
-            "stonith-watchdog-timeout is set, so that others would take this host for dead while it runs: {problem}. \
-             Or unset the property"
+            "stonith-watchdog-timeout is set, so other nodes could assume that this host is down while it is \
+             running: {problem}. Or unset the property"
         ));
     }
     match bound {

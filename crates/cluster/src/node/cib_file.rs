@@ -65,10 +65,12 @@ impl CibFile {
         let failed_before = self.retry_at.take().is_some();
         self.trouble = None;
         match error {
-            None => failed_before.then(|| (Severity::Info, "the CIB is written to disk again".to_owned())),
+            None => {
+                failed_before.then(|| (Severity::Info, "the CIB can be written to disk again".to_owned()))
+            }
             Some(CibWriteError::Edited(error)) => {
                 self.is_disabled = true;
-                let text = format!("the CIB is not written to disk any more: {error}");
+                let text = format!("the CIB is no longer written to disk: {error}");
                 self.trouble = Some(text.clone());
                 Some((Severity::Error, text))
             }
@@ -76,8 +78,8 @@ impl CibFile {
                 self.is_stale = true;
                 self.retry_at = Some(now + RETRY_DELAY);
                 let text = format!(
-                    "the CIB cannot be written to disk: {error}; repair the cause. It is tried again every {} s; the \
-                     cluster goes on with what it has in memory",
+                    "the CIB cannot be written to disk: {error}; fix the cause. Retrying every {} s; the cluster \
+                     continues with the copy in memory",
                     RETRY_DELAY / 1000
                 );
                 self.trouble = Some(text.clone());

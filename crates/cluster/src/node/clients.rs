@@ -34,7 +34,7 @@ impl Node {
             _ => self.outgoing.postponed(),
         };
         if waiting >= most {
-            let text = "too many requests are waiting: try again in a moment".to_owned();
+            let text = "too many requests are pending: try again in a moment".to_owned();
             self.reply(id, refused(RefusalCode::Busy, text), out);
         } else if request.is_for_all() {
             // rights count where it is carried out
@@ -289,7 +289,7 @@ impl Node {
 }
 
 pub(super) fn unknown_node(node: &str) -> Refusal {
-    Refusal { code: RefusalCode::NotFound, message: format!("no node {node} is known") }
+    Refusal { code: RefusalCode::NotFound, message: format!("unknown node {node}") }
 }
 
 /// Grants, revokes or puts in standby a ticket.

@@ -223,7 +223,7 @@ impl Node {
         for update in updates {
             let node = update.node.clone().unwrap_or_default();
             let Some(node) = self.attribute_node(&node) else {
-                reply = refused(RefusalCode::NotFound, format!("no node {node} is known"));
+                reply = refused(RefusalCode::NotFound, format!("unknown node {node}"));
                 continue;
             };
             for one in self.expand_pattern(update, &mut reply) {
@@ -705,7 +705,7 @@ impl Node {
     pub(super) fn forget_fencing(&mut self, target: Option<&str>, out: &mut Outbox) -> Reply {
         self.fencing.forget(target);
         let of = target.map(|name| format!(" of {name}")).unwrap_or_default();
-        let how = format!("finished fencing operations{of} were forgotten");
+        let how = format!("the fencing history{of} was cleared");
         self.event(EventKind::FenceHistoryChanged { how }, None, Vec::new(), out);
         Reply::Done
     }

@@ -368,7 +368,7 @@ impl Node {
         let series = std::mem::take(&mut dc.series);
         if !planned.violations.is_empty() {
             let text = format!(
-                "the plan would break an invariant and is not carried out: {}. Please report this with the saved input.",
+                "the transition would violate an invariant and is not executed: {}. Please report this with the saved input.",
                 planned.violations.join("; ")
             );
             self.save_plan_input(edits, Severity::Error, out);

@@ -303,7 +303,7 @@ impl Node {
             let reason = format!("requested by {}", request.client);
             self.start_fence(request, asker.user, reason, Waiting::Client(id), out);
         } else {
-            let text = "this node is not in the cluster now: ask another one".to_owned();
+            let text = "this node is not in the cluster now: use another node".to_owned();
             self.reply(id, refused(RefusalCode::Busy, text), out);
         }
     }

@@ -121,7 +121,7 @@ impl Node {
                 // its history is all that tells, as after a stop of the cluster there in maintenance
                 if what.by_administrator && of.is_out_of_sight && self.may_be_active(&of.node, resource) {
                     let text = format!(
-                        "{resource} may be active on {}, where nobody can look now: its history is kept until the node is back or confirmed to be off",
+                        "{resource} may be active on {}, which cannot be probed now: its history is kept until the node is back or confirmed to be off",
                         of.name
                     );
                     self.notice(Severity::Info, text, out);

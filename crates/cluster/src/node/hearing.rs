@@ -87,7 +87,7 @@ impl Node {
             return;
         };
         let node = self.known_name(host);
-        self.notice(Severity::Info, format!("{node} is heard again after {}", seconds(length)), out);
+        self.notice(Severity::Info, format!("{node} is responding again after {}", seconds(length)), out);
         let silence = Silence { node, milliseconds: length, at: self.now.epoch() };
         self.hearing.ended.push((self.now.monotonic + times.timeout(), host, silence));
     }

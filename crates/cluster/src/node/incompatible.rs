@@ -102,8 +102,8 @@ impl Node {
                 return;
             }
             let text = format!(
-                "something on {name} beside its cluster manager sends messages that cannot be read: they are ignored; \
-                 look there for another process that uses the cluster's group"
+                "another process on {name} sends messages that cannot be read, which are ignored: check what \
+                 else uses the cluster's process group there"
             );
             self.notice(Severity::Warning, text, out);
         } else if before != Some(protocol) {
@@ -160,7 +160,7 @@ impl Node {
         let names = |ids: &[NodeId]| ids.iter().map(|id| self.known_name(*id)).collect::<Vec<_>>();
         if goes_on {
             let without = incompatible.into_keys().collect::<Vec<_>>();
-            let text = format!("the cluster goes on without {}", names(&without).join(", "));
+            let text = format!("the cluster continues without {}", names(&without).join(", "));
             self.notice(Severity::Warning, text, out);
             self.proceed_without(without, out);
         } else if !others.is_empty() {
@@ -170,7 +170,7 @@ impl Node {
                 problem(&names, PeerProtocol::Other { number: *number, had_quorum: side.had_quorum })
             });
             let told: Vec<String> = told.collect();
-            let reason = format!("this node leaves the cluster to the others: {}", told.join("; "));
+            let reason = format!("this node is leaving the cluster: {}", told.join("; "));
             self.end(100, &reason, out);
         }
     }
@@ -207,13 +207,15 @@ pub(super) fn problem(names: &[&str], protocol: PeerProtocol) -> String {
                 false => ("this node", &*all),
             };
             format!(
-                "{all} speak{s} protocol {number}, this node protocol {PROTOCOL} (version {version}), and there is no \
-                 cluster of both: install on {older} the version of {newer}, then start the cluster services again"
+                "{all} speak{s} protocol {number}, this node protocol {PROTOCOL} (version {version}), and they \
+                 are incompatible: upgrade {older} to the version of {newer}, then start the cluster services \
+                 again"
             )
         }
         PeerProtocol::Garbage => format!(
-            "what {all} send{s} cannot be read: look there for another process that uses the cluster's group, or install \
-             the version of this node ({version}), then start the cluster services again"
+            "{all} send{s} messages that cannot be read: check for another process that uses the cluster's \
+             process group, or install the version of this node ({version}), then start the cluster services \
+             again"
         ),
     }
 }

@@ -668,7 +668,7 @@ impl Node {
         let older = self.members.of_older_release().join(", ");
         if !older.is_empty() {
             let text = format!(
-                "older release on {older}: until it is upgraded, the cluster does without what only newer releases can do"
+                "older release on {older}: until it is upgraded, features of newer releases are unavailable"
             );
             self.notice(Severity::Info, text, out);
         }

@@ -606,7 +606,7 @@ impl Node {
             self.resolve_incompatible(out);
         }
         if self.leaving.is_overdue(now) {
-            self.end(0, "the shutdown took too long: leaving with resources running", out);
+            self.end(0, "the shutdown timed out: leaving with resources running", out);
         }
         if self.dc.is_some() && self.is_joined() {
             let names = self.attributes.take_due(now);
@@ -625,7 +625,7 @@ impl Node {
         let threshold = self.options().load_threshold;
         let Some(load) = self.load.news(self.config.cores, threshold) else { return };
         let text = match load {
-            Load::None => "this host is not busy any more".to_owned(),
+            Load::None => "the load on this host is back to normal".to_owned(),
             _ => format!("{load:?} load: fewer operations run in parallel on this host (see load-threshold)"),
         };
         self.notice(Severity::Info, text, out);
@@ -638,7 +638,8 @@ impl Node {
     /// `asker`: who wants it, if it is not this host.
     fn on_shutdown(&mut self, escalate: bool, asker: Option<Asker>, out: &mut Outbox) {
         if escalate || self.fresh {
-            let reason = if escalate { "told to leave at once" } else { "told to leave before joining" };
+            let reason =
+                if escalate { "immediate shutdown requested" } else { "shutdown requested before joining" };
             self.end(0, reason, out);
             return;
         }

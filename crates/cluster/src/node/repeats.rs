@@ -115,8 +115,8 @@ impl Repeats {
 fn in_words(key: &InFlightKey, repeat: &Repeat, node: &str) -> String {
     let what = if repeat.failed { "failed" } else { "was repeated without lasting effect" };
     format!(
-        "{} on {node} {what} {} times in a row: it is tried again with growing pauses, now {} s; 'systole why {}' \
-         says why it is wanted",
+        "{} on {node} {what} {} times in a row: retrying with backoff, now {} s; 'systole why {}' shows why it \
+         is scheduled",
         key.key,
         repeat.times,
         repeat.pause().div_ceil(1000),

@@ -106,7 +106,7 @@ impl Node {
         let Some(ending) = self.runner_mut(transition).and_then(|runner| runner.end()) else { return };
         if ending.is_stuck {
             let text = format!(
-                "transition {transition} cannot be completed: {} actions wait for nothing",
+                "transition {transition} cannot be completed: {} actions can never run",
                 ending.incomplete
             );
             self.notice(Severity::Error, text, out);

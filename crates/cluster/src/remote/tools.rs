@@ -159,7 +159,7 @@ const FENCE_TIMEOUT: u64 = 120_000;
 pub(super) const ERRORS: [(RefusalCode, i32, &str); 15] = [
     (RefusalCode::NotFound, -6, "nothing in the CIB matches"),
     (RefusalCode::NotFound, -19, "no such device"),
-    (RefusalCode::Exists, -17, "the object exists already"),
+    (RefusalCode::Exists, -17, "the object already exists"),
     (RefusalCode::Exists, -76, "the id is in use"),
     (RefusalCode::Invalid, -22, "the request is invalid"),
     (RefusalCode::MaskedValue, -22, "the request is invalid"),

@@ -45,7 +45,7 @@ pub fn line(one: &Fencing, full: bool) -> String {
         String::new()
     };
     let at = if ended { format!(" at {}", crate::clock::precise(one.at_ms)) } else { String::new() };
-    let lie = if one.survived { " (and yet the node was heard after that)" } else { "" };
+    let lie = if one.survived { " (but the node was still running afterwards)" } else { "" };
     format!(
         "{action} of {}{delegate} for {}@{}{last} {state}{reason}{at}{lie}",
         one.target, one.client, one.origin
@@ -79,11 +79,11 @@ pub fn trouble(all: &[Fencing], node: &str) -> Option<String> {
             let last = ended.first().filter(|one| one.survived)?;
             let at = crate::clock::ctime(last.at);
             if last.devices.is_empty() {
-                return Some(format!("heard after it had been confirmed at {at} that it is off: it was not"));
+                return Some(format!("still running after it was confirmed to be off at {at}"));
             }
             Some(format!(
-                "heard after it had been fenced by {} at {at}: unless that cuts off storage or network instead of power, \
-                 it must not be trusted",
+                "still running after it was fenced by {} at {at}: unless that cuts off storage or network \
+                 instead of power, it must not be trusted",
                 last.devices.join(", ")
             ))
         }
@@ -189,13 +189,10 @@ mod tests {
         assert!(text.starts_with("being fenced since ") && text.contains("(pcs); failed at "), "{text}");
         let lie = Fencing { survived: true, devices: vec!["pdu".to_owned()], ..event("off", "done", 4000) };
         let text = told(&[lie, failed[0].clone()]);
-        assert!(text.starts_with("heard after it had been fenced by pdu at "), "{text}");
+        assert!(text.starts_with("still running after it was fenced by pdu at "), "{text}");
         let mistake = Fencing { survived: true, devices: Vec::new(), ..event("off", "done", 4000) };
         let text = told(&[mistake]);
-        assert!(
-            text.starts_with("heard after it had been confirmed at ") && text.ends_with("was not"),
-            "{text}"
-        );
+        assert!(text.starts_with("still running after it was confirmed to be off at "), "{text}");
         assert_eq!(trouble(&failed, "gamma"), None);
     }
 }

@@ -177,7 +177,10 @@ impl Fences {
         }
         let answer = self.ask(device, "list", None)?;
         if !answer.success {
-            return Err(Problem::new(1, format!("{} did not give its list: {}", device.id, answer.errors)));
+            return Err(Problem::new(
+                1,
+                format!("{} did not list its targets: {}", device.id, answer.errors),
+            ));
         }
         Ok(parse_hosts(&answer.output).iter().map(ToString::to_string).collect())
     }

@@ -41,11 +41,14 @@ impl Observer {
     /// After the fencing: waits at most `timeout` for the node to go down, and writes the proof down.
     pub fn keep_proof(&self, session: &mut Session, timeout: Duration) -> Result<Proof, Problem> {
         if crate::copies::are_used() {
-            return Err(Problem::new(1, "nothing is proven by what is only tried"));
+            return Err(Problem::new(1, "a dry run does not test fencing"));
         }
         let operation = self.wait_until_down(session, Instant::now() + timeout)?;
         if operation.devices_changed {
-            return Err(Problem::new(1, "NOT proven: fence devices were changed during the test. Repeat it"));
+            return Err(Problem::new(
+                1,
+                "Test FAILED: fence devices were changed during the test. Repeat it",
+            ));
         }
         record::keep(session, &self.node, &operation, &self.devices)
     }
@@ -62,8 +65,9 @@ impl Observer {
                     && !one.merged
             };
             let record = status.fencing.iter().rev().find(took_it_down).cloned();
-            let record = record
-                .ok_or_else(|| Problem::new(1, "the operation is not in the history: it cannot be judged"))?;
+            let record = record.ok_or_else(|| {
+                Problem::new(1, "the operation is not in the history: its result is unknown")
+            })?;
             // a fast host has joined again before its agent returns
             let is_up =
                 member(&status, node).is_some_and(|one| one.member && one.incarnation == self.incarnation);
@@ -72,7 +76,7 @@ impl Observer {
                 return Err(Problem::new(
                     1,
                     format!(
-                        "NOT proven: {devices} said that {node} is down, and it is not. Unless it cuts off storage or network instead of power, {devices} must not be relied on"
+                        "Test FAILED: {devices} reported that {node} is down, but it is not. Unless it cuts off storage or network instead of power, {devices} must not be relied on"
                     ),
                 ));
             }

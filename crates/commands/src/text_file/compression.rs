@@ -53,7 +53,7 @@ impl Compression {
             Compression::Gzip => Box::new(flate2::read::MultiGzDecoder::new(input)),
             Compression::Xz => Box::new(lzma_rust2::XzReader::new_mem_limit(input, true, XZ_MEMORY)),
             Compression::Other(name) => {
-                let known = "bzip2, gzip and xz are read";
+                let known = "bzip2, gzip and xz are supported";
                 return Err(unusable(format!("it is compressed with {name}: unpack it first ({known})")));
             }
         })
@@ -63,10 +63,10 @@ impl Compression {
     pub fn unpack(self, bytes: &[u8], limit: u64) -> io::Result<Vec<u8>> {
         let mut unpacked = Vec::new();
         self.reader(bytes)?.take(limit + 1).read_to_end(&mut unpacked).map_err(|error| {
-            unusable(format!("it is compressed with {}, and damaged or cut off: {error}", self.name()))
+            unusable(format!("it is compressed with {}, and damaged or truncated: {error}", self.name()))
         })?;
         if unpacked.len() as u64 > limit {
-            let message = format!("what {} has compressed is longer than {} MiB", self.name(), limit >> 20);
+            let message = format!("the decompressed {} data is longer than {} MiB", self.name(), limit >> 20);
             return Err(io::Error::new(io::ErrorKind::FileTooLarge, message));
         }
         Ok(unpacked)
@@ -90,7 +90,7 @@ impl Compression {
                 writer.write_all(bytes)?;
                 writer.finish()
             }
-            Compression::Other(name) => Err(unusable(format!("{name} is not written"))),
+            Compression::Other(name) => Err(unusable(format!("writing {name} is not supported"))),
         }
     }
 }
@@ -118,7 +118,7 @@ mod tests {
             let told = compression.unpack(&packed, 1 << 19).unwrap_err().to_string();
             assert!(told.contains(compression.name()) && told.contains("longer"), "{told}");
             let told = compression.unpack(&packed[..packed.len() / 2], 1 << 21).unwrap_err().to_string();
-            assert!(told.contains(compression.name()) && told.contains("cut off"), "{told}");
+            assert!(told.contains(compression.name()) && told.contains("truncated"), "{told}");
         }
         let zstd = Compression::of(b"\x28\xb5\x2f\xfd...").unwrap();
         assert!(zstd.unpack(b"", 1).unwrap_err().to_string().contains("compressed with zstd: unpack it"));

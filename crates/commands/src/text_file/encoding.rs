@@ -60,7 +60,7 @@ fn declared(bytes: &[u8]) -> io::Result<&'static Encoding> {
 }
 
 fn unknown(name: &str) -> io::Error {
-    unusable(format!("it is in the encoding {name}, which is not known here: save it as UTF-8"))
+    unusable(format!("unsupported encoding {name}: save it as UTF-8"))
 }
 
 /// The value of `encoding` in a declaration, before which there may be blanks and comments.
@@ -98,7 +98,9 @@ fn from_utf_8(bytes: Vec<u8>, mark: usize) -> io::Result<String> {
 fn decode_from(encoding: &'static Encoding, bytes: &[u8]) -> io::Result<String> {
     match encoding.decode_without_bom_handling_and_without_replacement(bytes) {
         Some(text) => Ok(text.into_owned()),
-        None => Err(unusable(format!("it says that it is in {}, and is not", encoding.name()))),
+        None => {
+            Err(unusable(format!("the content does not match its declared encoding {}", encoding.name())))
+        }
     }
 }
 
@@ -140,9 +142,10 @@ mod tests {
             told(b"<cib>\n<a b='\xfc'/>")
                 .starts_with("line 2, column 7: this is not UTF-8 (save it as UTF-8")
         );
-        assert!(told(declared_as("cp850", "").as_bytes()).contains("encoding cp850, which is not known"));
+        assert!(told(declared_as("cp850", "").as_bytes()).contains("unsupported encoding cp850"));
         assert!(
-            told(&[declared_as("GB2312", "").as_bytes(), b"\xff"].concat()).contains("is in GBK, and is not")
+            told(&[declared_as("GB2312", "").as_bytes(), b"\xff"].concat())
+                .contains("does not match its declared encoding GBK")
         );
         assert!(told(&[0xFF, 0xFE, 0, 0, b'<', 0, 0, 0]).contains("UTF-32"));
     }

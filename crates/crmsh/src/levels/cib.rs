@@ -9,22 +9,38 @@ use crate::store::plain_name;
 use crate::work::Work;
 
 pub const COMMANDS: &[Command] = &[
-    command("new", Local, &[], "NAME [withstatus] [force] [empty]", 1, "make a copy and work on it", new),
-    command("use", Local, &[], "[NAME] [withstatus]", 0, "work on a copy, or on the cluster again", select),
-    command("commit", Local, &[], "[NAME]", 0, "give a copy to the cluster", commit),
-    command("reset", Local, &[], "NAME", 1, "take the cluster's configuration again", reset),
-    command("delete", Local, &[], "NAME", 1, "remove a copy", delete),
+    command(
+        "new",
+        Local,
+        &[],
+        "NAME [withstatus] [force] [empty]",
+        1,
+        "create a shadow CIB and switch to it",
+        new,
+    ),
+    command(
+        "use",
+        Local,
+        &[],
+        "[NAME] [withstatus]",
+        0,
+        "switch to a shadow CIB, or back to the live one",
+        select,
+    ),
+    command("commit", Local, &[], "[NAME]", 0, "apply a shadow CIB to the cluster", commit),
+    command("reset", Local, &[], "NAME", 1, "copy the live configuration to a shadow CIB", reset),
+    command("delete", Local, &[], "NAME", 1, "delete a shadow CIB", delete),
     command(
         "import",
         Local,
         &[],
         "FILE|INPUT [NAME]",
         1,
-        "a copy from a file, or from the input of a plan",
+        "create a shadow CIB from a file or a scheduler input",
         import,
     ),
-    command("diff", Reads, &[], "", 0, "what differs from the cluster", diff),
-    command("list", Reads, &[], "", 0, "the copies", list),
+    command("diff", Reads, &[], "", 0, "show the differences from the live CIB", diff),
+    command("list", Reads, &[], "", 0, "list shadow CIBs", list),
 ];
 
 fn current() -> Option<String> {
@@ -102,7 +118,7 @@ fn named(given: &Given<'_>) -> Result<String, Trouble> {
         .word(0)
         .map(str::to_owned)
         .or_else(current)
-        .ok_or_else(|| Trouble::new("which copy? 'cib list' has them"))
+        .ok_or_else(|| Trouble::new("name a shadow CIB; 'cib list' shows them"))
 }
 
 fn commit(shell: &mut Shell, given: &Given<'_>) -> Done {

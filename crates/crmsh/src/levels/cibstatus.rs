@@ -14,31 +14,31 @@ use crate::shell::{Done, Given, Shell, Trouble};
 const SHOWN: &str = "[nograph|scores|utilization|v]…";
 
 pub const COMMANDS: &[Command] = &[
-    command("show", Reads, &[], "[changed]", 0, "the status, or what is changed in it", show),
-    command("origin", Reads, &[], "", 0, "where it is from", origin),
-    command("node", Reads, &[], "NODE online|offline|unclean", 2, "a node in another state", node),
+    command("show", Reads, &[], "[changed]", 0, "show the status, or the changes to it", show),
+    command("origin", Reads, &[], "", 0, "show the source of the status", origin),
+    command("node", Reads, &[], "NODE online|offline|unclean", 2, "change a node's state", node),
     command(
         "op",
         Reads,
         &[],
         "OPERATION RSC CODE [STATUS] [NODE]",
         3,
-        "an operation with another end",
+        "change an operation's result",
         operation,
     ),
-    command("quorum", Reads, &[], "true|false", 1, "with or without quorum", quorum),
+    command("quorum", Reads, &[], "true|false", 1, "set the quorum state", quorum),
     command(
         "ticket",
         Reads,
         &[],
         "TICKET grant|revoke|standby|activate",
         2,
-        "a ticket in another state",
+        "change a ticket's state",
         ticket,
     ),
-    command("run", Reads, &[], SHOWN, 0, "what the cluster would do then", run),
-    command("simulate", Reads, &[], SHOWN, 0, "the same, with the state after it", run),
-    command("load", Reads, &[], "live|FILE|shadow:NAME", 1, "take a status, and forget the changes", load),
+    command("run", Reads, &[], SHOWN, 0, "show what the cluster would do", run),
+    command("simulate", Reads, &[], SHOWN, 0, "like 'run', and show the resulting state", run),
+    command("load", Reads, &[], "live|FILE|shadow:NAME", 1, "load a status and discard the changes", load),
     command("save", Local, &[], "[FILE|shadow:NAME]", 0, "write the changed status", save),
 ];
 
@@ -167,8 +167,8 @@ fn operation(shell: &mut Shell, given: &Given<'_>) -> Done {
     let active =
         commands::outlook::Outlook::current(&cib).map(|outlook| outlook.active_on(id)).unwrap_or_default();
     let node = words.get(4).map(|node| (*node).to_owned()).or_else(|| active.first().cloned());
-    let node =
-        node.ok_or_else(|| Trouble::new(format!("{id} runs nowhere: on which node? (the fifth word)")))?;
+    let node = node
+        .ok_or_else(|| Trouble::new(format!("{id} is not running: give the node as the fifth argument")))?;
     // a probe is a monitor without an interval
     let (name, interval) = match name {
         "probe" => ("monitor", "0".to_owned()),

@@ -22,7 +22,7 @@ pub const COMMANDS: &[Command] = &[
         &[],
         "[OPTIONS…] [STAGE]",
         0,
-        "make a new cluster, with this host as its first node",
+        "create a new cluster, with this host as its first node",
         bootstrap::init,
     ),
     command("join", ChangesHostByPlan, &[], "[OPTIONS…]", 0, "add this host to a cluster", bootstrap::join),
@@ -32,7 +32,7 @@ pub const COMMANDS: &[Command] = &[
         &[],
         "[OPTIONS…] [NODE]",
         0,
-        "take a node or the quorum device out",
+        "remove a node or the quorum device",
         bootstrap::remove,
     ),
     command(
@@ -41,7 +41,7 @@ pub const COMMANDS: &[Command] = &[
         &[],
         "NAME [--dry-run]",
         1,
-        "another name for the cluster, from its next start on",
+        "rename the cluster, effective at its next start",
         rename,
     ),
     command(
@@ -50,7 +50,7 @@ pub const COMMANDS: &[Command] = &[
         &[],
         "add|remove NODE [ADDRESS] [OPTIONS…]",
         2,
-        "a host that runs resources and is not a member",
+        "add or remove a remote node",
         remote::remote,
     ),
     command(
@@ -59,15 +59,39 @@ pub const COMMANDS: &[Command] = &[
         &[],
         "add|remove NODE [RESOURCE] [OPTIONS…]",
         2,
-        "a virtual machine or container as a node",
+        "add or remove a guest node",
         remote::guest,
     ),
     command("status", ReadsHost, &[], "[NODE…]", 0, "services and links of this host", status),
     command("start", ChangesHostByPlan, &[], "[--all] [NODE…]", 0, "start the cluster's services", services),
     command("stop", ChangesHostByPlan, &[], "[--all] [NODE…]", 0, "stop the cluster's services", services),
-    command("restart", ChangesHostByPlan, &[], "[--all] [NODE…]", 0, "stop and start them", services),
-    command("enable", ChangesHostByPlan, &[], "[--all] [NODE…]", 0, "start them at boot", services),
-    command("disable", ChangesHostByPlan, &[], "[--all] [NODE…]", 0, "do not start them at boot", services),
+    command(
+        "restart",
+        ChangesHostByPlan,
+        &[],
+        "[--all] [NODE…]",
+        0,
+        "restart the cluster's services",
+        services,
+    ),
+    command(
+        "enable",
+        ChangesHostByPlan,
+        &[],
+        "[--all] [NODE…]",
+        0,
+        "start the cluster's services at boot",
+        services,
+    ),
+    command(
+        "disable",
+        ChangesHostByPlan,
+        &[],
+        "[--all] [NODE…]",
+        0,
+        "do not start the cluster's services at boot",
+        services,
+    ),
     command("health", Reads, &[], "", 0, "check the hosts and the cluster", health),
     command(
         "run",
@@ -93,20 +117,20 @@ pub const COMMANDS: &[Command] = &[
         &[],
         "[--checksum] FILE [NODE…]",
         1,
-        "compare a file of the nodes, by ssh",
+        "compare a file across nodes, by ssh",
         ssh::diff,
     ),
     refused(
         "crash_test",
-        "not there: 'systole survive' simulates each failure, 'systole fence test NODE' resets a node",
+        "not supported: 'systole survive' simulates each failure, 'systole fence test NODE' resets a node",
     ),
     refused("geo_init", BY_PCS),
     refused("geo_join", BY_PCS),
     refused("geo_init_arbitrator", BY_PCS),
-    command("wait_for_startup", Reads, &[], "[NODE…]", 0, "until this node is online", wait),
+    command("wait_for_startup", Reads, &[], "[NODE…]", 0, "wait until this node is online", wait),
 ];
 
-const BY_PCS: &str = "not there: sites are set up with 'pcs booth setup', 'sync' and 'pull'";
+const BY_PCS: &str = "not supported: sites are set up with 'pcs booth setup', 'sync' and 'pull'";
 
 const SERVICES: [&str; 2] = ["corosync.service", "pacemaker.service"];
 

@@ -20,7 +20,7 @@ pub const COMMANDS: &[Command] = &[
         &[],
         "[ring|quorum|qdevice|qnetd|cpg]",
         0,
-        "its links, or its quorum",
+        "show the link or quorum status",
         status,
     ),
     command("show", ReadsHost, &[], "", 0, "the configuration file", show),
@@ -36,12 +36,12 @@ pub const COMMANDS: &[Command] = &[
         "copy the file to these nodes, or to all",
         nodes::push,
     ),
-    command("pull", ChangesHostByPlan, &[], "NODE [--dry-run]", 1, "take the file of that node", nodes::pull),
+    command("pull", ChangesHostByPlan, &[], "NODE [--dry-run]", 1, "fetch the file from a node", nodes::pull),
     command("diff", ReadsHost, &[], "[--checksum] [NODE…]", 0, "compare the files of the nodes", nodes::diff),
-    command("reload", ChangesHost, &[], "", 0, "take the file into use on all hosts", reload),
-    command("log", ReadsHost, &[], "", 0, "its log file", log),
-    refused("add-node", "not there: run 'crm cluster join' on the new host"),
-    refused("del-node", "not there: use 'crm cluster remove NODE'"),
+    command("reload", ChangesHost, &[], "", 0, "reload the file on all hosts", reload),
+    command("log", ReadsHost, &[], "", 0, "show Corosync's log file", log),
+    refused("add-node", "not supported: run 'crm cluster join' on the new host"),
+    refused("del-node", "not supported: use 'crm cluster remove NODE'"),
 ];
 
 fn path() -> PathBuf {
@@ -96,8 +96,9 @@ fn read(_: &mut Shell, given: &Given<'_>) -> Done {
 
 fn set(_: &mut Shell, given: &Given<'_>) -> Done {
     let words = given.texts();
-    let index =
-        words.get(2).map(|word| word.parse().map_err(|_| Trouble::new(format!("'{word}' is no index"))));
+    let index = words
+        .get(2)
+        .map(|word| word.parse().map_err(|_| Trouble::new(format!("'{word}' is not a valid index"))));
     replace(
         &change::corosync::set_in_text(&text()?, words[0], words[1], index.transpose()?)
             .map_err(Trouble::new)?,

@@ -7,7 +7,7 @@ use crate::own;
 use crate::shell::{Done, Given, Shell, Trouble};
 
 pub const COMMANDS: &[Command] = &[
-    command("on", ChangesCib, &[], "[RSC]", 0, "leave it alone", on),
+    command("on", ChangesCib, &[], "[RSC]", 0, "turn maintenance mode on", on),
     command("off", ChangesCib, &[], "[RSC]", 0, "the cluster acts again", off),
     command(
         "action",
@@ -15,7 +15,7 @@ pub const COMMANDS: &[Command] = &[
         &[],
         "RSC ACTION",
         2,
-        "run one action of its agent here, while nothing else does",
+        "run an agent action on this node, in maintenance mode",
         action,
     ),
 ];

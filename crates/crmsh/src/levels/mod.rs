@@ -96,9 +96,9 @@ const LEVELS: &[Level] = &[
     CIB_STATUS,
     RA,
     Level { name: "site", about: "tickets", commands: &[], below: &[TICKET] },
-    level("maintenance", "leave resources alone", maintenance::COMMANDS),
+    level("maintenance", "maintenance mode", maintenance::COMMANDS),
     HISTORY,
-    level("script", "wizards: usual services from a few answers", script::COMMANDS),
+    level("script", "wizards for common services", script::COMMANDS),
     Level {
         name: "corosync",
         about: "configuration of the messaging layer",
@@ -110,11 +110,10 @@ const LEVELS: &[Level] = &[
 const RA: Level = level("ra", "agents", ra::COMMANDS);
 const CIB: Level =
     Level { name: "cib", about: "shadow copies", commands: cib::COMMANDS, below: &[CIB_STATUS] };
-const CIB_STATUS: Level =
-    level("cibstatus", "what would be done if the status were another", cibstatus::COMMANDS);
+const CIB_STATUS: Level = level("cibstatus", "simulate changes of the cluster status", cibstatus::COMMANDS);
 const LINK: Level = level("link", "networks between the nodes", corosync::links::COMMANDS);
 const TICKET: Level = level("ticket", "tickets", site::TICKET);
-const HISTORY: Level = level("history", "what happened, from logs and plans", history::COMMANDS);
+const HISTORY: Level = level("history", "past events, from logs and transitions", history::COMMANDS);
 const TEMPLATE: Level = level("template", "drafts made by wizards", template::COMMANDS);
 const ASSIST: Level = level("assist", "constraints that take more than one object", configure::ASSIST);
 

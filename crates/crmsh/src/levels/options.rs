@@ -11,21 +11,21 @@ const fn setting(name: &'static str, other: &'static [&'static str], about: &'st
 }
 
 pub const COMMANDS: &[Command] = &[
-    command("show", Reads, &["list"], "[all|OPTION]", 0, "what is set, or all that can be", show),
+    command("show", Reads, &["list"], "[all|OPTION]", 0, "show the options that are set, or all", show),
     command("set", Local, &[], "OPTION VALUE", 2, "set an option", set),
-    command("save", Local, &[], "", 0, "keep it for the next time", save),
-    command("reset", Local, &[], "", 0, "back to the defaults", reset),
-    setting("add-quotes", &["add_quotes"], "kept for scripts"),
-    setting("check-frequency", &["check_frequency"], "when agents are asked"),
+    command("save", Local, &[], "", 0, "save the options", save),
+    command("reset", Local, &[], "", 0, "restore the defaults", reset),
+    setting("add-quotes", &["add_quotes"], "accepted for compatibility"),
+    setting("check-frequency", &["check_frequency"], "when to check against agent metadata"),
     setting("check-mode", &["check_mode"], "strict or relaxed"),
-    setting("editor", &[], "the program of 'configure edit'"),
+    setting("editor", &[], "the editor for 'configure edit'"),
     setting("manage-children", &["manage_children"], "ask, never or always"),
     setting("output", &[], "colours"),
-    setting("pager", &[], "kept for scripts"),
-    setting("skill-level", &["skill_level"], "kept for scripts"),
+    setting("pager", &[], "accepted for compatibility"),
+    setting("skill-level", &["skill_level"], "accepted for compatibility"),
     setting("sort-elements", &["sort_elements"], "yes or no"),
-    Command { least: 0, ..setting("user", &[], "kept for scripts") },
-    setting("colorscheme", &[], "kept for scripts"),
+    Command { least: 0, ..setting("user", &[], "accepted for compatibility") },
+    setting("colorscheme", &[], "accepted for compatibility"),
     setting("wait", &[], "wait after each change"),
 ];
 
@@ -66,7 +66,7 @@ fn change(shell: &mut Shell, name: &str, value: &str) -> Done {
 }
 
 fn kept(settings: &settings::Settings) -> Done {
-    settings.save().map_err(|error| Trouble::new(format!("the settings cannot be kept: {error}")))
+    settings.save().map_err(|error| Trouble::new(format!("cannot save the settings: {error}")))
 }
 
 fn save(shell: &mut Shell, _: &Given<'_>) -> Done {

@@ -9,7 +9,7 @@ use crate::shell::{Done, Given, Shell, Trouble};
 pub const COMMANDS: &[Command] = &[
     command("classes", Reads, &[], "", 0, "classes and providers", classes),
     command("list", Reads, &[], "CLASS [PROVIDER]", 1, "agents of a class", list),
-    command("providers", Reads, &[], "TYPE", 1, "who provides an agent", providers),
+    command("providers", Reads, &[], "TYPE", 1, "providers of an agent", providers),
     command(
         "info",
         Reads,
@@ -25,7 +25,7 @@ pub const COMMANDS: &[Command] = &[
         &[],
         "[CLASS:[PROVIDER:]]TYPE NAME=VALUE…",
         1,
-        "have an agent check parameters",
+        "validate parameters with an agent",
         validate,
     ),
 ];
@@ -74,7 +74,9 @@ fn info(shell: &mut Shell, given: &Given<'_>) -> Done {
     let name = &given.words[0].text;
     let found = shell.agents.named(name).and_then(|agent| Some((shell.agents.metadata(&agent).ok()?, agent)));
     let (mut metadata, agent) = found.ok_or_else(|| {
-        Trouble::new(format!("{name}: got no meta-data, does this RA exist? 'ra list CLASS' has them"))
+        Trouble::new(format!(
+            "{name}: got no meta-data, does this RA exist? 'ra list CLASS' lists the agents"
+        ))
     })?;
     if agent.class == "stonith" {
         metadata.parameters.extend(Parameter::of_every_device());

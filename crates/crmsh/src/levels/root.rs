@@ -21,10 +21,10 @@ pub const HELP: Command = command(
     &["?", "-h", "--help"],
     "[LEVEL…] [COMMAND]",
     0,
-    "what there is, and what it takes",
+    "show commands and their arguments",
     help,
 );
-pub const LIST: Command = command("ls", Reads, &[], "", 0, "names of what there is", list);
+pub const LIST: Command = command("ls", Reads, &[], "", 0, "list levels and commands", list);
 
 fn status(_: &mut Shell, given: &Given<'_>) -> Done {
     let mut options = vec!["-1"];
@@ -46,7 +46,7 @@ fn status(_: &mut Shell, given: &Given<'_>) -> Done {
             "brief" => vec!["-b"],
             "full" => vec!["-ncrft"],
             option if option.starts_with('-') => vec![option],
-            other => return Err(Trouble::new(format!("unknown word '{other}'"))),
+            other => return Err(Trouble::new(format!("unknown argument '{other}'"))),
         });
     }
     if given.words.is_empty() {
@@ -85,7 +85,7 @@ fn help(shell: &mut Shell, given: &Given<'_>) -> Done {
             Some(_) => break,
             None => {
                 let near = level.near(word);
-                return Err(Trouble::new(format!("there is no level and no command '{word}'{near}")));
+                return Err(Trouble::new(format!("unknown level or command '{word}'{near}")));
             }
         }
     }

@@ -7,13 +7,13 @@ use crate::own;
 use crate::shell::{Done, Given, Shell, Trouble};
 
 pub const TICKET: &[Command] = &[
-    command("grant", ActsOnCluster, &[], "TICKET", 1, "this cluster has the ticket", grant),
-    command("revoke", ActsOnCluster, &[], "TICKET", 1, "this cluster has it no more", revoke),
-    command("standby", ActsOnCluster, &[], "TICKET", 1, "what needs it is demoted or stopped", standby),
-    command("activate", ActsOnCluster, &[], "TICKET", 1, "end its standby", activate),
+    command("grant", ActsOnCluster, &[], "TICKET", 1, "grant a ticket", grant),
+    command("revoke", ActsOnCluster, &[], "TICKET", 1, "revoke a ticket", revoke),
+    command("standby", ActsOnCluster, &[], "TICKET", 1, "put a ticket in standby", standby),
+    command("activate", ActsOnCluster, &[], "TICKET", 1, "take a ticket out of standby", activate),
     command("show", Reads, &[], "TICKET", 1, "whether it is granted", show),
     command("time", Reads, &[], "TICKET", 1, "when it was granted last", time),
-    command("delete", ActsOnCluster, &[], "TICKET", 1, "forget it", delete),
+    command("delete", ActsOnCluster, &[], "TICKET", 1, "delete a ticket", delete),
 ];
 
 fn grant(shell: &mut Shell, given: &Given<'_>) -> Done {

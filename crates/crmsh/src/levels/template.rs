@@ -15,8 +15,8 @@ pub const COMMANDS: &[Command] = &[
     command("new", Local, &[], "NAME WIZARD [params NAME=VALUE…]", 2, "a draft from a wizard", new),
     command("load", Local, &[], "[NAME]", 0, "work on this draft", load),
     command("show", Reads, &[], "[NAME]", 0, "its statements", show),
-    command("edit", Local, &[], "[NAME]", 0, "change it in an editor", edit),
-    command("apply", Local, &[], "[update|replace] [NAME]", 0, "take it into the configuration", apply),
+    command("edit", Local, &[], "[NAME]", 0, "edit a draft", edit),
+    command("apply", Local, &[], "[update|replace] [NAME]", 0, "add the draft to the configuration", apply),
     command("delete", Local, &[], "NAME [force]", 1, "remove a draft", delete),
     command("list", Reads, &[], "[templates|configs]", 0, "wizards and drafts", list),
 ];

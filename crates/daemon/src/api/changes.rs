@@ -24,7 +24,7 @@ pub(super) async fn changes(
     Ok(Json(known.into_iter().map(|it| told(it, query.patches)).collect()))
 }
 
-/// Takes one change back; later ones stay. What was changed again since is refused, and named.
+/// Undoes one change and keeps later ones. Conflicts with later changes are refused and listed.
 #[utoipa::path(post, path = "/v1/changes/undo", request_body = Undo,
     responses((status = 200, body = CibChanged), (status = 403, body = Problem), (status = 404, body = Problem),
               (status = 409, body = Problem)))]
@@ -37,7 +37,7 @@ pub(super) async fn undo(caller: Caller, Sent(undo): Sent<Undo>) -> Answer<Json<
     };
     let Reply::Xml(text) = caller.ask(cluster::Request::Query(Default::default()), Some(ANSWER)).await?
     else {
-        return Err(Problem::new("failed", 70, "the node gave no CIB").into());
+        return Err(Problem::new("failed", 70, "the node returned no CIB").into());
     };
     let mut change = CibChange::new(CibOperation::Patch);
     let now = Document::parse(&text).map_err(|error| Problem::new("failed", 70, error.to_string()))?;
@@ -53,7 +53,7 @@ pub(super) async fn undo(caller: Caller, Sent(undo): Sent<Undo>) -> Answer<Json<
 async fn known(caller: &Caller, after: u64) -> Result<Vec<ConfigurationChange>, Failure> {
     match caller.ask(cluster::Request::Changes { after }, Some(ANSWER)).await? {
         Reply::Changes(changes) => Ok(changes),
-        _ => Err(Problem::new("failed", 70, "the node gave no history").into()),
+        _ => Err(Problem::new("failed", 70, "the node returned no history").into()),
     }
 }
 
@@ -63,7 +63,7 @@ fn without(now: Document, change: &api::Change, origins: &Origins) -> Result<(St
     let parse = |text: &str| Document::parse(text).map_err(|error| conflict(error.to_string()));
     let patch = |text: &str| Patchset::parse(&parse(text)?).map_err(|refusal| conflict(refusal.to_string()));
     let patches = change.patches.as_ref().ok_or_else(|| {
-        conflict(format!("change {} was too large to be kept: it cannot be taken back", change.number))
+        conflict(format!("change {} was too large to be stored: it cannot be undone", change.number))
     })?;
     let mut configuration = Configuration::new(now.clone());
     let undone = change::undo::undo(
@@ -73,14 +73,14 @@ fn without(now: Document, change: &api::Change, origins: &Origins) -> Result<(St
         Some(origins),
     );
     let kept = undone.map_err(|conflicts| {
-        let text = format!("change {} cannot be taken back by itself", change.number);
+        let text = format!("change {} cannot be undone on its own", change.number);
         Problem { details: conflicts.iter().map(ToString::to_string).collect(), ..conflict(text) }
     })?;
     let kept: Vec<String> = kept.iter().map(ToString::to_string).collect();
     let difference = Patchset::compare(&now, &configuration.document, Options::default());
     let difference = difference.ok_or_else(|| Problem {
         details: kept.clone(),
-        ..conflict(format!("nothing is left of change {}", change.number))
+        ..conflict(format!("nothing is left to undo of change {}", change.number))
     })?;
     Ok((difference.to_document().to_string(), kept))
 }

@@ -31,8 +31,9 @@ pub(super) fn attribute(change: api::AttributeChange) -> Result<AttributeUpdate,
     for text in [Some(&change.name), change.value.as_ref(), change.set.as_ref()].into_iter().flatten() {
         if let Some(character) = text.chars().find(|character| !xml::is_xml_char(*character)) {
             let character = character.escape_default();
-            let text =
-                format!("the attribute has the control character {character}, which the CIB cannot hold");
+            let text = format!(
+                "the attribute contains the control character {character}, which is not allowed in the CIB"
+            );
             return Err(Problem::new("invalid", 65, text));
         }
     }

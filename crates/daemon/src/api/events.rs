@@ -16,12 +16,12 @@ use super::caller::Caller;
 use super::routes::{Answer, Asked};
 use crate::journal::Entry;
 
-/// The journal as server-sent events: `id` is the sequence number, `event` the kind, `data` an `Event`. A user whom
-/// access control hides something from is not told of it here either: numbers are then left out.
+/// The journal as server-sent events: `id` is the sequence number, `event` the kind, `data` an `Event`. Events that ACLs
+/// hide from the user are omitted, which leaves gaps in the numbers.
 #[utoipa::path(get, path = "/v1/events", params(EventQuery),
     responses((status = 200, description = "Server-sent events", body = api::Event,
                content_type = "text/event-stream"),
-              (status = 503, description = "Too many connections that follow", body = Problem)))]
+              (status = 503, description = "Too many open event streams", body = Problem)))]
 pub(super) async fn events(
     caller: Caller,
     Asked(query): Asked<EventQuery>,

@@ -85,7 +85,7 @@ impl Peer {
 
     /// Whether there is a place for its connection.
     pub(super) fn check_place(&self) -> Result<(), Problem> {
-        let text = "too many connections of this user, or of all users together, are open: close some";
+        let text = "too many connections are open, for this user or in total: close some";
         if self.crowded { Err(Problem::new("busy", 75, text)) } else { Ok(()) }
     }
 

@@ -11,7 +11,7 @@ use super::caller::Caller;
 use super::routes::Answer;
 use super::{ANSWER, Failure};
 
-/// A summary of the caller's rights.
+/// A summary of the caller's permissions.
 #[utoipa::path(get, path = "/v1/rights", responses((status = 200, body = api::Rights)))]
 pub(super) async fn rights(caller: Caller) -> Answer<Json<api::Rights>> {
     let Some(rights) = of(&caller).await? else {
@@ -25,7 +25,9 @@ pub(super) async fn rights(caller: Caller) -> Answer<Json<api::Rights>> {
 pub(super) async fn check_reads_all(caller: &Caller) -> Answer<()> {
     match of(caller).await?.is_none_or(|rights| rights.reads_all()) {
         true => Ok(()),
-        false => Err(Problem::new("permission-denied", 4, "this takes the right to read all of /cib").into()),
+        false => {
+            Err(Problem::new("permission-denied", 4, "this requires permission to read all of /cib").into())
+        }
     }
 }
 

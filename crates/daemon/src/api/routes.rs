@@ -58,13 +58,13 @@ async fn body<T: DeserializeOwned>(request: Request) -> Result<T, Problem> {
     let body = tokio::time::timeout(PATIENCE, to_bytes(request.into_body(), MAX_BODY));
     let bytes = body
         .await
-        .map_err(|_| Problem::new("timeout", 124, "the request's body did not come in time"))?
+        .map_err(|_| Problem::new("timeout", 124, "timed out reading the request body"))?
         .map_err(|error| match length_exceeded(&error) {
-            true => too_long(),
-            false => Problem::new("invalid", 65, format!("the body did not come whole: {error}")),
-        })?;
+        true => too_long(),
+        false => Problem::new("invalid", 65, format!("the request body is incomplete: {error}")),
+    })?;
     serde_json::from_slice(&bytes).map_err(|error| {
-        let mut problem = Problem::new("invalid", 65, format!("the body is not understood: {error}"));
+        let mut problem = Problem::new("invalid", 65, format!("invalid request body: {error}"));
         let place = |number: usize| u32::try_from(number).unwrap_or(u32::MAX);
         problem.place = Some(Place { line: place(error.line()), column: place(error.column()) });
         problem
@@ -77,8 +77,8 @@ fn length_exceeded(error: &axum::Error) -> bool {
 }
 
 fn unexpected(reply: &Reply) -> Failure {
-    tracing::error!(?reply, "the node gave an answer that does not fit the request");
-    Problem::new("failed", 70, "the node gave an answer that does not fit the request").into()
+    tracing::error!(?reply, "unexpected response from the node");
+    Problem::new("failed", 70, "unexpected response from the node").into()
 }
 
 /// The configuration, or a part of it.
@@ -98,7 +98,7 @@ pub(super) async fn cib(caller: Caller, Asked(query): Asked<CibQuery>) -> Answer
     }
 }
 
-/// Changes the configuration on all nodes; answered when this node has applied it.
+/// Changes the configuration on all nodes; returns when this node has applied it.
 #[utoipa::path(post, path = "/v1/cib", request_body = CibChange,
     responses((status = 200, body = CibChanged), (status = 400, body = Problem), (status = 403, body = Problem),
               (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem),
@@ -116,7 +116,7 @@ pub(super) async fn change_cib(caller: Caller, Sent(change): Sent<CibChange>) ->
     }
 }
 
-/// What this node knows of itself and its cluster.
+/// The status of this node and its cluster.
 #[utoipa::path(get, path = "/v1/status", responses((status = 200, body = Status)))]
 pub(super) async fn status(caller: Caller) -> Answer<Json<Status>> {
     let context = &caller.context;
@@ -170,7 +170,7 @@ pub(super) async fn change_attribute(
     Ok(Json(Done::default()))
 }
 
-/// Administrative verbs. Fencing and `wait_settled` are answered when they are over.
+/// Administrative operations. Fencing and `wait_settled` return when they finish.
 #[utoipa::path(post, path = "/v1/operations", request_body = Operation,
     responses((status = 200, body = Done), (status = 400, body = Problem), (status = 403, body = Problem),
               (status = 404, body = Problem), (status = 502, body = Problem)))]

@@ -78,14 +78,14 @@ impl Sessions {
     pub(super) fn user_of(&self, key: &str) -> Result<Peer, Problem> {
         let mut held = lock(&self.held);
         held.retain(|_, one| one.since.elapsed() < LIFETIME);
-        let over = || Problem::new("signed-out", 4, "this session is over: sign in again");
+        let over = || Problem::new("signed-out", 4, "this session has expired: sign in again");
         held.get(&digest(key)).map(|one| one.peer.clone()).ok_or_else(over)
     }
 
     fn open(&self, peer: Peer) -> Result<String, Problem> {
         let mut key = [0; 32];
         ring::rand::SecureRandom::fill(&ring::rand::SystemRandom::new(), &mut key)
-            .map_err(|_| Problem::new("failed", 1, "the system gives no random key"))?;
+            .map_err(|_| Problem::new("failed", 1, "cannot generate a random session key"))?;
         let key = hex::encode(key);
         let mut held = lock(&self.held);
         if held.len() >= MAX_SESSIONS {
@@ -141,7 +141,7 @@ impl Failures {
 
 /// Opens a session for a member of group haclient.
 #[utoipa::path(post, path = "/v1/sessions", request_body = SignIn,
-    responses((status = 200, body = Session), (status = 403, description = "Wrong, or may not", body = Problem),
+    responses((status = 200, body = Session), (status = 403, description = "Wrong credentials, or not permitted", body = Problem),
               (status = 429, description = "Too many wrong passwords: wait", body = Problem)))]
 pub(super) async fn sign_in(
     State(locked): State<Locked>,
@@ -177,7 +177,7 @@ pub(super) async fn sign_in(
             Ok(Json(Session { key, user: asked.user, lifetime: LIFETIME.as_secs() }))
         }
         Err(reason) => {
-            tracing::warn!(user = asked.user, from, reason, "nobody was signed in");
+            tracing::warn!(user = asked.user, from, reason, "sign-in failed");
             Err(wrong().into())
         }
     }
@@ -196,10 +196,10 @@ pub(super) async fn sign_out(State(locked): State<Locked>, headers: HeaderMap) -
 async fn look(asked: &SignIn) -> Result<Vec<String>, String> {
     let words = [&asked.user, &asked.password];
     if words.iter().any(|word| word.is_empty() || word.contains('\0')) {
-        return Err("it is empty or has a zero byte".to_owned());
+        return Err("it is empty or contains a NUL byte".to_owned());
     }
     if asked.user == "root" {
-        return Err("root does not sign in from afar".to_owned());
+        return Err("root cannot sign in remotely".to_owned());
     }
     let program = platform::program::again().map_err(|error| error.to_string())?.get_program().into();
     let spec = Spec {
@@ -216,7 +216,7 @@ async fn look(asked: &SignIn) -> Result<Vec<String>, String> {
     match ended.end {
         End::Exited(0) => Ok(text(&ended.stdout).lines().map(str::to_owned).collect()),
         End::Exited(_) => Err(text(&ended.stderr)),
-        other => Err(format!("the password could not be looked at: {other:?}")),
+        other => Err(format!("the password could not be checked: {other:?}")),
     }
 }
 

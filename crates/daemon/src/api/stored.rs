@@ -20,7 +20,7 @@ pub(super) async fn stored_events(caller: Caller) -> Answer<Json<Vec<api::Event>
     Ok(Json(from_disk(move || crate::event_log::read(&paths.state)).await?))
 }
 
-/// The CIB from which this node made a plan when it was DC. Events of the kind `plan-input` name the files.
+/// The CIB from which this node calculated a transition when it was DC. Events of the kind `plan-input` name the files.
 #[utoipa::path(get, path = "/v1/plans/{file}", params(("file" = String, Path, description = "Such as pe-input-7.bz2")),
     responses((status = 200, description = "XML", body = String, content_type = "application/xml"),
         (status = 403, body = Problem), (status = 404, body = Problem)))]

@@ -77,7 +77,7 @@ impl Batches {
         let (at, mut lines) = (self.0.stream_position()?, Vec::new());
         let problem = match GzDecoder::new(&mut self.0).take(LARGEST_BATCH).read_to_end(&mut lines) {
             Ok(size) if (size as u64) < LARGEST_BATCH => return Ok(Some(lines)),
-            Ok(_) => format!("more than {} MiB in one piece", LARGEST_BATCH >> 20),
+            Ok(_) => format!("more than {} MiB in one block", LARGEST_BATCH >> 20),
             Err(error) => error.to_string(),
         };
         Err(io::Error::other(format!("damaged from byte {at} on ({problem})")))

@@ -98,7 +98,7 @@ impl Recorder {
         let lines = std::mem::take(&mut self.lines);
         if !lines.is_empty() && self.file.as_ref().is_none_or(|file| file.batches.try_send(lines).is_err()) {
             tracing::warn!(
-                "the recording for 'systole replay' pauses for a minute: the disk does not take it"
+                "the recording for 'systole replay' is paused for a minute: the disk is too slow or not writable"
             );
             (self.file, self.paused_until) = (None, now + PAUSE);
         }

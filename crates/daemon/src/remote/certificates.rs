@@ -80,7 +80,7 @@ fn read<T: PemObject>(setting: &str) -> Result<Vec<T>, String> {
     let Some(path) = super::setting(setting) else { return Ok(Vec::new()) };
     match T::pem_file_iter(&path).and_then(Iterator::collect::<Result<Vec<T>, _>>) {
         Ok(all) if all.is_empty() => {
-            Err(format!("PCMK_{setting}: {path} holds nothing of that kind in PEM format"))
+            Err(format!("PCMK_{setting}: {path} contains nothing of that kind in PEM format"))
         }
         Ok(all) => Ok(all),
         Err(error) => Err(format!("PCMK_{setting}: cannot read {path}: {error}")),

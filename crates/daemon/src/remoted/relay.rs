@@ -43,7 +43,7 @@ fn refused(code: RefusalCode, message: impl Into<String>) -> Failure {
 }
 
 fn unreadable() -> Failure {
-    refused(RefusalCode::Failed, "the cluster's answer is unreadable")
+    refused(RefusalCode::Failed, "the cluster's response is unreadable")
 }
 
 /// Answers one request. Without a connection `reply` is dropped, which the API reports as "not connected".

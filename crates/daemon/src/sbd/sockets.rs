@@ -56,7 +56,7 @@ impl Sockets {
     pub(super) fn listen(names: &[&str]) -> Result<Sockets, String> {
         // checked here because libqb closes a descriptor twice when it cannot bind, which could hit another thread's
         if let Some(name) = names.iter().find(|name| platform::watchdog::sbd::is_served(name)) {
-            return Err(format!("another program has the socket {name}: 'ss -xlp' shows which"));
+            return Err(format!("another program is using the socket {name}: 'ss -xlp' shows which"));
         }
         let mut sockets = Sockets { library: Libqb::open()?, services: Vec::new() };
         for name in names {

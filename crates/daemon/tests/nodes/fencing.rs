@@ -117,7 +117,7 @@ pub fn a_manager_that_hangs_is_fenced_during_the_join_round() {
     // who carries the bus must stay, or the one that hangs would lose it
     let carries = |id: &usize| {
         let log = std::fs::read_to_string(cluster.state(*id).join("daemon.log")).unwrap_or_default();
-        log.contains("this node carries the bus now")
+        log.contains("this node now runs the bus switch")
     };
     let carrier = (1..=3).find(carries).unwrap();
     let (hung, killed) = (carrier % 3 + 1, (carrier + 1) % 3 + 1);

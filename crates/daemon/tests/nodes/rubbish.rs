@@ -44,7 +44,7 @@ pub fn rubbish_on_the_api_harms_nobody() {
     };
     let answer = send(body("{\"operation\": \"explode\"}").as_bytes());
     assert!(answer.contains("400") && answer.contains("\"line\":1"), "{answer}");
-    assert!(send(body("{").as_bytes()).contains("not understood"));
+    assert!(send(body("{").as_bytes()).contains("invalid request body"));
     assert!(
         send(format!("POST /v1/cib HTTP/1.1\r\n{close}content-length: 99999999999\r\n\r\n").as_bytes())
             .contains("413")
@@ -65,14 +65,14 @@ pub fn rubbish_on_the_api_harms_nobody() {
     let deep = format!("{{\"xml\": {}", "[".repeat(1 << 20));
     for text in ["{\"operation\": 7}", &deep, "{\"operation\": \"modify\", \"xml\": \"\\ud800\"}"] {
         let answer = send(open(text).as_bytes());
-        assert!(answer.contains("400") && answer.contains("not understood"), "{answer}");
+        assert!(answer.contains("400") && answer.contains("invalid request body"), "{answer}");
     }
     let chunks = "POST /v1/cib HTTP/1.1\r\nhost: x\r\ntransfer-encoding: chunked\r\n\r\n";
     assert!(send(format!("{chunks}zz\r\n").as_bytes()).contains("400"));
     let cut = talk(&socket, &open("{\"operation\": \"modify\"}").as_bytes()[..70], |stream| {
         stream.shutdown(Shutdown::Write).unwrap();
     });
-    assert!(cut.is_empty() || cut.contains("did not come whole"), "{cut}");
+    assert!(cut.is_empty() || cut.contains("is incomplete"), "{cut}");
     // a length that is not announced is no way round the limit
     let flood = talk(&socket, chunks.as_bytes(), |mut stream| {
         let chunk = [b"100000\r\n".as_slice(), &vec![b' '; 1 << 20], b"\r\n"].concat();
@@ -80,7 +80,7 @@ pub fn rubbish_on_the_api_harms_nobody() {
     });
     assert!(flood.is_empty() || flood.contains("413"), "{flood}");
     let log = log(&cluster, 1);
-    for told in ["did not speak HTTP", "the body is not understood", "the body is longer than"] {
+    for told in ["did not speak HTTP", "invalid request body", "the body is longer than"] {
         assert!(log.contains(told), "the log does not have: {told}");
     }
     let idle: Vec<UnixStream> = (0..100).map(|_| UnixStream::connect(&socket).unwrap()).collect();

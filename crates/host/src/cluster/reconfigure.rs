@@ -159,7 +159,7 @@ impl Command<'_> {
     pub fn nodes(&self) -> Result<Vec<String>> {
         Some(facts::nodes(self.places))
             .filter(|nodes| !nodes.is_empty())
-            .ok_or_else(|| "this host is in no cluster".to_owned().into())
+            .ok_or_else(|| "this host is not in a cluster".to_owned().into())
     }
 
     pub(super) fn require_stopped(&mut self, looked: &Looked) -> Result<()> {

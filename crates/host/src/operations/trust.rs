@@ -13,8 +13,8 @@ pub fn enter(places: &Places, secret: &Secret, name: &str, host: Host) -> Reply 
     let hosts = Identity::load(places)?.trust.hosts;
     if hosts.get(name).is_some_and(|known| known.key != host.key) {
         return Err(denied(format!(
-            "another host is called {name} here. If that one was reinstalled, type 'systole host forget {name}' on a \
-             member first; else give this one a name of its own"
+            "another host is called {name} here. If that one was reinstalled, run 'systole host forget {name}' \
+             on a member first; otherwise give this one a unique name"
         )));
     }
     redeem(places, secret, &host.key)?.map_err(|why| {
@@ -46,7 +46,7 @@ pub fn log_in(user: &str, password: &Secret) -> Result<(), Refusal> {
         return Err(denied(format!("user {user} is not in the group haclient there")));
     }
     pam::check(user, password).map_err(|why| match pam::has_password(user) {
-        true => denied(format!("user or password is wrong ({why})")),
+        true => denied(format!("wrong user name or password ({why})")),
         false => denied(format!("user {user} has no password there: 'passwd {user}' on that host sets one")),
     })
 }
@@ -64,7 +64,10 @@ pub fn meet(places: &Places, meeting: Meeting) -> Reply {
         true => is_alone && !is_same && !own.others().is_empty(),
         false => is_alone || is_same || !is_node,
     };
-    let entry = trust.hosts.get(&caller).ok_or_else(|| denied(format!("{caller} does not know itself")))?;
+    let entry = trust
+        .hosts
+        .get(&caller)
+        .ok_or_else(|| denied(format!("{caller} is missing from its own host list")))?;
     let entry = Host { changed: now(), ..entry.clone() };
     if is_member && caller_comes {
         return admit(places, &caller, entry);
@@ -110,6 +113,6 @@ pub fn check_name(name: &str) -> Result<(), Refusal> {
     let is_fine = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
     match !name.is_empty() && name.len() <= 255 && name.chars().all(is_fine) && !name.starts_with('-') {
         true => Ok(()),
-        false => Err(denied(format!("{name:?} cannot be the name of a host"))),
+        false => Err(denied(format!("{name:?} is not a valid host name"))),
     }
 }

@@ -49,7 +49,7 @@ fn permission(parser: &mut Parser<'_>, root: NodeId, tag: &str) -> Parsed<()> {
         }
         None => {
             let path = shortcut(&first.text).ok_or_else(|| {
-                Fault::new(first.place, format!("'{}' names nothing that a right could be for", first.text))
+                Fault::new(first.place, format!("'{}' is not a valid target for a permission", first.text))
             })?;
             parser.set(permission, "xpath", &path);
         }

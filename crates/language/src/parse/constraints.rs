@@ -101,7 +101,7 @@ pub(super) fn order(parser: &mut Parser<'_>) -> Parsed<()> {
     }
     if let Some(symmetrical) = parser.option("symmetrical") {
         let value = cib::value::parse_boolean(symmetrical).ok_or_else(|| {
-            Fault::new(parser.here(), format!("symmetrical= is true or false, not '{symmetrical}'"))
+            Fault::new(parser.here(), format!("symmetrical= must be true or false, not '{symmetrical}'"))
         })?;
         parser.set(root, "symmetrical", &value.to_string());
     }
@@ -161,5 +161,5 @@ fn resource(parser: &mut Parser<'_>, (name, detail): (&str, &str), item: Item) {
 fn two_wanted(parser: &Parser<'_>, item: &Item) -> Fault {
     let place = parser.words.iter().find(|word: &&Word| word.text.starts_with(&item.resource));
     let place = place.map_or_else(|| parser.here(), |word| word.place);
-    Fault::new(place, format!("at least two resources are expected; '{}' stands alone", item.resource))
+    Fault::new(place, format!("at least two resources are expected; found only '{}'", item.resource))
 }

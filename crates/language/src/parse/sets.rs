@@ -29,7 +29,7 @@ impl Run {
         match word.assignment() {
             Some((name @ ("sequential" | "require-all"), value)) => {
                 let value = parse_boolean(value).ok_or_else(|| {
-                    Fault::new(word.place, format!("{name}= is true or false, not '{value}'"))
+                    Fault::new(word.place, format!("{name}= must be true or false, not '{value}'"))
                 })?;
                 let place = if name == "sequential" { &mut self.sequential } else { &mut self.require_all };
                 *place = Some(value.to_string());
@@ -124,7 +124,7 @@ fn runs(words: &[Word], detail: &str) -> Parsed<Vec<Run>> {
     for word in words {
         match word.text.as_str() {
             "(" | "[" if open.is_some() => {
-                return Err(Fault::new(word.place, "brackets cannot stand in brackets"));
+                return Err(Fault::new(word.place, "brackets cannot be nested"));
             }
             "(" | "[" => {
                 open = Some(word);
@@ -150,7 +150,7 @@ fn runs(words: &[Word], detail: &str) -> Parsed<Vec<Run>> {
 fn close(word: &Word, open: Option<&Word>, run: Option<&Run>) -> Parsed<()> {
     let wanted = if word.text == ")" { "(" } else { "[" };
     if open.is_none_or(|open| open.text != wanted) {
-        return Err(Fault::new(word.place, format!("'{}' closes nothing", word.text)));
+        return Err(Fault::new(word.place, format!("unmatched '{}'", word.text)));
     }
     match run {
         Some(run) if !run.items.is_empty() => Ok(()),
@@ -169,7 +169,7 @@ pub(super) fn item(word: &Word, detail: &str) -> Parsed<Item> {
     let spelled = told.map(|told| {
         let spelled = known.iter().find(|known| known.eq_ignore_ascii_case(told));
         spelled.map(|known| (*known).to_owned()).ok_or_else(|| {
-            let message = format!("'{told}' is no {detail} of a resource: {}", known.join(", "));
+            let message = format!("'{told}' is not a valid {detail} of a resource: {}", known.join(", "));
             Fault::new(word.place, message)
         })
     });

@@ -13,12 +13,12 @@ pub(super) fn say_what_is_awaited() {
     }
     match configuration_error() {
         Some(wrong) => tracing::warn!(
-            "waiting for Corosync, whose configuration is wrong: {wrong}: mend it ('corosync -t' checks it), then start \
-             it with 'systemctl start corosync'"
+            "waiting for Corosync, whose configuration is invalid: {wrong}: fix it ('corosync -t' checks it), \
+             then start it with 'systemctl start corosync'"
         ),
         None => tracing::warn!(
-            "waiting for Corosync, which does not run on this host: start it with 'systemctl start corosync' (a trial \
-             on one machine needs none: 'systole demo')"
+            "waiting for Corosync, which is not running on this host: start it with 'systemctl start corosync' \
+             (to try Systole without it: 'systole demo')"
         ),
     }
 }

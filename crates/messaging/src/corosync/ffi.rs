@@ -45,8 +45,8 @@ impl fmt::Display for Code {
             Code::LIBRARY | Code::BAD_HANDLE => "there is no connection to Corosync",
             Code::TIMEOUT => "Corosync did not answer in time",
             Code::TRY_AGAIN | Code::NO_RESOURCES | Code::QUEUE_FULL => "Corosync is busy",
-            Code::ACCESS | Code::SECURITY => "Corosync does not allow it to this user",
-            Code::NOT_EXIST => "Corosync does not know it",
+            Code::ACCESS | Code::SECURITY => "Corosync denies access to this user",
+            Code::NOT_EXIST => "Corosync has no such object",
             _ => "Corosync refused",
         };
         write!(f, "{words} (code {})", self.0)

@@ -103,14 +103,14 @@ impl Assembly {
 
 fn read_head(bytes: &[u8]) -> Result<(u64, u32, u32), &'static str> {
     if bytes.len() < HEAD || bytes[..4] != MARK {
-        return Err("it is not a message of this program, or of another version");
+        return Err("not a Systole message, or from another version");
     }
     let mut number = [0; 8];
     number.copy_from_slice(&bytes[4..12]);
     let word = |at: usize| u32::from_le_bytes([bytes[at], bytes[at + 1], bytes[at + 2], bytes[at + 3]]);
     let (index, count) = (word(12), word(16));
     if index >= count || count > pieces(MAX_MESSAGE) || bytes.len() - HEAD > PIECE {
-        return Err("its head contradicts itself");
+        return Err("its header is inconsistent");
     }
     Ok((u64::from_le_bytes(number), index, count))
 }

@@ -51,10 +51,10 @@ impl Connection {
             if let Some(flags) = ASKED.take() {
                 if flags == REQUEST {
                     tracing::warn!(
-                        "Corosync was asked to stop, and this node objects: stop the cluster services first"
+                        "Corosync was asked to stop, but this node refused: stop the cluster services first"
                     );
                 } else {
-                    tracing::error!("Corosync stops although the cluster services run");
+                    tracing::error!("Corosync is stopping while the cluster services are running");
                 }
                 // SAFETY: as above
                 calls.during(|| unsafe { (self.cfg.replyto_shutdown)(self.handle, NO) });

@@ -197,7 +197,7 @@ impl Member {
                 End::Lost(reason) => tracing::debug!(reason, "no connection to the bus switch"),
             }
             if !self.directory.join("bus.json").exists() {
-                return Some(format!("the bus directory {} has gone", self.directory.display()));
+                return Some(format!("the bus directory {} no longer exists", self.directory.display()));
             }
             if self.shared.lock().closed {
                 return None;
@@ -215,7 +215,7 @@ impl Member {
     /// Connects to the switch, after becoming it if nobody is.
     async fn connect(&self) -> io::Result<(UnixStream, switch::LockId)> {
         if let Some(switch) = switch::Switch::take_over(&self.directory, &self.bus)? {
-            tracing::info!(node = %self.local.name, "this node carries the bus now");
+            tracing::info!(node = %self.local.name, "this node now runs the bus switch");
             tokio::spawn(switch.run());
         }
         let lock = switch::LockId::of(&self.directory)?;
@@ -232,7 +232,7 @@ impl Member {
                 let frame = match Frame::read(&mut reader).await {
                     Ok(Some(frame)) => frame,
                     Err(error) if error.kind() == io::ErrorKind::InvalidData => {
-                        tracing::warn!(%error, "the bus switch sent what is no frame");
+                        tracing::warn!(%error, "the bus switch sent an invalid frame");
                         return;
                     }
                     _ => return,
@@ -395,5 +395,5 @@ impl Member {
 async fn write(frame: &Frame, writer: &mut (impl AsyncWriteExt + Unpin)) -> io::Result<()> {
     tokio::time::timeout(PATIENCE, frame.write(writer))
         .await
-        .map_err(|_| io::Error::new(io::ErrorKind::TimedOut, "the switch takes no messages"))?
+        .map_err(|_| io::Error::new(io::ErrorKind::TimedOut, "the switch is not accepting messages"))?
 }

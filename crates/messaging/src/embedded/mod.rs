@@ -95,7 +95,7 @@ pub enum BusError {
         known: String,
     },
     /// Another process is this node.
-    #[error("{name} is running already (process {pid})")]
+    #[error("{name} is already running (process {pid})")]
     AlreadyRunning {
         /// Node name.
         name: String,
@@ -131,7 +131,7 @@ pub fn read(directory: &Path) -> Result<Bus, BusError> {
     ids.sort_unstable();
     ids.dedup();
     if ids.len() != bus.nodes.len() || ids.first() == Some(&0) || ids.is_empty() {
-        let message = "every node needs an id of its own that is not 0, and there must be a node".to_owned();
+        let message = "at least one node is required, and each needs a unique non-zero id".to_owned();
         return Err(BusError::Content { path, message });
     }
     Ok(bus)

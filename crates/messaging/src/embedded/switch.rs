@@ -179,7 +179,7 @@ impl Switch {
                 self.order.settle(&mut outbox);
             }
             if LockId::of(&self.directory).ok().as_ref() != Some(&self.lock) {
-                tracing::warn!("this node's bus switch was deposed");
+                tracing::warn!("this node's bus switch was replaced");
                 return;
             }
             self.dispatch(outbox);
@@ -224,7 +224,7 @@ impl Switch {
                 match read_partition(&self.directory) {
                     Ok(partition) => self.order.repartition(partition, outbox),
                     Err(error) => {
-                        tracing::warn!(%error, "the partition file is not understood; borders stay")
+                        tracing::warn!(%error, "cannot parse the partition file; keeping the current partitions")
                     }
                 }
                 // the tool may have gone
@@ -240,7 +240,7 @@ impl Switch {
             if stalled {
                 line.heard = Instant::now();
             } else if line.heard.elapsed() > PATIENCE {
-                tracing::warn!(connection, "a member of the bus shows no sign of life");
+                tracing::warn!(connection, "a member of the bus is not responding");
                 outbox.closed.push(*connection);
             }
         }
@@ -252,7 +252,7 @@ impl Switch {
             let mut next = Outbox::default();
             for (connection, frame) in outbox.frames {
                 if self.lines.get(&connection).is_some_and(|line| !line.queue.push(frame)) {
-                    tracing::warn!(connection, "a member of the bus does not take its messages");
+                    tracing::warn!(connection, "a member of the bus is not reading its messages");
                     outbox.closed.push(connection);
                 }
             }
@@ -331,7 +331,7 @@ async fn serve(
 async fn in_time<T>(reading: impl Future<Output = io::Result<T>>) -> io::Result<T> {
     tokio::time::timeout(PATIENCE, reading)
         .await
-        .map_err(|_| io::Error::new(io::ErrorKind::TimedOut, "it did not say who it is in time"))?
+        .map_err(|_| io::Error::new(io::ErrorKind::TimedOut, "it did not identify itself in time"))?
 }
 
 async fn read_retained(reader: &mut BufReader<OwnedReadHalf>, count: u32) -> io::Result<Vec<Ordered>> {

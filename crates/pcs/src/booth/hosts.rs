@@ -14,7 +14,7 @@ use crate::words::{Options, Result};
 pub fn fetch(node: &str, name: &str) -> Result<Booth> {
     match Fleet::open(&Places::system())?.ask(node, &Request::FetchBooth { name: name.to_owned() }) {
         Ok(Answer::Booth(booth)) => Ok(booth),
-        Ok(_) => Err(format!("{node} gave an answer that does not fit").into()),
+        Ok(_) => Err(format!("{node} sent an unexpected response").into()),
         Err(Trouble::Unknown) => Err(Failure::Unknown(vec![node.to_owned()]).into()),
         Err(trouble) => Err(format!("{node}: {trouble}").into()),
     }

@@ -50,7 +50,7 @@ pub fn print(host: Option<&str>) -> Result<ExitCode> {
         Answer::Files(files) if files.contains_key(&File::CorosyncConf) => {
             print!("{}", String::from_utf8_lossy(files[&File::CorosyncConf].bytes()));
         }
-        _ => return Err(format!("{host} has no corosync.conf: it is in no cluster").into()),
+        _ => return Err(format!("{host} has no corosync.conf: it is not in a cluster").into()),
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -48,7 +48,7 @@ pub fn set(options: &Options, node: &str) -> Result<()> {
         looked.get(node).and_then(|facts| facts.cluster.as_ref()).filter(|cluster| !cluster.is_example);
     store(
         options,
-        &cluster.ok_or_else(|| format!("{node} is in no cluster: set the recovery site up first"))?.nodes,
+        &cluster.ok_or_else(|| format!("{node} is not in a cluster: set the recovery site up first"))?.nodes,
         true,
     )
 }

@@ -46,7 +46,7 @@ pub fn read(options: &[&str]) -> Result<Allowed> {
             Err("you must set either uid or gid".into())
         }
         Allowed { uid, gid } if !is_name(&uid) || !is_name(&gid) => {
-            Err(format!("uid={uid} gid={gid} is no user and group: give a name or a number").into())
+            Err(format!("uid={uid} gid={gid} is not a valid user and group: give a name or a number").into())
         }
         allowed => Ok(allowed),
     }
@@ -84,7 +84,7 @@ pub fn add(folder: &Path, new: &Allowed) -> Result<()> {
     }
     host::guard::check_path(folder)?;
     std::fs::create_dir_all(folder)
-        .map_err(|error| format!("Unable to make {}: {error}", folder.display()))?;
+        .map_err(|error| format!("Unable to create {}: {error}", folder.display()))?;
     let lines = [("uid", uid), ("gid", gid)].into_iter().filter(|(_, value)| !value.is_empty());
     let lines: String = lines.map(|(name, value)| format!("  {name}: {value}\n")).collect();
     let path = folder.join(format!("pcs-uidgid-{uid}-{gid}"));
@@ -137,6 +137,6 @@ mod tests {
         assert_eq!(refused(&["ann"]), "uidgid options must be of the form uid=<uid> gid=<gid>");
         assert_eq!(refused(&["name=ann"]), "name is not a valid key, you must use uid or gid");
         assert_eq!(refused(&["uid="]), "you must set either uid or gid");
-        assert!(refused(&["uid=../ann"]).contains("is no user and group"));
+        assert!(refused(&["uid=../ann"]).contains("is not a valid user and group"));
     }
 }

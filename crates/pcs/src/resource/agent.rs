@@ -97,7 +97,7 @@ const TRACING: [(&str, &str, &str); 2] = [
     (
         "trace_ra",
         "integer",
-        "1 has the agent log every command that it runs, by default below $HA_VARRUN/ra_trace",
+        "1 makes the agent log every command that it runs, by default below $HA_VARRUN/ra_trace",
     ),
     ("trace_file", "string", "File for the log of trace_ra"),
 ];

@@ -92,7 +92,7 @@ pub(super) fn replace(
         let operation = read(words, false)?;
         if operation.values.is_empty() {
             let name = &operation.name;
-            told.warn(format!("nothing is said of the operation '{name}', it stays as it is"));
+            told.warn(format!("no options given for the operation '{name}', leaving it unchanged"));
             continue;
         }
         let resource = configuration.id(resource).to_owned();

@@ -145,8 +145,8 @@ fn disable() -> Result<()> {
     println!("{host}: sbd disabled");
     if others_wait() {
         eprintln!(
-            "Warning: stonith-watchdog-timeout is set: without a watchdog this host leaves the cluster at its next start; \
-             'pcs property set stonith-watchdog-timeout=0' before that"
+            "Warning: stonith-watchdog-timeout is set: without a watchdog this host leaves the cluster at its \
+             next start; run 'pcs property set stonith-watchdog-timeout=0' before that"
         );
     }
     tell_scope(&host);
@@ -215,7 +215,7 @@ fn unit(verb: &str) -> Result<()> {
         // it tells each link that it makes as well
         Ok(ended) => {
             let said = String::from_utf8_lossy(&ended.stderr).trim().to_owned();
-            Err(failed(format!(" ended with {}: {said}", ended.status)))
+            Err(failed(format!(" exited with {}: {said}", ended.status)))
         }
         Err(error) => Err(failed(format!(": {error}"))),
     }

@@ -28,12 +28,10 @@ pub fn check_property(session: &mut Session, words: &[&str], force: bool) -> Res
         value_of(&read()?.1, "SBD_DEVICE").is_some() && !platform::watchdog::sbd::processes().is_empty();
     let reason = match (is_fed, has_disks) {
         (true, false) => return Ok(()),
-        (false, _) => {
-            "no watchdog is fed; 'pcs stonith sbd enable' on each host sees to that, from the next start of the cluster on"
-        }
+        (false, _) => "no watchdog is fed; run 'pcs stonith sbd enable' on each host and restart the cluster",
         (true, true) => {
-            "SBD is enabled with devices: it does not reset a host that has lost quorum; 'pcs stonith create' a device of \
-             the agent fence_sbd"
+            "SBD is enabled with devices: it does not reset a host that has lost quorum; add a fence_sbd device \
+             with 'pcs stonith create'"
         }
     };
     let text = format!("stonith-watchdog-timeout can only be unset or set to 0 while {reason}");

@@ -8,9 +8,9 @@ use crate::{acl, strs};
 
 pub const GROUP: Group = Group {
     name: "acl",
-    summary: "Who may see and change the configuration.",
+    summary: "Access control lists (ACLs).",
     syntax: "[commands]...",
-    about: "Who may see and change the configuration",
+    about: "Access control lists (ACLs)",
     heading: "Commands",
     commands: COMMANDS,
     examples: &[],
@@ -24,12 +24,12 @@ const COMMANDS: &[Command] = &[
     )]),
     command("enable", 0..=0, ChangesCib, |pcs, _| pcs.enable_rights(true))
         .with_options("-f --force --wait")
-        .with_help(&[help("enable", "Rights count from now on.", "pcs acl enable")]),
+        .with_help(&[help("enable", "Enables ACLs.", "pcs acl enable")]),
     command("disable", 0..=0, ChangesCib, |pcs, _| pcs.enable_rights(false))
         .with_options("-f --force --wait")
         .with_help(&[help(
             "disable",
-            "Everybody in the group haclient may do everything.",
+            "Disables ACLs: all members of the group haclient have full access.",
             "pcs acl disable",
         )]),
     command("role create", 1..=ANY, ChangesCib, |pcs, args| pcs.change(|cib| acl::role_create(cib, args)))
@@ -37,7 +37,7 @@ const COMMANDS: &[Command] = &[
         .with_help(&[help(
             "role create <role id> [description=<description>] [((read | write | deny) (xpath <query> \
              | id <id>))...]",
-            "A new role with its permissions.",
+            "Creates a role with its permissions.",
             "pcs acl role create look read xpath /cib",
         )]),
     command("role delete|remove", 1..=1, ChangesCib, |pcs, args| {
@@ -56,7 +56,7 @@ const COMMANDS: &[Command] = &[
         .with_options("-f --force --wait")
         .with_help(&[help(
             "role assign <role id> [to] [user|group] <username/group>",
-            "Gives a role to a user or group.",
+            "Assigns a role to a user or group.",
             "pcs acl role assign look to user alice",
         )]),
     command("role unassign", 1..=ANY, ChangesCib, |pcs, args| {
@@ -65,7 +65,7 @@ const COMMANDS: &[Command] = &[
     .with_options("-f --force --wait --autodelete")
     .with_help(&[help(
         "role unassign <role id> [from] [user|group] <username/group>",
-        "Takes a role away.",
+        "Removes a role from a user or group.",
         "pcs acl role unassign look from user alice",
     )]),
     command("user create", 1..=ANY, ChangesCib, |pcs, args| {
@@ -74,7 +74,7 @@ const COMMANDS: &[Command] = &[
     .with_options("-f --force --wait")
     .with_help(&[help(
         "user create <username> [<role id>]...",
-        "A user with roles.",
+        "Creates an ACL user with roles.",
         "pcs acl user create alice look",
     )]),
     command("user delete|remove", 1..=1, ChangesCib, |pcs, args| {
@@ -91,7 +91,7 @@ const COMMANDS: &[Command] = &[
     .with_options("-f --force --wait")
     .with_help(&[help(
         "group create <group> [<role id>]...",
-        "A group of the system with roles.",
+        "Creates an ACL group with roles.",
         "pcs acl group create staff look",
     )]),
     command("group delete|remove", 1..=1, ChangesCib, |pcs, args| {
@@ -108,7 +108,7 @@ const COMMANDS: &[Command] = &[
     .with_options("-f --force --wait")
     .with_help(&[help(
         "permission add <role id> ((read | write | deny) (xpath <query> | id <id>))...",
-        "More permissions for a role.",
+        "Adds permissions to a role.",
         "pcs acl permission add look write id web",
     )]),
     command("permission delete|remove", 1..=1, ChangesCib, |pcs, args| {

@@ -9,9 +9,9 @@ use crate::{alert, listing, machine, print_lines};
 
 pub const GROUP: Group = Group {
     name: "alert",
-    summary: "Programs that are called when something happens.",
+    summary: "Alert agents, which run on cluster events.",
     syntax: "<command>",
-    about: "Programs that are called when something happens",
+    about: "Alert agents, which run on cluster events",
     heading: "Commands",
     commands: COMMANDS,
     examples: &[],
@@ -30,7 +30,7 @@ const COMMANDS: &[Command] = &[
         .with_help(&[help(
             "create path=<path> [id=<alert id>] [description=<description>] [options \
              [<option>=<value>]...] [meta [<meta option>=<value>]...]",
-            "Has a program called at each event.",
+            "Creates an alert, whose agent runs on each event.",
             "pcs alert create id=mail path=/var/lib/pacemaker/alert_smtp.sh",
         )]),
     command("update", 1..=ANY, ChangesCib, |pcs, args| pcs.change(|cib| alert::update(cib, args)))
@@ -55,7 +55,7 @@ const COMMANDS: &[Command] = &[
         "recipient add <alert id> value=<recipient value> [id=<recipient id>] \
          [description=<description>] [options [<option>=<value>]...] [meta [<meta \
          option>=<value>]...]",
-        "Whom the program is to tell.",
+        "Adds a recipient to an alert.",
         "pcs alert recipient add mail value=root@example.org",
     )]),
     command("recipient update", 1..=ANY, ChangesCib, |pcs, args| {

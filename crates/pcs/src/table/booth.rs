@@ -7,9 +7,9 @@ use crate::booth;
 
 pub const GROUP: Group = Group {
     name: "booth",
-    summary: "Tickets, which only one of several clusters holds.",
+    summary: "Booth, the ticket manager for multi-site clusters.",
     syntax: "<command>",
-    about: "Tickets, which only one of several clusters holds",
+    about: "Booth, the ticket manager for multi-site clusters",
     heading: "Commands",
     commands: COMMANDS,
     examples: &[],
@@ -21,12 +21,12 @@ const COMMANDS: &[Command] = &[
         .on_file_with("--booth-conf")
         .with_help(&[help(
             "setup sites <address> <address> [<address>...] [arbitrators <address> ...] [--force]",
-            "Writes a configuration of Booth.",
+            "Creates a Booth configuration.",
             "pcs booth setup sites 192.0.2.10 198.51.100.10 arbitrators 203.0.113.10",
         )]),
     command("destroy", 0..=0, ChangesHost, |pcs, _| done(pcs.destroy_booth()))
         .with_options("--name")
-        .with_help(&[help("destroy", "Removes it.", "pcs booth destroy")]),
+        .with_help(&[help("destroy", "Removes the Booth configuration.", "pcs booth destroy")]),
     command("ticket add", 1..=ANY, ChangesHost, |pcs, args| {
         done(booth::add_ticket(pcs.options, &args[0], &args[1..]))
     })
@@ -34,7 +34,7 @@ const COMMANDS: &[Command] = &[
     .on_file_with("--booth-conf")
     .with_help(&[help(
         "ticket add <ticket> [<name>=<value> ...]",
-        "A new ticket.",
+        "Adds a ticket.",
         "pcs booth ticket add web",
     )]),
     command("ticket delete|remove", 1..=1, ChangesHost, |pcs, args| {
@@ -53,7 +53,7 @@ const COMMANDS: &[Command] = &[
         .with_options("-f --force --name")
         .with_help(&[help(
             "create ip <address>",
-            "Has the cluster run Booth.",
+            "Adds Booth to the cluster as a resource.",
             "pcs booth create ip 192.0.2.10",
         )]),
     command("delete|remove", 0..=0, ChangesCib, |pcs, _| pcs.remove_booth())
@@ -64,14 +64,14 @@ const COMMANDS: &[Command] = &[
         ]),
     command("restart", 0..=0, ActsOnCluster, |pcs, _| pcs.restart_booth())
         .with_options("--name")
-        .with_help(&[help("restart", "Starts Booth anew.", "pcs booth restart")]),
+        .with_help(&[help("restart", "Restarts Booth.", "pcs booth restart")]),
     command("ticket grant", 1..=2, ChangesHost, |pcs, args| {
         done(pcs.hand_ticket("grant", &args[0], first(&args[1..])))
     })
     .with_options("--name")
     .with_help(&[help(
         "ticket grant <ticket> [<site address>]",
-        "Gives a ticket to a site.",
+        "Grants a ticket to a site.",
         "pcs booth ticket grant web",
     )]),
     command("ticket revoke", 1..=2, ChangesHost, |pcs, args| {
@@ -80,7 +80,7 @@ const COMMANDS: &[Command] = &[
     .with_options("--name")
     .with_help(&[help(
         "ticket revoke <ticket> [<site address>]",
-        "Takes it back.",
+        "Revokes a ticket.",
         "pcs booth ticket revoke web",
     )]),
     command("status", 0..=0, ReadsHost, |pcs, _| printed(&booth::status(pcs.options)?))
@@ -92,7 +92,7 @@ const COMMANDS: &[Command] = &[
     .with_options("--name")
     .with_help(&[help(
         "pull <node>",
-        "Takes the configuration from another host.",
+        "Fetches the configuration from another host.",
         "pcs booth pull node1",
     )]),
     command("sync", 0..=0, ChangesHost, |pcs, _| {

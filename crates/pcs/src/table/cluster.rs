@@ -33,7 +33,7 @@ const COMMANDS: &[Command] = &[
             "setup <cluster name> (<node name> [addr=<node address>]...)... [transport knet|udp|udpu \
              [<transport options>]] [totem <totem options>] [quorum <quorum options>] [--start \
              [--wait[=<n>]]] [--enable] [--no-keys-sync] [--no-cluster-uuid]",
-            "Makes a cluster of hosts.",
+            "Creates a cluster.",
             "pcs cluster setup hive node1 node2 node3 --start --enable",
         )]),
     command("config [show]", 0..=0, ReadsHost, |pcs, _| corosync_conf::listed::show(pcs.options))
@@ -41,7 +41,7 @@ const COMMANDS: &[Command] = &[
         .on_file_with("--corosync_conf")
         .with_help(&[help(
             "config [show] [--output-format text|cmd|json] [--corosync_conf <path>]",
-            "What Corosync is told.",
+            "Shows the Corosync configuration.",
             "pcs cluster config",
         )]),
     command("config update", 0..=ANY, ChangesHostByPlan, |pcs, args| {
@@ -52,7 +52,7 @@ const COMMANDS: &[Command] = &[
     .with_help(&[help(
         "config update [transport <transport options>] [compression <compression options>] \
          [crypto <crypto options>] [totem <totem options>] [--corosync_conf <path>]",
-        "Changes what Corosync is told.",
+        "Changes the Corosync configuration.",
         "pcs cluster config update totem token=5000",
     )]),
     command("config uuid generate", 0..=0, ChangesHostByPlan, |pcs, _| corosync_conf::new_uuid(pcs.options))
@@ -60,7 +60,7 @@ const COMMANDS: &[Command] = &[
         .on_file_with("--corosync_conf")
         .with_help(&[help(
             "config uuid generate [--force]",
-            "A new identifier of the cluster.",
+            "Generates a new cluster UUID.",
             "pcs cluster config uuid generate",
         )]),
     command("rename", 1..=1, ChangesHostByPlan, |pcs, args| {
@@ -69,7 +69,7 @@ const COMMANDS: &[Command] = &[
     .with_options("--skip-offline --force --request-timeout")
     .with_help(&[help(
         "rename <new name>",
-        "Another name for the cluster.",
+        "Renames the cluster.",
         "pcs cluster rename hive2",
     )]),
     command("authkey corosync", 0..=1, ChangesHostByPlan, |pcs, args| {
@@ -78,7 +78,7 @@ const COMMANDS: &[Command] = &[
     .with_options("--force --skip-offline --request-timeout")
     .with_help(&[help(
         "authkey corosync [<path>]",
-        "A new key for the traffic between hosts.",
+        "Replaces the Corosync authentication key.",
         "pcs cluster authkey corosync",
     )]),
     command("start", 0..=ANY, StartsOrStopsNodes, |pcs, args| hosts::power::start(pcs.options, &strs(args)))
@@ -92,12 +92,12 @@ const COMMANDS: &[Command] = &[
         .with_options("--all --force --pacemaker --corosync --request-timeout")
         .with_help(&[help(
             "stop [--all | <node>...] [--pacemaker | --corosync]",
-            "Stops the cluster there; what runs is moved first.",
+            "Stops the cluster on this host, on others or on all; resources are moved first.",
             "pcs cluster stop node2",
         )]),
     command("kill", 0..=0, ChangesHost, |_, _| hosts::power::kill()).with_options("-f").with_help(&[help(
         "kill",
-        "Ends the cluster's daemons on this host at once.",
+        "Kills the cluster's daemons on this host.",
         "pcs cluster kill",
     )]),
     command("enable", 0..=ANY, ChangesHostByPlan, |pcs, args| {
@@ -115,14 +115,14 @@ const COMMANDS: &[Command] = &[
     .with_options("--all --request-timeout")
     .with_help(&[help(
         "disable [--all | <node>...]",
-        "No longer starts the cluster when the host boots.",
+        "Disables starting the cluster at boot.",
         "pcs cluster disable --all",
     )]),
     command("auth", 0..=ANY, ChangesHost, |pcs, args| hosts::auth::cluster(pcs.options, &strs(args)))
         .with_options("--corosync_conf --username --password --force --yes --request-timeout")
         .with_help(&[help(
             "auth [-u <username>] [-p <password>]",
-            "Lets the cluster's hosts trust this one.",
+            "Authenticates this host to the cluster's hosts.",
             "pcs cluster auth -u hacluster",
         )]),
     command("status", 0..=0, Reads, |pcs, _| live::print_cluster_status(&mut pcs.session()?))
@@ -149,15 +149,14 @@ const COMMANDS: &[Command] = &[
     .with_help(&[help(
         "cib-push <filename> [--wait[=<n>]] [diff-against=<filename_original> | scope=<scope> | \
          --config]",
-        "Makes a file the configuration; with 'diff-against' only what was changed since that \
-         copy.",
+        "Loads the configuration from a file; with 'diff-against', only the changes since that copy.",
         "pcs cluster cib-push after.xml diff-against=before.xml",
     )]),
     command("cib-upgrade", 0..=0, ChangesCib, |pcs, _| cib_file::upgrade(&mut pcs.session()?))
         .with_options("-f")
         .with_help(&[help(
             "cib-upgrade",
-            "Brings the configuration to the latest schema.",
+            "Upgrades the configuration to the latest schema.",
             "pcs cluster cib-upgrade",
         )]),
     command("edit", 0..=ANY, Local, |pcs, args| {
@@ -175,7 +174,7 @@ const COMMANDS: &[Command] = &[
     .with_options("--skip-offline --force --request-timeout")
     .with_help(&[help(
         "link add <node_name>=<node_address>... [options <link options>]",
-        "One more network between the hosts.",
+        "Adds a Corosync link.",
         "pcs cluster link add node1=198.51.100.1 node2=198.51.100.2",
     )]),
     command("link delete|remove", 1..=ANY, ChangesHostByPlan, |pcs, args| {
@@ -185,7 +184,7 @@ const COMMANDS: &[Command] = &[
     .with_help(&[
         help(
             "link delete <linknumber> [<linknumber>]...",
-            "Takes networks away.",
+            "Removes Corosync links.",
             "pcs cluster link delete 1",
         ),
         help(
@@ -200,7 +199,7 @@ const COMMANDS: &[Command] = &[
     .with_options("--skip-offline --force --request-timeout")
     .with_help(&[help(
         "link update <linknumber> [<node_name>=<node_address>...] [options <link options>]",
-        "Changes a network.",
+        "Changes a Corosync link.",
         "pcs cluster link update 1 options link_priority=5",
     )]),
     command("node add", 1..=ANY, ChangesHostByPlan, |pcs, args| {
@@ -213,7 +212,7 @@ const COMMANDS: &[Command] = &[
     .with_help(&[help(
         "node add <node name> [addr=<node address>]... [watchdog=<watchdog path>] [device=<SBD \
          device path>]... [--start [--wait[=<n>]]] [--enable] [--no-watchdog-validation]",
-        "One more host for the cluster.",
+        "Adds a node to the cluster.",
         "pcs cluster node add node4 addr=192.0.2.4 --start --enable",
     )]),
     command("node delete|remove", 1..=ANY, ChangesHostByPlan, |pcs, args| {
@@ -223,7 +222,7 @@ const COMMANDS: &[Command] = &[
     .with_help(&[
         help(
             "node delete <node name> [<node name>]...",
-            "Takes hosts out of the cluster.",
+            "Removes nodes from the cluster.",
             "pcs cluster node delete node4",
         ),
         help(
@@ -239,7 +238,7 @@ const COMMANDS: &[Command] = &[
             "node add-remote <node name> [<node address>] [options] [op <operation action> <operation \
              options> [<operation action> <operation options>]...] [meta <meta options>...] \
              [--wait[=<n>]]",
-            "A host that runs services without being a full member.",
+            "Adds a remote node, which runs resources without being a full member.",
             "pcs cluster node add-remote edge1 192.0.2.21",
         )]),
     command("node delete-remote|remove-remote", 1..=1, ChangesHost, |pcs, args| {
@@ -264,7 +263,7 @@ const COMMANDS: &[Command] = &[
         .on_file_with("-f")
         .with_help(&[help(
             "node add-guest <node name> <resource id> [options] [--wait[=<n>]]",
-            "Makes a virtual machine that the cluster runs a node of its own.",
+            "Turns a virtual machine resource into a guest node.",
             "pcs cluster node add-guest guest1 vm1 remote-addr=192.0.2.31",
         )]),
     command("node delete-guest|remove-guest", 1..=1, ChangesHost, |pcs, args| {
@@ -275,7 +274,7 @@ const COMMANDS: &[Command] = &[
     .with_help(&[
         help(
             "node delete-guest <node identifier>",
-            "The virtual machine is no node any more.",
+            "Removes a guest node and keeps its resource.",
             "pcs cluster node delete-guest guest1",
         ),
         help(
@@ -295,7 +294,7 @@ const COMMANDS: &[Command] = &[
         "node add-outside <cluster node name> <new node name> [addr=<node address>]... \
          [watchdog=<watchdog path>] [device=<SBD device path>]... [--start [--wait[=<n>]]] \
          [--enable]",
-        "The same as 'node add', typed on a host that is not in the cluster.",
+        "The same as 'node add', run on a host that is not in the cluster.",
         "pcs cluster node add-outside node1 node4 addr=192.0.2.4",
     )]),
     command("node rename-corosync", 2..=2, ChangesHostByPlan, |pcs, args| {
@@ -313,26 +312,26 @@ const COMMANDS: &[Command] = &[
     .with_options("-f --force")
     .with_help(&[help(
         "node rename-cib <old name> <new name>",
-        "Then, in the started cluster: renames it in constraints and fencing.",
+        "Renames a node in constraints and fencing; run it after 'rename-corosync', with the cluster started.",
         "pcs cluster node rename-cib node4 db4",
     )]),
     command("node clear", 1..=1, ActsOnCluster, |pcs, args| hosts::nodes::clear(pcs.options, &args[0]))
         .with_options("--force")
         .with_help(&[help(
             "node clear <node name>",
-            "Forgets a node that is gone.",
+            "Clears the remaining state of a removed node.",
             "pcs cluster node clear node4",
         )]),
     command("uidgid", 0..=0, ReadsHost, |_, _| done(uidgid::list(&uidgid::folder())))
         .with_options("-f")
-        .with_help(&[help("uidgid", "Users that may talk to Corosync.", "pcs cluster uidgid")]),
+        .with_help(&[help("uidgid", "Users and groups that may connect to Corosync.", "pcs cluster uidgid")]),
     command("uidgid add", 1..=ANY, ChangesHost, |_, args| {
         done(uidgid::add(&uidgid::folder(), &uidgid::read(&strs(args))?))
     })
     .with_options("-f")
     .with_help(&[help(
         "uidgid add [uid=<uid>] [gid=<gid>]",
-        "One more of them.",
+        "Allows a user or group to connect to Corosync.",
         "pcs cluster uidgid add uid=monitor",
     )]),
     command("uidgid delete|remove", 1..=ANY, ChangesHost, |_, args| {
@@ -340,7 +339,7 @@ const COMMANDS: &[Command] = &[
     })
     .with_options("-f")
     .with_help(&[
-        help("uidgid delete [uid=<uid>] [gid=<gid>]", "One less.", "pcs cluster uidgid delete uid=monitor"),
+        help("uidgid delete [uid=<uid>] [gid=<gid>]", "Removes a user's or group's access to Corosync.", "pcs cluster uidgid delete uid=monitor"),
         help(
             "uidgid remove [uid=<uid>] [gid=<gid>]",
             "The same as 'uidgid delete'.",
@@ -358,7 +357,7 @@ const COMMANDS: &[Command] = &[
         .with_options("-f")
         .with_help(&[help(
             "reload corosync",
-            "Has Corosync read its configuration again.",
+            "Reloads the Corosync configuration.",
             "pcs cluster reload corosync",
         )]),
     command("destroy", 0..=0, ChangesHostByPlan, |pcs, _| hosts::power::destroy(pcs.options))
@@ -374,14 +373,14 @@ const COMMANDS: &[Command] = &[
     .with_options("-f --full")
     .with_help(&[help(
         "verify [--full] [-f <filename>]",
-        "Looks for mistakes in the configuration.",
+        "Checks the configuration for errors.",
         "pcs cluster verify --full",
     )]),
     command("report", 1..=1, Local, |pcs, args| hosts::report(pcs.options, &args[0]))
         .with_options("--from --to --force")
         .with_help(&[help(
             "report [--from \"YYYY-M-D H:M:S\" [--to \"YYYY-M-D H:M:S\"]] <dest>",
-            "Gathers logs and states for whoever is to help.",
+            "Collects logs and status into an archive for troubleshooting.",
             "pcs cluster report /tmp/report",
         )]),
     command("standby", 0..=ANY, ChangesCib, |pcs, args| pcs.old_node_mode("standby", &strs(args)))

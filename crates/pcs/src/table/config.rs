@@ -20,21 +20,21 @@ const COMMANDS: &[Command] = &[
         .with_options("-f --corosync_conf --output-format")
         .with_help(&[help(
             "[show] [--output-format text|cmd]",
-            "Everything that is configured; 'cmd' prints the commands that make it again.",
+            "Everything that is configured; 'cmd' prints the commands that recreate it.",
             "pcs config show --output-format=cmd",
         )]),
     command("backup", 0..=1, Local, |pcs, args| archive::backup(pcs.options, first(args)))
         .with_options("--force")
         .with_help(&[help(
             "backup [<filename>]",
-            "Keeps the configuration of the cluster in an archive.",
+            "Backs up the cluster configuration to an archive.",
             "pcs config backup before-upgrade",
         )]),
     command("restore", 0..=1, ChangesHostByPlan, |pcs, args| archive::restore(pcs.options, first(args)))
         .with_options("--local --force --request-timeout")
         .with_help(&[help(
             "restore [--local] [<filename>]",
-            "Brings a kept configuration back.",
+            "Restores the configuration from a backup.",
             "pcs config restore --local before-upgrade.tar.bz2",
         )]),
     command("checkpoint", 0..=0, Reads, |_, _| checkpoint::list())
@@ -44,21 +44,21 @@ const COMMANDS: &[Command] = &[
         .with_options("-f --force")
         .with_help(&[help(
             "checkpoint view <checkpoint_number>",
-            "One of them.",
+            "Shows a checkpoint.",
             "pcs config checkpoint view 3",
         )]),
     command("checkpoint diff", 2..=2, Reads, |pcs, args| pcs.differences(&args[0], &args[1]))
         .with_options("-f --force")
         .with_help(&[help(
             "checkpoint diff <checkpoint_number> <checkpoint_number>",
-            "What is different between two; 'live' is the one that counts now.",
+            "Compares two checkpoints; 'live' is the current configuration.",
             "pcs config checkpoint diff 3 live",
         )]),
     command("checkpoint restore", 1..=1, ChangesCib, |pcs, args| pcs.restore_checkpoint(&args[0]))
         .with_options("-f --force")
         .with_help(&[help(
             "checkpoint restore <checkpoint_number>",
-            "Makes an earlier version count again.",
+            "Restores a checkpoint.",
             "pcs config checkpoint restore 3",
         )]),
 ];

@@ -8,9 +8,9 @@ use crate::{constraint, listing, print_lines, strs};
 
 pub const GROUP: Group = Group {
     name: "constraint",
-    summary: "Where resources run, together with what, and in which order.",
+    summary: "Location, colocation, order and ticket constraints.",
     syntax: "[constraints]...",
-    about: "Where resources run, together with what, and in which order",
+    about: "Location, colocation, order and ticket constraints",
     heading: "Constraints",
     commands: COMMANDS,
     examples: &[],
@@ -35,7 +35,7 @@ const COMMANDS: &[Command] = &[
         .with_options("-f --force --wait --full --all --output-format")
         .with_help(&[help(
             "location <resource> avoids <node>[=<score>] [<node>[=<score>]]...",
-            "The resource keeps away from these nodes.",
+            "The resource avoids these nodes.",
             "pcs constraint location web avoids node3",
         )]),
     command("location * rule", 2..=ANY, ChangesCib, |pcs, args| {
@@ -46,7 +46,7 @@ const COMMANDS: &[Command] = &[
         "location <resource> rule [id=<rule id>] [resource-discovery=<option>] \
          [role=Promoted|Unpromoted] [constraint-id=<id>] [score=<score> | \
          score-attribute=<attribute>] <expression>",
-        "The score counts wherever the expression is true.",
+        "The score applies wherever the expression is true.",
         "pcs constraint location web rule score=-INFINITY 'not_defined pingd or pingd lt 1'",
     )]),
     command("location [config]", 0..=ANY, Reads, |pcs, args| {
@@ -99,7 +99,7 @@ const COMMANDS: &[Command] = &[
     .with_options("-f --force --wait --full --all --output-format")
     .with_help(&[help(
         "order [<action>] <resource id> then [<action>] <resource id> [<options>]",
-        "What starts first. Actions: start, promote, stop, demote. Options: \
+        "Creates an order constraint. Actions: start, promote, stop, demote. Options: \
          kind=Mandatory|Optional|Serialize, symmetrical=true|false.",
         "pcs constraint order database then web",
     )]),
@@ -110,7 +110,7 @@ const COMMANDS: &[Command] = &[
     .with_help(&[help(
         "order set <resource1> [<resourceN>]... [<options>] [set <resourceX> ... [<options>]] \
          [setoptions [<constraint_options>]]",
-        "An order of several resources.",
+        "Creates an order constraint with resource sets.",
         "pcs constraint order set disk db set web mail sequential=false",
     )]),
     command("order delete|remove", 1..=ANY, ChangesCib, |pcs, args| {
@@ -155,7 +155,7 @@ const COMMANDS: &[Command] = &[
     .with_help(&[help(
         "colocation set <resource1> [<resourceN>]... [<options>] [set <resourceX> ... \
          [<options>]] [setoptions [<constraint_options>]]",
-        "A colocation of several resources.",
+        "Creates a colocation constraint with resource sets.",
         "pcs constraint colocation set VIP web setoptions score=INFINITY",
     )]),
     command("colocation delete|remove", 2..=ANY, ChangesCib, |pcs, args| {
@@ -200,7 +200,7 @@ const COMMANDS: &[Command] = &[
     .with_help(&[help(
         "ticket set <resource1> [<resourceN>]... [<options>] [set <resourceX> ... [<options>]] \
          setoptions <constraint_options>",
-        "The same for several resources.",
+        "Creates a ticket constraint with resource sets.",
         "pcs constraint ticket set db web setoptions ticket=site-a",
     )]),
     command("ticket delete|remove", 2..=2, ChangesCib, |pcs, args| {
@@ -210,7 +210,7 @@ const COMMANDS: &[Command] = &[
     .with_help(&[
         help(
             "ticket delete <ticket> <resource id>",
-            "The resource no longer needs the ticket.",
+            "Removes a ticket constraint.",
             "pcs constraint ticket delete site-a db",
         ),
         help(
@@ -251,7 +251,7 @@ const COMMANDS: &[Command] = &[
     .with_help(&[help(
         "rule add <constraint id> [id=<rule id>] [role=Promoted|Unpromoted] \
          [score=<score>|score-attribute=<attribute>] <expression>",
-        "One more rule for a location constraint.",
+        "Adds a rule to a location constraint.",
         "pcs constraint rule add near score=100 date-spec hours=9-16 weekdays=1-5",
     )]),
     command("rule delete|remove", 1..=ANY, ChangesCib, |pcs, args| {
@@ -261,7 +261,7 @@ const COMMANDS: &[Command] = &[
     .with_help(&[
         help(
             "rule delete <rule id>",
-            "Removes a rule, and the constraint with its last one.",
+            "Removes a rule, and the constraint if that was its last rule.",
             "pcs constraint rule delete near-rule",
         ),
         help(

@@ -7,9 +7,9 @@ use crate::hosts::recovery;
 
 pub const GROUP: Group = Group {
     name: "dr",
-    summary: "A second site for disasters.",
+    summary: "Disaster recovery sites.",
     syntax: "<command>",
-    about: "A second site for disasters",
+    about: "Disaster recovery sites",
     heading: "Commands",
     commands: COMMANDS,
     examples: &[],
@@ -19,20 +19,24 @@ const COMMANDS: &[Command] = &[
     command("config", 0..=0, ReadsHost, |_, _| {
         done(recovery::configured().map(|sites| recovery::show(&sites)))
     })
-    .with_help(&[help("config", "Which sites there are.", "pcs dr config")]),
+    .with_help(&[help("config", "Shows the configured sites.", "pcs dr config")]),
     command("status", 0..=0, ReadsHost, |pcs, _| recovery::status(pcs.options, &recovery::configured()?))
         .with_options("--full --hide-inactive --request-timeout")
-        .with_help(&[help("status [--full] [--hide-inactive]", "State of both.", "pcs dr status")]),
+        .with_help(&[help(
+            "status [--full] [--hide-inactive]",
+            "Shows the status of both sites.",
+            "pcs dr status",
+        )]),
     command("set-recovery-site", 1..=1, ChangesHost, |pcs, args| done(recovery::set(pcs.options, &args[0])))
         .with_options("--request-timeout")
         .with_help(&[help(
             "set-recovery-site <recovery site node>",
-            "Names the other site.",
+            "Sets the recovery site.",
             "pcs dr set-recovery-site node7",
         )]),
     command("destroy", 0..=0, ChangesHost, |pcs, _| {
         done(recovery::store(pcs.options, &recovery::configured()?.remote, false))
     })
     .with_options("--skip-offline --request-timeout")
-    .with_help(&[help("destroy", "Forgets it.", "pcs dr destroy")]),
+    .with_help(&[help("destroy", "Removes the disaster recovery configuration.", "pcs dr destroy")]),
 ];

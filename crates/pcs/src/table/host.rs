@@ -7,9 +7,9 @@ use crate::{hosts, strs};
 
 pub const GROUP: Group = Group {
     name: "host",
-    summary: "Hosts that trust each other.",
+    summary: "Authentication between hosts.",
     syntax: "[commands]...",
-    about: "Hosts that trust each other",
+    about: "Authentication between hosts",
     heading: "Commands",
     commands: COMMANDS,
     examples: &[],
@@ -21,7 +21,7 @@ const COMMANDS: &[Command] =
             .with_options("--username --password --force --yes --token --request-timeout")
             .with_help(&[help(
                 "auth (<host name> [addr=<address>[:<port>]])... [-u <username>] [-p <password>]",
-                "Lets hosts trust this one, so that they can become a cluster.",
+                "Authenticates this host to others, so that they can form a cluster.",
                 "pcs host auth node1 node2 -u hacluster",
             )]),
         command("deauth", 0..=ANY, ChangesHost, |_, args| hosts::auth::forget(&strs(args)))

@@ -9,7 +9,7 @@ pub const GROUP: Group = Group {
     name: "node",
     summary: "Attributes, standby and maintenance of nodes.",
     syntax: "<command>",
-    about: "Nodes: their attributes, and whether they are used",
+    about: "Attributes, standby and maintenance of nodes",
     heading: "Commands",
     commands: COMMANDS,
     examples: &[],
@@ -31,28 +31,28 @@ const COMMANDS: &[Command] = &[
         .with_options("-f --force --wait --all")
         .with_help(&[help(
             "maintenance [--all | <node>...] [--wait[=n]]",
-            "Leaves everything on a node as it is until 'unmaintenance'.",
+            "Puts a node in maintenance mode: its resources are not managed.",
             "pcs node maintenance node1",
         )]),
     command("unmaintenance", 0..=ANY, ChangesCib, |pcs, args| pcs.node_mode("unmaintenance", &strs(args)))
         .with_options("-f --force --wait --all")
         .with_help(&[help(
             "unmaintenance [--all | <node>...] [--wait[=n]]",
-            "The cluster cares for the node again.",
+            "Takes a node out of maintenance mode.",
             "pcs node unmaintenance node1",
         )]),
     command("standby", 0..=ANY, ChangesCib, |pcs, args| pcs.node_mode("standby", &strs(args)))
         .with_options("-f --force --wait --all")
         .with_help(&[help(
             "standby [--all | <node>...] [--wait[=n]]",
-            "Moves all resources away from a node.",
+            "Puts a node in standby, which moves all resources away from it.",
             "pcs node standby node1",
         )]),
     command("unstandby", 0..=ANY, ChangesCib, |pcs, args| pcs.node_mode("unstandby", &strs(args)))
         .with_options("-f --force --wait --all")
         .with_help(&[help(
             "unstandby [--all | <node>...] [--wait[=n]]",
-            "Lets resources run there again.",
+            "Takes a node out of standby.",
             "pcs node unstandby --all",
         )]),
     command("utilization", 0..=ANY, ChangesCib, |pcs, args| {
@@ -61,7 +61,7 @@ const COMMANDS: &[Command] = &[
     .with_options("-f --force --wait --name")
     .with_help(&[help(
         "utilization [[<node>] [--name <name>] | <node> <name>=<value> ...]",
-        "What a node has to offer to resources.",
+        "Shows or sets a node's capacity.",
         "pcs node utilization node1 memory=16384",
     )]),
 ];

@@ -35,9 +35,5 @@ const COMMANDS: &[Command] = &[
         )]),
     command("deauth", 0..=ANY, ChangesHost, |_, args| hosts::forget_tokens(args))
         .with_options("--request-timeout")
-        .with_help(&[help(
-            "deauth [<token>]...",
-            "Ends the trust of others in this host.",
-            "pcs pcsd deauth",
-        )]),
+        .with_help(&[help("deauth [<token>]...", "Revokes authentication tokens.", "pcs pcsd deauth")]),
 ];

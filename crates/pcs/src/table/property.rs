@@ -37,7 +37,7 @@ const COMMANDS: &[Command] = &[
     .with_options("-f --force --wait")
     .with_help(&[help(
         "unset <property> ... [--force]",
-        "Removes properties, so that their defaults count.",
+        "Removes properties, so that their defaults apply.",
         "pcs property unset no-quorum-policy",
     )]),
     command("describe", 0..=ANY, Reads, |pcs, args| pcs.describe_properties(&strs(args)))

@@ -10,7 +10,7 @@ pub const GROUP: Group = Group {
     name: "quorum",
     summary: "Quorum of the cluster.",
     syntax: "<command>",
-    about: "Which part of the cluster may go on when hosts cannot see each other",
+    about: "Quorum options, status and devices",
     heading: "Commands",
     commands: COMMANDS,
     examples: &[],
@@ -36,7 +36,7 @@ const COMMANDS: &[Command] = &[
     .with_help(&[help(
         "device add [<generic options>] model <device model> [<model options>] [heuristics \
          <heuristics options>]",
-        "A host outside the cluster that votes as well.",
+        "Adds a quorum device: a host outside the cluster that also votes.",
         "pcs quorum device add model net host=arbiter algorithm=ffsplit",
     )]),
     command("device heuristics delete|remove", 0..=0, ChangesHostByPlan, |pcs, _| {
@@ -45,11 +45,7 @@ const COMMANDS: &[Command] = &[
     .with_options("--corosync_conf --force --skip-offline --request-timeout")
     .on_file_with("--corosync_conf")
     .with_help(&[
-        help(
-            "device heuristics delete",
-            "No longer asks the heuristics.",
-            "pcs quorum device heuristics delete",
-        ),
+        help("device heuristics delete", "Removes the heuristics.", "pcs quorum device heuristics delete"),
         help(
             "device heuristics remove",
             "The same as 'device heuristics delete'.",
@@ -84,17 +80,13 @@ const COMMANDS: &[Command] = &[
         "pcs quorum device update model algorithm=lms",
     )]),
     command("expected-votes", 1..=1, ChangesHost, |_, args| done(quorum::expect(&args[0]))).with_help(&[
-        help(
-            "expected-votes <votes>",
-            "How many votes there are, until something changes.",
-            "pcs quorum expected-votes 2",
-        ),
+        help("expected-votes <votes>", "Sets the expected votes temporarily.", "pcs quorum expected-votes 2"),
     ]),
     command("unblock", 0..=0, ChangesHost, |pcs, _| done(quorum::unblock(pcs.options)))
         .with_options("--force --yes")
         .with_help(&[help(
             "unblock [--force]",
-            "No longer waits for hosts that were never seen. Look first that they are off.",
+            "Stops waiting for nodes that were never seen. Make sure first that they are powered off.",
             "pcs quorum unblock",
         )]),
     command("update", 1..=ANY, ChangesHostByPlan, |pcs, args| {

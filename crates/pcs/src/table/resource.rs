@@ -28,21 +28,21 @@ const COMMANDS: &[Command] = &[
         .with_options("-f --hide-inactive")
         .with_help(&[help(
             "[status [<resource id | tag id>] [node=<node>] [--hide-inactive]]",
-            "What runs where. With an id or a node only that.",
+            "Shows the status of resources, optionally for one id or node.",
             "pcs resource status web",
         )]),
     command("config", 0..=ANY, Reads, |pcs, args| pcs.show_resources(args, false))
         .with_options("-f --output-format")
         .with_help(&[help(
             "config [<resource id>...] [--output-format text|cmd|json]",
-            "How resources are configured; 'cmd' prints the commands that make them again.",
+            "How resources are configured; 'cmd' prints the commands that recreate them.",
             "pcs resource config web --output-format=cmd",
         )]),
     command("list", 0..=1, Reads, |pcs, args| pcs.list_agents(first(args), false))
         .with_options("-f --nodesc")
         .with_help(&[help(
             "list [<filter>] [--nodesc]",
-            "Agents that are installed here, with what they are for.",
+            "Agents that are installed here, with their descriptions.",
             "pcs resource list ocf:heartbeat",
         )]),
     command("describe", 1..=1, Reads, |pcs, args| {
@@ -65,9 +65,8 @@ const COMMANDS: &[Command] = &[
              id>] [<option>=<value>]... | promotable [<clone id>] [<option>=<value>]... | group \
              <group id> [before <resource id> | after <resource id>] | bundle <bundle id>] \
              [--disabled] [--no-default-ops] [--agent-validation] [--wait[=n]]",
-            "Creates a resource. Operations that are not given are taken from the agent. '--group', \
-             '--before' and '--after' work as well. With '--future', 'meta' behind 'clone' is for the \
-             clone.",
+            "Creates a resource. Operations that are not given are taken from the agent. '--group', '--before' \
+             and '--after' work as well. With '--future', 'meta' after 'clone' is for the clone.",
             "pcs resource create VIP ocf:heartbeat:IPaddr2 ip=192.0.2.120 cidr_netmask=24 op monitor \
              interval=30s",
         )]),
@@ -89,7 +88,7 @@ const COMMANDS: &[Command] = &[
         .with_options("-f --force --wait")
         .with_help(&[help(
             "enable <resource id | tag id>... [--wait[=n]]",
-            "Lets resources run that were disabled.",
+            "Allows disabled resources to run.",
             "pcs resource enable web --wait=60",
         )]),
     command("disable", 0..=ANY, ChangesCib, |pcs, args| pcs.disable(args, false))
@@ -113,35 +112,35 @@ const COMMANDS: &[Command] = &[
         .with_options("--force --wait")
         .with_help(&[help(
             "restart <resource id> [<node>] [--wait=n]",
-            "Stops a resource and starts it again; a clone also on one node only.",
+            "Restarts a resource; a clone can be restarted on a single node.",
             "pcs resource restart web",
         )]),
     command("debug-start", 0..=ANY, Local, |pcs, args| by_hand::debug(pcs, "debug-start", &strs(args)))
         .with_options("-f --force --full")
         .with_help(&[help(
             "debug-start <resource id> [--full]",
-            "Runs the agent's start on this host, beside the cluster.",
+            "Runs the agent's start on this host, bypassing the cluster.",
             "pcs resource debug-start web --full",
         )]),
     command("debug-stop", 0..=ANY, Local, |pcs, args| by_hand::debug(pcs, "debug-stop", &strs(args)))
         .with_options("-f --force --full")
         .with_help(&[help(
             "debug-stop <resource id> [--full]",
-            "Runs the agent's stop on this host, beside the cluster.",
+            "Runs the agent's stop on this host, bypassing the cluster.",
             "pcs resource debug-stop web",
         )]),
     command("debug-promote", 0..=ANY, Local, |pcs, args| by_hand::debug(pcs, "debug-promote", &strs(args)))
         .with_options("-f --force --full")
         .with_help(&[help(
             "debug-promote <resource id> [--full]",
-            "Runs the agent's promote on this host, beside the cluster.",
+            "Runs the agent's promote on this host, bypassing the cluster.",
             "pcs resource debug-promote db",
         )]),
     command("debug-demote", 0..=ANY, Local, |pcs, args| by_hand::debug(pcs, "debug-demote", &strs(args)))
         .with_options("-f --force --full")
         .with_help(&[help(
             "debug-demote <resource id> [--full]",
-            "Runs the agent's demote on this host, beside the cluster.",
+            "Runs the agent's demote on this host, bypassing the cluster.",
             "pcs resource debug-demote db",
         )]),
     command("debug-monitor", 0..=ANY, Local, |pcs, args| by_hand::debug(pcs, "debug-monitor", &strs(args)))
@@ -175,14 +174,14 @@ const COMMANDS: &[Command] = &[
         .with_options("-f --force --wait --promoted --master")
         .with_help(&[help(
             "ban <resource id> [<node>] [--promoted] [lifetime=<lifetime>] [--wait[=n]]",
-            "Keeps a resource away from a node, until 'clear' or the end of the lifetime.",
+            "Bans a resource from a node, until 'clear' or the end of the lifetime.",
             "pcs resource ban web node1 lifetime=PT30M",
         )]),
     command("clear", 0..=ANY, ChangesCib, |pcs, args| moves::clear(pcs, &strs(args)))
         .with_options("-f --force --wait --promoted --master --expired")
         .with_help(&[help(
             "clear <resource id> [<node>] [--promoted] [--expired] [--wait[=n]]",
-            "Removes what 'move-with-constraint' and 'ban' left.",
+            "Removes the constraints created by 'move-with-constraint' and 'ban'.",
             "pcs resource clear web",
         )]),
     command("standards", 0..=0, Reads, |pcs, _| print_lines(&pcs.agent_names(|agent| Some(agent.class))))
@@ -266,7 +265,7 @@ const COMMANDS: &[Command] = &[
     .with_options("-f --force --wait --full --all --no-expire-check --output-format")
     .with_help(&[help(
         "op defaults set create [<set options>] [meta [<name>=<value>]...] [rule [<expression>]]",
-        "A new set of defaults, if need be only for some operations.",
+        "Creates a set of defaults, optionally only for some operations.",
         "pcs resource op defaults set create meta timeout=60s rule op monitor",
     )]),
     command("op defaults set delete|remove", 0..=ANY, ChangesCib, |pcs, args| {
@@ -300,7 +299,7 @@ const COMMANDS: &[Command] = &[
     .with_options("-f --force --wait --full --all --no-expire-check --output-format")
     .with_help(&[help(
         "op defaults update <name>=<value>...",
-        "Changes the only set of defaults, or makes it.",
+        "Changes the only set of defaults, or creates it.",
         "pcs resource op defaults update timeout=60s",
     )]),
     command("meta", 2..=ANY, ChangesCib, |pcs, args| pcs.meta(args, Family::Resource))
@@ -312,7 +311,7 @@ const COMMANDS: &[Command] = &[
         )]),
     command("group list", 0..=0, Reads, |pcs, _| pcs.list_groups())
         .with_options("-f --hide-inactive")
-        .with_help(&[help("group list", "Groups with what is in them.", "pcs resource group list")]),
+        .with_help(&[help("group list", "Lists groups and their members.", "pcs resource group list")]),
     command("group add", 2..=ANY, ChangesCib, |pcs, args| {
         pcs.change_running(&[&args[0]], None, |cib| resource::group_add(cib, args, pcs.options))
     })
@@ -320,7 +319,7 @@ const COMMANDS: &[Command] = &[
     .with_help(&[help(
         "group add <group id> <resource id>... [--before <resource id> | --after <resource id>] \
          [--wait[=n]]",
-        "Puts resources into a group, which is made if need be.",
+        "Adds resources to a group, creating it if necessary.",
         "pcs resource group add site VIP web",
     )]),
     command("group delete|remove", 1..=ANY, ChangesCib, |pcs, args| {
@@ -330,7 +329,7 @@ const COMMANDS: &[Command] = &[
     .with_help(&[
         help(
             "group delete <group id> [<resource id>]... [--wait[=n]]",
-            "Takes resources out of a group, or all of them.",
+            "Removes the given resources, or all, from a group.",
             "pcs resource group delete site web",
         ),
         help(
@@ -357,14 +356,14 @@ const COMMANDS: &[Command] = &[
         .with_options("-f --force --wait")
         .with_help(&[help(
             "promotable <resource id | group id> [<clone id>] [meta] [<name>=<value>]... [--wait[=n]]",
-            "The same, with instances that can be promoted.",
+            "Creates a promotable clone.",
             "pcs resource promotable db meta notify=true",
         )]),
     command("unclone", 1..=1, ChangesCib, |pcs, args| pcs.change(|cib| resource::unclone(cib, &args[0])))
         .with_options("-f --force --wait")
         .with_help(&[help(
             "unclone <clone id | resource id | group id> [--wait[=n]]",
-            "Makes it run on one node again.",
+            "Removes a clone and keeps its resource or group.",
             "pcs resource unclone web",
         )]),
     command("bundle create", 1..=ANY, ChangesCib, |pcs, args| pcs.create_bundle(args))
@@ -373,7 +372,7 @@ const COMMANDS: &[Command] = &[
             "bundle create <bundle id> container <container type> [<container options>] [network \
              <network options>] [port-map <port options>]... [storage-map <storage options>]... [meta \
              <name>=<value>...] [--disabled] [--wait[=n]]",
-            "A container that the cluster runs.",
+            "Creates a bundle: a container that the cluster runs.",
             "pcs resource bundle create box container podman image=example/web replicas=2 network \
              control-port=3121 port-map port=80",
         )]),
@@ -385,7 +384,7 @@ const COMMANDS: &[Command] = &[
         "bundle reset <bundle id> [container <container options>] [network <network options>] \
          [port-map <port options>]... [storage-map <storage options>]... [meta <name>=<value>...] \
          [--disabled] [--wait[=n]]",
-        "Configures a bundle anew; what is not given is as in a new one.",
+        "Replaces a bundle's configuration; omitted options return to their defaults.",
         "pcs resource bundle reset box container image=example/web",
     )]),
     command("bundle update", 1..=ANY, ChangesCib, |pcs, args| {
@@ -406,7 +405,7 @@ const COMMANDS: &[Command] = &[
     .with_options("-f --force --wait --monitor")
     .with_help(&[help(
         "manage <resource id | tag id>... [--monitor]",
-        "Gives resources back to the cluster; '--monitor' switches their monitors on.",
+        "Lets the cluster manage resources again; '--monitor' enables their monitors.",
         "pcs resource manage web",
     )]),
     command("unmanage", 0..=ANY, ChangesCib, |pcs, args| {
@@ -415,8 +414,7 @@ const COMMANDS: &[Command] = &[
     .with_options("-f --force --wait --monitor")
     .with_help(&[help(
         "unmanage <resource id | tag id>... [--monitor]",
-        "Takes resources out of the cluster's hands; they go on running. '--monitor' switches \
-         their monitors off.",
+        "Stops managing resources; they keep running. '--monitor' disables their monitors.",
         "pcs resource unmanage web --monitor",
     )]),
     command("defaults [config]", 0..=0, Reads, |pcs, _| pcs.list_defaults("rsc_defaults"))
@@ -439,7 +437,7 @@ const COMMANDS: &[Command] = &[
     .with_options("-f --force --wait --full --all --no-expire-check --output-format")
     .with_help(&[help(
         "defaults set create [<set options>] [meta [<name>=<value>]...] [rule [<expression>]]",
-        "A new set of defaults, if need be only for some resources.",
+        "Creates a set of defaults, optionally only for some resources.",
         "pcs resource defaults set create meta resource-stickiness=100 rule resource \
          ocf:heartbeat:pgsql",
     )]),
@@ -474,7 +472,7 @@ const COMMANDS: &[Command] = &[
     .with_options("-f --force --wait --full --all --no-expire-check --output-format")
     .with_help(&[help(
         "defaults update <name>=<value>...",
-        "Changes the only set of defaults, or makes it.",
+        "Changes the only set of defaults, or creates it.",
         "pcs resource defaults update resource-stickiness=100",
     )]),
     command("cleanup", 0..=ANY, ActsOnCluster, |pcs, args| failures::clear(pcs, "cleanup", &strs(args)))
@@ -482,16 +480,14 @@ const COMMANDS: &[Command] = &[
         .with_help(&[help(
             "cleanup [<resource id | stonith id>] [node=<node>] [operation=<operation> \
              [interval=<interval>]] [--strict]",
-            "Forgets failures, so that the cluster tries again. '--strict' leaves out the rest of its \
-             group or clone.",
+            "Clears failures, so that the cluster tries again. '--strict' skips the rest of its group or clone.",
             "pcs resource cleanup web node=node1",
         )]),
     command("refresh", 0..=ANY, ActsOnCluster, |pcs, args| failures::clear(pcs, "refresh", &strs(args)))
         .with_options("--force --strict --node")
         .with_help(&[help(
             "refresh [<resource id | stonith id>] [node=<node>] [--strict]",
-            "Forgets the whole history and looks again what runs where. '--strict' leaves out the \
-             rest of its group or clone.",
+            "Clears the operation history and reprobes. '--strict' skips the rest of its group or clone.",
             "pcs resource refresh web",
         )]),
     command("failcount [show]", 0..=ANY, Reads, |pcs, args| failures::show(pcs, &strs(args)))
@@ -499,7 +495,7 @@ const COMMANDS: &[Command] = &[
         .with_help(&[help(
             "failcount [show [<resource id | stonith id>] [node=<node>] [operation=<operation> \
              [interval=<interval>]]] [--full]",
-            "How often resources failed.",
+            "Shows the fail counts of resources.",
             "pcs resource failcount show web --full",
         )]),
     command("relocate dry-run", 0..=ANY, Reads, |pcs, args| done(relocate::dry_run(pcs, args)))
@@ -534,7 +530,7 @@ const COMMANDS: &[Command] = &[
         .with_options("-f --force --wait --name")
         .with_help(&[help(
             "utilization [<resource id> [<name>=<value>]...]",
-            "What a resource needs of its node.",
+            "Shows or sets a resource's utilization.",
             "pcs resource utilization db memory=4096",
         )]),
     command("relations", 1..=1, Reads, |pcs, args| pcs.relations(&args[0]))

@@ -10,7 +10,7 @@ pub const GROUP: Group = Group {
     name: "status",
     summary: "State of the cluster.",
     syntax: "[commands]...",
-    about: "How the cluster is",
+    about: "Cluster status",
     heading: "Commands",
     commands: COMMANDS,
     examples: &[],
@@ -68,11 +68,7 @@ const COMMANDS: &[Command] = &[
         )]),
     command("wait", 0..=1, Reads, |pcs, args| pcs.wait(first(args)))
         .with_options("-f --corosync_conf --full --hide-inactive")
-        .with_help(&[help(
-            "wait [<timeout>]",
-            "Waits until the cluster has nothing left to do.",
-            "pcs status wait 60s",
-        )]),
+        .with_help(&[help("wait [<timeout>]", "Waits until the cluster is idle.", "pcs status wait 60s")]),
     command("query resource", 0..=ANY, Reads, |pcs, args| {
         query::resource(&pcs.configuration()?, pcs.options.flag("--quiet"), &strs(args))
     })
@@ -86,7 +82,7 @@ const COMMANDS: &[Command] = &[
     )]),
     command("xml", 0..=0, Reads, |pcs, _| live::print_status_xml(&mut pcs.session()?))
         .with_options("-f --corosync_conf --full --hide-inactive")
-        .with_help(&[help("xml", "Everything for programs.", "pcs status xml")]),
+        .with_help(&[help("xml", "The full status as XML.", "pcs status xml")]),
     lenient("groups", 0..=0, Reads, |pcs, _| pcs.list_groups())
         .with_options("-f --corosync_conf --full --hide-inactive"),
 ];

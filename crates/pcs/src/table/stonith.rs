@@ -13,7 +13,7 @@ pub const GROUP: Group = Group {
     name: "stonith",
     summary: "Fence devices.",
     syntax: "[commands]...",
-    about: "Devices that power nodes off, so that nothing runs twice",
+    about: "Fence devices, fencing levels and SBD",
     heading: "Commands",
     commands: COMMANDS,
     examples: &["pcs stonith create power-1 fence_ipmilan ip=192.0.2.11 username=admin password=secret \
@@ -78,7 +78,7 @@ const COMMANDS: &[Command] = &[
     .with_help(&[help(
         "update-scsi-devices <stonith id> (set <device-path>...) | (add <device-path>... delete | \
          remove <device-path>...)",
-        "Changes the disks of fence_scsi and fence_mpath without a restart of what runs.",
+        "Changes the disks of fence_scsi and fence_mpath without restarting resources.",
         "pcs stonith update-scsi-devices disks add /dev/disk/by-id/wwn-0x6001",
     )]),
     command("delete|remove", 1..=ANY, ChangesCib, |pcs, args| pcs.delete_resources(args, Family::Stonith))
@@ -149,16 +149,14 @@ const COMMANDS: &[Command] = &[
         .with_help(&[help(
             "cleanup [<resource id | stonith id>] [node=<node>] [operation=<operation> \
              [interval=<interval>]] [--strict]",
-            "Forgets failures, so that the cluster tries again. '--strict' leaves out the rest of its \
-             group or clone.",
+            "Clears failures, so that the cluster tries again. '--strict' skips the rest of its group or clone.",
             "pcs stonith cleanup power-1",
         )]),
     command("refresh", 0..=ANY, ActsOnCluster, |pcs, args| failures::clear(pcs, "refresh", &strs(args)))
         .with_options("--force --strict --node")
         .with_help(&[help(
             "refresh [<resource id | stonith id>] [node=<node>] [--strict]",
-            "Forgets the whole history and looks again. '--strict' leaves out the rest of its group \
-             or clone.",
+            "Clears the operation history and reprobes. '--strict' skips the rest of its group or clone.",
             "pcs stonith refresh power-1",
         )]),
     command("failcount [show]", 0..=ANY, Reads, |pcs, args| failures::show(pcs, &strs(args)))
@@ -166,7 +164,7 @@ const COMMANDS: &[Command] = &[
         .with_help(&[help(
             "failcount [show [<resource id | stonith id>] [node=<node>] [operation=<operation> \
              [interval=<interval>]]] [--full]",
-            "How often fence devices failed.",
+            "Shows the fail counts of fence devices.",
             "pcs stonith failcount show power-1",
         )]),
     command("enable", 0..=ANY, ChangesCib, |pcs, args| pcs.set_enabled(args, true, Family::Stonith))
@@ -227,7 +225,7 @@ const COMMANDS: &[Command] = &[
         .with_options("-f --output-format")
         .with_help(&[help(
             "level verify",
-            "Checks that all nodes and devices that levels name are there.",
+            "Checks that all nodes and devices in fencing levels exist.",
             "pcs stonith level verify",
         )]),
     command("fence", 0..=ANY, ActsOnCluster, |pcs, args| pcs.fence(args)).with_options("--off").with_help(&[
@@ -237,19 +235,19 @@ const COMMANDS: &[Command] = &[
         .with_options("--force --yes")
         .with_help(&[help(
             "confirm <node> [--force]",
-            "Tells the cluster that a node is off. Look first: if it is not, data can be destroyed.",
+            "Confirms that a node is off. Check first: if it is not, data can be destroyed.",
             "pcs stonith confirm node2",
         )]),
     command("history [show]", 0..=1, Reads, |pcs, args| stonith::history(&mut pcs.session()?, first(args)))
         .with_options("-f --hide-inactive")
-        .with_help(&[help("history [show [<node>]]", "Fencing that took place.", "pcs stonith history")]),
+        .with_help(&[help("history [show [<node>]]", "Shows the fencing history.", "pcs stonith history")]),
     command("history cleanup", 0..=1, ActsOnCluster, |pcs, args| {
         stonith::clear_history(&mut pcs.session()?, first(args))
     })
     .with_options("-f --hide-inactive")
     .with_help(&[help(
         "history cleanup [<node>]",
-        "Forgets the history of fencing.",
+        "Clears the fencing history.",
         "pcs stonith history cleanup node2",
     )]),
     command("history update", 0..=0, Reads, |pcs, _| stonith::update_history(&mut pcs.session()?))
@@ -279,7 +277,7 @@ const COMMANDS: &[Command] = &[
     .with_help(&[help(
         "sbd device setup device=<path> [device=<path>]... [watchdog-timeout=<integer>] \
          [allocate-timeout=<integer>] [loop-timeout=<integer>] [msgwait-timeout=<integer>]",
-        "Prepares disks for SBD. What is on them is lost.",
+        "Prepares disks for SBD. All data on them is lost.",
         "pcs stonith sbd device setup device=/dev/disk/by-id/wwn-0x5000c500a1b2c3d4",
     )]),
     command("sbd device message", 3..=3, ChangesHost, |_, args| sbd::message(&args[0], &args[1], &args[2]))

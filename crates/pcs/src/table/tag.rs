@@ -21,7 +21,7 @@ const COMMANDS: &[Command] = &[
         .with_options("-f --output-format")
         .with_help(&[help(
             "[config [<tag id>...]] [--output-format text|cmd|json]",
-            "Tags with what they stand for.",
+            "Lists tags and their resources.",
             "pcs tag config shop",
         )]),
     command("create", 2..=ANY, ChangesCib, |pcs, args| {
@@ -30,7 +30,7 @@ const COMMANDS: &[Command] = &[
     .with_options("-f --force --wait --output-format")
     .with_help(&[help(
         "create <tag id> <resource id> [<resource id>]...",
-        "A new tag.",
+        "Creates a tag.",
         "pcs tag create shop web db",
     )]),
     command("delete|remove", 1..=ANY, ChangesCib, |pcs, args| {
@@ -48,7 +48,7 @@ const COMMANDS: &[Command] = &[
     .with_help(&[help(
         "update <tag id> [add <resource id> [<resource id>]... [--before <resource id> | --after \
          <resource id>]] [remove <resource id> [<resource id>]...]",
-        "Changes what a tag stands for.",
+        "Changes the resources of a tag.",
         "pcs tag update shop add mail remove db",
     )]),
     lenient("list", 0..=ANY, Reads, |pcs, args| renamed("tag config", || pcs.list_tags(&strs(args))))

@@ -24,8 +24,8 @@ pub(super) fn arm(port: &dyn Port, bound: u64) -> Result<Armed, String> {
     WatchdogTiming::check_bound(bound)?;
     if port.stays_armed() {
         return Err(
-            "it cannot be disarmed (nowayout), so that stopping the cluster would reset the host: load its \
-                    driver with nowayout=0"
+            "it cannot be disarmed (nowayout), so stopping the cluster would reset the host: load its driver \
+                    with nowayout=0"
                 .to_owned(),
         );
     }
@@ -44,14 +44,14 @@ pub(super) fn arm(port: &dyn Port, bound: u64) -> Result<Armed, String> {
 
 /// Whether it resets the host whatever becomes of the daemon.
 fn is_reliable(device: &dyn Device) -> Result<(), String> {
-    let abilities = device.abilities().map_err(|error| format!("this is no watchdog ({error})"))?;
+    let abilities = device.abilities().map_err(|error| format!("not a watchdog device ({error})"))?;
     if abilities.alarm_only {
         return Err("it only raises an alarm and never resets the host: choose another device".to_owned());
     }
     if !abilities.outlives_daemon {
         return Err(
-            "it is disarmed when its program is killed (no magic close), so that the host would live on: \
-                    choose another device"
+            "it is disarmed when its program is killed (no magic close), so the host would not be reset: choose \
+                    another device"
                 .to_owned(),
         );
     }
@@ -70,12 +70,12 @@ fn what_fits(device: &dyn Device, bound: u64) -> String {
     let longer = (bound / 1000..=LONGEST).find_map(|seconds| device.set_timeout(seconds).ok());
     match longer.or_else(|| device.timeout().ok()) {
         Some(seconds) => format!(
-            "its shortest time is {seconds} s, too long for SBD_WATCHDOG_TIMEOUT={}: set SBD_WATCHDOG_TIMEOUT={} \
-             or more, and stonith-watchdog-timeout to twice that",
+            "its minimum timeout is {seconds} s, too long for SBD_WATCHDOG_TIMEOUT={}: set \
+             SBD_WATCHDOG_TIMEOUT={} or more, and stonith-watchdog-timeout to twice that",
             bound / 1000,
             seconds + 1
         ),
-        None => "it takes no time limit: choose another device".to_owned(),
+        None => "its timeout cannot be set: choose another device".to_owned(),
     }
 }
 
@@ -90,7 +90,7 @@ pub(super) fn starve(port: &dyn Port, seconds: u64, tell: &mut dyn FnMut(u64)) -
     let mut device = port.open()?;
     let set = (seconds..=LONGEST).find_map(|seconds| device.set_timeout(seconds).ok());
     let outcome = match set.or_else(|| device.timeout().ok()) {
-        None => "this is no watchdog, or it takes no time limit".to_owned(),
+        None => "not a watchdog device, or its timeout cannot be set".to_owned(),
         Some(seconds) => {
             for left in (0..=seconds + GRACE).rev() {
                 tell(left);

@@ -48,7 +48,7 @@ fn what_opening_could_not_undo_is_not_opened() {
     let stays = Driver { stays_armed: true, ..Driver::softdog() };
     assert!(armed(&stays, 5000).unwrap_err().contains("nowayout=0"));
     let busy = Driver { busy: true, ..Driver::softdog() };
-    assert!(armed(&busy, 5000).unwrap_err().contains("sbd (process 7) has it"));
+    assert!(armed(&busy, 5000).unwrap_err().contains("sbd (process 7) is using it"));
     let good = Driver::softdog();
     assert!(armed(&good, 1000).unwrap_err().contains("too short"));
     for driver in [stays, busy, good] {
@@ -69,6 +69,6 @@ fn one_that_a_killed_daemon_left_armed_stays_so_when_it_cannot_be_used() {
 fn a_test_of_the_watchdog_that_cannot_begin_leaves_it_disarmed() {
     let driver = Driver { takes: 0..=0, ..Driver::softdog() };
     driver.state.lock().unwrap().timeout = 0;
-    assert!(starve(&driver, 5, &mut |_| panic!("begun")).unwrap_err().contains("takes no time limit"));
+    assert!(starve(&driver, 5, &mut |_| panic!("begun")).unwrap_err().contains("timeout cannot be set"));
     assert!(driver.state().opened && !driver.state().armed);
 }

@@ -62,7 +62,7 @@ impl Port for Driver {
 
     fn open(&self) -> Result<Box<dyn Device>, String> {
         if self.busy {
-            return Err("sbd (process 7) has it: only one program can feed it".to_owned());
+            return Err("sbd (process 7) is using it: only one program can feed it".to_owned());
         }
         let mut state = self.state.lock().unwrap();
         (state.opened, state.armed) = (true, true);

@@ -51,7 +51,7 @@ impl Port for KernelPort {
 
     fn open(&self) -> Result<Box<dyn Device>, String> {
         let file = File::options().write(true).open(&self.path).map_err(|error| match error.kind() {
-            ErrorKind::ResourceBusy => format!("{} has it: only one program can feed it", holder()),
+            ErrorKind::ResourceBusy => format!("{} is using it: only one program can feed it", holder()),
             ErrorKind::NotFound => {
                 "there is no such device: load the driver of this host's watchdog, or 'softdog' \
                                     where the hardware has none"

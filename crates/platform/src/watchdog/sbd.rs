@@ -68,7 +68,9 @@ pub fn watchdog_timeout(text: Option<&str>) -> Result<u64, String> {
     let milliseconds = cib::value::parse_with_unit(text).and_then(|value| u64::try_from(value).ok());
     match milliseconds.map(|value| value / 1000) {
         Some(seconds @ 1..) => Ok(seconds * 1000),
-        _ => Err(format!("SBD_WATCHDOG_TIMEOUT={text} is no time of a second or more: set whole seconds")),
+        _ => Err(format!(
+            "SBD_WATCHDOG_TIMEOUT={text} is not a duration of at least one second: set whole seconds"
+        )),
     }
 }
 
@@ -205,15 +207,15 @@ pub(super) fn wait_for(
     while !runs() {
         if !may_wait() {
             return Err(format!(
-                "sbd, which is to watch {disks}, has not started within {} s, so that this host could not be fenced \
-                 through them: 'systemctl status sbd' says why; start the cluster here again after that, or turn sbd \
-                 off with 'pcs stonith sbd disable'",
+                "sbd, which must watch {disks}, has not started within {} s, so this host could not be fenced \
+                 through them: 'systemctl status sbd' shows why; start the cluster here again after that, or \
+                 turn sbd off with 'pcs stonith sbd disable'",
                 STARTS_WITHIN.as_secs()
             ));
         }
         if !said {
             tracing::warn!(
-                "waiting at most {} s for sbd, which is to watch {disks} before anything starts here \
+                "waiting at most {} s for sbd, which must watch {disks} before anything starts here \
                  (SBD_SYNC_RESOURCE_STARTUP)",
                 STARTS_WITHIN.as_secs()
             );

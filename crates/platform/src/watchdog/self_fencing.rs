@@ -5,8 +5,7 @@ use std::path::PathBuf;
 use super::{Watchdog, sbd};
 
 /// sbd feeds its watchdog as long as it reads its disks, whatever the node's health (its `inquisitor_child`).
-const ONLY_MESSAGES: &str = "sbd with disks resets it for a message on them, but not when it loses quorum: fence it by a \
-                             device of the agent fence_sbd";
+const ONLY_MESSAGES: &str = "sbd with disks resets it on a poison pill, but not when it loses quorum: fence it with a fence_sbd device";
 
 /// What this host has. It is believed for what it does, not for what runs.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -48,7 +47,7 @@ impl SelfFencing {
                     Protection { watchdog: Some(watchdog), is_there: true, bound: Some(bound), problem: None }
                 }
                 Err(problem) => {
-                    tracing::error!("this host is not watched: {problem}");
+                    tracing::error!("this host is not protected by a watchdog: {problem}");
                     nothing(Some(bound), problem)
                 }
             },
@@ -72,17 +71,17 @@ impl SelfFencing {
             }
             (Some(device), _) => SelfFencing::Own { device, bound: bound()? },
             (None, true) => SelfFencing::Nothing(
-                "sbd runs without disks, waits for Pacemaker and never resets this host: 'pcs stonith sbd enable' has \
-                 Systole feed the watchdog instead, from the next start of the cluster on"
+                "sbd runs without disks, waits for Pacemaker and never resets this host: 'pcs stonith sbd \
+                 enable' makes Systole feed the watchdog instead, after the next cluster start"
                     .to_owned(),
             ),
             (None, false) if !disks.is_empty() => SelfFencing::Nothing(
-                "sbd, which is to watch the disks of SBD_DEVICE, does not run: 'systemctl status sbd' says why"
+                "sbd, which must watch the disks of SBD_DEVICE, is not running: 'systemctl status sbd' shows why"
                     .to_owned(),
             ),
             (None, false) => SelfFencing::Nothing(
-                "nothing feeds a watchdog here: 'pcs stonith sbd enable' has Systole do it, from the next start of the \
-                 cluster on"
+                "nothing feeds a watchdog here: 'pcs stonith sbd enable' makes Systole do it after the next \
+                 cluster start"
                     .to_owned(),
             ),
         })
@@ -109,7 +108,7 @@ mod tests {
         assert_eq!(read(own, &[], true), fed(if cfg!(target_arch = "s390x") { 15_000 } else { 5000 }));
         for (settings, sbd_runs, told) in [
             (&[][..], true, "sbd runs without disks"),
-            (&disks[..], false, "does not run"),
+            (&disks[..], false, "is not running"),
             (&[][..], false, "nothing feeds a watchdog"),
         ] {
             let found = read(None, settings, sbd_runs);

@@ -71,9 +71,9 @@ fn what_is_no_watchdog_is_refused_in_words() {
     let starved = |path: &str| starve(Path::new(path), 1, &mut |_| panic!("armed"));
     assert!(starved("/nonexistent/watchdog").is_err());
     assert!(starved("/proc/self/stat").is_err_and(|text| text.contains("not a watchdog device")));
-    assert!(starved("/dev/null").is_err_and(|text| text.contains("takes no time limit")));
+    assert!(starved("/dev/null").is_err_and(|text| text.contains("timeout cannot be set")));
     let armed = |path: &str| Watchdog::arm(Path::new(path), 5000).err().unwrap_or_default();
-    assert!(armed("/dev/null").contains("this is no watchdog"));
+    assert!(armed("/dev/null").contains("not a watchdog"));
     // no file is made there that would be believed
     let missing = "/dev/no-such-watchdog";
     assert!(armed(missing).contains("load the driver") && !Path::new(missing).exists());

@@ -90,7 +90,7 @@ fn block_unsettled(model: &mut Model<'_>, stack: &[Frame]) {
     super::state_changed(model);
     let shown: Vec<&str> = names.iter().take(10).map(|name| &**name).collect();
     let text = format!(
-        "Orderings contradict each other, so that {} actions are blocked: {}",
+        "Orderings contradict each other, so {} actions are blocked: {}",
         names.len(),
         shown.join(", ")
     );

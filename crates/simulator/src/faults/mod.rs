@@ -123,7 +123,7 @@ fn run_to_rest(world: &mut World, most: u64, is_at_rest: fn(&World) -> bool) -> 
     let limit = world.bus.said + MOST_MESSAGES;
     let has_ended = world.run_while(most, |world| is_at_rest(world) || world.bus.said > limit);
     if world.bus.said > limit {
-        world.violations.push(format!("the cluster is not at rest after {MOST_MESSAGES} messages"));
+        world.violations.push(format!("the cluster is not idle after {MOST_MESSAGES} messages"));
     }
     has_ended
 }

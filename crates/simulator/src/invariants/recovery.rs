@@ -93,10 +93,10 @@ pub fn services_run(world: &World) -> Result<(), String> {
         let is_in = |resources: &[String]| resources.iter().any(|one| base_name(one) == id);
         match &*action.operation {
             "start" if !world.services().any(|(_, active, _)| is_in(active)) => {
-                return Err(format!("{id} runs nowhere"));
+                return Err(format!("{id} is not running on any node"));
             }
             "promote" if !world.services().any(|(_, _, promoted)| is_in(promoted)) => {
-                return Err(format!("{id} is promoted nowhere"));
+                return Err(format!("{id} is not promoted on any node"));
             }
             _ => {}
         }

@@ -143,7 +143,7 @@ fn device_doubt(model: &Model<'_>, id: &str) -> Option<String> {
         .flat_map(|node| node.attributes.keys())
         .any(|name| attributes::is_fail_count(name, id));
     (model.options.fencing_enabled && has_failed && !is_active).then(|| {
-        format!("fence device {id} has failed and runs nowhere; the results assume that it can still fence")
+        format!("fence device {id} has failed and is stopped; the results assume that it can still fence")
     })
 }
 

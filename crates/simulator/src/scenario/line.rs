@@ -203,8 +203,10 @@ pub(super) fn milliseconds(word: &Word) -> Parsed<u64> {
     let time = cib::value::parse_with_unit(&word.text).filter(|time| (0..=LONGEST_WAIT).contains(time));
     let time = time.and_then(|time| u64::try_from(time).ok());
     time.ok_or_else(|| {
-        let message =
-            format!("'{}' is no time: 500ms, 30s, 5m or 2h is expected, 30 days at most", word.text);
+        let message = format!(
+            "'{}' is not a valid duration: 500ms, 30s, 5m or 2h is expected, 30 days at most",
+            word.text
+        );
         Fault::new(word.place, message)
     })
 }
@@ -216,11 +218,11 @@ fn with_events(fault: Fault, word: &str) -> Fault {
     }
     let near = LINES.iter().map(|(name, ..)| *name).find(|name| name.get(..2) == word.get(..2));
     let message = match near {
-        Some(near) => format!("nothing is called '{word}'; did you mean '{near}'?"),
+        Some(near) => format!("unknown keyword '{word}'; did you mean '{near}'?"),
         None => {
             let names: Vec<&str> = LINES.iter().map(|(name, ..)| *name).collect();
             format!(
-                "nothing is called '{word}': expected is a statement of 'crm configure', or one of {}",
+                "unknown keyword '{word}': expected a 'crm configure' statement, or one of {}",
                 names.join(", ")
             )
         }
@@ -323,7 +325,7 @@ fn known(word: &Word, kind: &str, names: &[String]) -> Parsed<String> {
         return Ok(name.clone());
     }
     let there = if names.is_empty() { "none".to_owned() } else { names.join(", ") };
-    Err(Fault::new(word.place, format!("there is no {kind} '{}', but {there}", word.text)))
+    Err(Fault::new(word.place, format!("there is no {kind} '{}'; available: {there}", word.text)))
 }
 
 fn ask(request: Request) -> Parsed<Deed> {

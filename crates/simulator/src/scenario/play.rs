@@ -427,7 +427,7 @@ impl Player {
         let mut running: Vec<_> = self.world.hosts.values().filter(answers).collect();
         running.sort_by_key(|host| host.without_quorum_since.is_some());
         let first = running.first().map(|host| host.name.clone());
-        first.ok_or_else(|| Fault::new(place, "the cluster runs nowhere at this moment: nobody can be asked"))
+        first.ok_or_else(|| Fault::new(place, "the cluster is not running on any node at this moment"))
     }
 
     fn ask(&mut self, request: Request, place: Place) -> Result<(), Fault> {

@@ -97,7 +97,7 @@ impl Setup {
                 return Ok(false);
             }
             word if super::line::is_event(word) => {
-                let message = format!("'{word}' comes before 'start', which starts the cluster");
+                let message = format!("'{word}' must come before 'start', which starts the cluster");
                 return Err(Fault::new(keyword.place, message));
             }
             _ => {
@@ -123,7 +123,7 @@ impl Setup {
             _ => return Err(Fault::new(keyword.place, "expected: guest NAME in RESOURCE [at ADDRESS]")),
         };
         if self.nodes.contains(&name) || self.non_members().contains(&name) {
-            return Err(Fault::new(rest[0].place, format!("{name} is there already")));
+            return Err(Fault::new(rest[0].place, format!("{name} is already defined")));
         }
         if self.guests.len() == MOST_HOSTS {
             return Err(Fault::new(keyword.place, format!("a scenario has at most {MOST_HOSTS} guests")));
@@ -165,7 +165,7 @@ impl Setup {
     fn take_cib(&mut self, mut document: Document) -> Result<(), String> {
         let root = document.root();
         if document.name(root) != "cib" {
-            return Err(format!("expected is a whole <cib>, not <{}>", document.name(root)));
+            return Err(format!("expected a whole <cib>, not <{}>", document.name(root)));
         }
         match document.child(root, "status") {
             Some(status) => document.clear_children(status),
@@ -192,7 +192,7 @@ impl Setup {
             self.nodes = names.map(str::to_owned).collect();
         }
         if self.nodes.is_empty() {
-            return Err(Fault::new(place, "the cluster has no nodes: 'nodes NAME...' comes first"));
+            return Err(Fault::new(place, "the cluster has no nodes: 'nodes NAME...' must come first"));
         }
         for node in known {
             let name = document.attribute(node, "uname").unwrap_or_default().to_owned();
@@ -285,7 +285,7 @@ fn names(keyword: &Word, words: &[Word], usage: &str) -> Result<Vec<String>, Fau
     let mut names: Vec<String> = Vec::new();
     for word in words {
         if names.contains(&word.text) {
-            return Err(Fault::new(word.place, format!("{} is there already", word.text)));
+            return Err(Fault::new(word.place, format!("{} is already defined", word.text)));
         }
         names.push(word.text.clone());
     }

@@ -328,8 +328,7 @@ impl World {
         }
         self.steps_at_once += 1;
         if self.steps_at_once > MOST_STEPS_AT_ONCE {
-            self.violations
-                .push("the cluster does not come to rest: too many steps at one moment".to_owned());
+            self.violations.push("the cluster does not become idle: too many steps at one moment".to_owned());
             return;
         }
         // nodes that are busy take several deliveries in one step

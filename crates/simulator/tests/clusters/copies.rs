@@ -66,5 +66,5 @@ fn a_migration_that_fails_halfway_leaves_two_copies_until_the_recovery() {
 #[test]
 fn recovery_is_judged_by_what_really_runs() {
     let lines = "primitive web Dummy op monitor interval=24h;start;fail web;recover";
-    assert_eq!(played(lines, None).violations, ["no recovery, web runs nowhere"]);
+    assert_eq!(played(lines, None).violations, ["no recovery, web is not running on any node"]);
 }

@@ -69,7 +69,7 @@ fn forecast(world: &World) -> (u64, String) {
 fn a_host_without_power_is_replaced_as_soon_with_any_token() {
     for token in [1650, 10_650] {
         let (mut world, _) = three(token);
-        assert_eq!(forecast(&world), (1000, "node2 asks fence at the first silence".to_owned()));
+        assert_eq!(forecast(&world), (1000, "node2 queries fence as soon as the host is silent".to_owned()));
         world.power_off("node1");
         world.run_ring(1400);
         active(&world, "WEB", &["node2"]);
@@ -77,7 +77,8 @@ fn a_host_without_power_is_replaced_as_soon_with_any_token() {
         let loss = &world.node("node3").status().failover.expect("there is a ring").losses[0];
         let timeline = loss.timeline(loss.resources["WEB"]);
         assert!(
-            timeline.contains("silence 0.45 s, question (fence: off) 0.30 s, ring 0.20 s, fence (already"),
+            timeline
+                .contains("silence 0.45 s, status check (fence: off) 0.30 s, ring 0.20 s, fence (already"),
             "{timeline}"
         );
     }
@@ -90,7 +91,7 @@ fn the_ring_is_not_hurried_with_dlm() {
                <primitive id='dlm' class='ocf' provider='pacemaker' type='controld'/></clone></resources>";
     change(&mut world, "node1", modify(dlm));
     world.run_ring(5000);
-    let reason = "node2 asks fence meanwhile, but the ring is not hurried in a cluster with DLM";
+    let reason = "node2 queries fence meanwhile, but the ring is not hurried in a cluster with DLM";
     assert_eq!(forecast(&world), (times.timeout(), reason.to_owned()));
     world.power_off("node1");
     world.run_ring(times.timeout() + 2000);
@@ -147,10 +148,7 @@ fn a_switch_that_was_wrong_is_not_believed_until_it_is_proven_again() {
         forecast(world)
     };
     for devices in ["other", "fence+other"] {
-        assert_eq!(
-            prove(&mut world, devices),
-            (3630, "not proven yet by a test: systole fence test node1".to_owned())
-        );
+        assert_eq!(prove(&mut world, devices), (3630, "not tested yet: systole fence test node1".to_owned()));
     }
     assert_eq!(prove(&mut world, "fence").0, 1000);
 }
@@ -265,7 +263,7 @@ fn a_new_run_has_to_be_checked_anew() {
     world.agents.durations.insert("fence:status".to_owned(), 2000);
     world.power_on_after("node1", 10);
     world.run_ring(1000);
-    assert_eq!(forecast(&world), (3630, "fence has not said \"on\" yet".to_owned()));
+    assert_eq!(forecast(&world), (3630, "fence has not reported \"on\" yet".to_owned()));
     world.run_ring(2000);
     assert_eq!(forecast(&world).0, 2700);
 }

@@ -411,7 +411,7 @@ fn rule_4_62_3_whoever_watches_is_told_of_what_ends_and_of_what_is_learnt_or_for
     settled(&mut world, 60_000);
     world.request("node1", Request::ForgetFencing { target: Some("node3".to_owned()) });
     world.run(1000);
-    let forgotten = "finished fencing operations of node3 were forgotten";
+    let forgotten = "the fencing history of node3 was cleared";
     assert_eq!(seen(&world, "node2"), ["Done node3", forgotten], "{}", world.timeline_text());
     assert_eq!(seen(&world, "node3"), ["learned of 1 fencing operation from other nodes", forgotten]);
     // an operation whose owner dies has ended as well

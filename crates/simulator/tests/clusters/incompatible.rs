@@ -44,8 +44,8 @@ fn goes_on(world: &mut World) {
 fn a_newcomer_of_another_version_leaves_the_cluster_alone() {
     // the one with the older version needs the newer one
     for (seed, newer_by, advice) in [
-        (1, 6, "install on node1, node2 the version of this node"),
-        (2, 4, "install on this node the version of node1, node2"),
+        (1, 6, "upgrade node1, node2 to the version of this node"),
+        (2, 4, "upgrade this node to the version of node1, node2"),
     ] {
         let mut world = standing(seed);
         world.kill("node3");

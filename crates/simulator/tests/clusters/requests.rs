@@ -86,7 +86,7 @@ fn a_full_disk_disturbs_nothing_and_is_written_again_when_there_is_room() {
     world.set_disk_full("node2", false);
     world.run(10_100);
     assert!(stored(&world).contains("value=\"7\""), "{}", world.timeline_text());
-    assert!(world.timeline_text().contains("is written to disk again"));
+    assert!(world.timeline_text().contains("can be written to disk again"));
     assert_eq!(world.node("node2").status().problems, Vec::<String>::new());
     change(&mut world, "node1", property("8"));
     world.run(1_000);

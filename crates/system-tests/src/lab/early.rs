@@ -66,7 +66,9 @@ pub fn await_ready(cluster: &Cluster) -> io::Result<()> {
     if cluster.stack == Stack::Reference {
         return cluster.settle();
     }
-    let is_early = |one: &&Value| one["reason"].as_str().is_some_and(|text| text.ends_with("first silence"));
+    let is_early = |one: &&Value| {
+        one["reason"].as_str().is_some_and(|text| text.ends_with("as soon as the host is silent"))
+    };
     poll("the forecast of early fencing for all hosts", || {
         let status = status(cluster, &names[0]);
         let forecasts = status["failover"]["forecasts"].as_array().into_iter().flatten();

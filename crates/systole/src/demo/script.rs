@@ -24,13 +24,13 @@ type Step = (&'static str, fn(&Script) -> Outcome);
 
 const STEPS: [Step; 8] = [
     ("the web server's process is killed; it is restarted where it was", Script::kill_web_server),
-    ("the node that serves is killed (SIGKILL); it is fenced, the site moves", Script::kill_serving_node),
+    ("the active node is killed (SIGKILL); it is fenced, the site moves", Script::kill_serving_node),
     ("the node comes back; the site stays where it is", Script::bring_back),
-    ("the node that serves goes into standby; the site moves", Script::standby),
+    ("the active node goes into standby; the site moves", Script::standby),
     ("the standby ends; the site stays where it is", Script::unstandby),
-    ("the node that serves is cut off; the others fence it and take over", Script::cut_off),
+    ("the active node is cut off; the others fence it and take over", Script::cut_off),
     ("it is connected and started again; the site stays where it is", Script::bring_back),
-    ("the DC is killed; another takes over, the site goes on", Script::kill_dc),
+    ("the DC is killed; another takes over, the site stays up", Script::kill_dc),
 ];
 
 pub fn run(place: &Place) -> Result<ExitCode, Problem> {
@@ -57,10 +57,10 @@ pub fn run(place: &Place) -> Result<ExitCode, Problem> {
     }
     println!();
     if failures == 0 {
-        println!("every step ended as it should");
+        println!("all steps passed");
         Ok(ExitCode::SUCCESS)
     } else {
-        println!("a step did not end as it should; logs are in {}", script.demo.place.directory().display());
+        println!("a step failed; logs are in {}", script.demo.place.directory().display());
         Ok(ExitCode::FAILURE)
     }
 }
@@ -88,7 +88,7 @@ impl Script {
 
     /// Waits until the cluster has nothing more to do.
     fn settle(&self) -> Outcome {
-        wait(PATIENCE, "a cluster that has nothing left to do", || {
+        wait(PATIENCE, "the cluster to become idle", || {
             let Ok(mut client) = self.demo.place.any_client() else { return false };
             client.status().is_ok_and(|status| status.settled)
         })
@@ -186,7 +186,7 @@ impl Script {
         self.others_online(&dc)?;
         self.served_by_any()?;
         self.settle()?;
-        self.served_by(|server| server != dc, "the website to answer from a node that lives").map(drop)
+        self.served_by(|server| server != dc, "the website to answer from a surviving node").map(drop)
     }
 
     /// What was done since then and why, from the journal of a node that lives.

@@ -16,11 +16,11 @@ pub use setup::offer;
 #[derive(Debug, clap::Subcommand)]
 #[command(defer = true)]
 pub enum Command {
-    /// Show what this machine has for fencing, or set one of these up and test it
+    /// List this host's fencing methods, or set one up and test it
     Setup(setup::Arguments),
-    /// Prove that a node can be fenced, and write down when
+    /// Test that a node can be fenced, and record the result
     Test(test::Arguments),
-    /// Show how each node can be fenced, when that was last proven, and what is missing
+    /// Show how each node can be fenced, when that was last tested, and what is missing
     #[command(after_help = "Examples:\n  systole fence status --json")]
     Status(crate::format::Format),
 }

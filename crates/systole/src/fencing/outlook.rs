@@ -47,8 +47,8 @@ impl<'a> Overview<'a> {
         }
         if !self.enabled {
             return vec![format!(
-                "fencing is turned off ({}=false): a lost node may go on running its resources, and the cluster will \
-                 start them a second time",
+                "fencing is turned off ({}=false): a lost node may keep running its resources, and the cluster \
+                 will start them a second time",
                 self.option
             )];
         }
@@ -95,7 +95,7 @@ impl<'a> Overview<'a> {
         let mut lines = vec!["Fencing:".to_owned()];
         if !self.enabled {
             lines.push(format!(
-                "  * turned off ({}=false): a lost node may go on running its resources",
+                "  * turned off ({}=false): a lost node may keep running its resources",
                 self.option
             ));
         }
@@ -141,7 +141,7 @@ fn ways(one: &NodeOutlook, running: &[(String, String)]) -> String {
     };
     let way = |way: &Way| {
         let devices: Vec<String> = way.devices.iter().map(device).collect();
-        let ask = if way.ask { ", if the device knows it" } else { "" };
+        let ask = if way.ask { ", if the device lists it" } else { "" };
         format!("{}{ask}", devices.join(" and "))
     };
     let all: Vec<String> = one.ways.iter().map(way).collect();
@@ -153,13 +153,13 @@ fn proofs(overview: &Overview<'_>, one: &NodeOutlook, history: &[Fencing]) -> St
     let proven = overview.proven(&one.node, history);
     let checked = record::read(overview.configuration, &one.node, CHECKED);
     match (proven, checked) {
-        (Ok(proven), _) => format!("proven at {}", text(proven)),
+        (Ok(proven), _) => format!("tested at {}", text(proven)),
         (Err(Unproven::DevicesChanged), _) => {
-            format!("not proven since its devices were changed: 'systole fence test {}'", one.node)
+            format!("not tested since its devices were changed: 'systole fence test {}'", one.node)
         }
         (Err(Unproven::Never), Some(checked)) => {
-            format!("never proven; its devices answered at {}", text(checked))
+            format!("never tested; its devices answered at {}", text(checked))
         }
-        (Err(Unproven::Never), None) => format!("never proven: 'systole fence test {}'", one.node),
+        (Err(Unproven::Never), None) => format!("never tested: 'systole fence test {}'", one.node),
     }
 }

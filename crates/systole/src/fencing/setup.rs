@@ -10,7 +10,7 @@ use super::Overview;
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole fence setup                 what this machine has, and what is missing\n  systole fence setup fence_ipmilan ip=10.0.0.21 username=admin password=secret\n  systole fence setup watchdog        all nodes reset themselves when they lose quorum\n  systole fence setup sbd device=/dev/disk/by-id/scsi-3600a0980\n  systole fence setup none            a trial without fencing; the status warns about it"
+    after_help = "Examples:\n  systole fence setup                 list this host's fencing methods\n  systole fence setup fence_ipmilan ip=10.0.0.21 username=admin password=secret\n  systole fence setup watchdog        all nodes reset themselves when they lose quorum\n  systole fence setup sbd device=/dev/disk/by-id/scsi-3600a0980\n  systole fence setup none            a test cluster without fencing; the status warns about it"
 )]
 pub struct Arguments {
     /// A fence agent for this node; or for the whole cluster: watchdog, sbd, none
@@ -21,7 +21,7 @@ pub struct Arguments {
     /// Restart the cluster for watchdog or sbd, although that stops its resources
     #[arg(long)]
     restart: bool,
-    /// List the commands that would run, and do nothing
+    /// List the commands without running them
     #[arg(long)]
     dry_run: bool,
 }
@@ -37,7 +37,7 @@ pub(super) fn run(arguments: &Arguments) -> Result<ExitCode, Problem> {
                 return Ok(ExitCode::SUCCESS);
             }
             println!(
-                "Fencing is off: a lost node may run its resources a second time. 'systole status' will keep saying so."
+                "Fencing is off: a lost node may run its resources a second time. 'systole status' will keep warning about it."
             );
         }
         Some(method @ ("watchdog" | "sbd")) => self_fencing(method, &parameters, arguments.restart, own)?,
@@ -71,11 +71,11 @@ fn list() {
     }
     if offers.is_empty() {
         println!(
-            "This host has no IPMI board, known hypervisor, sbd disk or watchdog. With another device ('pcs stonith list'):"
+            "This host has no BMC (IPMI), known hypervisor, sbd disk or watchdog. With another device ('pcs stonith list'):"
         );
         println!("    systole fence setup AGENT NAME=VALUE...");
     }
-    println!("For a trial without fencing:\n    systole fence setup none");
+    println!("For a test cluster without fencing:\n    systole fence setup none");
 }
 
 fn has_majority() -> bool {
@@ -103,12 +103,12 @@ fn device(agent: &str, parameters: &[&str], is_dry_run: bool, own: Run) -> Resul
         own("pcs stonith delete --force", &[&id])?;
         return Err(Problem::new(
             exit::ERROR,
-            format!("{agent} does not reach {node} with these parameters: {why}"),
+            format!("{agent} cannot reach {node} with these parameters: {why}"),
         ));
     }
     own("pcs property set stonith-enabled=true", &[])?;
     println!(
-        "{id} reports that {node} is on. To prove that it can reset it, on another node: systole fence test {node}"
+        "{id} reports that {node} is on. To test that it can reset it, on another node: systole fence test {node}"
     );
     println!("Fencing is enabled for the whole cluster (stonith-enabled=true).");
     let configuration = Configuration::new(Session::open(None)?.cib()?);
@@ -144,7 +144,7 @@ fn self_fencing(method: &str, parameters: &[&str], restart: bool, own: Run) -> R
     let fleet = host::fleet::Fleet::open(&Places::system())
         .map_err(|error| Problem::new(exit::ERROR, error.to_string()))?;
     if host::facts::nodes(&Places::system()).iter().any(|node| fleet.identity().hosts().get(node).is_none()) {
-        return refuse("the hosts do not know each other yet: run 'systole pcs cluster auth'");
+        return refuse("the hosts are not authenticated to each other yet: run 'systole pcs cluster auth'");
     }
     let is_prepared = |disk: &&str| {
         std::process::Command::new("sbd")

@@ -15,18 +15,18 @@ const VANISHES_WITHIN: Duration = Duration::from_secs(60);
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole fence test node2                  fences node2 after a question, and watches it go down\n  systole fence test node2 --status-only    asks its devices on this host, and harms nothing\n  systole fence test node2 --dry-run        shows what the fencing would interrupt\n\nThe result is kept as a node attribute (fence-proven, fence-checked); 'systole fence status' shows it.\nExit codes: 0 proven, 1 not, 105 no such node, 124 too late."
+    after_help = "Examples:\n  systole fence test node2                  fences node2 after confirmation, and checks that it goes down\n  systole fence test node2 --status-only    only queries its devices from this host\n  systole fence test node2 --dry-run        shows what the fencing would interrupt\n\nThe result is kept as a node attribute (fence-proven, fence-checked); 'systole fence status' shows it.\nExit codes: 0 passed, 1 failed, 105 no such node, 124 timeout."
 )]
 pub struct Arguments {
     /// The node to be fenced
     node: String,
-    /// Only ask its fence devices, on this host
+    /// Only query its fence devices from this host
     #[arg(long)]
     status_only: bool,
-    /// What is done to it: reboot or off
+    /// Fence action: reboot or off
     #[arg(long, default_value = "reboot", value_parser = ["reboot", "off"])]
     action: String,
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(short, long)]
     yes: bool,
 }
@@ -40,7 +40,7 @@ pub(super) fn run(arguments: &Arguments) -> Result<ExitCode, Problem> {
         let near = cib::options::closest(nodes.iter().map(String::as_str), &arguments.node)
             .map(|name| format!(" (did you mean '{name}'?)"))
             .unwrap_or_default();
-        return Err(Problem::new(105, format!("no node '{}' is known{near}", arguments.node)));
+        return Err(Problem::new(105, format!("unknown node '{}'{near}", arguments.node)));
     };
     let fences = Fences::in_use(&mut session)?;
     let ways = ways(&fences, &document, &nodes, &node)?;
@@ -60,7 +60,7 @@ pub(super) fn run(arguments: &Arguments) -> Result<ExitCode, Problem> {
 
 fn asked(node: &str, action: &str) -> Result<bool, Problem> {
     eprint!(
-        "This {} {node} for real, without stopping anything there first.\nType the node's name to go on: ",
+        "This {} {node} for real, without stopping anything there first.\nType the node's name to continue: ",
         if action == "off" { "switches off" } else { "resets" }
     );
     let _ = std::io::stderr().flush();
@@ -105,18 +105,18 @@ fn check(session: &mut Session, fences: &Fences, ways: &[Way], node: &str) -> Re
         }
     }
     if good.is_empty() {
-        return Err(Problem::new(1, format!("nothing that answers on this host can fence {node}")));
+        return Err(Problem::new(1, format!("no device that responds on this host can fence {node}")));
     }
     let here = session.client()?.status()?.node;
     let how = format!("{} answered on {here}", good.join(", "));
     record::write(session, node, CHECKED, &Proof { at: now(), how })?;
-    println!("{node} can be fenced as far as its devices say; only a real fencing proves it.");
+    println!("{node} can be fenced according to its devices; only a full test confirms it.");
     Ok(ExitCode::SUCCESS)
 }
 
 fn check_device(fences: &Fences, id: &str, node: &str) -> Result<bool, Problem> {
     if id == cluster::fencing::WATCHDOG_DEVICE {
-        println!("  {id}: there is nothing to ask; the node takes itself down");
+        println!("  {id}: nothing to query; the node fences itself");
         return Ok(true);
     }
     let device = fences.device(id)?;
@@ -126,7 +126,7 @@ fn check_device(fences: &Fences, id: &str, node: &str) -> Result<bool, Problem> 
         return Ok(false);
     }
     let knows = fences.fences(device, node)?;
-    println!("  {id}: works, and {} {node}", if knows { "knows" } else { "does not know" });
+    println!("  {id}: works, and {} {node}", if knows { "knows" } else { "does not list" });
     Ok(knows)
 }
 
@@ -137,11 +137,11 @@ fn prove(session: &mut Session, node: &str, action: &str) -> Result<ExitCode, Pr
     let begun = Instant::now();
     commands::fencing::fence_now(client, node, action, "systole fence test")?;
     println!(
-        "The devices say that {node} is down, after {:.1} s. Watching whether it is …",
+        "The devices report that {node} is down, after {:.1} s. Verifying …",
         begun.elapsed().as_secs_f64()
     );
     let proof = observer.keep_proof(session, VANISHES_WITHIN)?;
-    println!("Proven: {node} went down by {}.", proof.how);
+    println!("Test passed: {node} was fenced by {}.", proof.how);
     Ok(ExitCode::SUCCESS)
 }
 

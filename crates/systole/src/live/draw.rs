@@ -90,8 +90,8 @@ fn body(board: &Board, room: usize) -> Vec<Line<'static>> {
     let hidden = &lines[shown..];
     let bad = hidden.iter().filter(|row| !row.well).count();
     let rest = match bad {
-        0 => format!("… {} more, all well", hidden.len()),
-        bad => format!("… {} more, {bad} of them not well", hidden.len()),
+        0 => format!("… {} more, all healthy", hidden.len()),
+        bad => format!("… {} more, {bad} of them with problems", hidden.len()),
     };
     let tone = if bad == 0 { Tone::Quiet } else { Tone::Bad };
     let mut out: Vec<Line<'static>> = lines[..shown].iter().map(|line| row(line)).collect();
@@ -143,8 +143,8 @@ fn happened(area: &mut ratatui::Frame<'_>, place: Rect, frame: &Frame<'_>, shown
         keys.push("h commands");
     }
     let title = match shown.back {
-        0 => " What happened ".to_owned(),
-        back => format!(" What happened ({back} newer below) "),
+        0 => " Events ".to_owned(),
+        back => format!(" Events ({back} newer below) "),
     };
     let keys = format!(" {} ", keys.join(" · "));
     let width = usize::from(place.width);
@@ -230,9 +230,9 @@ mod tests {
     fn short_of_room_what_is_wrong_stays() {
         let board = Board { resources: rows(3, 1), ..Board::default() };
         assert_eq!(texts(&body(&board, 5)), ["", "r0", "r1", "r2", "r3"]);
-        assert_eq!(texts(&body(&board, 3)), ["r3", "r0", "… 2 more, all well"]);
+        assert_eq!(texts(&body(&board, 3)), ["r3", "r0", "… 2 more, all healthy"]);
         let board = Board { resources: rows(0, 3), ..Board::default() };
-        assert_eq!(texts(&body(&board, 2)), ["r0", "… 2 more, 2 of them not well"]);
+        assert_eq!(texts(&body(&board, 2)), ["r0", "… 2 more, 2 of them with problems"]);
     }
 
     #[test]

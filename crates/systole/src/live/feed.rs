@@ -153,7 +153,7 @@ fn picture(source: &Source) -> Result<Picture, Problem> {
 /// What the DC is doing.
 fn plan(status: &api::Status) -> Option<String> {
     if status.settled {
-        return Some("nothing left to do".to_owned());
+        return Some("the cluster is idle".to_owned());
     }
     let transition = status.transition.as_ref()?;
     let waiting = match transition.waiting_for.as_slice() {
@@ -161,7 +161,10 @@ fn plan(status: &api::Status) -> Option<String> {
         [first] => format!(", waiting for {first}"),
         [first, rest @ ..] => format!(", waiting for {first} and {} more", rest.len()),
     };
-    Some(format!("plan {}: {} of {} done{waiting}", transition.number, transition.done, transition.total))
+    Some(format!(
+        "transition {}: {} of {} done{waiting}",
+        transition.number, transition.done, transition.total
+    ))
 }
 
 fn keyboard(sender: &SyncSender<Message>, stop: &AtomicBool) {

@@ -44,7 +44,7 @@ pub fn read(file: Option<&Path>) -> Result<String, Problem> {
 pub fn begin(cib: &str, hosts: &Hosts) -> Result<(Rehearsal, Start), Problem> {
     let invalid = |why| Problem::new(exit::DATA, why);
     let progress = parallel::Progress::new();
-    progress.show("Loading the present state");
+    progress.show("Loading the current state");
     let nodes = BTreeSet::from_iter(cluster_nodes(cib).map_err(invalid)?);
     let conf = corosync::read(hosts.corosync_conf.as_deref(), &nodes)?;
     let (token, noticed_after) = corosync::timeouts(conf.as_ref(), nodes.len(), hosts.token);

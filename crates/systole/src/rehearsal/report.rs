@@ -30,7 +30,7 @@ pub fn name(verdict: Verdict) -> &'static str {
 pub fn print(start: &Start, results: Vec<String>, verdict: Verdict, summary: String) {
     let idle = start.not_running.iter().map(|(id, why)| match start.down.contains(id) {
         true => format!("{id} IS DOWN before any failure: {why}"),
-        false => format!("{id} does not run, and is not tested: {why}"),
+        false => format!("{id} is not running, and is not tested: {why}"),
     });
     let head = idle.chain(doubts(start).into_iter().map(|text| format!("UNKNOWN: {text}"))).collect();
     let assumed = start.assumptions.iter().map(|text| format!("Assumed: {text}")).collect();

@@ -11,17 +11,17 @@ use simulator::scenario::play;
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole simulate                               the running cluster against 100 storms of random faults\n  systole simulate cib.xml --seeds 1000          a saved CIB against more of them\n  systole simulate cib.xml --seed 17 --minimise  the timeline of one, with the fewest faults that end badly\n  systole simulate power-cut.scenario            the scenario, with what the cluster does after each event\n  systole simulate power-cut.scenario --record   the same, written into the file\n  systole simulate power-cut.scenario --check    whether the cluster still does what the file says\n\nA scenario:\n  nodes node1 node2\n  configuration my-cluster.xml       what 'cibadmin --query' prints\n  start\n  power off node1\n\nAll that can happen: docs/scenarios.md"
+    after_help = "Examples:\n  systole simulate                               the running cluster against 100 storms of random faults\n  systole simulate cib.xml --seeds 1000          a saved CIB against more of them\n  systole simulate cib.xml --seed 17 --minimise  the timeline of one, with the fewest faults that make it fail\n  systole simulate power-cut.scenario            the scenario, with what the cluster does after each event\n  systole simulate power-cut.scenario --record   the same, written into the file\n  systole simulate power-cut.scenario --check    whether the cluster still does what the file says\n\nA scenario:\n  nodes node1 node2\n  configuration my-cluster.xml       what 'cibadmin --query' prints\n  start\n  power off node1\n\nScenario reference: docs/scenarios.md"
 )]
 pub struct Arguments {
-    /// A saved CIB or a scenario; - is standard input. Without it: the running cluster
+    /// A saved CIB or a scenario; - is standard input (default: the running cluster)
     file: Option<PathBuf>,
     #[command(flatten)]
     storms: storms::Options,
-    /// Write into the scenario what the cluster does
+    /// Record the cluster's actions in the scenario file
     #[arg(long, conflicts_with = "check")]
     record: bool,
-    /// Only say where the cluster does something else than the scenario says, and end with 1 then
+    /// Report only differences from the recorded actions, and exit with 1 if there are any
     #[arg(long)]
     check: bool,
 }
@@ -42,11 +42,11 @@ fn simulate(arguments: &Arguments) -> Result<ExitCode, Problem> {
     let misused = |text: &str| Err(Problem::new(exit::USAGE, text));
     match arguments.file.as_deref().filter(|_| !is_cib) {
         Some(_) if arguments.storms.are_given() => misused(
-            "a scenario says itself what happens and when: it takes no options but --record and --check",
+            "a scenario defines its own events and timing: it takes no options but --record and --check",
         ),
         Some(file) => play_scenario(file, text, arguments),
         None if arguments.record || arguments.check => {
-            misused("--record and --check need a scenario, and this is a CIB")
+            misused("--record and --check need a scenario, but this is a CIB")
         }
         None => storms::run(&text, &arguments.storms),
     }

@@ -16,13 +16,13 @@ const USUAL_SEEDS: u32 = 100;
 
 #[derive(Debug, clap::Args)]
 pub struct Options {
-    /// How many storms are played; else 100
+    /// Number of storms (random fault sequences) to simulate (default: 100)
     #[arg(long, value_name = "NUMBER", conflicts_with = "seed", value_parser = clap::value_parser!(u32).range(1..=100_000))]
     seeds: Option<u32>,
-    /// Play this storm alone, and show its timeline
+    /// Simulate only this storm, and show its timeline
     #[arg(long, value_name = "NUMBER")]
     seed: Option<u64>,
-    /// Leave out every fault that is not needed for a bad end, and show the timeline of the first such storm
+    /// Reduce the first failing storm to the faults that make it fail, and show its timeline
     #[arg(long, alias = "minimize")]
     minimise: bool,
     #[command(flatten)]

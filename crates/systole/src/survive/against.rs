@@ -76,7 +76,7 @@ impl Changes {
                 self.better.push(format!("{new}: nothing runs twice any more"))
             }
             _ if (before.verdict, after.verdict) == (Verdict::Unknown, Verdict::Survives) => {
-                self.better.push(format!("{new}: survived, before unknown"))
+                self.better.push(format!("{new}: survived, previously unknown"))
             }
             _ => return true,
         }
@@ -111,7 +111,7 @@ impl Changes {
             texts.iter().for_each(|text| println!("{title} {}", plain(text)));
         }
         if all.iter().all(|(_, texts)| texts.is_empty()) {
-            println!("Every failure ends as before.");
+            println!("Every failure has the same result as before.");
         }
         for (number, which) in [(self.only_before, "before"), (self.only_after, "with the change")] {
             if number > 0 {

@@ -19,7 +19,7 @@ use crate::rehearsal::{self, report};
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole survive                            each host, network, fence device and service of the running cluster fails once\n  systole survive --failures 2               and each of them after each other one\n  systole survive cib.xml --against new.xml  what a change makes better or worse\n  systole survive --json | jq '.failures[] | select(.survived | not)'\n\nExit codes: 0 all services run and survive every failure; 1 one is down, stays down or runs twice, or the change\nmakes something worse; 3 unknown, for the reason that is shown."
+    after_help = "Examples:\n  systole survive                            each host, network, fence device and service of the running cluster fails once\n  systole survive --failures 2               also every pair of failures\n  systole survive cib.xml --against new.xml  what a change makes better or worse\n  systole survive --json | jq '.failures[] | select(.survived | not)'\n\nExit codes: 0 all services run and survive every failure; 1 one is down, stays down or runs twice, or the change\nmakes something worse; 3 unknown, for the reason that is shown."
 )]
 pub struct Arguments {
     /// A saved CIB instead of the running cluster's; - is standard input
@@ -27,10 +27,10 @@ pub struct Arguments {
     /// The same as FILE
     #[arg(short = 'x', long, value_name = "FILE", conflicts_with = "file")]
     xml_file: Option<PathBuf>,
-    /// How many things fail, one after the other
+    /// Number of consecutive failures
     #[arg(long, value_name = "NUMBER", default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=2))]
     failures: u8,
-    /// Compare with this configuration, and tell only what is different with it
+    /// Compare with this configuration, and report only the differences
     #[arg(long, value_name = "FILE")]
     against: Option<PathBuf>,
     #[command(flatten)]

@@ -27,7 +27,7 @@ fn a_deleted_resource_comes_back_enabled() {
     assert!(host.cib().contains("<primitive id=\"A\"") && !host.cib().contains("target-role"));
     let events = run(&host, "systole events --resource A --since '1h ago'").out;
     assert!(events.contains("stop A on node1") && !events.contains("members:"), "{events}");
-    assert!(events.contains("plan "), "{events}");
+    assert!(events.contains("transition "), "{events}");
     // words of other events than notices, which have only their text
     assert_eq!(run(&host, "systole events --resource came --resource plan --resource root").out, "");
     assert_eq!(run(&host, "systole events --until '1h ago'; systole events --node node10").out, "");

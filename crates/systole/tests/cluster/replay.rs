@@ -42,7 +42,7 @@ fn a_replay_shows_what_the_node_did_as_far_as_its_recording_is_whole() {
 fn storms_find_a_service_without_a_monitor() {
     let host = Host::start(CONFIGURATION);
     host.tools.write("cib.xml", &host.cib().replace("stop-all-resources", "symmetric-cluster"));
-    says(&run(&host, "systole simulate --seeds 2"), 0, "A does not run, and is not tested");
+    says(&run(&host, "systole simulate --seeds 2"), 0, "A is not running, and is not tested");
     let found = run(&host, "systole simulate cib.xml --seeds 12 --minimise");
     for text in ["* A fails", "A STAYS DOWN: A has no monitor", "Assumed: "] {
         says(&found, 1, text);

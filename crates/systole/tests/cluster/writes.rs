@@ -65,7 +65,7 @@ const BY_CIBADMIN: &[Refused] = &[
     (
         "cibadmin -C -o resources -X '<primitive id=\"A\" class=\"ocf\" provider=\"pacemaker\" type=\"Dummy\"/>'",
         108,
-        &["File exists", "primitive 'A' exists already"],
+        &["File exists", "primitive 'A' already exists"],
     ),
     (
         "cibadmin -C -o resources -X '<primitive id=\"ab\" class=\"ocf\" provider=\"pacemaker\" type=\"Dummy\"/>'",
@@ -214,11 +214,11 @@ const BY_TOOLS: &[Refused] = &[
 
 /// What is taken with a warning, and the warnings, each of which comes once.
 const WARNED: &[(&str, &[&str])] = &[
-    ("cibadmin -C -o constraints -X '<rsc_order id=\"ba\" first=\"B\" then=\"A\"/>'", &["circle"]),
-    ("pcs constraint order B then A", &["circle"]),
+    ("cibadmin -C -o constraints -X '<rsc_order id=\"ba\" first=\"B\" then=\"A\"/>'", &["form a cycle"]),
+    ("pcs constraint order B then A", &["form a cycle"]),
     (
         "sed 's/<constraints>/&<rsc_order id=\"ba\" first=\"B\" then=\"A\"\\/>/' now.xml >x.xml; pcs cluster cib-push --config x.xml",
-        &["circle"],
+        &["form a cycle"],
     ),
     (
         "cibadmin -C -o constraints -X '<rsc_location id=\"l\" rsc=\"A\" node=\"nod1\" score=\"1\"/>'",
@@ -230,9 +230,9 @@ const WARNED: &[(&str, &[&str])] = &[
     ),
     (
         "cibadmin -M -X '<nvpair id=\"fencing\" name=\"stonith-enabled\" value=\"maybe\"/>'",
-        &["'maybe' is no value"],
+        &["'maybe' is not a valid value"],
     ),
-    ("crm_attribute -n stonith-enabled -v maybe", &["'maybe' is no value"]),
+    ("crm_attribute -n stonith-enabled -v maybe", &["'maybe' is not a valid value"]),
     ("crm_attribute -n stonith-enabeld -v true", &["did you mean 'stonith-enabled'?"]),
     ("pcs resource create D ocf:pacemaker:Dummy meta target-rol=Stopped", &["did you mean 'target-role'?"]),
     ("pcs resource create D ocf:pacemaker:Dummy meta is-managed=perhaps", &["'perhaps' is"]),
@@ -301,8 +301,11 @@ fn what_is_doubtful_is_taken_with_one_warning() {
         let before = host.cib();
         let found = host.run(line);
         let once = texts.iter().all(|text| found.err.matches(text).count() == 1);
-        let warnings =
-            found.err.lines().filter(|line| line.contains("circle") || line.contains("Warning")).count();
+        let warnings = found
+            .err
+            .lines()
+            .filter(|line| line.contains("form a cycle") || line.contains("Warning"))
+            .count();
         if !once || found.code != 0 || warnings > texts.len() || host.cib() == before {
             wrong.push(format!("$ {line}\n{}{}= {}\nexpected {texts:?}", found.out, found.err, found.code));
         }

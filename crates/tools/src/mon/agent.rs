@@ -22,7 +22,7 @@ pub fn detach(words: &[String], pid_file: Option<&str>) -> ExitCode {
     let child = match started {
         Ok(child) => child,
         Err(error) => {
-            eprintln!("crm_mon: cannot go on in the background: {error}");
+            eprintln!("crm_mon: cannot run in the background: {error}");
             return ExitCode::from(71);
         }
     };

@@ -22,7 +22,7 @@ const KEYS: [(char, &str); 12] = [
     ('m', "fencing history"),
     ('c', "tickets"),
     ('f', "failure counts"),
-    ('n', "resources below their nodes"),
+    ('n', "resources grouped by node"),
     ('o', "operations"),
     ('r', "inactive resources"),
     ('R', "details"),
@@ -193,7 +193,7 @@ impl Screen {
             let mark = if self.is_shown(key) { '*' } else { ' ' };
             text.push_str(&format!("  {mark} {key}: {what}\n"));
         }
-        text.push_str("\n  q: end; any other key: back\n");
+        text.push_str("\n  q: quit; any other key: back\n");
         text
     }
 

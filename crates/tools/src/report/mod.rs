@@ -20,34 +20,29 @@ use window::Window;
 pub const TABLE: Table = Table {
     tool: "crm_report",
     effect: commands::Effect::Local,
-    about: "collect what is needed to understand a problem into one archive",
+    about: "collect logs and status into an archive for troubleshooting",
     options: &[
         value(
             'f',
             "from",
             "TIME",
-            "Begin: 'YYYY-MM-DD HH:MM:SS', or HH:MM:SS of today (unless told: 12 hours ago)",
+            "Start: 'YYYY-MM-DD HH:MM:SS', or HH:MM:SS of today (default: 12 hours ago)",
         ),
-        value('t', "to", "TIME", "End (unless told: now)"),
-        value(
-            'n',
-            "nodes",
-            "NODES",
-            "These nodes instead of all that the cluster knows (names with blanks between)",
-        ),
+        value('t', "to", "TIME", "End (default: now)"),
+        value('n', "nodes", "NODES", "Collect only from these nodes (space-separated)"),
         flag('S', "single-node", "Only this node"),
-        value('u', "user", "USER", "Who to be on other nodes (root unless told)"),
-        value('e', "rsh", "COMMAND", "How to reach other nodes (unless told: ssh -T)"),
+        value('u', "user", "USER", "User on other nodes (default: root)"),
+        value('e', "rsh", "COMMAND", "Remote shell command (default: ssh -T)"),
         value('l', "logfile", "FILE", "This log file too (may be given several times)"),
-        flag('M', "no-search", "Look for no log files"),
+        flag('M', "no-search", "Do not search for log files"),
         value(
             'p',
             "mask",
             "REGEX",
-            "Leave out values of parameters with such names too (may be given several times)",
+            "Also mask the values of parameters with matching names (may be given several times)",
         ),
         flag('d', "as-directory", "Leave a directory instead of an archive"),
-        value(NO_SHORT, "dest", "DEST", "Name of the directory or archive to make"),
+        value(NO_SHORT, "dest", "DEST", "Name of the directory or archive to create"),
         old_flag(NO_SHORT, "stream", "stream"),
         old_flag('C', "corosync", "corosync"),
         old_flag('v', "version", "version"),
@@ -94,7 +89,7 @@ fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
         let mut served = hosts::fetch(&others, &root, given, &window);
         for node in others {
             if let Err(why) = served.remove(&node).unwrap_or_else(|| fetch(&node, &root, given, &window)) {
-                lacking.push(format!("nothing from node {node}: {why}"));
+                lacking.push(format!("no data from node {node}: {why}"));
             }
         }
         for note in &lacking {
@@ -225,7 +220,7 @@ fn finish(root: &Path, destination: &Path, as_directory: bool, out: &mut Output)
         (root.parent().unwrap_or(Path::new("/")), root.file_name().unwrap_or_default().to_string_lossy());
     let result = if as_directory {
         if destination.exists() {
-            return Err(fail(format!("{} exists already: name another directory", destination.display())));
+            return Err(fail(format!("{} already exists: name another directory", destination.display())));
         }
         copy_folder(root, destination)
             .map_err(|error| fail(format!("{}: {error}", destination.display())))?;

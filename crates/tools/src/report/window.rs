@@ -24,7 +24,7 @@ impl Window {
             None => to.checked_sub(Span::new().hours(HOURS)).map_err(|error| error.to_string())?,
         };
         if from > to {
-            return Err(format!("the time begins ({}) after it ends ({})", text(&from), text(&to)));
+            return Err(format!("the start time ({}) is after the end time ({})", text(&from), text(&to)));
         }
         Ok(Window { from, to })
     }
@@ -58,7 +58,9 @@ fn moment(text: &str, now: &Zoned) -> Result<Zoned, String> {
         _ => None,
     };
     let moment = parsed.and_then(|at: DateTime| at.to_zoned(now.time_zone().clone()).ok());
-    moment.ok_or_else(|| format!("'{text}' is no time: write YYYY-MM-DD HH:MM:SS, or HH:MM:SS for today"))
+    moment.ok_or_else(|| {
+        format!("'{text}' is not a valid time: use YYYY-MM-DD HH:MM:SS, or HH:MM:SS for today")
+    })
 }
 
 fn numbers<const N: usize>(text: &str, separator: char) -> Option<[i16; N]> {
@@ -96,7 +98,7 @@ mod tests {
             "2026-01-02 00:00:00 2026-01-02 03:04:00"
         );
         assert_eq!(window(None, Some("10:00")).unwrap(), "2026-11-20 22:00:00 2026-11-21 10:00:00");
-        assert!(window(Some("11:00:00"), None).unwrap_err().contains("after it ends"));
-        assert!(window(Some("yesterday"), None).unwrap_err().contains("is no time"));
+        assert!(window(Some("11:00:00"), None).unwrap_err().contains("after the end time"));
+        assert!(window(Some("yesterday"), None).unwrap_err().contains("is not a valid time"));
     }
 }

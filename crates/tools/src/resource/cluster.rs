@@ -25,12 +25,12 @@ pub fn clean(call: &mut Call<'_>, all_history: bool, out: &mut Output) -> Result
     let interval_ms = match call.given.value("interval") {
         Some(_) if operation.is_none() => return Err(usage("--interval needs --operation")),
         Some(text) => Some(cib::value::parse_interval(text).ok_or_else(|| {
-            usage(format!("Invalid value '{text}' for --interval: a time such as 10s is needed"))
+            usage(format!("Invalid value '{text}' for --interval: a duration such as 10s is needed"))
         })?),
         None => None,
     };
     if all_history && operation.is_some() {
-        return Err(usage("--operation can be used only with --cleanup: --refresh forgets everything"));
+        return Err(usage("--operation can be used only with --cleanup: --refresh clears everything"));
     }
     let asked = call.given.value("resource");
     let resource = asked.map(|id| {
@@ -99,9 +99,9 @@ pub fn fail(call: &mut Call<'_>, out: &mut Output) -> Result<u8, Problem> {
 
 fn timeout(given: &Given) -> Result<Option<Duration>, Problem> {
     let Some(text) = given.value("timeout") else { return Ok(None) };
-    cib::value::parse_interval(text)
-        .map(|milliseconds| Some(Duration::from_millis(milliseconds)))
-        .ok_or_else(|| usage(format!("Invalid value '{text}' for --timeout: a time such as 30s is needed")))
+    cib::value::parse_interval(text).map(|milliseconds| Some(Duration::from_millis(milliseconds))).ok_or_else(
+        || usage(format!("Invalid value '{text}' for --timeout: a duration such as 30s is needed")),
+    )
 }
 
 /// `--wait`.

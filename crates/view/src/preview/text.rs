@@ -40,7 +40,7 @@ pub fn text(preview: &Preview) -> String {
         lines.extend(anyway.into_iter().map(|it| format!("  {}", change(it, preview))));
     }
     if preview.endless {
-        lines.push("More would follow: the cluster does not come to rest".to_owned());
+        lines.push("More would follow: the cluster does not become idle".to_owned());
     }
     lines.push(rest(preview));
     lines.extend(preview.unknown.iter().map(|text| format!("Unknown: {text}")));
@@ -102,7 +102,7 @@ fn stays(it: &Service, preview: &Preview) -> String {
     if has(Task::Stop) {
         format!("restarts on {}", on(Task::Stop))
     } else if has(Task::Reload) {
-        format!("takes new parameters on {} while it runs", on(Task::Reload))
+        format!("reloads its parameters on {}", on(Task::Reload))
     } else {
         "stays where it is".to_owned()
     }
@@ -115,7 +115,7 @@ fn promotion(it: &Service) -> Option<String> {
     let (before, after) = (promoted(&it.before), promoted(&it.after));
     match (before.as_slice(), after.as_slice()) {
         (old, new) if old == new => None,
-        (old, []) => Some(format!("it is not promoted on {} any more, nor elsewhere", list(old))),
+        (old, []) => Some(format!("it is demoted on {} and not promoted elsewhere", list(old))),
         ([], new) => Some(format!("it is promoted on {}", list(new))),
         (old, new) => Some(format!("it is promoted on {} instead of {}", list(new), list(old))),
     }

@@ -98,7 +98,7 @@ fn what_contradicts_itself_is_told_once_and_holds_up_nothing() {
         assert!(!line(name).contains("blocked"), "{}", outcome.text);
     }
     let about = |told: &[String], text| told.iter().filter(|line| line.contains(text)).count();
-    assert_eq!(about(&outcome.warnings, "is not kept"), 1, "{:?}", outcome.warnings);
+    assert_eq!(about(&outcome.warnings, "is ignored, because"), 1, "{:?}", outcome.warnings);
     assert_eq!(about(&outcome.remarks, "gone"), 1, "{:?}", outcome.remarks);
 }
 

@@ -190,7 +190,7 @@ fn of_orders_that_contradict_each_other_the_last_is_not_kept() {
     let outcome = execute(cluster(&resources, &constraints, ""));
     assert_eq!(
         outcome.warnings,
-        ["Ordering constraint 'o-b-a' is not kept, since with it actions wait for each other: \
+        ["Ordering constraint 'o-b-a' is ignored, because with it actions wait for each other: \
           b_start_0 -> a_start_0 (line 1)"]
     );
     assert_eq!(outcome.exit, 0);
@@ -211,7 +211,7 @@ fn a_migration_during_a_restart_of_its_storage_becomes_a_stop_and_a_start() {
     assert_eq!(
         outcome.warnings,
         [
-            "vm is stopped and started instead of migrated: no order of actions keeps what it needs up meanwhile"
+            "vm is stopped and started instead of migrated: no order of actions keeps its dependencies running during the migration"
         ]
     );
     let mut done = part(&outcome, "Executing");
@@ -253,7 +253,10 @@ fn a_plan_that_takes_too_much_work_is_given_up_but_for_fencing() {
     );
     let outcome = execute(cluster(&resources, &apart, "r1@n1"));
     let told = outcome.warnings.join("; ");
-    assert!(told.contains("too much work") && told.contains("constraints and instances of r"), "{told}");
+    assert!(
+        told.contains("exceeded its work limit") && told.contains("constraints and instances of r"),
+        "{told}"
+    );
     assert_eq!(part(&outcome, "Executing"), Vec::<String>::new());
 }
 

@@ -134,7 +134,7 @@ impl Run<'_> {
         let instance = around.find(|id| model.resources[*id].parent == Some(clone));
         parts.extend(instance.filter(|_| !parts.is_empty()).map(|instance| Contribution {
             change: format!("= {}", model.resources[instance].sort_index),
-            cause: "in all, colocations included".to_owned(),
+            cause: "in total, colocations included".to_owned(),
         }));
         parts
     }

@@ -53,7 +53,7 @@ pub fn cause(model: &Model, cause: Reason) -> String {
             let state = unavailable(&model.nodes[id]).unwrap_or_else(|| "its state".to_owned());
             format!("{} is {state}", node(id))
         }
-        Reason::NoQuorum => "this part of the cluster has no quorum".to_owned(),
+        Reason::NoQuorum => "this partition has no quorum".to_owned(),
         Reason::Order(index) => format!("order constraint {}", constraint(model, index)),
         Reason::Action(id) => format!("follows from {}", action(model, id)),
         Reason::DefinitionChanged { resource: id, node: on } => {
@@ -62,7 +62,7 @@ pub fn cause(model: &Model, cause: Reason) -> String {
         Reason::StateUnknown { resource: id, node: on } => {
             format!("the state of {} on {} is not known yet", resource(id), node(on))
         }
-        Reason::Transition(id) => format!("{} is not yet as it should be", resource(id)),
+        Reason::Transition(id) => format!("{} is not yet in its target state", resource(id)),
         Reason::FencingRequested(id) => format!("fencing of {} was requested", node(id)),
         Reason::Promotion(id) => format!("promotion score of {}", resource(id)),
     }

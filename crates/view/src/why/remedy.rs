@@ -156,7 +156,7 @@ impl Remedy {
 
 fn quorum(missing: &[String], unblock: bool) -> String {
     let start = match missing {
-        [] => "look at 'pcs quorum status'".to_owned(),
+        [] => "check 'pcs quorum status'".to_owned(),
         nodes => format!("start {}", super::words::list(nodes)),
     };
     match unblock {

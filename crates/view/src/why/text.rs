@@ -78,9 +78,9 @@ fn verdict(part: &ResourceWhy) -> String {
         Some(Shortfall::Blocked) => format!("{now}, and blocked"),
         Some(Shortfall::Stopped) if part.active_on.is_empty() => format!("{now}, and will not be started"),
         Some(Shortfall::Stopped) => format!("{now}, and has to stop"),
-        Some(Shortfall::Unpromoted) => format!("{now}, and its clone has too few promoted ones"),
+        Some(Shortfall::Unpromoted) => format!("{now}, and its clone has too few promoted instances"),
         Some(Shortfall::Waiting) => format!("{now}, and waits to be {then}"),
-        None if !part.obstacles.is_empty() => format!("{now}, and left alone"),
+        None if !part.obstacles.is_empty() => format!("{now}, and not managed"),
         None if now == then => format!("{now}, and that is where it should be"),
         None => format!("{now}, and should be {then}"),
     }

@@ -57,11 +57,11 @@ fn cause(it: &Cause) -> String {
         Cause::NoFenceDevice { .. } => {
             "fencing is enabled, and there is no fence device: the cluster starts nothing".to_owned()
         }
-        Cause::ClusterMaintenance => "maintenance-mode is on: the cluster touches nothing".to_owned(),
+        Cause::ClusterMaintenance => "maintenance-mode is on: resources are not managed".to_owned(),
         Cause::StopAll => "stop-all-resources is on".to_owned(),
         Cause::NoQuorum { missing, votes } => no_quorum(missing, *votes),
         Cause::Ticket { ticket, standby: false } => format!("ticket {ticket} is not granted"),
-        Cause::Ticket { ticket, standby: true } => format!("ticket {ticket} is held back (standby)"),
+        Cause::Ticket { ticket, standby: true } => format!("ticket {ticket} is in standby"),
         Cause::TargetRole { on, role } if role == "Stopped" => {
             format!("{on} is disabled (target-role=Stopped)")
         }
@@ -83,7 +83,7 @@ fn cause(it: &Cause) -> String {
         | Cause::Unexplained { .. } => short(it),
         Cause::Unmanaged { on, setting } => {
             let value = if setting == "is-managed" { "false" } else { "true" };
-            format!("{setting} of {on} is {value}: the cluster does not touch it")
+            format!("{setting} of {on} is {value}: the cluster does not manage it")
         }
         Cause::Node { node, state } => format!("{node} {}", node_state(*state)),
         Cause::FencingAwaited { node, devices } => {
@@ -107,7 +107,7 @@ fn cause(it: &Cause) -> String {
                 "{resource} has no standby that is in sync: if replication is synchronous, commits are blocked"
             )
         }
-        Cause::Starting { resource } => format!("{resource} is only just being started"),
+        Cause::Starting { resource } => format!("{resource} is still starting"),
         Cause::Locked { resource, node } => {
             format!("{resource} waits for {node}, which was shut down (shutdown-lock)")
         }
@@ -140,12 +140,12 @@ fn no_quorum(missing: &[String], votes: Option<Votes>) -> String {
     };
     match votes {
         Some(Votes { expected, wait_for_all: true, .. }) => {
-            format!("no quorum: it waits until all {expected} nodes were seen once{absent}")
+            format!("no quorum: it waits until all {expected} nodes have been seen once{absent}")
         }
         Some(Votes { present, needed, expected, .. }) => {
-            format!("no quorum: {present} of {expected} votes are there, {needed} are needed{absent}")
+            format!("no quorum: {present} of {expected} votes are present, {needed} are needed{absent}")
         }
-        None => format!("this part of the cluster has no quorum{absent}"),
+        None => format!("this partition has no quorum{absent}"),
     }
 }
 
@@ -156,8 +156,8 @@ fn node_state(state: NodeTrouble) -> &'static str {
         NodeTrouble::Leaving => "is shutting down",
         NodeTrouble::Standby => "is in standby",
         NodeTrouble::StandbyOnFail => "is in standby after a failure (on-fail=standby)",
-        NodeTrouble::Maintenance => "is in maintenance: the cluster touches nothing there",
-        NodeTrouble::Unclean => "is lost: nobody knows what still runs there until it has been fenced",
+        NodeTrouble::Maintenance => "is in maintenance: its resources are not managed",
+        NodeTrouble::Unclean => "is lost: the state of its resources is unknown until it has been fenced",
     }
 }
 
@@ -166,7 +166,7 @@ fn failure(it: &Cause) -> String {
     match it {
         Cause::Failed { resource, node, operation, result, blocked } => {
             let result = in_parentheses(result);
-            let end = if *blocked { ": the cluster leaves it alone until that is cleaned up" } else { "" };
+            let end = if *blocked { ": it is blocked until that is cleaned up" } else { "" };
             format!("{operation} of {resource} failed on {node}{result}{end}")
         }
         Cause::Recovering { resource, node, operation, result } => format!(
@@ -198,7 +198,9 @@ fn failure(it: &Cause) -> String {
             format!("{failed} on {node}{}: it cannot run there until {ends}{allowed}", in_parentheses(result))
         }
         Cause::AgentMissing { resource, node, agent } => {
-            format!("{agent} of {resource} is not installed on {node}, or misses something there: install it")
+            format!(
+                "{agent} of {resource} is not installed on {node}, or lacks a dependency there: install it"
+            )
         }
         _ => String::new(),
     }

@@ -117,7 +117,7 @@ fn scores_for_a_promotion_have_a_sum_of_their_own_and_no_instance_joins_another(
         ..Case::default()
     };
     let text = view::why::text(&why.why("A").unwrap());
-    assert!(text.contains("for its promotion there:") && text.contains("= 87  in all"), "{text}");
+    assert!(text.contains("for its promotion there:") && text.contains("= 87  in total"), "{text}");
     assert!(!text.contains("would move to") && !text.contains("would go to"), "{text}");
 }
 

@@ -7,13 +7,13 @@ pub(super) const ADDRESS: Wizard = Wizard {
     name: "virtual-ip",
     other_names: &["address"],
     category: Category::Basic,
-    title: "IP address that moves",
-    about: "An IPv4 or IPv6 address that is on one node at a time. The network must know it on each of them.",
+    title: "Floating IP address",
+    about: "An IPv4 or IPv6 address that is on one node at a time. It must be routable on every node.",
     parameters: &[
         ID,
         required("ip", Kind::Address, "the address"),
         NETMASK,
-        optional("nic", Kind::Text, "network interface; without it the one whose network fits"),
+        optional("nic", Kind::Text, "network interface (default: the one in the same subnet)"),
     ],
     example: &[("id", "vip"), ("ip", "192.0.2.10"), ("cidr_netmask", "24")],
     make: |answers| vec![address(answers.get("id"), answers).change()],
@@ -24,8 +24,8 @@ pub(super) const SYSTEMD: Wizard = Wizard {
     other_names: &["systemd", "unit"],
     category: Category::Basic,
     title: "Any service that systemd can run",
-    about: "One unit on one node at a time, with an address before it if you want. The unit must be installed on \
-            each node and disabled there, so that the cluster alone starts it.",
+    about: "One unit on one node at a time, optionally with a floating IP address. The unit must be installed on each \
+            node and disabled there, so that the cluster alone starts it.",
     parameters: &[
         ID,
         required("unit", Kind::Text, "name of the unit, such as grafana-server"),
@@ -45,15 +45,15 @@ pub(super) const MACHINE: Wizard = Wizard {
     name: "virtual-machine",
     other_names: &["vm", "libvirt-domain"],
     category: Category::Basic,
-    title: "Virtual machine of libvirt",
-    about: "A domain that moves to another node without a stop, if its disks are shared. Its XML definition must be \
-            at the same path on each node, and libvirt must not start it by itself.",
+    title: "libvirt virtual machine",
+    about: "A domain that can be live-migrated if its disks are shared. Its XML definition must be at the same path on \
+            each node, and libvirt must not start it by itself.",
     parameters: &[
         ID,
         required("config", Kind::Path, "XML definition of the domain"),
-        usual("hypervisor", Kind::Text, "qemu:///system", "address of the hypervisor"),
-        usual("live", Kind::YesNo, "yes", "move it while it runs"),
-        usual("migration_transport", Kind::Choice(&["ssh", "tls", "tcp"]), "ssh", "how it moves"),
+        usual("hypervisor", Kind::Text, "qemu:///system", "hypervisor URI"),
+        usual("live", Kind::YesNo, "yes", "use live migration"),
+        usual("migration_transport", Kind::Choice(&["ssh", "tls", "tcp"]), "ssh", "migration transport"),
     ],
     example: &[("id", "desktop"), ("config", "/etc/libvirt/qemu/desktop.xml")],
     make: |answers| {
@@ -72,12 +72,12 @@ pub(super) const MAIL: Wizard = Wizard {
     other_names: &["mail"],
     category: Category::Basic,
     title: "Mail when resources start or stop",
-    about: "Put it into a group or a colocation: it writes whenever it starts or stops. The nodes need a working \
+    about: "Put it into a group or a colocation: it sends mail whenever it starts or stops. The nodes need a working \
             mail command.",
     parameters: &[
         ID,
-        required("email", Kind::Text, "who gets the mails"),
-        usual("subject", Kind::Text, "Cluster", "how their subjects begin"),
+        required("email", Kind::Text, "recipient address"),
+        usual("subject", Kind::Text, "Cluster", "subject prefix"),
     ],
     example: &[("id", "letter"), ("email", "admins@example.com"), ("subject", "Shop")],
     make: |answers| {

@@ -20,7 +20,7 @@ pub(super) const POSTGRESQL: Wizard = Wizard {
         FSTYPE,
         usual("pgdata", Kind::Path, "/var/lib/postgresql/data", "data directory"),
         usual("config", Kind::Path, "/var/lib/postgresql/data/postgresql.conf", "configuration file"),
-        usual("pgctl", Kind::Path, "/usr/bin/pg_ctl", "the program pg_ctl of the version that is used"),
+        usual("pgctl", Kind::Path, "/usr/bin/pg_ctl", "path of pg_ctl for the version in use"),
         IP,
         NETMASK,
     ],
@@ -78,8 +78,8 @@ pub(super) const MARIADB: Wizard = Wizard {
     other_names: &["mysql"],
     category: Category::Database,
     title: "MariaDB with replication",
-    about: "MariaDB on several nodes: one can be written, the others copy from it, and the address is where it can be \
-            written. GTID replication and the replication user must be set up.",
+    about: "MariaDB on several nodes: a writable primary, replicas, and an address on the primary. GTID replication and \
+            the replication user must be set up.",
     parameters: &[
         ID,
         required("node_list", Kind::Names, "names of the nodes"),
@@ -111,8 +111,8 @@ pub(super) const GALERA: Wizard = Wizard {
     other_names: &[],
     category: Category::Database,
     title: "Galera cluster",
-    about: "MariaDB or MySQL with Galera on each node, all of which can be written. The wsrep provider must be \
-            configured (docs/guides/galera.md).",
+    about: "MariaDB or MySQL with Galera on each node, all of which are writable. The wsrep provider must be configured \
+            (docs/guides/galera.md).",
     parameters: &[
         ID,
         required("nodes", Kind::Names, "names of the nodes"),
@@ -135,8 +135,7 @@ pub(super) const REDIS: Wizard = Wizard {
     other_names: &["valkey"],
     category: Category::Database,
     title: "Redis with replication",
-    about: "Redis on several nodes: one can be written, the others copy from it, and the address is where it can be \
-            written.",
+    about: "Redis on several nodes: a writable primary, replicas, and an address on the primary.",
     parameters: &[
         ID,
         usual("config", Kind::Path, "/etc/redis/redis.conf", "configuration file"),

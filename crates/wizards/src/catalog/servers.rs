@@ -15,7 +15,7 @@ pub(super) const APACHE: Wizard = Wizard {
     parameters: &[
         ID,
         usual("configfile", Kind::Path, "/etc/apache2/apache2.conf", "main configuration file"),
-        optional("statusurl", Kind::Text, "page that tells that it works"),
+        optional("statusurl", Kind::Text, "URL of the status page"),
         IP,
         NETMASK,
         DEVICE,
@@ -60,8 +60,8 @@ pub(super) const HAPROXY: Wizard = Wizard {
     other_names: &[],
     category: Category::Server,
     title: "HAProxy load balancer",
-    about: "HAProxy as systemd runs it, where its address is. /etc/haproxy/haproxy.cfg must be the same on each node, \
-            and the unit disabled there.",
+    about: "HAProxy as a systemd unit, with a floating IP address. /etc/haproxy/haproxy.cfg must be the same on each \
+            node, and the unit disabled there.",
     parameters: &[ID, required("ip", Kind::Address, "address that clients use"), NETMASK],
     example: &[("id", "balancer"), ("ip", "192.0.2.22")],
     make: |answers| {
@@ -80,13 +80,13 @@ pub(super) const NFS: Wizard = Wizard {
     parameters: &[
         ID,
         required("device", Kind::Text, "block device with the file system"),
-        usual("directory", Kind::Path, "/srv/nfs", "where it is mounted, and what is exported"),
+        usual("directory", Kind::Path, "/srv/nfs", "mount point, which is also exported"),
         FSTYPE,
         required("ip", Kind::Address, "address that clients mount from"),
         NETMASK,
-        usual("clients", Kind::Text, "*", "who may mount it, such as 192.0.2.0/24"),
+        usual("clients", Kind::Text, "*", "allowed clients, such as 192.0.2.0/24"),
         usual("options", Kind::Text, "rw,no_root_squash", "options of the export"),
-        usual("fsid", Kind::Number(0, 65535), "1", "number of the export, another one for each"),
+        usual("fsid", Kind::Number(0, 65535), "1", "unique number of the export"),
         optional("drbd", Kind::Id, "promotable clone that provides the device, if it is on DRBD"),
     ],
     example: &[

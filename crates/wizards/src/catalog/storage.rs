@@ -17,7 +17,7 @@ pub(super) const FILESYSTEM: Wizard = Wizard {
     parameters: &[
         ID,
         required("device", Kind::Text, "block device, UUID=… or host:/share"),
-        required("directory", Kind::Path, "where it is mounted"),
+        required("directory", Kind::Path, "mount point"),
         FSTYPE,
         optional("options", Kind::Text, "mount options"),
     ],
@@ -40,7 +40,7 @@ pub(super) const LVM: Wizard = Wizard {
             "vg_access_mode",
             Kind::Choice(&["system_id", "lvmlockd", "clvmd", "tagging"]),
             "system_id",
-            "what keeps other nodes from using it",
+            "access mode that protects it from other nodes",
         ),
     ],
     example: &[("id", "volumes"), ("vgname", "vg0")],
@@ -57,7 +57,7 @@ pub(super) const DRBD: Wizard = Wizard {
     other_names: &[],
     category: Category::Storage,
     title: "DRBD device",
-    about: "A device that is copied to a second node, and can be written on one of them. The DRBD resource must be \
+    about: "A device that is replicated to a second node, and is writable on one of them. The DRBD resource must be \
             configured on both nodes, with fence handlers: without them an outdated copy can be promoted.",
     parameters: &[
         ID,
@@ -117,7 +117,7 @@ pub(super) const GFS2: Wizard = Wizard {
         required("locking", Kind::Id, "clone that runs DLM and lvmlockd"),
         required("vgname", Kind::Text, "name of the shared volume group"),
         required("lvname", Kind::Text, "logical volume with the file system"),
-        required("directory", Kind::Path, "where it is mounted"),
+        required("directory", Kind::Path, "mount point"),
         usual("options", Kind::Text, "noatime", "mount options"),
     ],
     example: &[

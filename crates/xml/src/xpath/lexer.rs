@@ -66,7 +66,7 @@ fn token(rest: &[char], operand_before: bool) -> Result<(Token, usize), String> 
         _ => {}
     }
     if !(first.is_alphabetic() || first == '_') {
-        return Err(format!("'{first}' cannot stand here"));
+        return Err(format!("'{first}' is not allowed here"));
     }
     let length = name_length(rest);
     let name: String = rest[..length].iter().collect();
@@ -83,7 +83,7 @@ fn token(rest: &[char], operand_before: bool) -> Result<(Token, usize), String> 
 fn number(rest: &[char]) -> Result<(Token, usize), String> {
     let length = rest.iter().take_while(|c| c.is_ascii_digit() || **c == '.').count();
     let text: String = rest[..length].iter().collect();
-    text.parse().map(|value| (Token::Number(value), length)).map_err(|_| format!("'{text}' is no number"))
+    text.parse().map(|value| (Token::Number(value), length)).map_err(|_| format!("'{text}' is not a number"))
 }
 
 fn name_length(rest: &[char]) -> usize {

@@ -187,8 +187,8 @@ impl Node {
     fn on_power_of_silent(&mut self, id: NodeId, watch: &mut Watch, power: Power, out: &mut Outbox) {
         let (target, devices) = (&watch.target, watch.level.ids().join("+"));
         let text = match power {
-            Power::Off => format!("{devices} says that {target} is off"),
-            Power::On => format!("{devices} says that {target} is on: waiting for Corosync"),
+            Power::Off => format!("{devices} reports that {target} is off"),
+            Power::On => format!("{devices} reports that {target} is on: waiting for Corosync"),
             Power::Unknown => format!("{devices} gave no clear answer about {target}: waiting for Corosync"),
         };
         self.notice(Severity::Info, text, out);

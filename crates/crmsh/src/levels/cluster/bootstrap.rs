@@ -14,7 +14,7 @@ use crate::levels::ended;
 use crate::own;
 use crate::shell::{Done, Given, Shell, Trouble};
 
-const YES: Opt = flag('y', "yes", "Do not ask");
+const YES: Opt = flag('y', "yes", "Do not ask for confirmation");
 const QUIET: Opt = old_flag('q', "quiet", "quiet");
 const INTERFACE: Opt =
     value('i', "interface", "IF", "Network interface or address of this host; once for each link");
@@ -22,7 +22,7 @@ const INTERFACE: Opt =
 const INIT: Table = Table {
     tool: "crm cluster init",
     effect: commands::Effect::ChangesHostByPlan,
-    about: "make a new cluster; with the stage qdevice, sbd or admin, add that to the running one",
+    about: "create a new cluster; with the stage qdevice, sbd or admin, add that to the running one",
     options: &[
         value('n', "name", "NAME", "Name of the cluster (hacluster)"),
         INTERFACE,
@@ -43,7 +43,7 @@ const INIT: Table = Table {
             "DEVICE",
             "Fence with this shared disk, which is initialized (may be repeated)",
         ),
-        value('w', "watchdog", "DEVICE", "The watchdog for both (/dev/watchdog)"),
+        value('w', "watchdog", "DEVICE", "Watchdog device (/dev/watchdog)"),
         value(NO_SHORT, "qnetd-hostname", "HOST", "Use the quorum device on this host"),
         value(NO_SHORT, "qdevice-port", "PORT", "Its port (5403)"),
         value(NO_SHORT, "qdevice-algo", "NAME", "ffsplit (default) or lms"),
@@ -76,10 +76,10 @@ const JOIN: Table = Table {
 const REMOVE: Table = Table {
     tool: "crm cluster remove",
     effect: commands::Effect::ChangesHostByPlan,
-    about: "take a node or the quorum device out of the cluster",
+    about: "remove a node or the quorum device from the cluster",
     options: &[
         value('c', "cluster-node", "NODE", "The node"),
-        flag('F', "force", "Also this host itself, or a node that is down"),
+        flag('F', "force", "Allow removing this host, or a node that is down"),
         flag(NO_SHORT, "qdevice", "Remove the quorum device"),
         YES,
         QUIET,
@@ -192,7 +192,7 @@ fn without_device(conf: &mut Section) -> Result<(), String> {
 fn confirm(call: &Call, question: &str) -> Done {
     match call.is_dry() || call.given.has("yes") || call.given.has("force") || call.shell.ask(question) {
         true => Ok(()),
-        false => Err(Trouble::new(format!("{question}? Not confirmed: -y does that"))),
+        false => Err(Trouble::new(format!("{question}? Not confirmed: use -y to confirm"))),
     }
 }
 

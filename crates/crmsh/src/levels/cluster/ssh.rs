@@ -14,11 +14,12 @@ use crate::shell::{Done, Given, Shell, Trouble};
 const OPTIONS: Table = Table {
     tool: "crm cluster",
     effect: commands::Effect::ChangesHost,
-    about: "the same on several hosts, by ssh",
+    about: "run on several hosts over ssh",
     options: &[],
     examples: &[],
 };
-const DIFF: Table = Table { options: &[flag(NO_SHORT, "checksum", "Only the SHA-256 of each")], ..OPTIONS };
+const DIFF: Table =
+    Table { options: &[flag(NO_SHORT, "checksum", "Compare only SHA-256 checksums")], ..OPTIONS };
 
 /// What a script printed on a host, or why it failed.
 type Answer = Result<Vec<u8>, String>;
@@ -93,7 +94,7 @@ fn tell(call: &Call, hosts: &[String], answers: Vec<Answer>) -> Done {
 fn on_all(hosts: &[String], script: &str, input: &[u8]) -> Vec<Answer> {
     std::thread::scope(|scope| {
         let runs: Vec<_> = hosts.iter().map(|host| scope.spawn(|| on(host, script, input))).collect();
-        runs.into_iter().map(|run| run.join().unwrap_or_else(|_| Err("broke off".to_owned()))).collect()
+        runs.into_iter().map(|run| run.join().unwrap_or_else(|_| Err("was interrupted".to_owned()))).collect()
     })
 }
 

@@ -15,7 +15,7 @@ pub const COMMANDS: &[Command] = &[
         &["weak_bond"],
         "RSC…",
         2,
-        "in one place, where none depends on another",
+        "colocate resources without making them depend on each other",
         weak_bond,
     ),
     command("template", ChangesCib, &[], "RSC…", 1, "one template for several primitives", template),

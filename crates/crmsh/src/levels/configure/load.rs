@@ -53,7 +53,7 @@ pub fn file(shell: &mut Shell, method: &str, path: &str, as_xml: bool) -> Done {
         });
         outcome.map_err(|trouble| {
             work.edited = before;
-            Trouble::new(format!("{path}: {}; nothing of it was taken", trouble.message))
+            Trouble::new(format!("{path}: {}; nothing was loaded", trouble.message))
         })
     })
 }

@@ -45,7 +45,7 @@ pub fn check_structure(shell: &mut Shell, _: &Given<'_>) -> Done {
                 return Err(Trouble::general(format!("{} {} is empty", object.kind, object.id)));
             }
             if !ids.insert((matches!(object.kind.as_str(), "node" | "acl_target"), object.id.clone())) {
-                return Err(Trouble::general(format!("{} is there twice", object.id)));
+                return Err(Trouble::general(format!("{} is defined twice", object.id)));
             }
         }
         Ok(())

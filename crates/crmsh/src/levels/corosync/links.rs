@@ -10,7 +10,7 @@ use crate::shell::{Done, Given, Shell, Trouble};
 
 pub const COMMANDS: &[Command] = &[
     command("show", ReadsHost, &[], "", 0, "addresses and options of each link", show),
-    command("add", ChangesHostByPlan, &[], "NODE=ADDRESS… [options NAME=VALUE…]", 1, "one more link", add),
+    command("add", ChangesHostByPlan, &[], "NODE=ADDRESS… [options NAME=VALUE…]", 1, "add a link", add),
     command(
         "update",
         ChangesHostByPlan,

@@ -16,7 +16,8 @@ pub const OPTIONS: Table = Table {
     options: &[DRY_RUN],
     examples: &[],
 };
-const DIFF: Table = Table { options: &[flag(NO_SHORT, "checksum", "Only the SHA-256 of each")], ..OPTIONS };
+const DIFF: Table =
+    Table { options: &[flag(NO_SHORT, "checksum", "Compare only SHA-256 checksums")], ..OPTIONS };
 
 pub fn push(shell: &mut Shell, given: &Given<'_>) -> Done {
     call(shell, given, &OPTIONS, |call| write(call, &call.nodes()?, &super::text()?))

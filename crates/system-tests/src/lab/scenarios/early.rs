@@ -37,7 +37,7 @@ pub fn dc(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     ensure(!outcome.was_switched, "the host was fenced in the ordinary way")?;
     cluster.settle()?;
     let why = cluster.ask(&["why", &resource(&victim)])?;
-    ensure(why.contains("question (fence: off)"), &format!("no timeline in:\n{why}"))?;
+    ensure(why.contains("status check (fence: off)"), &format!("no timeline in:\n{why}"))?;
     println!("{why}");
     Ok(vec![("DC power loss to starting elsewhere, early fencing", conclude(cluster, &victim, &outcome)?)])
 }

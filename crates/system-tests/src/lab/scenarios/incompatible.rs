@@ -176,7 +176,7 @@ pub fn bad_peer(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
         (vec!["version", &newer, "new"], format!("node3 speaks protocol {newer}")),
         (vec!["version", &older, "new"], format!("node3 speaks protocol {older}")),
         (vec!["version", &older, "standing"], format!("node3 speaks protocol {older}")),
-        (vec!["babble"], "what node3 sends cannot be read".to_owned()),
+        (vec!["babble"], "node3 sends messages that cannot be read".to_owned()),
     ] {
         play(cluster, &words, |cluster, _| {
             let shown = || cluster.tool("node2", &["status"]).map(|output| output.stdout).unwrap_or_default();

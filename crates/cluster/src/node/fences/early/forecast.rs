@@ -35,23 +35,23 @@ impl Node {
         let level = PowerLevel::of(&self.name_of(id), self.fencing.devices())?;
         let devices = level.ids().join("+");
         if self.fencing.early.is_refuted(id, &level) {
-            return Err(format!("{devices} said \"off\" about the running host, and is not believed"));
+            return Err(format!("{devices} reported \"off\" for the running host, and is not trusted"));
         }
         let asker =
             self.askers(id, &level).next().ok_or_else(|| format!("no other node may use {devices}"))?;
         let is_current =
             |check: &&PowerCheck| check.proof == level.proof && self.members.run(id) == Some(&check.run);
         let check = self.fencing.early.checks.get(&(id, asker)).filter(is_current);
-        let check = check.ok_or_else(|| format!("{devices} has not said \"on\" yet"))?;
+        let check = check.ok_or_else(|| format!("{devices} has not reported \"on\" yet"))?;
         let asker = self.name_of(asker);
         if check.power != Power::On {
             return Err(format!("{devices} failed or was too slow when {asker} asked for the status"));
         }
         if let Some(obstacle) = self.hurry_obstacle().or(self.hearing.dlm_runs.then_some(HAS_DLM)) {
-            return Err(format!("{asker} asks {devices} meanwhile, but {obstacle}"));
+            return Err(format!("{asker} queries {devices} meanwhile, but {obstacle}"));
         }
         let after = times.silence.unwrap_or(0) + check.took + HURRIED_RING;
-        Ok((after.min(times.timeout()), format!("{asker} asks {devices} at the first silence")))
+        Ok((after.min(times.timeout()), format!("{asker} queries {devices} as soon as the host is silent")))
     }
 
     /// The complaint about a host's devices that said "off" while it ran.
@@ -62,8 +62,8 @@ impl Node {
         let level =
             PowerLevel::of(&name, self.fencing.devices()).ok().filter(|level| early.is_refuted(id, level))?;
         Some(format!(
-            "{} said that {name} is off while it was running, so fencing by it may do nothing: check the plug or address, \
-             then run 'systole fence test {name}'",
+            "{} reported that {name} is off while it was running, so fencing by it may do nothing: check the \
+             plug or address, then run 'systole fence test {name}'",
             level.ids().join("+")
         ))
     }
