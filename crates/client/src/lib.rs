@@ -139,6 +139,17 @@ impl Client {
         self.get_text(&path, &[])
     }
 
+    /// Starts or stops the cluster services of another node.
+    pub fn set_node_running(&mut self, node: &str, running: bool) -> Result<api::Done> {
+        self.post("/nodes/services", &serde_json::json!({ "node": node, "running": running }))
+    }
+
+    /// The archive of `crm_report` for a period in epoch seconds. `masks` are patterns of further secret names.
+    pub fn report(&mut self, from: i64, to: i64, masks: &[String]) -> Result<Vec<u8>> {
+        let body = serde_json::json!({ "from": from, "to": to, "masks": masks });
+        self.send("POST", &target("/report", &[]), Some(body.to_string().into_bytes()))
+    }
+
     /// Signs a user in.
     pub fn sign_in(&mut self, who: &api::SignIn) -> Result<api::Session> {
         self.post("/sessions", who)

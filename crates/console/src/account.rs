@@ -5,6 +5,7 @@ use std::thread::JoinHandle;
 
 use commands::Problem;
 
+use crate::actions::Pending;
 use crate::cluster::Cluster;
 use crate::follow::Changes;
 use crate::lock;
@@ -18,6 +19,7 @@ pub struct Account {
     pub changes: Changes,
     /// Who signed in; none if the console was opened by its link.
     pub user: Option<String>,
+    pub pending: Pending,
     jobs: Mutex<Vec<JoinHandle<()>>>,
     failures: Mutex<Vec<Notice>>,
 }
@@ -25,7 +27,14 @@ pub struct Account {
 impl Account {
     pub fn new(cluster: Cluster, user: Option<String>) -> Arc<Account> {
         let changes = Changes::of(&cluster);
-        Arc::new(Account { cluster, changes, user, jobs: Mutex::default(), failures: Mutex::default() })
+        Arc::new(Account {
+            cluster,
+            changes,
+            user,
+            pending: Pending::default(),
+            jobs: Mutex::default(),
+            failures: Mutex::default(),
+        })
     }
 
     /// Whether the node has ended the session: its time is over, or the daemon was restarted.
@@ -67,6 +76,7 @@ impl Account {
             return;
         }
         self.changes.end();
+        crate::report::Report::close(&self);
         std::thread::spawn(move || {
             let jobs = std::mem::take(&mut *lock(&self.jobs));
             jobs.into_iter().for_each(|job| drop(job.join()));

@@ -60,7 +60,7 @@ impl Pair {
             .and_then(Iterator::collect::<Result<Vec<_>, _>>)
             .map_err(|error| of(&self.certificate, &error))?;
         if chain.is_empty() {
-            return Err(of(&self.certificate, &"there is no certificate in it"));
+            return Err(of(&self.certificate, &"the file contains no certificate"));
         }
         let key = PrivateKeyDer::from_pem_file(&self.key).map_err(|error| of(&self.key, &error))?;
         let pair = CertifiedKey::from_der(chain, key, &host::tls_provider());
@@ -156,7 +156,9 @@ impl ResolvesServerCert for Current {
             match self.pair.read() {
                 Ok(key) => newest.1 = Arc::new(key),
                 // one of the two may be written a moment later
-                Err(error) => tracing::warn!(error, "the certificate before it is used on"),
+                Err(error) => {
+                    tracing::warn!(error, "cannot reload the certificate; keeping the previous one")
+                }
             }
         }
         Some(newest.1.clone())

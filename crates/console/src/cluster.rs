@@ -87,7 +87,10 @@ impl Cluster {
     /// No node answers, or the console shows a file.
     pub fn client(&self) -> Result<Client, Problem> {
         if self.saved.is_some() {
-            return Err(Problem::new(1, "This is a saved configuration, and that needs a running cluster."));
+            return Err(Problem::new(
+                1,
+                "This needs a running cluster; the console is showing a saved configuration.",
+            ));
         }
         self.way.client()
     }
@@ -119,10 +122,13 @@ impl Cluster {
     /// # Errors
     /// The node has no such file, or refuses this user.
     pub fn scene_of_plan(&self, file: &str) -> Result<Scene, Problem> {
-        let mut client = self.client()?;
-        let document = parse(client.plan_input(file)?)?;
-        let mask = secrets::mask(&[&document], Some(&mut client));
-        Ok(Scene::saved(Arc::new(Picture::new(document, None, Arc::default(), mask))))
+        Ok(self.scene_of(parse(self.client()?.plan_input(file)?)?))
+    }
+
+    /// The cluster as a saved CIB has it.
+    pub fn scene_of(&self, document: xml::Document) -> Scene {
+        let mask = self.mask(&[&document]);
+        Scene::saved(Arc::new(Picture::new(document, None, Arc::default(), mask)))
     }
 
     /// A mask for CIBs other than the newest.

@@ -1,13 +1,15 @@
 //! The routes that pages use: data made from the newest scene, previews and changes.
 
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::extract::Query;
+use axum::extract::{DefaultBodyLimit, Query};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{MethodRouter, get, post};
 use axum::{Extension, Json, Router};
+use base64::prelude::{BASE64_STANDARD, Engine};
 use cib::options;
 use commands::Problem;
 use serde::{Deserialize, Serialize};
@@ -17,12 +19,13 @@ use tokio_stream::StreamExt;
 use tokio_stream::wrappers::WatchStream;
 
 use crate::account::Account;
-use crate::actions::{self, Wish};
+use crate::actions::{self, Definition, Wish};
 use crate::certificate::Pair;
 use crate::network::Sender;
 use crate::pages::attention::{self, Attention};
 use crate::pages::{self, constraints, form, incidents, nodes, notices, plans, settings, versions};
 use crate::picture::Scene;
+use crate::report::Report;
 use crate::secrets;
 use crate::server::{ask_who, refuse};
 
@@ -35,6 +38,9 @@ static WRITERS: Semaphore = Semaphore::const_new(8);
 /// Shortest time between two announcements of a change to one page.
 const PACE: Duration = Duration::from_millis(50);
 
+/// Largest upload of a report, in bytes of Base64.
+const MAX_UPLOAD: usize = 65 << 20;
+
 type Visitor = Extension<Arc<Account>>;
 type Answer<T> = Result<T, Problem>;
 
@@ -44,20 +50,40 @@ type Answer<T> = Result<T, Problem>;
 struct Asked {
     /// The resource, node, agent, change or search text that is meant.
     id: String,
-    /// The saved input of a plan, to be looked at instead of the present.
+    /// The saved input of a plan, to be looked at instead of the present. One with a `/` is in the user's report.
     plan: Option<String>,
+    /// A period, in epoch milliseconds.
+    from: u64,
+    to: Option<u64>,
+    /// Which lines of a report's file.
+    filter: String,
+    page: usize,
+    /// How many of the wishes of a preview are the change set that it starts from.
+    pending: usize,
 }
 
 /// One request for data.
 struct Request<'a> {
     account: &'a Account,
     asked: Asked,
+    /// Changes that count as made.
+    pending: &'a [Wish],
 }
 
 impl Request<'_> {
     fn scene(&self) -> Answer<Scene> {
         let cluster = &self.account.cluster;
-        self.asked.plan.as_ref().map_or_else(|| cluster.scene(), |file| cluster.scene_of_plan(file))
+        match &self.asked.plan {
+            Some(file) if file.contains('/') => {
+                Ok(cluster.scene_of(Report::of(self.account)?.document(file)?))
+            }
+            Some(file) => cluster.scene_of_plan(file),
+            None => self.account.pending.scene(cluster, cluster.scene()?, self.pending),
+        }
+    }
+
+    fn period(&self) -> RangeInclusive<u64> {
+        self.asked.from..=self.asked.to.unwrap_or(u64::MAX)
     }
 
     fn found<T>(&self, what: &str, page: Option<T>) -> Answer<T> {
@@ -81,12 +107,14 @@ pub fn routes<S: Clone + Send + Sync + 'static>(certificate: Option<Pair>) -> Ro
         .route("/data/settings", page(|it| Ok(settings::settings(&it.scene()?.picture))))
         .route(
             "/data/incidents",
-            page(|it| it.scene().map(|it| incidents::incidents(&it.events, &it.changes, &it.mask))),
+            page(|it| {
+                it.scene().map(|now| incidents::incidents(&now.events, &now.changes, &now.mask, it.period()))
+            }),
         )
-        .route("/data/events", page(|it| Ok(notices::search(&it.scene()?, &it.asked.id))))
+        .route("/data/events", page(|it| Ok(notices::search(&it.scene()?, &it.asked.id, it.period()))))
         .route("/data/versions", page(all_versions))
         .route("/data/version", page(version))
-        .route("/data/plans", page(|it| Ok(plans::plans(&it.scene()?))))
+        .route("/data/plans", page(|it| Ok(plans::plans(&it.scene()?, it.period()))))
         .route("/data/replay", page(|it| Ok(plans::replay(&it.scene()?, &it.account.cluster.scene()?))))
         .route("/data/agents", page(agents))
         .route("/data/agent", page(agent))
@@ -95,17 +123,35 @@ pub fn routes<S: Clone + Send + Sync + 'static>(certificate: Option<Pair>) -> Ro
         .route("/data/text", page(text))
         .route("/data/xml", page(|it| Ok(it.scene()?.shown.document.to_pretty())))
         .route("/data/cib", page(cib))
+        .route("/data/definition", page(definition))
+        .route("/data/parameters", page(|it| Ok(pages::objects::parameters(&it.scene()?.picture))))
+        .route("/data/report/open", post(open_report).layer(DefaultBodyLimit::max(MAX_UPLOAD)))
+        .route(
+            "/data/report",
+            page(|it| Ok(Report::of(it.account).map(|it| it.contents()).unwrap_or_default())),
+        )
+        .route("/data/report/file", page(report_file))
+        .route("/data/report/archive", get(report_archive))
         .route("/data/changes", get(changes))
         .route("/data/preview", post(preview))
         .route("/data/apply", post(apply))
 }
 
+/// A POST brings a change set, and gets the page as it would be afterwards.
 fn page<T: Serialize, S: Clone + Send + Sync + 'static>(
     make: impl Fn(&Request<'_>) -> Answer<T> + Clone + Send + Sync + 'static,
 ) -> MethodRouter<S> {
-    get(move |Extension(account): Visitor, Query(asked): Query<Asked>| {
-        work(&READERS, account, move |account| Ok(Json(make(&Request { account, asked })?).into_response()))
-    })
+    let answer = move |Extension(account): Visitor, Query(asked): Query<Asked>, pending: Vec<Wish>| {
+        work(&READERS, account, move |account| {
+            Ok(Json(make(&Request { account, asked, pending: &pending })?).into_response())
+        })
+    };
+    let live = answer.clone();
+    get(move |account: Visitor, asked: Query<Asked>| live(account, asked, Vec::new())).post(
+        move |account: Visitor, asked: Query<Asked>, Json(pending): Json<Vec<Wish>>| {
+            answer(account, asked, pending)
+        },
+    )
 }
 
 /// Does blocking work on a thread of its own. It is finished even if the browser goes away.
@@ -124,7 +170,7 @@ async fn work(
         }
     });
     made.await.unwrap_or_else(|_| {
-        refuse(StatusCode::INTERNAL_SERVER_ERROR, "This page could not be made: see the console's log.")
+        refuse(StatusCode::INTERNAL_SERVER_ERROR, "Internal error: see the console's log.")
     })
 }
 
@@ -151,10 +197,11 @@ fn all_versions(request: &Request<'_>) -> Answer<Vec<versions::Version>> {
     if !(scene.rights.write_all && scene.rights.read_all) {
         return Err(Problem::new(
             4,
-            "The history of the configuration is only for users who may change all of it.",
+            "The change history needs write permission for the whole configuration.",
         ));
     }
-    Ok(scene.changes.iter().rev().map(|it| versions::version(it, &scene.mask)).collect())
+    let is_wanted = |it: &&api::Change| request.period().contains(&(it.at.unsigned_abs() * 1000));
+    Ok(scene.changes.iter().rev().filter(is_wanted).map(|it| versions::version(it, &scene.mask)).collect())
 }
 
 /// An earlier configuration, and what has changed since.
@@ -211,6 +258,55 @@ fn text(request: &Request<'_>) -> Answer<String> {
     Ok(actions::text::show(document, &objects))
 }
 
+fn definition(request: &Request<'_>) -> Answer<Definition> {
+    let found = change::definitions::find(&request.scene()?.shown, &request.asked.id).map(Definition::of);
+    request.found("constraint, template, tag or alert", found)
+}
+
+#[derive(Deserialize)]
+#[serde(untagged)]
+enum ReportSource {
+    /// In Base64.
+    Upload { archive: String },
+    /// In epoch milliseconds.
+    Period { from: i64, to: i64 },
+}
+
+async fn open_report(Extension(account): Visitor, Json(source): Json<ReportSource>) -> Response {
+    work(&WRITERS, account, move |account| {
+        // this also learns the private parameters of all agents
+        let rights = account.cluster.scene()?.rights;
+        if !(rights.read_all && rights.write_all) {
+            return Err(Problem::new(
+                4,
+                "Logs and reports need write permission for the whole configuration.",
+            ));
+        }
+        let archive = match source {
+            ReportSource::Upload { archive } => {
+                BASE64_STANDARD.decode(archive).map_err(|error| Problem::new(1, error.to_string()))?
+            }
+            ReportSource::Period { from, to } => {
+                let mut client = account.cluster.client()?;
+                client.set_timeout(actions::LONGEST_JOB);
+                client.report(from / 1000, to / 1000, &secrets::patterns(secrets::private_names()))?
+            }
+        };
+        Report::open(account, archive)?;
+        Ok(Json(json!({})).into_response())
+    })
+    .await
+}
+
+fn report_file(request: &Request<'_>) -> Answer<crate::report::Excerpt> {
+    let Asked { id, filter, page, .. } = &request.asked;
+    Report::of(request.account)?.excerpt(id, filter, *page, &request.account.cluster.mask(&[]))
+}
+
+async fn report_archive(Extension(account): Visitor) -> Response {
+    work(&READERS, account, |account| Ok(Report::of(account)?.archive.clone().into_response())).await
+}
+
 /// The whole CIB without secrets, as a file for `systole console --cib` or `crm_simulate`.
 fn cib(request: &Request<'_>) -> Answer<String> {
     let mut document = request.scene()?.configuration.document.clone();
@@ -244,8 +340,9 @@ async fn preview(
     Json(wishes): Json<Vec<Wish>>,
 ) -> Response {
     work(&READERS, account, move |account| {
-        let scene = Request { account, asked }.scene()?;
-        Ok(Json(actions::preview(&account.cluster, &scene, &wishes)?).into_response())
+        let (pending, wishes) = wishes.split_at(asked.pending.min(wishes.len()));
+        let scene = Request { account, asked, pending }.scene()?;
+        Ok(Json(actions::preview(&account.cluster, &scene, wishes)?).into_response())
     })
     .await
 }

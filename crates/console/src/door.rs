@@ -75,7 +75,7 @@ impl Door {
 
     /// Exchanges the link's key for a session: the cookie, and the half that the page keeps.
     pub fn open(&self, given: &str) -> Result<(String, String), Problem> {
-        let refused = "this link was used before, or is of another console: start 'systole console' again for a new one";
+        let refused = "this link has been used, or belongs to another console: run 'systole console' again for a new one";
         let Way::Link { key, account } = &self.way else { return Err(Problem::new(4, refused)) };
         let mut key = lock(key);
         if !key.as_deref().is_some_and(|key| key::same(key, given)) {
@@ -89,7 +89,7 @@ impl Door {
     /// Lets a user in whose password the node finds right.
     pub fn sign_in(&self, who: &api::SignIn) -> Result<(String, String), Problem> {
         let Way::Password { sockets } = &self.way else {
-            return Err(Problem::new(4, "this console is opened by its link"));
+            return Err(Problem::new(4, "this console has no password sign-in: use its link"));
         };
         self.let_in(self.new_account(sockets, who)?)
     }
@@ -104,7 +104,9 @@ impl Door {
 
     /// What somebody sees who sends name and password with each request, as programs do. He is signed in once.
     pub fn program(&self, headers: &HeaderMap, from: String) -> Result<Arc<Account>, Problem> {
-        let refused = || Problem::new(4, "send name and password (HTTP Basic) of a member of group haclient");
+        let refused = || {
+            Problem::new(4, "send the user name and password (HTTP Basic) of a member of the group haclient")
+        };
         let sent =
             headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok()).ok_or_else(refused)?;
         // no lock is held while the node answers
@@ -133,7 +135,7 @@ impl Door {
     }
 
     fn let_in(&self, account: Arc<Account>) -> Result<(String, String), Problem> {
-        let none = |error| Problem::new(1, format!("the system gives no random key: {error}"));
+        let none = |error| Problem::new(1, format!("cannot generate a random key: {error}"));
         let halves = Halves::new().map_err(none)?;
         let secure = if self.asks() { " Secure;" } else { "" };
         let cookie = format!("{}={}; HttpOnly;{secure} SameSite=Strict; Path=/", self.cookie, halves.cookie);

@@ -17,6 +17,7 @@ mod key;
 mod network;
 mod pages;
 mod picture;
+mod report;
 mod secrets;
 mod server;
 

@@ -25,15 +25,21 @@ pub fn mask(documents: &[&Document], client: Option<&mut Client>) -> Mask {
     let agents: BTreeSet<String> = sections.flat_map(Element::descendants).filter_map(agent_of).collect();
     let described = agents.iter().filter(|agent| agent.starts_with("ocf:") || agent.starts_with("stonith:"));
     described.for_each(|agent| learn(agent, client));
-    // also those of agents that are no longer used: the history still has their values
-    let names: BTreeSet<String> = lock(&PRIVATE).values().flat_map(|(_, names)| names.clone()).collect();
-    mask_of(names)
+    mask_of(private_names())
+}
+
+/// Also those of agents that are no longer used: the history still has their values.
+pub fn private_names() -> BTreeSet<String> {
+    lock(&PRIVATE).values().flat_map(|(_, names)| names.clone()).collect()
+}
+
+/// Regular expressions that match these names.
+pub fn patterns(names: impl IntoIterator<Item = String>) -> Vec<String> {
+    names.into_iter().map(|it| it.to_lowercase().replace(|c: char| !c.is_ascii_alphanumeric(), ".")).collect()
 }
 
 fn mask_of(names: impl IntoIterator<Item = String>) -> Mask {
-    let pattern = |name: String| name.to_lowercase().replace(|c: char| !c.is_ascii_alphanumeric(), ".");
-    let patterns: Vec<String> = names.into_iter().map(pattern).collect();
-    Mask::new(patterns.iter().map(String::as_str)).unwrap_or_default()
+    Mask::new(patterns(names).iter().map(String::as_str)).unwrap_or_default()
 }
 
 /// `class:provider:type` of a primitive or template.

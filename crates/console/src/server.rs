@@ -65,13 +65,14 @@ pub async fn serve(settings: Settings, ready: impl FnOnce(&str)) -> Result<(), P
         Settings::Link { port, .. } => (SocketAddr::from(([127, 0, 0, 1], *port)), None, false),
         Settings::Network { listen, pair, hsts, .. } => (*listen, Some(pair.clone()), *hsts),
     };
-    let listener = TcpListener::bind(asked)
-        .await
-        .map_err(|error| cannot(format!("{asked}: {error}; another port: --port")))?;
+    let listener = TcpListener::bind(asked).await.map_err(|error| {
+        cannot(format!("cannot listen on {asked}: {error}; choose another port with --port"))
+    })?;
     let address = listener.local_addr().map_err(|error| cannot(error.to_string()))?;
     let (door, acceptor, link) = match settings {
         Settings::Link { source, .. } => {
-            let key = key::random().map_err(|error| cannot(format!("no random key: {error}")))?;
+            let key =
+                key::random().map_err(|error| cannot(format!("cannot generate a random key: {error}")))?;
             let link = format!("http://{address}/#key={key}");
             (Door::with_link(Cluster::open(source)?, key, address.port()), None, link)
         }
@@ -157,7 +158,7 @@ fn foreign(console: &Console, request: &Request) -> Option<Response> {
     };
     let is_own_origin = text(header::ORIGIN).is_none_or(|origin| origin.strip_prefix(scheme) == host);
     if !is_own_host || !is_own_origin {
-        return Some(refuse(StatusCode::FORBIDDEN, "this console answers only to its own pages"));
+        return Some(refuse(StatusCode::FORBIDDEN, "cross-origin requests are not allowed"));
     }
     let is_json = text(header::CONTENT_TYPE) == Some("application/json");
     (request.method() == Method::POST && !is_json)
@@ -251,7 +252,7 @@ async fn metrics(
     });
     match made
         .await
-        .unwrap_or_else(|_| Err(Problem::new(1, "no metrics could be made: see the console's log")))
+        .unwrap_or_else(|_| Err(Problem::new(1, "cannot collect the metrics: see the console's log")))
     {
         Ok(text) => ([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], text).into_response(),
         // the manager is down, and nobody can be asked who this is

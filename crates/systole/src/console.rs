@@ -19,7 +19,7 @@ const MAKING: Duration = Duration::from_secs(2);
 #[derive(Debug, clap::Args)]
 #[command(
     args_conflicts_with_subcommands = true,
-    after_help = "Examples:\n  systole console                  prints a link that opens it; changes count as yours\n  systole console --cib cib.xml    a saved configuration, to look at\n  ssh -L 7630:127.0.0.1:7630 node1 systole console      from another machine\n  systemctl enable --now systole-console                for everybody who may sign in: https://node1:7630"
+    after_help = "Examples:\n  systole console                  print a sign-in link; changes are made as you\n  systole console --cib cib.xml    view a saved configuration\n  ssh -L 7630:127.0.0.1:7630 node1 systole console      from another machine\n  systemctl enable --now systole-console                for all administrators: https://node1:7630"
 )]
 pub struct Arguments {
     #[command(subcommand)]
@@ -27,14 +27,14 @@ pub struct Arguments {
     /// Show a saved CIB instead of the running cluster
     #[arg(long, value_name = "FILE")]
     cib: Option<PathBuf>,
-    /// Port on this machine; 0: any free one
+    /// Local port; 0 chooses a free one
     #[arg(long, default_value_t = console::PORT)]
     port: u16,
 }
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Answer browsers of other machines, over TLS; members of group haclient sign in (systole-console.service runs this)
+    /// Serve the console over HTTPS to members of the group haclient (systole-console.service runs this)
     #[command(after_help = "Example:\n  systole console serve --certificate node1.pem --key node1.key")]
     Serve {
         /// Address to listen on
@@ -42,17 +42,17 @@ enum Command {
         address: IpAddr,
         #[arg(long, default_value_t = console::PORT)]
         port: u16,
-        /// An own certificate, with those that signed it (PEM); read again when it changes
+        /// Your own certificate chain (PEM); reloaded when it changes
         #[arg(long, value_name = "FILE", requires = "key")]
         certificate: Option<PathBuf>,
-        /// Its key (PEM)
+        /// The certificate's private key (PEM)
         #[arg(long, value_name = "FILE", requires = "certificate")]
         key: Option<PathBuf>,
         /// Send Strict-Transport-Security; browsers then refuse plain HTTP on every port of this host name
         #[arg(long, requires = "certificate")]
         hsts: bool,
     },
-    /// Print the SHA-256 fingerprint of the certificate that the console has made, to compare with what a browser shows
+    /// Print the SHA-256 fingerprint of the generated certificate
     #[command(after_help = "Example:\n  systole console fingerprint")]
     Fingerprint,
 }
@@ -83,7 +83,7 @@ fn fingerprint() -> Result<(), Problem> {
         std::thread::sleep(Duration::from_millis(50));
     }
     let text = pair.fingerprint().map_err(|text| {
-        let hint = "it is made when the console starts: systemctl enable --now systole-console";
+        let hint = "it is generated when the console starts: systemctl enable --now systole-console";
         Problem::new(1, format!("{text}\n  {hint}"))
     })?;
     println!("{text}");
@@ -93,7 +93,7 @@ fn fingerprint() -> Result<(), Problem> {
 fn link(cib: Option<PathBuf>, port: u16) -> Result<(), Problem> {
     let source = cib.map_or_else(|| Source::Live(vec![Client::default_socket()]), Source::File);
     serve(source, port, |link| {
-        println!("Open this in a browser on this machine:\n\n    {link}\n\nCtrl-C ends the console.")
+        println!("Open this in a browser on this machine:\n\n    {link}\n\nCtrl-C stops the console.")
     })
 }
 
@@ -135,6 +135,6 @@ fn run_server(settings: Settings, ready: impl FnOnce(&str)) -> Result<(), Proble
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()
-        .map_err(|error| Problem::new(1, format!("threads cannot be started: {error}")))?;
+        .map_err(|error| Problem::new(1, format!("cannot start threads: {error}")))?;
     runtime.block_on(console::serve(settings, ready))
 }

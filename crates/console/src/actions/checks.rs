@@ -2,6 +2,7 @@
 
 use change::checks::Fallback;
 use change::{Configuration, Finding, Review, Severity};
+use commands::Problem;
 use commands::local_agents::read_metadata;
 
 use super::edit::Notes;
@@ -65,4 +66,21 @@ pub fn result(cluster: &Cluster, before: &Configuration, after: &Configuration, 
         review.passed()?;
     }
     Ok(review.notes().iter().map(|(_, note)| note.to_string()).collect())
+}
+
+/// Refuses an edit that would overwrite another one.
+pub fn unchanged<T: PartialEq>(id: &str, original: Option<&T>, present: &T) -> Result<(), Problem> {
+    if original.is_some_and(|it| it != present) {
+        return Err(super::refusal(format!(
+            "{id} was changed after this form was opened. Open the form again, so that the other change is not lost."
+        )));
+    }
+    Ok(())
+}
+
+/// Checks the constraints, tags and alerts that one wish has written.
+pub fn definitions(before: &Configuration, after: &Configuration) -> Result<(), Problem> {
+    let mut review = Review::new(false);
+    change::definitions::changes(before, after, &mut review);
+    Ok(review.passed()?)
 }

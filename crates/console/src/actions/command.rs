@@ -16,6 +16,7 @@ pub fn commands(wishes: &[Wish], before: &Configuration, after: &Configuration, 
                 Wish::ForgetFailures { .. }
                     | Wish::LookAgain { .. }
                     | Wish::Ticket { .. }
+                    | Wish::Restart { .. }
                     | Wish::Move { stay: false, .. }
             )
         };
@@ -60,9 +61,15 @@ fn command(wish: &Wish, mask: &Mask) -> Option<String> {
         Wish::HandsOff { resource, on: false } => {
             format!("pcs resource meta {resource} maintenance= is-managed=")
         }
-        Wish::Move { resource, node, promoted, stay } => {
+        Wish::Restart { resource } => format!("pcs resource restart {resource}"),
+        Wish::Rename { resource, name } => format!("crm configure rename {resource} {name}"),
+        Wish::SetRunning { node, on } => {
+            format!("pcs cluster {} {}", if *on { "start" } else { "stop" }, shell_word(node))
+        }
+        Wish::Move { resource, node, promoted, stay, away } => {
+            let target = if *away { String::new() } else { format!(" {}", shell_word(node)) };
             let (how, role) = (word(*stay, "-with-constraint"), word(*promoted, " --promoted"));
-            format!("pcs resource move{how} {resource} {}{role}", shell_word(node))
+            format!("pcs resource move{how} {resource}{target}{role}")
         }
         Wish::KeepOff { resource, node, promoted, minutes } => {
             let lifetime = minutes.map(|minutes| format!(" lifetime=PT{minutes}M")).unwrap_or_default();
@@ -103,6 +110,9 @@ fn command(wish: &Wish, mask: &Mask) -> Option<String> {
         }
         Wish::Add(_)
         | Wish::Chain(_)
+        | Wish::Clone { .. }
+        | Wish::AddGroup { .. }
+        | Wish::Define { .. }
         | Wish::Location { .. }
         | Wish::Write { .. }
         | Wish::GiveRole { .. }

@@ -1,11 +1,11 @@
 //! Wishes as edits of the configuration.
 
-use change::{Change, Configuration, Pair};
+use change::{Change, Configuration, Pair, Review};
 use commands::Problem;
 
-use super::{Owner, Wish, constraints, moves, refusal, resources, text};
+use super::{Owner, Wish, checks, constraints, definition, moves, refusal, resources, text};
 use crate::cluster::Cluster;
-use crate::pages::versions;
+use crate::pages::{nodes, versions};
 
 /// What the user should know about an edit, or why it is refused.
 pub type Notes = Result<Vec<String>, Problem>;
@@ -33,7 +33,32 @@ pub fn edit(configuration: &mut Configuration, wish: &Wish, cluster: &Cluster) -
             return apply(configuration, &Change::DeleteResources { resources: vec![resource.clone()] });
         }
         Wish::Remove { id } => return text::remove(configuration, id),
-        Wish::Write { text, replace } => return text::write(configuration, text, *replace),
+        Wish::Write { text, replace, original } => {
+            if let Some((id, original)) = original {
+                checks::unchanged(
+                    id,
+                    Some(original),
+                    &text::of(&shown(configuration, cluster).document, id)?,
+                )?;
+            }
+            return text::write(configuration, text, *replace);
+        }
+        Wish::Define { definition, original } => {
+            definition::put(configuration, &shown(configuration, cluster), definition, original.as_ref())?;
+        }
+        Wish::Restart { resource } => {
+            change::restart::begin(configuration, resource, &mut Review::new(false))?
+        }
+        Wish::Rename { resource, name } => resources::rename(configuration, resource, name)?,
+        Wish::Clone { resource, meta } => {
+            return apply(
+                configuration,
+                &Change::Clone { resource: resource.clone(), id: None, meta: meta.clone() },
+            );
+        }
+        Wish::AddGroup { id, members } => {
+            return apply(configuration, &Change::AddGroup { id: id.clone(), members: members.clone() });
+        }
         Wish::Set { of, id, values } => return set(configuration, *of, id, values),
         Wish::Wizard { name, answers } => return run_wizard(configuration, name, answers),
         Wish::Add(new) => return resources::add(configuration, new),
@@ -49,8 +74,13 @@ pub fn edit(configuration: &mut Configuration, wish: &Wish, cluster: &Cluster) -
         Wish::SetOperations { resource, operations, original } => {
             return resources::set_operations(configuration, resource, operations, original.as_deref());
         }
-        Wish::SetMembers { group, members } => return resources::set_members(configuration, group, members),
-        Wish::SetLevels { node, levels } => resources::set_levels(configuration, node, levels)?,
+        Wish::SetMembers { group, members, original } => {
+            return resources::set_members(configuration, group, members, original.as_ref());
+        }
+        Wish::SetLevels { node, levels, original } => {
+            checks::unchanged(node, original.as_ref(), &nodes::levels(configuration, node))?;
+            resources::set_levels(configuration, node, levels)?;
+        }
         Wish::Chain(chain) => constraints::chain(configuration, chain)?,
         Wish::GiveRole { name, group, role } => {
             change::access::give(configuration, name, *group, role.as_deref()).map_err(refusal)?;
@@ -64,6 +94,7 @@ pub fn edit(configuration: &mut Configuration, wish: &Wish, cluster: &Cluster) -
         Wish::ForgetFailures { .. }
         | Wish::LookAgain { .. }
         | Wish::Ticket { .. }
+        | Wish::SetRunning { .. }
         | Wish::Fence { .. }
         | Wish::TestFencing { .. }
         | Wish::ConfirmFenced { .. }
@@ -73,8 +104,13 @@ pub fn edit(configuration: &mut Configuration, wish: &Wish, cluster: &Cluster) -
     Ok(Vec::new())
 }
 
+/// The configuration as forms get it.
+fn shown(configuration: &Configuration, cluster: &Cluster) -> Configuration {
+    crate::secrets::masked(&configuration.document, &mut cluster.mask(&[&configuration.document]))
+}
+
 pub fn apply(configuration: &mut Configuration, change: &Change) -> Notes {
-    let mut review = change::Review::with_policy(super::checks::severity, false);
+    let mut review = Review::with_policy(checks::severity, false);
     change::apply_with(configuration, change, &mut review)?;
     Ok(review.into_notes().iter().map(ToString::to_string).collect())
 }

@@ -4,8 +4,10 @@
 mod checks;
 mod command;
 mod constraints;
+mod definition;
 mod edit;
 mod moves;
+mod pending;
 mod preview;
 mod resources;
 mod target;
@@ -22,6 +24,8 @@ use api::Operation;
 use commands::fencing::observer::Observer;
 use commands::{Problem, Session};
 
+pub use definition::Definition;
+pub use pending::Pending;
 pub use preview::{loss, preview};
 pub use wish::{Owner, Wish};
 
@@ -37,7 +41,7 @@ const CLIENT: &str = "console";
 pub const OUTDATED: u8 = 103;
 
 /// Longest wait for a move or for fencing.
-const LONGEST_JOB: Duration = Duration::from_secs(3600);
+pub const LONGEST_JOB: Duration = Duration::from_secs(3600);
 
 /// How long a fenced host may stay in the membership.
 const VANISHES_WITHIN: Duration = Duration::from_secs(60);
@@ -59,12 +63,18 @@ pub fn apply(account: &Arc<Account>, wishes: &[Wish], promise: &str, from: IpAdd
     }
     let preview = preview(cluster, &scene, wishes)?;
     if preview.promise != promise {
-        return Err(Problem::new(OUTDATED, "The cluster has changed since this preview. Nothing was done."));
+        return Err(Problem::new(
+            OUTDATED,
+            "The cluster has changed since this preview. Nothing was applied.",
+        ));
     }
-    let has_job =
-        wishes.iter().any(|wish| matches!(wish, Wish::Move { stay: false, .. } | Wish::TestFencing { .. }));
+    let has_job = wishes.iter().any(|wish| {
+        matches!(wish, Wish::Move { stay: false, .. } | Wish::Restart { .. } | Wish::TestFencing { .. })
+    });
     if has_job && !account.has_room_for_job() {
-        return Err(refusal("Too many of your moves are still under way. Try again when they are done."));
+        return Err(refusal(
+            "Too many of your moves and restarts are in progress. Try again when they are done.",
+        ));
     }
     let observer = match wishes {
         [Wish::TestFencing { node }] => Some(Observer::of(&client.status()?, scene.devices.clone(), node)?),
@@ -90,7 +100,7 @@ pub fn apply(account: &Arc<Account>, wishes: &[Wish], promise: &str, from: IpAdd
 
 fn client_for(cluster: &Cluster, wishes: &[Wish]) -> Result<client::Client, Problem> {
     match wishes {
-        [Wish::Fence { node, .. } | Wish::TestFencing { node }] => {
+        [Wish::Fence { node, .. } | Wish::TestFencing { node } | Wish::SetRunning { node, .. }] => {
             cluster.way().client_apart_from(node).map_or_else(|| cluster.client(), Ok)
         }
         _ => cluster.client(),
@@ -102,7 +112,8 @@ fn obstacle(scene: &Scene, wishes: &[Wish]) -> Option<&'static str> {
     if wishes.iter().any(|wish| matches!(wish, Wish::Lose { .. } | Wish::Fail { .. })) {
         return Some("This is a simulation. Nothing is changed.");
     }
-    let is_allowed = scene.takes_changes() || matches!(wishes, [Wish::ConfirmFenced { .. }]);
+    let is_allowed =
+        scene.takes_changes() || matches!(wishes, [Wish::ConfirmFenced { .. } | Wish::SetRunning { .. }]);
     (!is_allowed).then_some(
         "This node has no quorum: a change here could be lost, or overwrite one on the other nodes. Use the console of a \
          node that has quorum.",
@@ -120,20 +131,28 @@ fn configure(
     let mut after = change::Configuration::new(before.clone());
     let mut notes = Vec::new();
     for wish in wishes {
+        // each wish builds on the finished result of those before it, as its form showed it
+        let previous = after.clone();
         notes.extend(edit::edit(&mut after, wish, cluster)?);
+        commands::cib_file::unmask(&previous.document, &mut after.document)?;
+        notes.extend(cib::fit::fit(&previous.document, &mut after.document));
+        if matches!(wish, Wish::Define { .. } | Wish::Write { .. } | Wish::Chain(_) | Wish::Add(_)) {
+            checks::definitions(&previous, &after)?;
+        }
     }
-    commands::cib_file::unmask(before, &mut after.document)?;
     let is_undo = wishes.iter().all(|wish| matches!(wish, Wish::Undo { .. }));
     let found = checks::result(cluster, &scene.configuration, &after, is_undo)?;
     notes.retain(|note| !found.contains(note));
     notes.extend(found);
-    notes.extend(cib::fit::fit(before, &mut after.document));
     let expect = target.is_shared().then(|| scene.live.as_ref().map(|live| live.version)).flatten();
     notes.extend(target.patch(before, &after.document, expect)?);
     Ok(notes)
 }
 
 fn operate(scene: &Scene, wishes: &[Wish], target: &mut dyn Target) -> Result<(), Problem> {
+    if let [Wish::SetRunning { node, on }] = wishes {
+        return target.set_running(node, *on);
+    }
     wishes
         .iter()
         .filter_map(|wish| operation(scene, wish))

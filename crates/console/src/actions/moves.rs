@@ -7,6 +7,7 @@ use change::moves::{Way, Wish as Place};
 use cib::iso8601::Clock;
 use cib::value::{Role, Score};
 use commands::{Problem, clock};
+use view::why::ResourceWhy;
 use xml::Document;
 
 use super::target::Target;
@@ -16,9 +17,9 @@ use super::{LONGEST_JOB, Wish, refusal};
 pub fn constraint(wish: &Wish) -> Option<Place> {
     let after = |seconds: u64| clock::universal_time(clock::now().timestamp() + seconds.cast_signed());
     match wish.clone() {
-        Wish::Move { resource, node, promoted, stay } => {
+        Wish::Move { resource, node, promoted, stay, away } => {
             let until = (!stay).then(|| after(LONGEST_JOB.as_secs()));
-            Some(Place { way: Way::Prefer, resource, node, promoted, until })
+            Some(Place { way: if away { Way::Ban } else { Way::Prefer }, resource, node, promoted, until })
         }
         Wish::KeepOff { resource, node, promoted, minutes } => {
             let until = minutes.map(|minutes| after(u64::from(minutes) * 60));
@@ -29,17 +30,27 @@ pub fn constraint(wish: &Wish) -> Option<Place> {
 }
 
 fn moves(wishes: &[Wish]) -> impl Iterator<Item = Place> {
-    wishes.iter().filter_map(constraint).filter(|place| place.way == Way::Prefer)
+    wishes.iter().filter(|it| matches!(it, Wish::Move { .. })).filter_map(constraint)
+}
+
+pub fn restarted(wishes: &[Wish]) -> impl Iterator<Item = &str> {
+    wishes.iter().filter_map(|it| if let Wish::Restart { resource } = it { Some(&**resource) } else { None })
 }
 
 /// Waits until the cluster has settled, and removes the preferences that were only for the move.
 pub fn finish(wishes: &[Wish], target: &mut dyn Target) -> Result<(), Problem> {
     let passing: Vec<Place> = moves(wishes).filter(|place| place.until.is_some()).collect();
-    let Some(first) = passing.first() else { return Ok(()) };
+    // a DC of an older release does not remove these
+    let restarts: Vec<String> = restarted(wishes).map(change::restart::id).collect();
+    let ids: Vec<String> = passing.iter().map(Place::id).chain(restarts.clone()).collect();
+    if ids.is_empty() {
+        return Ok(());
+    }
     let mut remove = || {
         target.operate(&Operation::WaitSettled)?;
         let before = target.document()?;
         let mut after = Configuration::new(before.clone());
+        restarts.iter().for_each(|id| _ = change::moves::remove(&mut after, id));
         for place in &passing {
             // somebody may have moved it elsewhere meanwhile
             if change::moves::nodes_of(&after, &place.id()).contains(&place.node) {
@@ -48,10 +59,11 @@ pub fn finish(wishes: &[Wish], target: &mut dyn Target) -> Result<(), Problem> {
         }
         target.patch(&before, &after.document, None).map(drop)
     };
-    remove().map_err(|problem| {
+    // the DC may remove a constraint at the same moment
+    remove().or_else(|_| remove()).map_err(|problem| {
         refusal(format!(
-            "The move left the constraint {} behind; it expires within an hour: {problem}",
-            first.id()
+            "Could not remove {}; see Manual overrides on the overview: {problem}",
+            ids.join(", ")
         ))
     })
 }
@@ -62,14 +74,20 @@ pub fn rehearse(wishes: &[Wish], copy: &mut commands::trial::Copy, now: Clock) -
         return Ok(());
     }
     copy.trial.settle();
-    if let Some((Place { resource, node, .. }, reasons)) = first_absent(wishes, copy.trial.document(), now) {
+    if let Some((Place { resource, node, way, .. }, reasons)) =
+        first_absent(wishes, copy.trial.document(), now)
+    {
         let reasons =
             if reasons.is_empty() { "its scores keep it elsewhere".to_owned() } else { reasons.join("; ") };
-        return Err(refusal(format!("{resource} cannot move to {node}: {reasons}.")));
+        let direction = if way == Way::Ban { "away from" } else { "to" };
+        return Err(refusal(format!("{resource} cannot move {direction} {node}: {reasons}.")));
     }
     finish(wishes, copy)?;
     copy.trial.settle();
     match first_absent(wishes, copy.trial.document(), now) {
+        Some((Place { resource, node, way: Way::Ban, .. }, _)) => Err(refusal(format!(
+            "{resource} would return to {node} right after the move. Ban it from there, or raise its resource-stickiness."
+        ))),
         Some((Place { resource, node, .. }, _)) => Err(refusal(format!(
             "{resource} would leave {node} again right after the move: another node scores higher. Choose \"Keep it \
              there\", or raise its resource-stickiness."
@@ -84,7 +102,15 @@ fn first_absent(wishes: &[Wish], document: &Document, now: Clock) -> Option<(Pla
     moves(wishes).find_map(|place| {
         let parts = view::why::why(&cib, now, &place.resource, Some(&place.node))?.parts;
         let mut there = parts.iter().filter(|part| part.active_on.contains(&place.node));
-        if there.any(|part| !place.promoted || part.role == Role::Promoted) {
+        let has_role = |part: &&ResourceWhy| !place.promoted || part.role == Role::Promoted;
+        let is_there = there.any(|part| has_role(&part));
+        if place.way == Way::Ban {
+            let runs = parts.iter().filter(has_role).any(|part| !part.active_on.is_empty());
+            let reason =
+                if is_there { "the cluster does not stop it there" } else { "no other node can run it" };
+            return (is_there || !runs).then(|| (place, vec![reason.to_owned()]));
+        }
+        if is_there {
             return None;
         }
         let part = parts.first()?;

@@ -4,10 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use change::Configuration;
+use cib::mask::Mask;
 use commands::Problem;
 use commands::trial::Copy;
 use serde::Serialize;
-use view::preview::Trial;
+use serde_json::Value;
+use view::preview::{Task, Trial};
 use view::simulation::Injections;
 
 use super::{Wish, command, configure, edit, moves, obstacle, operate, refusal};
@@ -35,6 +37,8 @@ pub struct Preview {
     /// Lines of XML that go and come.
     pub xml: Vec<String>,
     pub commands: Vec<String>,
+    /// The wishes may contain a secret, so the browser must not store them.
+    pub has_secret: bool,
     /// Why it cannot be carried out.
     pub obstacle: Option<&'static str>,
     /// The newest change of the configuration, to say what made an earlier preview wrong.
@@ -44,21 +48,20 @@ pub struct Preview {
 /// # Errors
 /// One of the wishes is refused; then none would be carried out.
 pub fn preview(cluster: &Cluster, scene: &Scene, wishes: &[Wish]) -> Result<Preview, Problem> {
-    let hide = |problem: Problem| Problem::new(problem.code, scene.mask.text(&problem.message));
-    check(cluster, scene, wishes)?;
-    let mut copy = Copy::new(trial(scene));
-    let mut notes =
-        configure(cluster, scene, wishes, &mut copy).map_err(|it| hide(blame(cluster, scene, wishes, it)))?;
-    operate(scene, wishes, &mut copy)?;
-    notes.extend(lose(scene, wishes, &mut copy.trial)?);
+    let (mut copy, mut notes) = begin(cluster, scene, wishes)?;
     let graph = graph::of(copy.trial.document(), scene.clock());
-    moves::rehearse(wishes, &mut copy, scene.clock()).map_err(hide)?;
+    moves::rehearse(wishes, &mut copy, scene.clock()).map_err(|it| masked(scene, it))?;
+    if moves::restarted(wishes).next().is_some() {
+        copy.trial.settle();
+    }
     let later = later(cluster, scene, wishes, &mut copy.trial);
 
     let documents = [&scene.configuration.document, copy.trial.document()];
     let mut mask = cluster.mask(&documents);
     let [before, after] = documents.map(|document| secrets::masked(document, &mut mask));
     let outcome = copy.trial.finish();
+    check_outcome(scene, wishes, &outcome)?;
+    let commands = command::commands(wishes, &before, &after, &mask);
     notes.extend(outcome.warnings.iter().map(|text| format!("Warning: {text}.")));
     notes.extend(outcome.unknown.iter().map(|text| format!("Unknown: {text}.")));
     Ok(Preview {
@@ -69,10 +72,71 @@ pub fn preview(cluster: &Cluster, scene: &Scene, wishes: &[Wish]) -> Result<Prev
         notes: notes.iter().map(|note| mask.text(note)).collect(),
         differences: outcome.differences.iter().map(|it| versions::difference(it, &mask)).collect(),
         xml: changed_lines(&before, &after),
-        commands: command::commands(wishes, &before, &after, &mask),
+        has_secret: commands.iter().any(|it| it.contains(api::MASKED))
+            || has_secret(&serde_json::json!(wishes), &mask),
+        commands,
         obstacle: obstacle(scene, wishes).filter(|_| scene.live.is_some()),
         last_change: scene.changes.last().map(|change| versions::version(change, &mask)),
     })
+}
+
+/// The CIB once the cluster has carried these wishes out.
+pub fn settled(cluster: &Cluster, scene: &Scene, wishes: &[Wish]) -> Result<xml::Document, Problem> {
+    let (mut copy, _) = begin(cluster, scene, wishes)?;
+    moves::rehearse(wishes, &mut copy, scene.clock()).map_err(|it| masked(scene, it))?;
+    copy.trial.settle();
+    Ok(copy.trial.document().clone())
+}
+
+/// A copy that has accepted the wishes, and the notes about them.
+fn begin(cluster: &Cluster, scene: &Scene, wishes: &[Wish]) -> Result<(Copy, Vec<String>), Problem> {
+    check(cluster, scene, wishes)?;
+    let mut copy = Copy::new(trial(scene));
+    let mut notes = configure(cluster, scene, wishes, &mut copy)
+        .map_err(|it| masked(scene, blame(cluster, scene, wishes, it)))?;
+    operate(scene, wishes, &mut copy)?;
+    notes.extend(lose(scene, wishes, &mut copy.trial)?);
+    Ok((copy, notes))
+}
+
+fn masked(scene: &Scene, problem: Problem) -> Problem {
+    Problem::new(problem.code, scene.mask.text(&problem.message))
+}
+
+fn has_secret(value: &Value, mask: &Mask) -> bool {
+    match value {
+        Value::String(text) => mask.is_secret(text) || mask.text(text) != *text,
+        Value::Array(all) => all.iter().any(|it| has_secret(it, mask)),
+        Value::Object(all) => all.values().any(|it| has_secret(it, mask)),
+        _ => false,
+    }
+}
+
+/// Whether a primitive or instance is this resource, or a part of it.
+fn is_part(scene: &Scene, resource: &str, part: &str) -> bool {
+    let shown = &scene.shown;
+    shown.resource(resource).is_some_and(|it| {
+        let is_implicit = shown.name(it) == "bundle" && shown.resource(part).is_none();
+        shown.primitives(it).into_iter().any(|it| shown.id(it) == cib::base_name(part))
+            || is_implicit && part.starts_with(&format!("{resource}-"))
+    })
+}
+
+fn is_active(scene: &Scene, resource: &str) -> bool {
+    let primitives = view::status::monitor::primitives(&scene.status).into_iter();
+    primitives.filter(|it| it.common.active).any(|it| is_part(scene, resource, &it.common.id))
+}
+
+fn check_outcome(scene: &Scene, wishes: &[Wish], outcome: &view::preview::Preview) -> Result<(), Problem> {
+    if let ([Wish::SetRunning { node, on: false }], true) = (wishes, outcome.loses_quorum) {
+        return Err(refusal(format!("Stopping {node} would cause a loss of quorum.")));
+    }
+    let stopped =
+        || outcome.steps.iter().filter(|it| it.task == Task::Stop).filter_map(|it| it.resource.as_ref());
+    match moves::restarted(wishes).find(|id| !stopped().any(|part| is_part(scene, id, part))) {
+        Some(id) => Err(refusal(format!("{id} cannot be restarted: it is stopped, unmanaged or blocked."))),
+        None => Ok(()),
+    }
 }
 
 /// What happens if a node is lost now.
@@ -113,7 +177,14 @@ fn check(cluster: &Cluster, scene: &Scene, wishes: &[Wish]) -> Result<(), Proble
         Wish::Fence { node, .. } | Wish::TestFencing { node } if !has_fencing(scene, node) => {
             Err(refusal(format!("No device can fence {node}. Add a fence device first.")))
         }
-        Wish::TestFencing { node }
+        Wish::SetRunning { .. } if wishes.len() > 1 => {
+            Err(refusal("Starting or stopping a node cannot be part of a change set."))
+        }
+        // the cluster would start it under the new name without waiting for the stop of the old one
+        Wish::Rename { resource, .. } if is_active(scene, resource) => {
+            Err(refusal(format!("{resource} is running. Stop it, and rename it once it has stopped.")))
+        }
+        Wish::TestFencing { node } | Wish::SetRunning { node, .. }
             if scene.live.is_some() && cluster.way().client_apart_from(node).is_none() =>
         {
             Err(refusal(format!(
@@ -126,6 +197,7 @@ fn check(cluster: &Cluster, scene: &Scene, wishes: &[Wish]) -> Result<(), Proble
         | Wish::TestFencing { node }
         | Wish::ConfirmFenced { node }
         | Wish::Lose { node }
+        | Wish::SetRunning { node, .. }
         | Wish::Fail { node, .. } => check_node(scene, node),
         _ => Ok(()),
     })
@@ -151,7 +223,7 @@ fn blame(cluster: &Cluster, scene: &Scene, wishes: &[Wish], problem: Problem) ->
     let problem = refused(number).unwrap_or(problem);
     Problem::new(
         problem.code,
-        format!("Change {number} of {} is refused, so none is made: {problem}", wishes.len()),
+        format!("Change {number} of {} is refused, so none is applied: {problem}", wishes.len()),
     )
 }
 
@@ -160,9 +232,11 @@ fn lose(scene: &Scene, wishes: &[Wish], trial: &mut Trial) -> Result<Vec<String>
     let (mut injections, mut notes) = (Injections::default(), Vec::new());
     for wish in wishes {
         let Wish::Lose { node } = wish else { continue };
-        trial.add_unknown("how soon the loss is noticed; the times are counted from then");
+        trial.add_unknown("how soon the loss is detected; times count from then");
         if !scene.status.options.fencing_enabled {
-            notes.push(format!("Fencing is off: if {node} is only cut off, its services may run twice."));
+            notes.push(format!(
+                "Fencing is disabled: if {node} is only disconnected, its services may run twice."
+            ));
             injections.down.push(node.clone());
         } else if has_fencing(scene, node) {
             injections.fail.push(node.clone());

@@ -9,7 +9,7 @@ use xml::NodeId;
 
 use super::edit::{Notes, append, apply};
 use super::wish::{Chain, New, Operation, Shape};
-use super::{constraints, refusal};
+use super::{checks, constraints, refusal};
 
 pub fn known(configuration: &Configuration, id: &str) -> Result<NodeId, Problem> {
     configuration.resource(id).ok_or_else(|| Problem::new(105, format!("There is no resource '{id}'.")))
@@ -30,9 +30,21 @@ pub fn add(configuration: &mut Configuration, new: &New) -> Notes {
     let operations = new.operations.iter().map(|it| operation(it, None)).collect::<Result<_, _>>()?;
     let parent = parent(configuration, new);
     let first = new.after.as_ref().filter(|_| parent.is_none());
-    let primitive = Primitive { id, agent, parameters, meta, operations, parent, ..Primitive::default() };
+    let primitive = Primitive {
+        id,
+        agent,
+        parameters,
+        meta,
+        operations,
+        parent,
+        disabled: new.disabled,
+        ..Primitive::default()
+    };
     let notes = apply(configuration, &Change::AddPrimitive(primitive))?;
     let element = known(configuration, &new.id)?;
+    if !new.description.is_empty() {
+        configuration.document.set_attribute(element, "description", &new.description);
+    }
     if let Some(template) = template {
         for name in ["class", "provider", "type"] {
             configuration.document.remove_attribute(element, name);
@@ -53,8 +65,24 @@ pub fn add(configuration: &mut Configuration, new: &New) -> Notes {
     Ok(notes)
 }
 
+pub fn rename(configuration: &mut Configuration, id: &str, name: &str) -> Result<(), Problem> {
+    let mut parts = configuration.descendants(known(configuration, id)?).into_iter();
+    change::configuration::check_id(name, "resource name").map_err(refusal)?;
+    if parts.any(|it| configuration.attribute(it, "value") == api::STASHED) {
+        return Err(refusal(format!(
+            "{id} has secrets that are stored by name. Run 'cibsecret unstash' first."
+        )));
+    }
+    language::rename(&mut configuration.document, id, name).map(drop).map_err(refusal)
+}
+
 fn parent(configuration: &Configuration, new: &New) -> Option<Parent> {
-    let clone = |meta| Some(Parent::Clone { id: Some(format!("{}-clone", new.id)), meta });
+    let clone = |meta| {
+        Some(Parent::Clone {
+            id: Some(format!("{}-clone", new.id)),
+            meta: [meta, new.clone_meta.clone()].concat(),
+        })
+    };
     match (new.shape, new.group.clone()) {
         (Shape::Template, _) | (Shape::Single, None) => None,
         (_, Some(id)) => {
@@ -98,9 +126,15 @@ pub fn set_operations(
     apply(configuration, &Change::EditOperations { resource: resource.to_owned(), set, remove: ids })
 }
 
-pub fn set_members(configuration: &mut Configuration, group: &str, members: &[String]) -> Notes {
+pub fn set_members(
+    configuration: &mut Configuration,
+    group: &str,
+    members: &[String],
+    original: Option<&Vec<String>>,
+) -> Notes {
     let element = known(configuration, group)?;
     let former = change::groups::members(configuration, group, &mut Review::new(false))?;
+    checks::unchanged(group, original, &former)?;
     let mut notes = Vec::new();
     for member in members {
         if !former.contains(member) {
@@ -121,7 +155,11 @@ pub fn set_levels(
     levels: &[Vec<String>],
 ) -> Result<(), Problem> {
     for device in levels.iter().flatten().filter(|device| *device != cluster::fencing::WATCHDOG_DEVICE) {
-        known(configuration, device)?;
+        let element = known(configuration, device)?;
+        let template = configuration.by_id(configuration.attribute(element, "template"));
+        if !configuration.is_fence_device(template.unwrap_or(element)) {
+            return Err(refusal(format!("{device} is not a fence device.")));
+        }
     }
     let topology = configuration.section_or_new("fencing-topology");
     for level in configuration.children(topology) {

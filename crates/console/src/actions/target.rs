@@ -5,12 +5,14 @@ use cib::patchset::{Options, Patchset};
 use client::Client;
 use commands::Problem;
 use commands::trial::Copy;
+use view::simulation::Injections;
 use xml::Document;
 
 pub trait Target {
     fn document(&mut self) -> Result<Document, Problem>;
     fn change(&mut self, change: &CibChange) -> Result<CibChanged, Problem>;
     fn operate(&mut self, operation: &Operation) -> Result<(), Problem>;
+    fn set_running(&mut self, node: &str, on: bool) -> Result<(), Problem>;
 
     /// Whether others may change it meanwhile.
     fn is_shared(&self) -> bool {
@@ -37,6 +39,17 @@ pub trait Target {
 }
 
 impl Target for Copy {
+    fn set_running(&mut self, node: &str, on: bool) -> Result<(), Problem> {
+        let shutdown = (!on).then(|| commands::clock::now().timestamp().to_string());
+        self.trial.set_transient(node, "shutdown", shutdown.as_deref());
+        if on {
+            self.trial.add_unknown("what the probes find on the node, and what starts if it restores quorum");
+            let up = Injections { up: vec![node.to_owned()], ..Injections::default() };
+            self.trial.inject(&up).map_err(super::refusal)?;
+        }
+        Ok(())
+    }
+
     fn document(&mut self) -> Result<Document, Problem> {
         Ok(self.trial.document().clone())
     }
@@ -51,6 +64,10 @@ impl Target for Copy {
 }
 
 impl Target for Client {
+    fn set_running(&mut self, node: &str, on: bool) -> Result<(), Problem> {
+        Ok(self.set_node_running(node, on).map(drop)?)
+    }
+
     fn is_shared(&self) -> bool {
         true
     }

@@ -3,6 +3,8 @@
 use change::Pair;
 use serde::{Deserialize, Serialize};
 
+use super::Definition;
+
 /// One thing that a user wants.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(tag = "do", rename_all = "kebab-case")]
@@ -27,6 +29,35 @@ pub enum Wish {
         promoted: bool,
         #[serde(default)]
         stay: bool,
+        /// It leaves the node, and the scheduler chooses the destination.
+        #[serde(default)]
+        away: bool,
+    },
+    Restart {
+        resource: String,
+    },
+    Rename {
+        resource: String,
+        name: String,
+    },
+    Clone {
+        resource: String,
+        meta: Vec<Pair>,
+    },
+    AddGroup {
+        id: String,
+        members: Vec<String>,
+    },
+    /// A constraint, template, tag or alert. Here and below, `original` is what the form began with: the edit is refused if
+    /// that has changed since.
+    Define {
+        definition: Definition,
+        original: Option<Definition>,
+    },
+    /// Starts or stops the cluster services of a node.
+    SetRunning {
+        node: String,
+        on: bool,
     },
     KeepOff {
         resource: String,
@@ -69,11 +100,13 @@ pub enum Wish {
     SetMembers {
         group: String,
         members: Vec<String>,
+        original: Option<Vec<String>>,
     },
     /// The fencing levels that name this node.
     SetLevels {
         node: String,
         levels: Vec<Vec<String>>,
+        original: Option<Vec<Vec<String>>>,
     },
     Add(New),
     Wizard {
@@ -92,6 +125,8 @@ pub enum Wish {
         text: String,
         #[serde(default)]
         replace: bool,
+        /// The id and text of the edited object.
+        original: Option<Pair>,
     },
     /// Gives a user or group a ready role, or takes it away.
     GiveRole {
@@ -162,7 +197,11 @@ pub struct New {
     pub parameters: Vec<Pair>,
     pub meta: Vec<Pair>,
     pub operations: Vec<Operation>,
+    pub description: String,
+    /// It, or its clone, is created stopped.
+    pub disabled: bool,
     pub shape: Shape,
+    pub clone_meta: Vec<Pair>,
     /// The group that it joins; one that does not exist is made.
     pub group: Option<String>,
     /// In a group the member before it; else a resource that it runs with and starts after.

@@ -65,7 +65,9 @@ impl Attention {
             needs_device,
             ..Attention::new(match cause {
                 Cause::TargetRole { on, role } => {
-                    format!("{on} is kept {} by its target-role", role.to_lowercase())
+                    let state =
+                        if role.eq_ignore_ascii_case("stopped") { "disabled" } else { "not promoted" };
+                    format!("{on} is {state} (target-role={role})")
                 }
                 _ => scene.mask.text(&cause.sentence()),
             })
@@ -124,12 +126,9 @@ fn fencing(scene: &Scene) -> Vec<Attention> {
             id: String::new(),
             values: values.map(|(name, _)| (name, "true".to_owned())).collect(),
         };
-        let offer = (!with.is_empty()).then(|| Offer {
-            label: "Switch on",
-            title: "Switch fencing on".to_owned(),
-            wish,
-        });
-        let text = "Fencing is off: services may run twice when a node is cut off";
+        let offer =
+            (!with.is_empty()).then(|| Offer { label: "Enable", title: "Enable fencing".to_owned(), wish });
+        let text = "Fencing is disabled: services may run twice if a node is disconnected";
         return vec![Attention { needs_device: offer.is_none(), offer, ..Attention::new(text) }];
     }
     without.retain(|name| {
@@ -176,7 +175,7 @@ pub fn leftovers(scene: &Scene) -> Vec<Attention> {
         .filter(|it| it.attr("id").is_some_and(|id| id.starts_with("cli-")));
     all.extend(moves.map(|element| {
         let it = constraints::sentence(element);
-        let state = if commands::lifetime::is_over(element) { "Expired" } else { "Left by a move or ban" };
+        let state = if commands::lifetime::is_over(element) { "Expired" } else { "Move or ban" };
         let bans_promotion =
             checkup::bans_promotion(&scene.shown, element.id()) && !commands::lifetime::is_over(element);
         Attention {
@@ -202,11 +201,12 @@ pub fn advice(scene: &Scene) -> Vec<Attention> {
 fn advised(advice: &Advice) -> Attention {
     let pair = advice.colocation.as_ref().map(|(then, first)| (then.as_str(), first.as_str()));
     let offer = pair.map(|(then, first)| Offer {
-        label: "Keep together",
-        title: format!("Keep {then} with {first}"),
+        label: "Colocate",
+        title: format!("Colocate {then} with {first}"),
         wish: Wish::Write {
             text: format!("colocation {then}-with-{first} inf: {then} {first}"),
             replace: false,
+            original: None,
         },
     });
     Attention {
@@ -229,13 +229,13 @@ fn author(scene: &Scene, id: &str, setting: &str) -> Option<(String, i64)> {
 fn offer(remedy: Remedy) -> Option<Offer> {
     let (label, title, wish) = match remedy {
         Remedy::Option { name, value } => (
-            "Switch off",
-            format!("Switch {name} off"),
+            "Disable",
+            format!("Disable {name}"),
             Wish::Set { of: Owner::Options, id: String::new(), values: vec![(name, value)] },
         ),
         Remedy::Enable { resource, .. } => ("Start", format!("Start {resource}"), Wish::Enable { resource }),
         Remedy::Manage { resource, .. } => {
-            ("Manage again", format!("Manage {resource} again"), Wish::HandsOff { resource, on: false })
+            ("Manage", format!("Manage {resource}"), Wish::HandsOff { resource, on: false })
         }
         Remedy::Node { node, state: NodeTrouble::Standby } => {
             ("End standby", format!("End standby of {node}"), Wish::Standby { node, on: false })
@@ -244,17 +244,17 @@ fn offer(remedy: Remedy) -> Option<Offer> {
             ("End maintenance", format!("End maintenance of {node}"), Wish::Maintenance { node, on: false })
         }
         Remedy::Node { node, state: NodeTrouble::StandbyOnFail } => (
-            "Forget failures",
-            format!("Forget the failures on {node}"),
+            "Clean up",
+            format!("Clean up all resources on {node}"),
             Wish::ForgetFailures { resource: None, node: Some(node) },
         ),
         Remedy::Cleanup { resource, .. } => (
-            "Forget failures",
-            format!("Forget the failures of {resource}"),
+            "Clean up",
+            format!("Clean up {resource}"),
             Wish::ForgetFailures { resource: Some(resource), node: None },
         ),
         Remedy::RemoveConstraint { constraint: id, .. } => {
-            ("Remove constraint", format!("Remove {id}"), Wish::Remove { id })
+            ("Delete constraint", format!("Delete {id}"), Wish::Remove { id })
         }
         Remedy::Allow { resource, node, exclusive: false } => (
             "Allow",

@@ -22,7 +22,7 @@ pub struct Sentence {
     pub node: Option<String>,
     /// A score, or the kind of an order.
     pub strength: String,
-    /// The form can express all of it; others are edited as text.
+    /// `stages`, `node` and `strength` describe all of it.
     pub simple: bool,
 }
 
@@ -44,7 +44,7 @@ fn members(picture: &Picture) -> BTreeMap<String, Vec<String>> {
 }
 
 impl Sentence {
-    /// Puts resources in the place of tags and templates. The form would save them like that, so it is not offered.
+    /// Puts resources in the place of tags and templates.
     fn expanded(mut self, members: &BTreeMap<String, Vec<String>>) -> Sentence {
         let indirect =
             Vec::from_iter(self.resources.iter().filter_map(|it| members.get(it)).flatten().cloned());
@@ -63,18 +63,18 @@ pub fn sentence(it: Element<'_>) -> Sentence {
     let resources = names.concat();
     let who = it
         .attr("rsc-pattern")
-        .map_or_else(|| resources.join(" and "), |it| format!("Each resource that matches {it}"));
-    let who = qualified(&who, it.attr("role").or(it.attr("rsc-role")));
+        .map_or_else(|| each_of(&stages), |it| format!("Each resource that matches {it}"));
+    let who = qualified(&who, it.attr("role"));
     let score = it.attr("score").or_else(|| it.child("resource_set")?.attr("score")).unwrap_or("0");
     let order_kind =
         it.attr("kind").unwrap_or(if it.attr("score") == Some("0") { "Optional" } else { "Mandatory" });
     let (kind, sentence, strength) = match it.name() {
         "rsc_location" => ("location", location(it, &who), score),
         "rsc_colocation" => ("together", colocation(&stages, score) + &by_attribute(it), score),
-        "rsc_order" => ("order", order(&stages, order_kind), order_kind),
+        "rsc_order" => ("order", order(&stages, order_kind) + &order_options(it), order_kind),
         _ => {
             let policy = it.attr("loss-policy").unwrap_or("stop");
-            ("ticket", format!("{who} needs ticket {}; if that is lost: {policy}", text(it, "ticket")), "")
+            ("ticket", format!("{who} requires the ticket {} (loss-policy={policy})", text(it, "ticket")), "")
         }
     };
     let fits_form = if kind == "location" { it.children().next().is_none() } else { names.len() > 1 };
@@ -92,6 +92,15 @@ pub fn sentence(it: Element<'_>) -> Sentence {
             && it
                 .children()
                 .all(|set| is_plain(set) && !score.starts_with('-') && set.attr("score").is_none()),
+    }
+}
+
+/// The singular subject of a location or ticket constraint.
+fn each_of(stages: &[Stage<'_>]) -> String {
+    let names = stages.iter().flat_map(|it| it.members.iter().map(|name| qualified(name, it.qualifier)));
+    match &Vec::from_iter(names)[..] {
+        [only] => only.clone(),
+        all => format!("Each of {}", all.join(", ")),
     }
 }
 
@@ -146,7 +155,10 @@ fn stages(it: Element<'_>) -> Vec<Stage<'_>> {
 }
 
 fn qualified(name: &str, qualifier: Option<&str>) -> String {
-    match qualifier.map(str::to_lowercase).filter(|it| !it.starts_with("start")) {
+    match qualifier
+        .map(|it| cib::value::Role::parse(it).map_or(it, |role| role.name()).to_lowercase())
+        .filter(|it| !it.starts_with("start"))
+    {
         Some(qualifier) => format!("{name} ({qualifier})"),
         None => name.to_owned(),
     }
@@ -196,6 +208,15 @@ fn by_attribute(colocation: Element<'_>) -> String {
     name.map(|name| format!("; nodes with the same {name} count as one")).unwrap_or_default()
 }
 
+fn order_options(order: Element<'_>) -> String {
+    let options =
+        [("symmetrical", "; the reverse order does not apply"), ("require-all", "; one instance is enough")];
+    let off = options
+        .into_iter()
+        .filter(|(name, _)| order.attr(name).and_then(cib::value::parse_boolean) == Some(false));
+    off.map(|(_, text)| text).collect()
+}
+
 fn is_pair(stages: &[Stage<'_>]) -> bool {
     stages.len() == 2 && stages.iter().all(|stage| stage.members.len() == 1)
 }
@@ -218,7 +239,7 @@ fn colocation(stages: &[Stage<'_>], score: &str) -> String {
 
 fn order(stages: &[Stage<'_>], kind: &str) -> String {
     let condition = match kind {
-        "Optional" => ", if that happens in the same plan",
+        "Optional" => ", if they are in the same transition",
         "Serialize" => ", one at a time",
         _ => "",
     };

@@ -65,7 +65,9 @@ impl Effects {
         for short in &preview.down {
             let id = cib::base_name(&short.id);
             if !services.iter().any(|it| it.resource == id) {
-                let text = "does not run as configured".to_owned();
+                let text =
+                    if preview.degraded.contains(&short.id) { "will be degraded" } else { "will be down" }
+                        .to_owned();
                 let kind = if preview.degraded.contains(&short.id) { Kind::Unnoticed } else { Kind::Down };
                 services.push(Effect { resource: id.to_owned(), kind, text, detail: reason(id) });
             }

@@ -1,6 +1,7 @@
 //! The journal as incidents: a cause, all that the cluster did until it was settled again, and how long services were down.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use api::{Event, Severity};
@@ -44,7 +45,12 @@ pub struct Step {
 }
 
 /// Newest first.
-pub fn incidents(events: &[Arc<Event>], changes: &[api::Change], mask: &Mask) -> Vec<Incident> {
+pub fn incidents(
+    events: &[Arc<Event>],
+    changes: &[api::Change],
+    mask: &Mask,
+    period: RangeInclusive<u64>,
+) -> Vec<Incident> {
     let mut reader = Reader {
         changes,
         mask,
@@ -54,7 +60,7 @@ pub fn incidents(events: &[Arc<Event>], changes: &[api::Change], mask: &Mask) ->
     };
     events.iter().for_each(|event| reader.read(event));
     let notable = reader.incidents.into_iter().filter(|it| it.failure || !it.steps.is_empty());
-    notable.rev().take(MAX_INCIDENTS).collect()
+    notable.filter(|it| period.contains(&it.time_ms)).rev().take(MAX_INCIDENTS).collect()
 }
 
 struct Reader<'e> {
@@ -190,7 +196,7 @@ impl<'e> Reader<'e> {
                 Some(format!("{} {done} on {}", event.resource(), event.field("node")))
             }
             "fence_done" if event.field("client") == "early-fencing" => Some(format!(
-                "{} was found off by {}",
+                "{} was reported as powered off by {}",
                 event.field("target"),
                 event.field("devices").replace('\n', " and ")
             )),
@@ -325,7 +331,7 @@ mod tests {
     use super::*;
 
     fn told(journal: &str) -> Vec<String> {
-        let all = incidents(&crate::journal::from_text(journal), &[], &Mask::default());
+        let all = incidents(&crate::journal::from_text(journal), &[], &Mask::default(), 0..=u64::MAX);
         all.iter().rev().map(|it| format!("{} {:?} {:?}", it.cause, it.gaps, it.stayed_down)).collect()
     }
 

@@ -121,16 +121,13 @@ pub fn node(scene: &Scene, name: &str) -> Option<NodePage> {
         |name: &str| ["#", "fail-count-", "last-failure-"].iter().any(|start| name.starts_with(start));
     let is_shown =
         |it: &&Pair| !is_internal(&it.0) && !scene.mask.is_secret(&it.0) && !attributes.contains(it);
-    let levels = section(&scene.shown, "fencing-topology").filter(|it| it.attr("target") == Some(name));
-    let levels: BTreeMap<String, String> =
-        levels.map(|it| (text(it, "index"), text(it, "devices"))).collect();
     Some(NodePage {
         row: row(scene, node),
         services: node
             .whereabouts
             .as_ref()
-            .map_or_else(|| services(scene, name), |it| vec![("It is", it.to_string())]),
-        levels: levels.values().map(|devices| devices.split(',').map(str::to_owned).collect()).collect(),
+            .map_or_else(|| services(scene, name), |it| vec![("Location", it.to_string())]),
+        levels: levels(&scene.shown, name),
         transient: node.attributes.iter().filter(is_shown).cloned().collect(),
         attributes,
         utilization: configured(scene, name, "utilization"),
@@ -139,6 +136,13 @@ pub fn node(scene: &Scene, name: &str) -> Option<NodePage> {
         runs: runs(scene, |_, node| node == name),
         timeline: timeline(scene, |event| [event.field("node"), event.field("target")].contains(&name)),
     })
+}
+
+/// The devices of each fencing level that names this node.
+pub fn levels(configuration: &change::Configuration, node: &str) -> Vec<Vec<String>> {
+    let levels = section(configuration, "fencing-topology").filter(|it| it.attr("target") == Some(node));
+    let levels: BTreeMap<_, _> = levels.map(|it| (text(it, "index"), text(it, "devices"))).collect();
+    levels.values().map(|devices| devices.split(',').map(str::to_owned).collect()).collect()
 }
 
 fn services(scene: &Scene, name: &str) -> Vec<(&'static str, String)> {
@@ -151,7 +155,7 @@ fn services(scene: &Scene, name: &str) -> Vec<(&'static str, String)> {
             (false, _) => "unknown",
         };
         services.push(("Membership", if member.member { "member" } else { "not a member" }.to_owned()));
-        services.push(("Cluster manager", member.problem.clone().unwrap_or_else(|| manager.to_owned())));
+        services.push(("Daemon", member.problem.clone().unwrap_or_else(|| manager.to_owned())));
     }
     services.push(("SBD and watchdog", watchdog(scene)));
     services

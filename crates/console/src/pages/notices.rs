@@ -1,5 +1,7 @@
 //! Lines of the journal, and the failures that a page shows until they are marked as read.
 
+use std::ops::RangeInclusive;
+
 use api::{Event, Severity};
 use serde::Serialize;
 
@@ -25,7 +27,8 @@ pub struct Line {
 
 /// Newest first.
 pub fn failures(scene: &Scene) -> Vec<Notice> {
-    let failures = incidents(&scene.events, &[], &scene.mask).into_iter().filter(|it| it.failure);
+    let failures =
+        incidents(&scene.events, &[], &scene.mask, 0..=u64::MAX).into_iter().filter(|it| it.failure);
     failures.take(MAX_NOTICES).map(|it| Notice { time_ms: it.time_ms, text: it.cause }).collect()
 }
 
@@ -47,9 +50,9 @@ pub fn timeline(scene: &Scene, is_wanted: impl Fn(&Event) -> bool) -> Vec<Line> 
 }
 
 /// The newest lines with these words. The masked text is searched, so that a secret cannot be guessed by searching.
-pub fn search(scene: &Scene, words: &str) -> Vec<Line> {
+pub fn search(scene: &Scene, words: &str, period: RangeInclusive<u64>) -> Vec<Line> {
     let words = words.to_lowercase();
-    lines(scene, |_| true)
+    lines(scene, |it| period.contains(&it.time_ms))
         .filter(|it| it.kind == words || it.text.to_lowercase().contains(&words))
         .take(300)
         .collect()

@@ -17,6 +17,8 @@ pub struct Object {
     /// The groups, clones and bundles around it, the innermost first.
     pub inside: Vec<String>,
     pub members: Vec<String>,
+    /// Its own `target-role` is `Stopped`.
+    pub disabled: bool,
 }
 
 /// Containers come before their members.
@@ -45,7 +47,24 @@ pub fn object(picture: &Picture, it: Element<'_>) -> Object {
         id: text(it, "id"),
         kind: kind.to_owned(),
         agent,
+        disabled: picture
+            .shown
+            .meta(it.id(), "target-role")
+            .is_some_and(|it| it.eq_ignore_ascii_case("stopped")),
         inside: around.map(|it| text(it, "id")).collect(),
         members: it.children().filter(is_resource).map(|it| text(it, "id")).collect(),
     }
+}
+
+/// For the search: resources, each with one `name=value`. Secrets are left out.
+pub fn parameters(picture: &Picture) -> Vec<change::Pair> {
+    let mut found = Vec::new();
+    for resource in picture.shown.resources().into_iter().map(|it| picture.shown.document.element(it)) {
+        let pairs = resource.children_named("instance_attributes").flat_map(Element::children);
+        let pairs = pairs.filter_map(|it| it.attr("name").zip(it.attr("value")));
+        let addresses = resource.children_named("network").flat_map(Element::attributes);
+        let visible = pairs.chain(addresses).filter(|(_, value)| *value != api::MASKED);
+        found.extend(visible.map(|(name, value)| (text(resource, "id"), format!("{name}={value}"))));
+    }
+    found
 }

@@ -37,6 +37,7 @@ pub struct Overview {
     votes: Option<String>,
     takes_changes: bool,
     fencing_enabled: bool,
+    maintenance: bool,
     /// For each running service: `ready`, `unknown` or `blocked`.
     failover: Vec<&'static str>,
     problems: Vec<Attention>,
@@ -64,7 +65,8 @@ pub struct Node {
 pub fn overview(scene: &Scene, user: Option<String>, time_ms: u64) -> Overview {
     let live = scene.live.as_ref();
     let votes = live.and_then(|live| live.quorum.as_ref()).map(api::Quorum::line);
-    let rows = rows(&scene.status);
+    let mut rows = rows(&scene.status);
+    rows.iter_mut().for_each(|row| row.failover = failover(scene, &row.id));
     let (tone, verdict) = if scene.is_quorate() {
         verdict(scene, &rows)
     } else {
@@ -85,6 +87,7 @@ pub fn overview(scene: &Scene, user: Option<String>, time_ms: u64) -> Overview {
         votes,
         takes_changes: scene.takes_changes(),
         fencing_enabled: scene.status.options.fencing_enabled,
+        maintenance: scene.status.maintenance_mode,
         failover: scene.health.services.iter().filter_map(|it| it.failover.name()).collect(),
         problems: attention::problems(scene),
         risks: attention::risks(scene),
@@ -97,6 +100,19 @@ pub fn overview(scene: &Scene, user: Option<String>, time_ms: u64) -> Overview {
         progress: progress(&scene.events, &scene.shown),
         last_lines: notices::lines(scene, |_| true).take(LAST_LINES).collect(),
     }
+}
+
+/// The readiness of the least ready service in a resource.
+fn failover(scene: &Scene, id: &str) -> Option<(&'static str, String)> {
+    let parts = scene.health.services.iter().filter(|it| it.top == id || it.id == id);
+    let worst = parts.map(|it| &it.failover).max_by_key(|it| match it {
+        Readiness::NotApplicable => 0,
+        Readiness::Ready => 1,
+        Readiness::Unknown(_) => 2,
+        Readiness::Blocked(_) => 3,
+    })?;
+    let reasons: BTreeSet<String> = worst.obstacles().iter().map(|it| it.short()).collect();
+    Some((worst.name()?, scene.mask.text(&Vec::from_iter(reasons).join("; "))))
 }
 
 fn verdict(scene: &Scene, rows: &[Row]) -> (Tone, String) {
@@ -132,7 +148,7 @@ fn verdict(scene: &Scene, rows: &[Row]) -> (Tone, String) {
         _ if !bad.is_empty() => return (Tone::Notable, format!("{}.", bad.join("; "))),
         _ if rows.is_empty() => (Tone::Notable, "The cluster is up and has no resources."),
         _ if rows.iter().any(|row| row.tone == Tone::Notable) => {
-            (Tone::Notable, "Services run as configured; some are stopped, unmanaged or changing.")
+            (Tone::Notable, "No problems; some resources are disabled, unmanaged or pending.")
         }
         Level::Ok => (Tone::Good, "All services are running and can fail over."),
         _ => (Tone::Notable, "All services are running; failover is not verified."),

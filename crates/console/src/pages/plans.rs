@@ -1,6 +1,7 @@
 //! Past plans. Every node knows their steps; the input is on the node that was DC.
 
 use std::collections::BTreeSet;
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use serde::Serialize;
@@ -44,7 +45,7 @@ pub struct Replay {
 }
 
 /// Newest first.
-pub fn plans(scene: &Scene) -> Vec<Plan> {
+pub fn plans(scene: &Scene, period: RangeInclusive<u64>) -> Vec<Plan> {
     let mut names = BTreeSet::new();
     // the names of files are used again in turn
     let saved =
@@ -54,7 +55,10 @@ pub fn plans(scene: &Scene) -> Vec<Plan> {
         *dc = if event.what() == "joined" { event.field("dc") } else { *dc };
         Some((event, *dc))
     });
-    let planned: Vec<_> = with_dc.enumerate().filter(|(_, (event, _))| event.what() == "planned").collect();
+    let planned: Vec<_> = with_dc
+        .enumerate()
+        .filter(|(_, (event, _))| event.what() == "planned" && period.contains(&event.time_ms))
+        .collect();
     let plans = planned.into_iter().rev().take(MAX_PLANS).map(|(index, (event, dc))| {
         let same = saved.iter().filter(|it| it.field("transition") == event.field("transition"));
         let near = same.map(|it| (it.time_ms.abs_diff(event.time_ms), it.field("file"))).min();

@@ -61,7 +61,7 @@ struct Operation {
 pub struct Budget {
     pub resource: String,
     pub node: String,
-    /// `2 of 3 failures used on node2`.
+    /// `2 of 3 allowed failures on node2`.
     pub text: String,
     used: i32,
     /// None: any number.
@@ -130,17 +130,17 @@ fn needs(scene: &Scene, resource: Element<'_>) -> Vec<Pair> {
 
 fn policy(it: &crate::picture::Policy) -> String {
     let moves = match limit(it.threshold) {
-        Some(1) => "It leaves a node at its first failure there".to_owned(),
-        Some(count) => format!("It leaves a node after {count} failures there"),
-        None => "Failed monitors do not make it leave a node".to_owned(),
+        Some(1) => "Moves to another node after one failure".to_owned(),
+        Some(count) => format!("Moves to another node after {count} failures"),
+        None => "Has no migration threshold".to_owned(),
     };
     let forgets = match it.failure_timeout_ms {
-        0 => "failures count until you forget them".to_owned(),
-        time => format!("failures are forgotten after {}", view::preview::duration(time)),
+        0 => "failures count until they are cleaned up".to_owned(),
+        time => format!("failures expire after {}", view::preview::duration(time)),
     };
     let stays = match it.stickiness.value() {
-        ..=0 => "It moves as soon as another node scores higher".to_owned(),
-        _ => format!("It stays where it runs with stickiness {}", it.stickiness),
+        ..=0 => "Moves as soon as another node scores higher".to_owned(),
+        _ => format!("Stickiness is {}", it.stickiness),
     };
     format!("{moves}; {forgets}. {stays}.")
 }
@@ -210,8 +210,8 @@ pub fn budgets(picture: &Picture) -> Vec<Budget> {
         let timeout =
             picture.policies.get(resource).map(|it| it.failure_timeout_ms / 1000).filter(|time| *time > 0);
         let text = match (limit(it.count), limit(it.threshold)) {
-            (None, _) => format!("may not run on {node} until its failures are forgotten"),
-            (Some(used), Some(allowed)) => format!("{used} of {allowed} failures used on {node}"),
+            (None, _) => format!("cannot run on {node} until it is cleaned up"),
+            (Some(used), Some(allowed)) => format!("{used} of {allowed} allowed failures on {node}"),
             (Some(1), None) => format!("failed once on {node}"),
             (Some(used), None) => format!("failed {used} times on {node}"),
         };

@@ -46,6 +46,9 @@ pub struct Row {
     /// Why it is not as wished.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
+    /// Whether it could fail over now, and why not.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failover: Option<(&'static str, String)>,
     /// By the node's place in the list of nodes.
     pub marks: BTreeMap<usize, Mark>,
 }
@@ -138,10 +141,17 @@ impl Table<'_> {
     fn bundle(&self, it: &BundleStatus, depth: usize) -> Row {
         let containers: Vec<Row> =
             it.replicas.iter().map(|it| self.replica(&it.container, it.child.as_ref(), depth + 1)).collect();
-        let running = it.replicas.iter().filter(|replica| replica.container.role > Role::Stopped).count();
+        // a running container is of no use without the resource inside it
+        let services = || {
+            it.replicas.iter().map(|it| it.child.as_ref().unwrap_or(&it.container)).filter(|it| !is_lost(it))
+        };
+        let running = services().filter(|it| it.role > Role::Stopped).count();
+        let promoted = services().filter(|it| it.role == Role::Promoted).count();
+        let is_promotable = services().any(|it| it.role > Role::Started);
+        let roles = if is_promotable { format!(", {promoted} promoted") } else { String::new() };
         Row {
             tone: containers.iter().map(|container| container.tone).max().unwrap_or(Tone::Good),
-            state: format!("{running} of {} started", it.size),
+            state: format!("{running} of {} started{roles}", it.size),
             marks: joined(containers.iter()),
             ..row(&it.common, "bundle", depth)
         }
@@ -188,6 +198,7 @@ fn row(common: &Common, kind: &'static str, depth: usize) -> Row {
         tone: Tone::Good,
         state: String::new(),
         note: common.note.clone(),
+        failover: None,
         marks: BTreeMap::new(),
     }
 }
@@ -223,7 +234,7 @@ fn state(it: &PrimitiveStatus) -> (Tone, String) {
         None if it.common.maintenance => (Tone::Notable, format!("{role}, maintenance")),
         None if !it.common.managed => (Tone::Notable, format!("{role}, unmanaged")),
         None if it.role > Role::Stopped => (Tone::Good, role),
-        None if it.common.target_role.is_some() => (Tone::Notable, format!("{role} on purpose")),
+        None if it.common.target_role.is_some() => (Tone::Notable, format!("{role}, disabled")),
         None => (Tone::Bad, role),
     }
 }

@@ -3,6 +3,7 @@
 use change::Pair;
 use serde::Serialize;
 
+use crate::actions::Definition;
 use crate::picture::Picture;
 
 #[derive(Debug, Serialize)]
@@ -11,6 +12,7 @@ pub struct Settings {
     resource_defaults: Vec<Pair>,
     operation_defaults: Vec<Pair>,
     access: Access,
+    alerts: Vec<Definition>,
 }
 
 /// Who may do what.
@@ -43,6 +45,7 @@ pub fn settings(picture: &Picture) -> Settings {
     Settings {
         access: access(picture, &options),
         options,
+        alerts: super::section(shown, "alerts").map(Definition::of).collect(),
         resource_defaults: defaults("rsc_defaults"),
         operation_defaults: defaults("op_defaults"),
     }

@@ -71,8 +71,8 @@ pub fn undo(
     agents: Option<&Origins>,
 ) -> Result<Vec<Kept>, Problem> {
     let refuse =
-        |reason: String| Problem::new(1, format!("Change {} cannot be taken back: {reason}.", change.number));
-    let patches = change.patches.as_ref().ok_or_else(|| refuse("it was too large to be kept".to_owned()))?;
+        |reason: String| Problem::new(1, format!("Change {} cannot be undone: {reason}.", change.number));
+    let patches = change.patches.as_ref().ok_or_else(|| refuse("it was too large to store".to_owned()))?;
     let read = |text: &str| {
         let document = xml::Document::parse(text).map_err(|error| refuse(error.to_string()))?;
         Patchset::parse(&document).map_err(|error| refuse(error.to_string()))

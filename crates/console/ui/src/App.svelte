@@ -1,7 +1,7 @@
 <script lang="ts">
   import { address, linkTo } from './lib/address.svelte';
   import { signOut } from './lib/server';
-  import { begin, shared } from './lib/state.svelte';
+  import { begin, setChangeSet, shared } from './lib/state.svelte';
   import Add from './pages/Add.svelte';
   import Constraints from './pages/Constraints.svelte';
   import History from './pages/History.svelte';
@@ -29,6 +29,7 @@
 
   async function leave() {
     await signOut();
+    setChangeSet([]);
     // nothing of the cluster stays on the screen
     location.reload();
   }
@@ -49,7 +50,7 @@
 <header>
   <a class="brand" href="#/"><img src="/icon.svg" alt="" width="26" height="26" />{cluster?.cluster ?? 'Systole'}</a>
   {#if cluster}
-    <nav aria-label="Places">
+    <nav aria-label="Main">
       {#each places as name (name)}
         <a href={linkTo(name.toLowerCase())} aria-current={here === name.toLowerCase() ? 'page' : undefined}>{name}</a>
       {/each}
@@ -64,7 +65,7 @@
   {/if}
 </header>
 <Banners />
-<main bind:this={main} tabindex="-1" class={{ stale: shared.trouble || shared.door }}>
+<main bind:this={main} tabindex="-1" class={{ stale: shared.trouble || shared.door, simulated: shared.pending.length && place !== 'history' }}>
   {#if cluster}
     {#key address.place.join('/')}
       {#if place === 'resources'}<Resources />

@@ -47,6 +47,7 @@ impl Locked {
 }
 
 /// Somebody who may use the interface.
+#[derive(Clone)]
 pub(super) struct Caller {
     pub client: Client,
     pub context: Context,

@@ -8,6 +8,7 @@ mod changes;
 mod convert;
 mod events;
 mod failover;
+mod hosts;
 mod peer;
 mod places;
 mod rights;
@@ -184,6 +185,8 @@ interface! {
     get "/v1/attributes" => routes::attributes,
     post "/v1/attributes" => routes::change_attribute,
     post "/v1/operations" => routes::operate,
+    post "/v1/nodes/services" => hosts::node_services,
+    post "/v1/report" => hosts::report,
     get "/v1/agents" => routes::list_agents,
     get "/v1/agents/metadata" => routes::agent_metadata,
     post "/v1/sessions" => sessions::sign_in,

@@ -127,7 +127,7 @@ impl Demo {
         place.make_fresh()?;
         messaging::embedded::create(&place.bus(), "demo", &NODES)
             .map_err(|error| Problem::new(1, error.to_string()))?;
-        place.write_hints(&crate::linked_names())?;
+        place.write_hints(&[crate::linked_names(), vec!["crm"]].concat())?;
         let demo = Demo { place: place.clone(), website: free_address()? };
         for node in NODES {
             demo.place.start(node)?;

@@ -37,7 +37,7 @@ fn console(place: &Place) -> String {
     let (sender, receiver) = sync_channel(1);
     std::thread::spawn(move || {
         let told = sender.clone();
-        let ready = move |link: &str| _ = told.send(link.to_owned());
+        let ready = move |link: &str| _ = told.send(format!("Web console: {link}"));
         if let Err(problem) = crate::console::serve(console::Source::Live(sockets), 0, ready) {
             // nobody waits any more if it ended later
             let _ = sender.try_send(format!("no web console: {problem}"));

@@ -22,7 +22,7 @@
 </script>
 
 <div class={['field', { set: value }]}>
-  <label for={id} class={{ required: field.required }}>{field.name}</label>
+  <label for={id} class={{ required: field.required }}>{field.label ?? field.name}</label>
   {#if words.length}
     <select {id} bind:value {disabled} required={field.required} aria-describedby="{id}-help">
       <option value="">{field.default ? `${field.default} (default)` : ''}</option>
@@ -34,7 +34,7 @@
       {disabled}
       bind:value
       type={field.secret || was === MASKED ? 'password' : 'text'}
-      placeholder={field.default || (example && `such as ${example}`)}
+      placeholder={field.default || (example && `e.g. ${example}`)}
       pattern={value === was ? undefined : patterns[field.kind ?? '']}
       required={field.required && was === undefined}
       autocomplete={field.secret ? 'new-password' : 'off'}
@@ -45,8 +45,9 @@
   {/if}
   <div id="{id}-help" class="help">
     {#if field.long && field.long !== field.short}<details><summary>{field.short || 'Details'}</summary>{field.long}</details>{:else}{field.short}{/if}
+    {#if field.label && field.label !== field.name}<span class="block">Stored under its older name, {field.name}.</span>{/if}
     {#if owner}<b class="block bad">{owner} has this value, and it should be unique.</b>{/if}
     {#if field.kind === 'id' && shared.cluster.objects.some((it) => it.id === value)}<b class="block bad">This name is taken.</b>{/if}
-    {#if isChanged && field.restarts != null}<b class="block notable">{field.restarts ? 'This restarts it.' : 'It is reloaded without a restart.'}</b>{/if}
+    {#if isChanged && field.restarts != null}<b class="block notable">{field.restarts ? 'This restarts the resource.' : 'The resource is reloaded without a restart.'}</b>{/if}
   </div>
 </div>

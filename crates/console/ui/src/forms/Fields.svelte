@@ -17,7 +17,7 @@
   const values = $derived(new Map(set));
   const all = $derived.by((): Description[] => {
     // a setting is edited under the name that it has in the configuration
-    const known = fields.map((it) => ({ ...it, name: [it.name, ...(it.aliases ?? [])].find((name) => values.has(name)) ?? it.name, also: it.name }));
+    const known = fields.map((it) => ({ ...it, name: [it.name, ...(it.aliases ?? [])].find((name) => values.has(name)) ?? it.name, label: it.name }));
     const others = [...new Set([...values.keys(), ...Object.keys(edits)])].filter((name) => !known.some((it) => it.name === name));
     return [...known, ...others.map((name) => ({ name }))].filter((it) => Object.values(it).join().toLowerCase().includes(filter.toLowerCase()));
   });

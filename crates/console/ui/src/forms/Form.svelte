@@ -5,9 +5,12 @@
   import type { Proposal } from '../lib/types';
   import Act, { type Button } from '../parts/Act.svelte';
   import Dialog from '../parts/Dialog.svelte';
+  import Text from './Text.svelte';
 
-  type Props = Button & { title: string; prepare?: () => unknown; proposal: () => Proposal; children: Snippet };
-  const { title, prepare, proposal, children, ...button }: Props = $props();
+  // `textOf` is the id of an object that can also be edited as text
+  type Props = Button & { title: string; prepare?: () => unknown; proposal: () => Proposal; done?: () => void; textOf?: string; children: Snippet };
+  const { title, prepare, proposal, done, textOf, children, ...button }: Props = $props();
+  const id = $props.id();
   let isOpen = $state(false);
   let problem = $state('');
   const close = () => (isOpen = false);
@@ -24,17 +27,24 @@
 
   function submit(event: SubmitEvent) {
     event.preventDefault();
-    propose($state.snapshot(proposal()), close);
+    propose($state.snapshot(proposal()), () => {
+      close();
+      done?.();
+    });
   }
 </script>
 
 <Act {...button} {title} onclick={open} />
 {#if isOpen}
   <Dialog {title} {close}>
-    <form class="stack" onsubmit={submit}>
+    <form {id} class="stack" onsubmit={submit}>
       {#if problem}<p class="callout notable">{problem}</p>{/if}
       {@render children()}
-      <div class="bar buttons"><button class="main">Preview</button><button type="button" onclick={close}>Cancel</button></div>
     </form>
+    <div class="bar buttons">
+      <button class="main" form={id}>Preview</button>
+      <button onclick={close}>Cancel</button>
+      {#if textOf}<span class="grow"></span><Text label="Edit as text" id={textOf} done={close} />{/if}
+    </div>
   </Dialog>
 {/if}

@@ -2,8 +2,8 @@
   // An ordered list of steps, each with one name or, if `several`, more. Steps are dragged, or moved by their buttons.
   import { tick } from 'svelte';
 
-  type Props = { stages: string[][]; names: string[]; noun: string; several?: boolean; repeats?: boolean };
-  let { stages = $bindable(), names, noun, several, repeats }: Props = $props();
+  type Props = { stages: string[][]; names: string[]; noun: string; several?: boolean; repeats?: boolean; required?: boolean };
+  let { stages = $bindable(), names, noun, several, repeats, required }: Props = $props();
   const free = $derived(names.filter((name) => repeats || !stages.flat().includes(name)));
   let dragged = 0;
 
@@ -23,6 +23,7 @@
 {#snippet adder(label: string, add: (name: string) => void)}
   <select
     aria-label={label}
+    required={required && !stages.length}
     onchange={({ currentTarget }) => {
       add(currentTarget.value);
       currentTarget.value = '';

@@ -45,7 +45,7 @@ export async function ask<T>(path: string, body?: unknown): Promise<T> {
   return (await response.json()) as T;
 }
 
-async function send(path: string, body?: unknown, signal?: AbortSignal): Promise<Response> {
+export async function send(path: string, body?: unknown, signal?: AbortSignal): Promise<Response> {
   const headers: Record<string, string> = { 'x-systole-key': localStorage.getItem(STORED) ?? '' };
   if (body !== undefined) headers['content-type'] = 'application/json';
   if (present) headers['x-systole-present'] = 'yes';
@@ -59,7 +59,7 @@ async function send(path: string, body?: unknown, signal?: AbortSignal): Promise
       signal,
     });
   } catch {
-    throw new Refusal(0, 'The console does not answer.');
+    throw new Refusal(0, 'The console is not responding.');
   }
   if (response.ok) return response;
   const problem = await response.json().catch(() => ({ message: response.statusText }));
@@ -110,8 +110,8 @@ export function oneAtATime(work: () => Promise<void>): () => Promise<void> {
   };
 }
 
-export function download(name: string, text: string) {
-  const href = URL.createObjectURL(new Blob([text]));
+export function download(name: string, content: BlobPart) {
+  const href = URL.createObjectURL(new Blob([content]));
   Object.assign(document.createElement('a'), { href, download: name }).click();
   URL.revokeObjectURL(href);
 }

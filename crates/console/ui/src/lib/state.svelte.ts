@@ -1,8 +1,10 @@
 // What all pages share: the newest overview, the connection, the preview that is open, the change set.
 
-import { readAddress } from './address.svelte';
+import { address, readAddress } from './address.svelte';
 import { ask, follow, oneAtATime, openSession, Refusal } from './server';
-import type { Outcome, Overview, Proposal, Row } from './types';
+import type { Outcome, Overview, Proposal, Row, Wish } from './types';
+
+const CHANGE_SET = 'systole-change-set';
 
 export interface Asked {
   title: string;
@@ -15,6 +17,8 @@ export interface Asked {
 }
 
 class Shared {
+  live = $state.raw<Overview | null>(null);
+  /** What the pages show: the live cluster after the `pending` changes. */
   overview = $state.raw<Overview | null>(null);
   results = $state.raw<Outcome[]>([]);
   /** Why the overview cannot be refreshed, and since when. */
@@ -22,7 +26,11 @@ class Shared {
   /** The host that asks for a name and a password. */
   door = $state('');
   asked = $state.raw<Asked | null>(null);
-  changeSet = $state.raw<Proposal[]>([]);
+  changeSet = $state.raw<Proposal[]>(JSON.parse(sessionStorage.getItem(CHANGE_SET) ?? '[]'));
+  showsChangeSet = true;
+  pending = $state.raw<Wish[]>([]);
+  /** Why the change set cannot be shown. */
+  refusal = $state('');
   /** The outcome of the last change. */
   said = $state.raw<{ text: string; failed: boolean } | null>(null);
   /** The node's clock, each second. */
@@ -46,10 +54,23 @@ export function simulate(proposal: Proposal, plan?: string) {
 
 export const nodeNames = () => shared.cluster.nodes.map((node) => node.name);
 
-/** Ids that a form can choose from, with those that the change set is going to add. */
-export function resourceNames(wanted = (_: Overview['objects'][number]) => true): string[] {
-  const added = shared.changeSet.filter((it) => it.wish.do === 'add').map((it) => it.wish.id as string);
-  return [...new Set([...shared.cluster.objects.filter(wanted).map((it) => it.id), ...added])];
+/** Ids that a form can choose from. */
+export const resourceNames = (wanted = (_: Overview['objects'][number]) => true) => shared.cluster.objects.filter(wanted).map((it) => it.id);
+
+/** Data for a page, with the changes that the overview includes. */
+export const read = <T>(path: string) => ask<T>(path, shared.pending.length && address.place[0] !== 'history' ? shared.pending : undefined);
+
+/** It survives a reload of this tab, unless it may contain a secret. */
+export function setChangeSet(proposals: Proposal[]) {
+  shared.changeSet = proposals;
+  showChangeSet(proposals.length > 0);
+  sessionStorage.setItem(CHANGE_SET, JSON.stringify(proposals.every((it) => it.storable) ? proposals : []));
+}
+
+export function showChangeSet(on: boolean) {
+  shared.showsChangeSet = on;
+  if (!on) [shared.overview, shared.pending, shared.refusal] = [shared.live, [], ''];
+  void refresh();
 }
 
 /** The overview's rows, with the results that have come since it was made. */
@@ -64,7 +85,7 @@ export function newestRows(): Row[] {
     else marks[index] = state;
     return { ...row, marks, state, note: undefined, tone: state === 'failed' ? 'bad' : state === 'started' ? 'good' : 'notable' };
   }
-  return newer.length ? rows.map((row) => newer.reduce(withResult, row)) : rows;
+  return newer.length && !shared.pending.length ? rows.map((row) => newer.reduce(withResult, row)) : rows;
 }
 
 /** Parts that are as they were keep their identity, so that their elements are left alone. */
@@ -80,17 +101,29 @@ function lose(text: string) {
   shared.trouble = { text, since: shared.trouble?.since ?? Date.now() };
 }
 
+async function load() {
+  const live = await ask<Overview>('/data/overview');
+  const { changeSet, showsChangeSet } = shared;
+  let [shown, pending, refusal] = [live, showsChangeSet ? changeSet.map((it) => it.wish) : [], ''];
+  try {
+    if (pending.length) shown = await ask<Overview>('/data/overview', pending);
+  } catch (problem) {
+    [pending, refusal] = [[], (problem as Error).message];
+  }
+  if (changeSet !== shared.changeSet || showsChangeSet !== shared.showsChangeSet) return load();
+  Object.assign(shared, { live, overview: reuse(shared.overview, shown), pending, refusal, now: live.time_ms });
+}
+
 export const refresh = oneAtATime(async () => {
   try {
-    shared.overview = reuse(shared.overview, await ask<Overview>('/data/overview'));
-    shared.now = shared.overview.time_ms;
+    await load();
     clockOffset = shared.now - Date.now();
     shared.door = '';
     shared.trouble = null;
   } catch (problem) {
     const { host, status, message } = problem as Refusal;
     if (host) shared.door = host;
-    else lose(status === 503 ? `The cluster manager on ${shared.overview?.node ?? 'this node'} does not answer.` : message);
+    else lose(status === 503 ? `The daemon on ${shared.overview?.node ?? 'this node'} is not responding.` : message);
   }
 });
 
@@ -107,5 +140,5 @@ export async function begin() {
     shared.results = results;
     void refresh();
   };
-  void follow(changed, () => lose('The console does not answer.'));
+  void follow(changed, () => lose('The console is not responding.'));
 }

@@ -11,7 +11,18 @@ export type Wish = { do: string } & Record<string, unknown>;
 export interface Proposal {
   title: string;
   wish: Wish;
+  /** Its preview found no secret in it. */
+  storable?: boolean;
 }
+
+/** An element of the configuration. */
+export interface Definition {
+  tag: string;
+  attributes: Record<string, string>;
+  children: Definition[];
+}
+
+export type Readiness = 'ready' | 'unknown' | 'blocked';
 
 export interface Row {
   id: string;
@@ -20,6 +31,7 @@ export interface Row {
   tone: Tone;
   state: string;
   note?: string;
+  failover?: [state: Readiness, reason: string];
   /** By the node's index. */
   marks: Record<string, Mark>;
 }
@@ -38,6 +50,7 @@ export interface ConfiguredObject {
   agent: string | null;
   inside: string[];
   members: string[];
+  disabled: boolean;
 }
 
 export interface Attention {
@@ -72,7 +85,8 @@ export interface Overview {
   votes: string | null;
   takes_changes: boolean;
   fencing_enabled: boolean;
-  failover: ('ready' | 'unknown' | 'blocked')[];
+  failover: Readiness[];
+  maintenance: boolean;
   problems: Attention[];
   risks: Attention[];
   leftovers: Attention[];
@@ -186,6 +200,8 @@ export interface NodePage extends NodeRow {
 
 export interface Field {
   name: string;
+  /** Shown instead of an older name that the configuration uses. */
+  label?: string;
   aliases?: string[];
   kind?: string;
   words?: string[];
@@ -231,6 +247,7 @@ export interface Preview {
   differences: string[];
   xml: string[];
   commands: string[];
+  has_secret: boolean;
   obstacle: string | null;
   last_change: Version | null;
 }
@@ -289,5 +306,6 @@ export interface Settings {
   options: Pair[];
   resource_defaults: Pair[];
   operation_defaults: Pair[];
+  alerts: Definition[];
   access: { enabled: boolean; roles: Pair[]; holders: { name: string; group: boolean; roles: string[] }[] };
 }

@@ -12,10 +12,12 @@ export const MARKS: Record<Mark, string> = {
   started: 'started',
   promoted: 'promoted',
   unpromoted: 'unpromoted',
-  pending: 'changing',
+  pending: 'pending',
   failed: 'failed',
-  'failed-before': 'failed before',
+  'failed-before': 'failed earlier',
 };
+
+export const FAILOVER_TONES = { ready: 'good', unknown: 'notable', blocked: 'bad' };
 
 export const count = (number: number, one: string, many = `${one}s`) => `${number} ${number === 1 ? one : many}`;
 
@@ -34,5 +36,5 @@ export function duration(ms: number): string {
 export const ago = (ms: number, now: number) => (now - ms < 120_000 ? 'just now' : `${duration(now - ms)} ago`);
 
 /** The nodes on which a resource is active. */
-export const placesOf = (row: Row | undefined, nodes: Node[]) =>
-  Object.entries(row?.marks ?? {}).flatMap(([index, mark]) => (mark === 'failed-before' ? [] : [nodes[Number(index)].name]));
+export const placesOf = (row: Row | undefined, nodes: Node[], only?: Mark) =>
+  Object.entries(row?.marks ?? {}).flatMap(([index, mark]) => (mark === 'failed-before' || (only && mark !== only) ? [] : [nodes[Number(index)].name]));

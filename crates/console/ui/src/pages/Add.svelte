@@ -16,10 +16,10 @@
   <Text label="Add as text" />
 </div>
 <div class="offers">
-  {@render offer(linkTo('add', 'fencing'), 'Fence device', 'Lets the cluster switch off a lost node. Set this up first.')}
-  {@render offer(linkTo('add', 'resource'), 'Any resource', 'From an installed agent or a template; alone, cloned or in a group.')}
+  {@render offer(linkTo('add', 'fencing'), 'Fence device', 'Lets the cluster power off a lost node. Set this up first.')}
+  {@render offer(linkTo('add', 'resource'), 'Resource', 'From an installed agent or a template; alone, cloned or in a group.')}
   {@render offer(linkTo('add', 'template'), 'Template', 'Parameters and operations that several resources share.')}
-  {@render offer(linkTo('constraints'), 'Constraint', 'Where resources run, which run together, and what starts first.')}
+  {@render offer(linkTo('constraints'), 'Constraint', 'Location, colocation, order or ticket.')}
 </div>
 <Data fixed path={route('wizards')}>
   {#snippet children(wizards: Wizard[])}

@@ -2,6 +2,7 @@
   import Choice from '../forms/Choice.svelte';
   import Constraint from '../forms/Constraint.svelte';
   import { go, parameter } from '../lib/address.svelte';
+  import { CONSTRAINTS } from '../lib/definition';
   import { route } from '../lib/server';
   import { resourceNames } from '../lib/state.svelte';
   import type { Attention, Sentence } from '../lib/types';
@@ -12,7 +13,7 @@
   import Sentences from '../parts/Sentences.svelte';
 
   const { around }: { around: string } = $props();
-  const KINDS = { location: 'Where it runs', together: 'What runs together', order: 'What starts first', ticket: 'Tickets' };
+  const KINDS = Object.keys(CONSTRAINTS) as Sentence['kind'][];
   const filter = parameter('filter');
   const fits = (it: { resources: string[]; text: string; id?: string }) =>
     (!around || it.resources.includes(around)) && `${it.id} ${it.text}`.toLowerCase().includes(filter.value.toLowerCase());
@@ -20,28 +21,22 @@
 
 <div class="bar">
   <h1 class="grow">Constraints</h1>
-  <Choice label="Around" none="all resources" names={resourceNames()} bind:value={() => around, (id) => go('constraints', id)} />
+  <Choice label="Show" none="all resources" names={resourceNames()} bind:value={() => around, (id) => go('constraints', id)} />
   <input type="search" aria-label="Filter" placeholder="Filter" bind:value={filter.value} />
 </div>
 <Data path={route('constraints')}>
   {#snippet children(all: Sentence[])}
-    {#if around}<Card title="Around {around}"><Neighbours {around} sentences={all} /></Card>{/if}
-    {#each Object.entries(KINDS) as [kind, title]}
-      {const sentences = $derived(all.filter((it) => it.kind === kind && fits(it)))}
-      {#if kind !== 'ticket' || sentences.length}
-        <Card {title}>
-          {#snippet tools()}
-            {#if kind === 'location'}<Constraint label="Add a rule" kind="rule" about={around} />{/if}
-            {#if kind !== 'ticket'}<Constraint label="Add" {kind} about={around} />{/if}
-          {/snippet}
-          <Sentences {sentences} />
-        </Card>
-      {/if}
+    {#if around}<Card title="Dependencies of {around}"><Neighbours {around} sentences={all} /></Card>{/if}
+    {#each KINDS as kind}
+      <Card title={CONSTRAINTS[kind]}>
+        {#snippet tools()}<Constraint {kind} about={around} />{/snippet}
+        <Sentences sentences={all.filter((it) => it.kind === kind && fits(it))} />
+      </Card>
     {/each}
   {/snippet}
 </Data>
 <Data path={route('advice')}>
   {#snippet children(advice: Attention[])}
-    {#if advice.some(fits)}<Card title="Is this intended?"><Attentions items={advice.filter(fits)} tone="notable" /></Card>{/if}
+    {#if advice.some(fits)}<Card title="Suggestions"><Attentions items={advice.filter(fits)} tone="notable" /></Card>{/if}
   {/snippet}
 </Data>

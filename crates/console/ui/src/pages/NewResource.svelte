@@ -6,30 +6,37 @@
   import Fields, { changed } from '../forms/Fields.svelte';
   import Operations from '../forms/Operations.svelte';
   import { go } from '../lib/address.svelte';
+  import { CLONE_OPTIONS } from '../lib/definition';
   import { ask, route } from '../lib/server';
-  import { nodeNames, propose, resourceNames, shared } from '../lib/state.svelte';
+  import { nodeNames, propose, read, resourceNames, shared } from '../lib/state.svelte';
   import type { AgentForm, Operation, Pair, ResourcePage } from '../lib/types';
   import { ID, MASKED } from '../lib/words';
   import Card from '../parts/Card.svelte';
 
   const { kind, copyOf }: { kind: string; copyOf: string } = $props();
-  const SHAPES = { single: 'on one node', clone: 'on every node (clone)', promotable: 'on every node, one promoted', member: 'as a member of a group' };
+  const SHAPES = { single: 'Single instance', clone: 'Clone', promotable: 'Promotable clone', member: 'Group member' };
   const objects = $derived(shared.cluster.objects);
   let agents = $state.raw<string[]>([]);
   let described = $state.raw<AgentForm | null>(null);
   let problem = $state('');
   let edits = $state<Record<string, string>>({});
+  let options = $state.raw<AgentForm['fields']>([]);
+  let meta = $state<Record<string, string>>({});
+  let cloneMeta = $state<Record<string, string>>({});
   let plugs = $state<Record<string, string>>({});
-  const form = $state({ id: '', agent: '', shape: 'single', group: '', after: '', meta: [] as Pair[], operations: [] as Operation[] });
+  const form = $state({ id: '', agent: '', shape: 'single', group: '', after: '', description: '', disabled: false, operations: [] as Operation[] });
   const template = $derived(objects.find((it) => `@${it.id}` === form.agent));
   // a template may leave required parameters to its resources, and the other way round
   const fields = $derived(described?.fields.map((it) => ({ ...it, required: it.required && !template && kind !== 'template' })) ?? []);
+  const isOfClone = (name: string) => /^(clone-|promot)/.test(name) || CLONE_OPTIONS.includes(name);
+  const cloneFields = $derived(options.filter(({ name }) => CLONE_OPTIONS.includes(name) && (form.shape === 'promotable' || !name.startsWith('promoted'))));
   let asked = '';
 
   onMount(() => void begin().catch((error: Error) => (problem = error.message)));
 
   async function begin() {
-    if (copyOf) await copy(await ask<ResourcePage>(route('resource', copyOf)));
+    options = (await ask<AgentForm>(route('fields', 'resource'))).fields;
+    if (copyOf) await copy(await read<ResourcePage>(route('resource', copyOf)));
     const templates = objects.filter((it) => it.kind === 'template' && kind === 'resource').map((it) => `@${it.id}`);
     agents = [...templates, ...(await ask<string[]>(route('agents'))).filter((it) => it.startsWith('stonith:') === (kind === 'fencing'))];
   }
@@ -38,7 +45,8 @@
     const known = (pairs: Pair[]) => pairs.filter(([, value]) => value !== MASKED);
     form.agent = page.template ? `@${page.template}` : page.agent!;
     await describe();
-    Object.assign(form, { id: `${page.id}-copy`, meta: known(page.meta), operations: page.operations });
+    Object.assign(form, { id: `${page.id}-copy`, description: page.description, disabled: page.disabled, operations: page.operations });
+    meta = Object.fromEntries(known(page.meta).filter(([name]) => name !== 'target-role'));
     edits = Object.fromEntries(known(page.parameters));
     described &&= { ...described, fields: described.fields.map((it) => ({ ...it, advanced: it.advanced && !new Map(page.parameters).has(it.name) })) };
   }
@@ -63,7 +71,7 @@
     const parameters = changed(map ? { ...edits, pcmk_host_map: map } : edits);
     const isMember = form.shape === 'member';
     const shape = kind === 'template' ? kind : isMember ? 'single' : form.shape;
-    const wish = { do: 'add', ...$state.snapshot(form), parameters, shape, group: isMember ? form.group : null, after: form.after || null };
+    const wish = { do: 'add', ...$state.snapshot(form), parameters, meta: changed(meta), clone_meta: changed(cloneMeta), shape, group: isMember ? form.group : null, after: form.after || null };
     propose({ title: `Add ${form.id}`, wish }, () => go(kind === 'template' ? 'resources' : ''));
   }
 </script>
@@ -82,29 +90,31 @@
         list="agents"
         required
         autocomplete="off"
-        placeholder="such as {kind === 'fencing' ? 'fence_ipmilan' : 'IPaddr2'}"
+        placeholder="e.g. {kind === 'fencing' ? 'fence_ipmilan' : 'IPaddr2'}"
         bind:value={form.agent}
         oninput={(event) => agents.includes((form.agent = event.currentTarget.value)) && describe()}
         onchange={describe}
       />
       <div class="help">
         {#if described}<details><summary>{described.short || 'Description'}</summary>{described.long}</details>{/if}
-        The list has the agents on {shared.cluster.node}. Install yours on every node.
+        These are the agents installed on {shared.cluster.node}. Install yours on every node.
       </div>
     </div>
     <datalist id="agents">{#each agents as name}<option value={name}></option>{/each}</datalist>
     <Field field={{ name: 'Name', kind: 'id', required: true, short: 'Letters, digits, _ . and -' }} bind:value={form.id} />
+    <Field field={{ name: 'Description' }} bind:value={form.description} />
+    {#if kind !== 'template'}<label class="check"><input type="checkbox" bind:checked={form.disabled} /> Create stopped</label>{/if}
     {#if problem}<p class="callout bad" role="alert">{problem}</p>{/if}
   </div>
   {#if described}
     {#if fields.length}<Card title="Parameters"><Fields {fields} bind:edits /></Card>{/if}
     {#if kind === 'fencing'}
-      <Card title="Nodes that it switches">
-        <p class="quiet">Give each its plug or the name of its virtual machine; if the device has no plugs, the node's own name. Afterwards, test fencing on each node's page.</p>
+      <Card title="Nodes to fence">
+        <p class="quiet">Enter each node's plug or virtual machine name. If the device has no plugs, enter the node's name. Afterwards, test fencing on each node's page.</p>
         <Fields fields={nodeNames().map((name) => ({ name }))} bind:edits={plugs} />
       </Card>
     {:else if kind !== 'template'}
-      <Card title="It runs">
+      <Card title="Placement">
         <div class="stack">
           <div class="bar">
             {#each Object.entries(SHAPES) as [value, words]}
@@ -116,11 +126,12 @@
             <datalist id="groups">{#each objects.filter((it) => it.kind === 'group') as it}<option value={it.id}></option>{/each}</datalist>
             <Choice label="After" none="the last member" names={objects.find((it) => it.id === form.group)?.members ?? []} bind:value={form.after} />
           {:else if form.shape === 'single'}
-            <Choice label="With and after" none="no other resource" names={resourceNames((it) => !it.inside.length)} bind:value={form.after} />
-          {/if}
+            <Choice label="Colocate with and start after" none="no other resource" names={resourceNames((it) => !it.inside.length)} bind:value={form.after} />
+          {:else}<Fields fields={cloneFields.map((it) => ({ ...it, advanced: false }))} bind:edits={cloneMeta} />{/if}
         </div>
       </Card>
     {/if}
+    <Card title="Meta attributes"><Fields fields={options.filter((it) => !isOfClone(it.name))} bind:edits={meta} /></Card>
     <Card title="Operations"><Operations bind:operations={form.operations} /></Card>
     <div><button class="main">Preview</button></div>
   {/if}

@@ -1,5 +1,6 @@
 <script lang="ts">
   import Form from '../forms/Form.svelte';
+  import NodeActions from '../forms/NodeActions.svelte';
   import Stages from '../forms/Stages.svelte';
   import Values from '../forms/Values.svelte';
   import { route } from '../lib/server';
@@ -18,13 +19,9 @@
 
   const { name: node }: { name: string } = $props();
   let levels = $state<string[][]>([]);
+  let original: string[][] = [];
   let off = $state(false);
 </script>
-
-{#snippet toggle(label: string, isOn: boolean)}
-  {const state = $derived(label.toLowerCase())}
-  <Act label={isOn ? `End ${state}` : label} title={isOn ? `End ${state} of ${node}` : `Put ${node} in ${state}`} wish={{ do: state, node, on: !isOn }} />
-{/snippet}
 
 <Data path={route('node', node)}>
   {#snippet children(page: NodePage)}
@@ -37,13 +34,12 @@
           {#if page.dc || page.kind !== 'member'}<span class="pill plain">{page.dc ? 'DC' : `${page.kind} node`}</span>{/if}
         </div>
       </div>
-      {@render toggle('Standby', page.standby)}
-      {@render toggle('Maintenance', page.maintenance)}
-      <Act label="Look again" hint="refresh" title="Look again at all resources on {node}" wish={{ do: 'look-again', node }} />
+      <NodeActions it={page} />
+      <Act label="Refresh" title="Refresh all resources on {node}" wish={{ do: 'look-again', node }} />
       <Form label="Fence" danger title="Fence {node}" proposal={() => ({ title: `${off ? 'Power off' : 'Reset'} ${node}`, wish: { do: 'fence', node, off } })}>
         <label class="check"><input type="checkbox" bind:checked={off} /> Leave it powered off</label>
       </Form>
-      {#if !page.online}<Act label="Confirm it is off" danger title="Confirm that {node} is off" wish={{ do: 'confirm-fenced', node }} />{/if}
+      {#if !page.online}<Act label="Confirm fencing" danger title="Confirm that {node} is off" wish={{ do: 'confirm-fenced', node }} />{/if}
     </div>
     <div class="columns">
       <div>
@@ -56,10 +52,10 @@
             <Data path={route('loss', node)}>{#snippet children(effects: Loss)}<Effects {effects} />{/snippet}</Data>
           </Card>
         {/if}
-        <Card title="Runs here">{#if page.running.length}<Names names={page.running} most={200} />{:else}<p class="quiet">Nothing.</p>{/if}</Card>
+        <Card title="Resources">{#if page.running.length}<Names names={page.running} most={200} />{:else}<p class="quiet">None.</p>{/if}</Card>
         {#if page.budgets.length}<Card title="Failures"><Budgets budgets={page.budgets} /></Card>{/if}
-        {#if page.runs.length}<Card title="Last operations"><Runs runs={page.runs} by={(it) => `of ${it.resource}`} /></Card>{/if}
-        {#if page.timeline.length}<Card title="What happened"><Lines lines={page.timeline} /></Card>{/if}
+        {#if page.runs.length}<Card title="Recent operations"><Runs runs={page.runs} by={(it) => `of ${it.resource}`} /></Card>{/if}
+        {#if page.timeline.length}<Card title="Recent events"><Lines lines={page.timeline} /></Card>{/if}
       </div>
       <div>
         <Card title="Fencing">
@@ -68,8 +64,8 @@
               label="Levels"
               configures
               title="Fencing levels of {node}"
-              prepare={() => (levels = structuredClone(page.levels))}
-              proposal={() => ({ title: `Change the fencing levels of ${node}`, wish: { do: 'set-levels', node, levels } })}
+              prepare={() => (levels = structuredClone((original = page.levels)))}
+              proposal={() => ({ title: `Change the fencing levels of ${node}`, wish: { do: 'set-levels', node, levels, original } })}
             >
               <p class="quiet">Levels are tried in order until one works. All devices of a level must succeed, as with two power supplies.</p>
               <Stages bind:stages={levels} names={resourceNames((it) => it.kind === 'fence device')} noun="level" several repeats />
@@ -82,17 +78,17 @@
         <Card title="Cluster services">
           <Pairs pairs={[...page.services, ['Quorum', shared.cluster.votes ?? (shared.cluster.quorate ? 'yes' : 'no')]]} />
         </Card>
-        <Card title="Capacity">
+        <Card title="Utilization">
           {#snippet tools()}<Values what="utilization" of="node-utilization" id={node} set={page.utilization} />{/snippet}
           {#each page.utilization as [name, offered]}
             {const used = $derived(page.used[name] ?? 0)}
             <p class="bar"><progress aria-label={name} value={used} max={Number(offered) || 1}></progress> {name}: {used} of {offered}</p>
-          {:else}<p class="quiet">Not declared.</p>{/each}
+          {:else}<p class="quiet">No capacity is set.</p>{/each}
         </Card>
         <Card title="Attributes">
           {#snippet tools()}<Values what="attributes" of="node-attributes" id={node} set={page.attributes} />{/snippet}
-          <Pairs pairs={page.attributes} none="No permanent attribute." />
-          {#if page.transient.length}<h3>Until it restarts</h3><Pairs pairs={page.transient} />{/if}
+          <Pairs pairs={page.attributes} none="No permanent attributes." />
+          {#if page.transient.length}<h3>Transient attributes</h3><Pairs pairs={page.transient} />{/if}
         </Card>
       </div>
     </div>

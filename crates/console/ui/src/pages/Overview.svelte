@@ -3,7 +3,7 @@
   import { linkTo, parameter } from '../lib/address.svelte';
   import { newestRows, nodeNames, shared, simulate } from '../lib/state.svelte';
   import type { Row } from '../lib/types';
-  import { count, MARKS, placesOf } from '../lib/words';
+  import { count, FAILOVER_TONES, MARKS, placesOf } from '../lib/words';
   import Act from '../parts/Act.svelte';
   import Attentions from '../parts/Attentions.svelte';
   import Card from '../parts/Card.svelte';
@@ -11,7 +11,6 @@
 
   /** With more resources, those that are fine are left out at first if any is not. */
   const FEW = 30;
-  const FAILOVER_TONES = { ready: 'good', unknown: 'notable', blocked: 'bad' };
   const cluster = $derived(shared.cluster);
   const nodes = $derived(cluster.nodes);
   const [filter, show, kind, tag, node] = ['filter', 'show', 'kind', 'tag', 'node'].map(parameter);
@@ -21,7 +20,7 @@
     for (const row of newestRows()) row.depth ? all.at(-1)!.push(row) : all.push([row]);
     return all;
   });
-  const troubled = $derived(families.filter(([row]) => row.tone !== 'good' || Object.values(row.marks).includes('failed-before')));
+  const troubled = $derived(families.filter(([row]) => row.tone !== 'good' || row.failover?.[0] === 'blocked' || Object.values(row.marks).includes('failed-before')));
   const isFiltered = $derived([filter, kind, tag, node].some((it) => it.value));
   const onlyTroubled = $derived(show.value ? show.value === 'attention' : families.length > FEW && troubled.length > 0 && !isFiltered);
   const tags = $derived(cluster.objects.filter((it) => it.kind === 'tag'));
@@ -57,7 +56,7 @@
   {@render share('resources', 'Failover', cluster.failover.map((it) => FAILOVER_TONES[it]), 'ready')}
   {@render share('nodes', 'Nodes', cluster.nodes.map((it) => it.tone), 'in service')}
   {@render fact('Quorum', cluster.quorate, cluster.quorate ? 'Yes' : 'No', cluster.votes ?? `DC: ${cluster.nodes.find((it) => it.dc)?.name ?? 'none'}`)}
-  {@render fact('Fencing', isFencing, isFencing ? 'On' : cluster.fencing_enabled ? 'Incomplete' : 'Off', count(devices, 'device'))}
+  {@render fact('Fencing', isFencing, isFencing ? 'Enabled' : cluster.fencing_enabled ? 'Incomplete' : 'Disabled', count(devices, 'device'))}
 </div>
 
 {#if cluster.problems.length || cluster.risks.length}
@@ -65,17 +64,17 @@
 {/if}
 
 {#if cluster.rows.every((row) => row.kind === 'fence device')}
-  <Card title={devices ? 'No service yet' : 'No resource yet'}>
+  <Card title={devices ? 'No services yet' : 'No resources yet'}>
     <div class="offers">
       <a class="card" href={linkTo('add', 'fencing')}>
-        <b>1. Fencing{isFencing ? ': done' : ''}</b><small>The cluster must be able to switch off a lost node before it starts any service.</small>
+        <b>1. Fencing{isFencing ? ': done' : ''}</b><small>The cluster must be able to power off a lost node before it starts any service.</small>
       </a>
       <a class="card" href={linkTo('wizard', 'virtual-ip')}><b>2. A virtual IP</b><small>An address that moves to a healthy node: the usual first service.</small></a>
     </div>
   </Card>
 {/if}
 {#if families.length}
-  <Card title="What runs where">
+  <Card title="Resources by node">
     {#snippet tools()}
       <span class="switch">
         <button aria-pressed={onlyTroubled} onclick={() => (show.value = 'attention')}>Attention {troubled.length}</button>
@@ -95,13 +94,13 @@
       {/snippet}
     </Matrix>
     <p class="bar">
-      <small class="grow">{#if shown.length < families.length}{families.length - shown.length} more {isFiltered ? 'do not match' : 'are all well'}.{/if}</small>
+      <small class="grow">{#if shown.length < families.length}{families.length - shown.length} more {isFiltered ? 'hidden by the filter' : 'without problems'}.{/if}</small>
       {#each Object.entries(MARKS) as [mark, word]}<small class="desktop"><i class="mark {mark}"></i> {word}</small>{/each}
     </p>
   </Card>
 {/if}
 
-{#if cluster.leftovers.length}<Card title="Leftovers"><Attentions items={cluster.leftovers} tone="plain" /></Card>{/if}
+{#if cluster.leftovers.length}<Card title="Manual overrides"><Attentions items={cluster.leftovers} tone="plain" /></Card>{/if}
 
 {#if cluster.tickets.length}
   <Card title="Tickets">
@@ -115,6 +114,6 @@
         </li>
       {/each}
     </ul>
-    <small>Only one site may hold a ticket. Where booth runs, grant and revoke with booth.</small>
+    <small>Only one site may hold a ticket. If you use booth, grant and revoke tickets there.</small>
   </Card>
 {/if}

@@ -1,19 +1,19 @@
 <script lang="ts">
   // What, where, why, then everything else.
   import ResourceActions from '../forms/ResourceActions.svelte';
+  import StartStop from '../forms/StartStop.svelte';
   import WhatIf from '../forms/WhatIf.svelte';
   import { linkTo } from '../lib/address.svelte';
   import { route } from '../lib/server';
   import { shared } from '../lib/state.svelte';
   import type { ResourcePage } from '../lib/types';
   import { placesOf, when } from '../lib/words';
-  import Act from '../parts/Act.svelte';
   import Budgets from '../parts/Budgets.svelte';
   import Card from '../parts/Card.svelte';
   import Data from '../parts/Data.svelte';
   import Lines from '../parts/Lines.svelte';
   import Matrix from '../parts/Matrix.svelte';
-  import Names from '../parts/Names.svelte';
+  import Places from '../parts/Places.svelte';
   import Runs from '../parts/Runs.svelte';
   import Sentences from '../parts/Sentences.svelte';
   import Why from '../parts/Why.svelte';
@@ -33,33 +33,30 @@
         <div class="bar">
           <h1>{id}</h1>
           {#if row}<span class="pill {row.tone}">{row.state}</span>{/if}
-          <Names names={places} place="node" />
+          <Places {row} {nodes} />
           {#if places.length && page.since}<small>since {when(page.since * 1000)}</small>{/if}
         </div>
         <p class="quiet">{page.agent ?? page.kind}{page.template ? `, from the template ${page.template}` : ''}{page.description ? ` · ${page.description}` : ''}</p>
       </div>
-      <ResourceActions {page} />
+      <div class="bar"><StartStop it={page} /><ResourceActions it={page} /></div>
     </div>
     {#if !page.agent}<div class="card"><Matrix rows={rows.filter((it) => it === row || page.members.includes(it.id))} {nodes} /></div>{/if}
     <div class="columns">
       <div>
-        <Card title={places.length ? 'Why here' : 'Why it does not run'}><Why why={page.why} /></Card>
+        <Card title={places.length ? 'Placement' : 'Why it is not running'}><Why why={page.why} /></Card>
         {#if page.budgets.length || page.failures.length}
           <Card title="Failures">
-            {#snippet tools()}
-              <Act label="Forget failures" hint="cleanup" title="Forget the failures of {id}" wish={{ do: 'forget-failures', resource: id }} />
-            {/snippet}
             <Budgets budgets={page.budgets} />
             {#each page.failures as it}<p class="callout bad">{it.operation} on {it.node}: {it.result} {#if it.at}<time class="block">{when(it.at * 1000)}</time>{/if}</p>{/each}
           </Card>
         {/if}
         <Card title="Constraints">
-          {#snippet tools()}<a class="button" href={linkTo('constraints', page.inside.at(-1) ?? id)}>Neighbours</a>{/snippet}
+          {#snippet tools()}<a class="button" href={linkTo('constraints', page.inside.at(-1) ?? id)}>Diagram</a>{/snippet}
           <Sentences sentences={page.constraints} />
         </Card>
         <Card title="What if"><WhatIf {page} /></Card>
-        {#if page.runs.length}<Card title="Last operations"><Runs runs={page.runs} by={(it) => `${page.agent ? '' : `of ${it.resource} `}on ${it.node}`} /></Card>{/if}
-        {#if page.timeline.length}<Card title="What happened"><Lines lines={page.timeline} /></Card>{/if}
+        {#if page.runs.length}<Card title="Recent operations"><Runs runs={page.runs} by={(it) => `${page.agent ? '' : `of ${it.resource} `}on ${it.node}`} /></Card>{/if}
+        {#if page.timeline.length}<Card title="Recent events"><Lines lines={page.timeline} /></Card>{/if}
       </div>
       <div><ResourceSettings {page} /></div>
     </div>

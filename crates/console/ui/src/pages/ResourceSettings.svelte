@@ -6,6 +6,7 @@
   import Text from '../forms/Text.svelte';
   import Values from '../forms/Values.svelte';
   import { go } from '../lib/address.svelte';
+  import { CLONE_OPTIONS } from '../lib/definition';
   import { route } from '../lib/server';
   import type { Operation, ResourcePage } from '../lib/types';
   import Act from '../parts/Act.svelte';
@@ -17,19 +18,18 @@
 
   const { page }: { page: ResourcePage } = $props();
   const { id, kind, agent } = $derived(page);
-  const CLONING = ['clone-max', 'clone-node-max', 'promotable', 'promoted-max', 'interleave', 'notify'];
   let operations = $state<Operation[]>([]);
   // as they were when the form opened, so that the server applies only what was edited
   let original: Operation[] = [];
   let promotable = $state(false);
-  const clone = () => ({ title: `Clone ${id}`, wish: { do: 'write', text: `clone ${id}-clone ${id}${promotable ? ' meta promotable=true' : ''}` } });
+  const clone = () => ({ title: `Clone ${id}`, wish: { do: 'clone', resource: id, meta: promotable ? [['promotable', 'true']] : [] } });
   const leave = () => go('resources');
 </script>
 
 {#if agent}
   <Card title="Parameters">
     {#snippet tools()}<Values what="parameters" of="parameters" {id} set={page.parameters} described={route('agent', agent)} />{/snippet}
-    <Pairs pairs={page.parameters} none="The {page.template ? "template's values" : "agent's defaults"}." />
+    <Pairs pairs={page.parameters} none="Uses the {page.template ? "template's values" : "agent's defaults"}." />
   </Card>
 {:else}
   <Card title="Members">
@@ -37,12 +37,12 @@
     <Names names={page.members} most={100} />
   </Card>
 {/if}
-<Card title="Policy">
+<Card title="Meta attributes">
   {#snippet tools()}
-    <Values what="meta attributes" of="meta" {id} set={page.meta} described={route('fields', 'resource')} usual={kind.endsWith('clone') ? CLONING : []} />
+    <Values what="meta attributes" of="meta" {id} set={page.meta} described={route('fields', 'resource')} usual={kind.endsWith('clone') ? ['promotable', ...CLONE_OPTIONS] : []} />
   {/snippet}
   {#if page.policy}<p>{page.policy}</p>{/if}
-  <Pairs pairs={page.meta} none={page.policy ? '' : "The cluster's defaults."} />
+  <Pairs pairs={page.meta} none={page.policy ? '' : 'Uses the resource defaults.'} />
 </Card>
 {#if agent}
   <Card title="Operations">
@@ -62,12 +62,12 @@
     {/snippet}
     <Pairs
       pairs={page.operations.map((it) => [it.name, it.values.filter(([, value]) => !/^0s?$/.test(value)).map((pair) => pair.join(' ')).join(', ')])}
-      none={page.template ? 'Those of the template.' : 'No monitor: a failure would not be noticed.'}
+      none={page.template ? 'Inherited from the template.' : 'No monitor: a failure would not be detected.'}
     />
   </Card>
-  <Card title="Load">
+  <Card title="Utilization">
     {#snippet tools()}<Values what="utilization" of="utilization" {id} set={page.utilization} />{/snippet}
-    <Pairs pairs={page.needs} none="It needs no capacity." />
+    <Pairs pairs={page.needs} none="None." />
     {#if page.needs.length}<p>Fits on {page.fits_on.length ? '' : 'no node.'}<Names names={page.fits_on} place="node" /></p>{/if}
   </Card>
 {/if}
@@ -78,12 +78,12 @@
     <Text label="Edit as text" {id} />
     {#if agent}<Act label="Copy" configures onclick={() => go('add', 'resource', id)} />{/if}
     {#if !page.inside.length && ['primitive', 'group'].includes(kind)}
-      <Form label="Clone" configures title="Run {id} on every node" proposal={clone}>
-        <label class="check"><input type="checkbox" bind:checked={promotable} /> One instance is promoted</label>
+      <Form label="Clone" configures title="Clone {id}" proposal={clone}>
+        <label class="check"><input type="checkbox" bind:checked={promotable} /> Promotable</label>
       </Form>
     {/if}
     {#if !agent && kind !== 'bundle'}
-      <Act label={kind === 'group' ? 'Ungroup' : 'Unclone'} configures title="Dissolve {id}" wish={{ do: 'remove', id }} done={leave} />
+      <Act label={kind === 'group' ? 'Ungroup' : 'Unclone'} configures title="{kind === 'group' ? 'Ungroup' : 'Unclone'} {id}" wish={{ do: 'remove', id }} done={leave} />
     {/if}
     <Act label="Delete" configures danger title="Delete {id}" wish={{ do: 'delete', resource: id }} done={leave} />
   </div>

@@ -10,9 +10,10 @@
   import Data from '../parts/Data.svelte';
   import Tabs from '../parts/Tabs.svelte';
   import Access from './Access.svelte';
+  import Alerts from './Alerts.svelte';
 
   const { tab }: { tab: string } = $props();
-  const TABS = { options: 'Cluster options', 'resource-defaults': 'Resource defaults', 'operation-defaults': 'Operation defaults', access: 'Access', text: 'As text', xml: 'As XML' };
+  const TABS = { options: 'Cluster properties', 'resource-defaults': 'Resource defaults', 'operation-defaults': 'Operation defaults', alerts: 'Alerts', access: 'Access', text: 'As text', xml: 'As XML' };
   const filter = parameter('filter');
   let edits = $state<Record<string, string>>({});
 
@@ -41,7 +42,7 @@
 
 <Tabs title="Settings" tabs={TABS} {tab} />
 {#if tab === 'text' || tab === 'xml'}
-  <Card title="The configuration, without secrets">
+  <Card title="Configuration (secrets masked)">
     {#snippet tools()}
       <Text label="Add as text" />
       <button onclick={async () => download('cib.xml', await ask<string>(route('cib')))}>Download with status</button>
@@ -52,6 +53,7 @@
   <Data path={route('settings')}>
     {#snippet children(settings: Settings)}
       {#if tab === 'access'}<Access access={settings.access} />
+      {:else if tab === 'alerts'}<Alerts alerts={settings.alerts} />
       {:else if tab === 'resource-defaults'}{@render form(tab, 'resource', settings.resource_defaults)}
       {:else if tab === 'operation-defaults'}{@render form(tab, 'operation', settings.operation_defaults)}
       {:else}{@render form('options', 'cluster', settings.options)}{/if}

@@ -1,6 +1,7 @@
 <script lang="ts">
   // Who changed the configuration; each change can be taken back by itself.
   import { linkTo, parameter } from '../lib/address.svelte';
+  import { routeInPeriod } from '../lib/period';
   import { route } from '../lib/server';
   import type { Version } from '../lib/types';
   import { when } from '../lib/words';
@@ -16,7 +17,7 @@
   const fits = (it: Version) => (item ? it.number === item : `${it.user} ${it.command} ${it.differences}`.toLowerCase().includes(filter.value.toLowerCase()));
 </script>
 
-<Data path={route('versions')}>
+<Data path={routeInPeriod('versions')}>
   {#snippet children(versions: Version[])}
     <Card title={item ? `Change ${item}` : 'Changes'}>
       {#snippet tools()}
@@ -35,13 +36,13 @@
             </div>
             <Act label="Undo" configures title="Undo change {it.number}" wish={{ do: 'undo', number: it.number }} />
           </li>
-        {:else}<li class="quiet">No such change is on record.</li>{/each}
+        {:else}<li class="quiet">No matching changes.</li>{/each}
       </ul>
     </Card>
   {/snippet}
 </Data>
 {#if item}
-  <Card title="Compared with now">
+  <Card title="Later changes">
     <Data path={route('version', String(item))}>
       {#snippet children(version: { xml: string; since: string[] })}
         <ul>{#each version.since as text}<li>{text}</li>{:else}<li>Nothing has changed since.</li>{/each}</ul>

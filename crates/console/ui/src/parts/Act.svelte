@@ -1,7 +1,7 @@
 <script lang="ts" module>
   export interface Button {
     label: string;
-    /** The classic verb, as a tooltip. */
+    /** A tooltip other than the title. */
     hint?: string;
     /** It changes more than the role `operate` may. */
     configures?: boolean;
@@ -17,7 +17,7 @@
   type Props = Button & { title?: string; wish?: Wish; done?: () => void; onclick?: () => void };
   const { label, hint, configures, danger, title, wish, done, onclick }: Props = $props();
   const { rights, takes_changes } = $derived(shared.cluster);
-  const isRefused = $derived(!takes_changes && wish?.do !== 'confirm-fenced');
+  const isRefused = $derived(!takes_changes && !['confirm-fenced', 'set-running'].includes(wish?.do ?? ''));
 </script>
 
 {#if configures ? rights.write_all : rights.write_some}

@@ -1,13 +1,13 @@
 <script lang="ts">
   // Above every page: the state in one sentence, a lost connection, and failures until they are marked as read.
   import { linkOn, linkTo } from '../lib/address.svelte';
-  import { nodeNames, shared } from '../lib/state.svelte';
+  import { nodeNames, shared, showChangeSet } from '../lib/state.svelte';
   import { ago, clock, count } from '../lib/words';
   import Lines from './Lines.svelte';
 
   const READ = 'systole-read-until';
   let readUntil = $state(Number(localStorage.getItem(READ)));
-  const cluster = $derived(shared.overview);
+  const cluster = $derived(shared.live);
   const unread = $derived((cluster?.notices ?? []).filter((it) => it.time_ms > readUntil).sort((a, b) => b.time_ms - a.time_ms));
   const needs = $derived(cluster ? cluster.problems.length + cluster.risks.length : 0);
 
@@ -29,17 +29,27 @@
   <div class="banner notable" role="alert">
     <p>
       <b>{shared.trouble.text}</b>
-      {#if cluster}Shown as of {clock(shared.trouble.since)}; changes are off. Trying again.{/if}
+      {#if cluster}Shown as of {clock(shared.trouble.since)}; changes are disabled. Retrying.{/if}
     </p>
     {@render others()}
-    {#if cluster?.last_lines.length}<details><summary>Its last events</summary><Lines lines={cluster.last_lines} /></details>{/if}
+    {#if cluster?.last_lines.length}<details><summary>Last events</summary><Lines lines={cluster.last_lines} /></details>{/if}
   </div>
 {:else if cluster}
   <div class="banner {cluster.tone}">
-    <p role="status"><i class="sign"></i><b>{cluster.verdict}</b></p>
-    {#if needs}<a href="#/">{count(needs, 'thing needs', 'things need')} attention</a>{/if}
-    {#if !cluster.rights.read_all}<p>Your rights hide a part of the cluster: every answer here may be incomplete.</p>{/if}
+    <p role="status"><i class="sign"></i><b>{shared.pending.length ? 'Live cluster: ' : ''}{cluster.verdict}</b></p>
+    {#if needs}<a href="#/" onclick={() => showChangeSet(false)}>{count(needs, 'issue needs', 'issues need')} attention</a>{/if}
+    {#if !cluster.rights.read_all}<p>Your permissions hide part of the cluster, so these pages may be incomplete.</p>{/if}
     {#if !cluster.quorate}{@render others()}{/if}
+  </div>
+{/if}
+{#if cluster && shared.changeSet.length}
+  <div class="banner pinned {shared.refusal ? 'bad' : 'notable'}">
+    <p>
+      {#if shared.pending.length}<b>Simulation:</b> the pages show the cluster after {count(shared.pending.length, 'pending change')}. Nothing is applied yet.
+      {:else}The pages show the live cluster, without the change set. {shared.refusal}{/if}
+      {#if shared.changeSet.some((it) => !it.storable)}The change set may contain a secret, so a reload discards it.{/if}
+    </p>
+    {#if !shared.refusal}<button class="small" onclick={() => showChangeSet(!shared.pending.length)}>Show the {shared.pending.length ? 'live cluster' : 'simulation'}</button>{/if}
   </div>
 {/if}
 {#if unread.length}

@@ -1,8 +1,8 @@
 <script lang="ts" generics="T">
   // Fetches data, and again when the cluster changes unless it is `fixed`. What is shown stays until the new answer is there.
   import { untrack, type Snippet } from 'svelte';
-  import { ask, oneAtATime, type Refusal } from '../lib/server';
-  import { shared } from '../lib/state.svelte';
+  import { oneAtATime, type Refusal } from '../lib/server';
+  import { read, shared } from '../lib/state.svelte';
 
   const { path, fixed = false, children }: { path: string; fixed?: boolean; children: Snippet<[T]> } = $props();
   let data = $state.raw<T | null>(null);
@@ -13,7 +13,7 @@
   const load = oneAtATime(async () => {
     const asked = wanted;
     try {
-      data = await ask<T>(asked);
+      data = await read<T>(asked);
       [loaded, problem] = [asked, ''];
     } catch (error) {
       const { status, message } = error as Refusal;

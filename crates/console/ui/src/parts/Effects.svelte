@@ -9,7 +9,7 @@
     ['interrupted', 'notable', 'service is interrupted', 'services are interrupted'],
     ['starts', 'good', 'service starts', 'services start'],
     ['unnoticed', 'plain', 'resource changes without an interruption', 'resources change without an interruption'],
-    ['anyway', 'plain', 'resource is changing anyway', 'resources are changing anyway'],
+    ['anyway', 'plain', 'resource is already changing', 'resources are already changing'],
   ];
   const of = (kind: string) => effects.services.filter((it) => it.kind === kind);
 </script>
@@ -25,9 +25,9 @@
     </div>
   {/if}
 {/each}
-{#if effects.endless}<p class="callout bad">More would follow: the cluster does not settle.</p>{/if}
+{#if effects.endless}<p class="callout bad">Further actions would follow: the cluster does not become idle.</p>{/if}
 <p class="quiet">
-  {#if effects.untouched}{count(effects.untouched, 'running resource is', 'running resources are')} not touched.{/if}
+  {#if effects.untouched}{count(effects.untouched, 'running resource is', 'running resources are')} not affected.{/if}
   {#if effects.fenced.length}<b class="bad">Fenced: {effects.fenced.join(', ')}.</b>
   {:else}No node is fenced{effects.at_risk.length ? `, unless a stop fails on ${effects.at_risk.join(' or ')}` : ''}.{/if}
 </p>

@@ -1,8 +1,8 @@
 <script lang="ts">
   import { linkTo } from '../lib/address.svelte';
   import { ask, route } from '../lib/server';
-  import { nodeNames, shared } from '../lib/state.svelte';
-  import type { Field, Sentence } from '../lib/types';
+  import { nodeNames, read, shared } from '../lib/state.svelte';
+  import type { Field, Pair, Sentence } from '../lib/types';
   import Dialog from './Dialog.svelte';
 
   const { close }: { close: () => void } = $props();
@@ -17,9 +17,10 @@
   const found = $derived((text ? [...matching].sort((a, b) => a.name.length - b.name.length) : matching).slice(0, 10));
 
   async function addMore() {
-    const constraints = (await ask<Sentence[]>(route('constraints'))).map((it) => entry(it.id, 'constraint', filtered('constraints', it.id)));
+    const constraints = (await read<Sentence[]>(route('constraints'))).map((it) => entry(it.id, 'constraint', filtered('constraints', it.id)));
     const { fields } = await ask<{ fields: Field[] }>(route('fields', 'cluster'));
-    all = [...all, ...constraints, ...fields.map((it) => entry(it.name, 'option', filtered('settings', it.name)))];
+    const parameters = (await read<Pair[]>(route('parameters'))).map(([id, text]) => entry(text, `parameter of ${id}`, linkTo('resource', id)));
+    all = [...all, ...constraints, ...parameters, ...fields.map((it) => entry(it.name, 'option', filtered('settings', it.name)))];
   }
   // without a connection, resources and nodes are still found
   addMore().catch(() => {});
@@ -34,14 +35,14 @@
 
 <Dialog title="Find" {close}>
   <form onsubmit={open}>
-    <input class="wide" aria-label="Name" placeholder="resource, node, constraint or option" bind:value={text} autocomplete="off" />
+    <input class="wide" aria-label="Name" placeholder="resource, node, constraint, option, IP address or other parameter" bind:value={text} autocomplete="off" />
   </form>
   <ul class="list">
     {#each found as it}
       <li><a class="grow" href={it.link} onclick={close}>{it.name}</a> <small>{it.kind}</small></li>
     {:else}
-      <li class="quiet">Nothing has such a name.</li>
+      <li class="quiet">No matches.</li>
     {/each}
   </ul>
-  <small>Enter opens the first. Press <kbd>?</kbd> on any page for all keys.</small>
+  <small>Enter opens the first match. Press <kbd>?</kbd> on any page for keyboard shortcuts.</small>
 </Dialog>

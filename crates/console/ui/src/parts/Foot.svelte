@@ -26,8 +26,8 @@
   </div>
   {#if progress}
     <p class="banner">
-      <progress aria-label="Plan" value={progress.done} max={progress.total}></progress>
-      Plan {progress.plan}: {progress.done} of {progress.total} done{waiting?.length ? `, waiting for ${waiting.join(' and ')}` : ''}
+      <progress aria-label="Transition" value={progress.done} max={progress.total}></progress>
+      Transition {progress.plan}: {progress.done} of {progress.total} done{waiting?.length ? `, waiting for ${waiting.join(' and ')}` : ''}
     </p>
   {/if}
 </footer>

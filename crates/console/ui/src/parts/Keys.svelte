@@ -34,13 +34,13 @@
 {#if open === '/'}
   <Find close={() => (open = '')} />
 {:else if open}
-  <Dialog title="Keys" close={() => (open = '')}>
+  <Dialog title="Keyboard shortcuts" close={() => (open = '')}>
     <Pairs
       pairs={[
         ['/', 'Find anything by name'],
         ...places.map((name): [string, string] => [`g ${name[0].toLowerCase()}`, name]),
         ['j k', 'Next and previous row; Enter opens it'],
-        ['< >', 'Older and newer version or plan'],
+        ['< >', 'Older and newer version or transition'],
         ['Esc', 'Close a dialog'],
       ]}
     />

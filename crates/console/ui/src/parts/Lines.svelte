@@ -9,6 +9,6 @@
   {#each lines as it}
     <li><time>{when(it.time_ms)}</time> <span class={{ notable: it.severity === 'warning', bad: it.severity === 'error' }}>{it.text}</span></li>
   {:else}
-    <li class="quiet">No event is on record.</li>
+    <li class="quiet">No events.</li>
   {/each}
 </ul>

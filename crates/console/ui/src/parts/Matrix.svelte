@@ -3,8 +3,8 @@
   import type { Snippet } from 'svelte';
   import { linkTo } from '../lib/address.svelte';
   import type { Mark, Node, Row } from '../lib/types';
-  import { MARKS, placesOf } from '../lib/words';
-  import Names from './Names.svelte';
+  import { FAILOVER_TONES, MARKS, placesOf } from '../lib/words';
+  import Places from './Places.svelte';
   import Scroll from './Scroll.svelte';
 
   // on a phone it is a list, with one action in place of the nodes
@@ -13,6 +13,7 @@
   // the guest nodes of bundles have no rows of their own
   const columns = $derived(nodes.map((it, index) => ({ ...it, index })).filter((it) => !it.guest || rows.some((row) => row.marks[it.index])));
   const dense = $derived(columns.length > 8);
+  const hasFailover = $derived(rows.some((row) => row.failover));
   let narrow = $state(phone.matches);
 
   function cells(row: Row) {
@@ -30,11 +31,12 @@
 <svelte:window onresize={() => (narrow = phone.matches)} />
 <Scroll label="Resources by node">
   <table class={['matrix', { dense }]}>
-    {#if !narrow}<colgroup><col span="2" />{#each columns as node}<col class={node.tone} />{/each}</colgroup>{/if}
+    {#if !narrow}<colgroup><col span={hasFailover ? 3 : 2} />{#each columns as node}<col class={node.tone} />{/each}</colgroup>{/if}
     <thead>
       <tr>
         <th>Resource</th>
         <th>State</th>
+        {#if hasFailover && !narrow}<th>Failover</th>{/if}
         {#each narrow ? [] : columns as node}
           <th class="node">
             <a href={linkTo('node', node.name)}>{node.name} <small class={node.tone}>{node.state}{node.dc ? ', DC' : ''}</small></a>
@@ -51,10 +53,19 @@
           </th>
           <td>
             <span class="pill {row.tone}">{row.state}</span>
-            {#if narrow}<Names names={placesOf(row, nodes)} place="node" most={3} />
+            {#if narrow}<Places {row} {nodes} />
             {:else if dense && placesOf(row, nodes).length === 1}<small>{placesOf(row, nodes)[0]}</small>{/if}
             {#if row.note}<small>{row.note}</small>{/if}
+            {#if narrow && row.failover}<small class="block {FAILOVER_TONES[row.failover[0]]}">failover {row.failover[0]}</small>{/if}
           </td>
+          {#if hasFailover && !narrow}
+            <td class="failover">
+              {#if row.failover}
+                <span class="pill {FAILOVER_TONES[row.failover[0]]}" title={row.failover[1]}>{row.failover[0]}</span>
+                {#if row.failover[0] === 'blocked' && !dense && !row.depth}<small>{row.failover[1]}</small>{/if}
+              {/if}
+            </td>
+          {/if}
           {#if narrow && action}<td>{@render action(row)}</td>{/if}
           {#each narrow ? [] : cells(row) as cell}
             <td class="cell" colspan={cell.span}>{#if cell.mark}<i class="mark {cell.mark}" role="img" title={cell.text}></i>{/if}</td>

@@ -29,7 +29,7 @@
   </a>
 {/snippet}
 
-<Scroll label="Neighbours of {around}">
+<Scroll label="Dependencies of {around}">
   <svg class="graph" width={164 + (left.length && 360) + (right.length && 360)} {height}>
     <g transform="translate({left.length ? 0 : -360})">
       {#each left as it, index}

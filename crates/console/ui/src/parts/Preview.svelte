@@ -2,7 +2,7 @@
   // The one dialog before every change: what it does to services, then the button that does it.
   import { untrack } from 'svelte';
   import { ask, route, type Refusal } from '../lib/server';
-  import { refresh, shared, type Asked } from '../lib/state.svelte';
+  import { refresh, setChangeSet, shared, type Asked } from '../lib/state.svelte';
   import type { Preview, Proposal } from '../lib/types';
   import { count } from '../lib/words';
   import Dialog from './Dialog.svelte';
@@ -15,6 +15,9 @@
   const asked = untrack(() => props.asked);
   const wishes = asked.proposals.map((it) => it.wish);
   const fencing = wishes.find((it) => ['fence', 'test-fencing', 'confirm-fenced'].includes(it.do));
+  const isImmediate = fencing || wishes[0].do === 'set-running';
+  /** The change set that the pages show. A further change builds on it, so it cannot be applied alone. */
+  const pending = asked.kind === 'change set' || asked.plan || isImmediate ? [] : shared.pending;
   let preview = $state.raw<Preview | null>(null);
   let problem = $state('');
   /** How the preview differs from the one that was accepted too late. */
@@ -26,7 +29,7 @@
 
   async function plan() {
     try {
-      preview = await ask<Preview>(route('preview', '', asked.plan), wishes);
+      preview = await ask<Preview>(`${route('preview', '', asked.plan)}&pending=${pending.length}`, [...pending, ...wishes]);
     } catch (error) {
       [preview, problem] = [null, (error as Error).message];
     }
@@ -38,7 +41,7 @@
     [busy, problem] = [true, ''];
     try {
       await ask('/data/apply', { wishes, promise: accepted.promise });
-      if (asked.kind === 'change set') shared.changeSet = [];
+      if (asked.kind === 'change set') setChangeSet(shared.changeSet.filter((it) => !asked.proposals.includes(it)));
       finish('accepted by the cluster');
       void refresh();
     } catch (error) {
@@ -72,12 +75,12 @@
   }
 
   function collect() {
-    shared.changeSet = [...shared.changeSet, ...asked.proposals];
+    setChangeSet([...shared.changeSet, ...asked.proposals.map((it) => ({ ...it, storable: preview?.has_secret === false }))]);
     finish('added to the change set');
   }
 
   function keepOnly(proposals: Proposal[]) {
-    shared.changeSet = proposals;
+    setChangeSet(proposals);
     shared.asked = proposals.length ? { ...asked, proposals } : null;
   }
 </script>
@@ -90,15 +93,16 @@
         {#each asked.proposals as it, index}
           <li>
             <span class="grow">{index + 1}. {it.title}</span>
-            <button aria-label="Drop change {index + 1}" onclick={() => keepOnly(asked.proposals.filter((other) => other !== it))}>Drop</button>
+            <button aria-label="Remove change {index + 1}" onclick={() => keepOnly(asked.proposals.filter((other) => other !== it))}>Remove</button>
           </li>
         {/each}
       </ol>
     {/if}
+    {#if pending.length}<p class="quiet">After the {count(pending.length, 'change')} in the change set:</p>{/if}
     {#if problem}<p class="callout bad" role="alert">{problem}</p>{/if}
     {#if news}
       <div class="callout notable" role="alert">
-        <b>The cluster has changed meanwhile. Nothing was done; this is the new preview.</b>
+        <b>The cluster has changed since the preview. Nothing was applied; this is the new preview.</b>
         <ul>{#each news as text}<li>{text}</li>{/each}</ul>
       </div>
     {/if}
@@ -108,7 +112,7 @@
       <Effects {effects} />
       {#if later}<p><b>When this ends:</b> {sentences(later).join('; ') || 'nothing moves back'}.</p>{/if}
       {#each notes as note}<p class="notable">{note}</p>{/each}
-      {#if !shared.cluster.rights.read_all}<p class="notable">Your rights hide a part of the cluster: this may be incomplete.</p>{/if}
+      {#if !shared.cluster.rights.read_all}<p class="notable">Your permissions hide part of the cluster, so this may be incomplete.</p>{/if}
       {#if effects.steps.length}
         <Fold title="{count(effects.steps.length, 'step')} in order">
           <ol aria-label="Steps">{#each effects.steps as step}<li>{step}</li>{/each}</ol>
@@ -117,7 +121,7 @@
       {/if}
       {#if differences.length || xml.length}
         <details open={!effects.steps.length || wishes.some((it) => ['delete', 'remove', 'undo'].includes(it.do))}>
-          <summary>Change in the configuration</summary>
+          <summary>Configuration changes</summary>
           <ul>{#each differences as text}<li>{text}</li>{/each}</ul>
         </details>
       {/if}
@@ -130,8 +134,8 @@
   {#if fencing && preview}
     <p class="callout bad">
       {#if fencing.do === 'confirm-fenced'}
-        You vouch that {fencing.node} is powered off. If it is still running, its services will run twice and data may be destroyed.
-      {:else}This really cuts the power of {fencing.node}. Nothing is stopped there first.{/if}
+        You confirm that {fencing.node} is powered off. If it is still running, its services will run twice and data may be destroyed.
+      {:else}This fences {fencing.node} now, without stopping its resources first.{/if}
     </p>
     <label class="bar">Type the node's name <input bind:value={typed} autocomplete="off" autocapitalize="none" /></label>
   {/if}
@@ -139,11 +143,11 @@
     {#if asked.kind === 'simulation'}
       <span class="quiet">This is a simulation. Nothing is changed.</span>
     {:else}
-      <button class={['main', { danger: fencing }]} disabled={!isReady} onclick={apply}>{asked.title}</button>
-      {#if busy}<span class="quiet">Waiting for the cluster. It goes on if you close this.</span>
+      {#if !pending.length}<button class={['main', { danger: fencing }]} disabled={!isReady} onclick={apply}>{asked.title}</button>{/if}
+      {#if busy}<span class="quiet">Waiting for the cluster. You can close this dialog.</span>
       {:else}
         {#if asked.kind === 'change set'}<button class="danger" onclick={() => keepOnly([])}>Discard all</button>
-        {:else if !fencing}<button onclick={collect}>Add to change set</button>{/if}
+        {:else if !isImmediate}<button class={{ main: pending.length }} disabled={!preview && !problem} onclick={collect}>Add to change set</button>{/if}
         <button onclick={close}>Cancel</button>
       {/if}
     {/if}

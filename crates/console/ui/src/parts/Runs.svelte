@@ -10,7 +10,7 @@
 
 <Scroll label="Operations">
   <table class="compact">
-    <thead><tr><th>Operation</th><th>Result</th><th>Took</th><th>When</th></tr></thead>
+    <thead><tr><th>Operation</th><th>Result</th><th>Duration</th><th>Time</th></tr></thead>
     <tbody>
       {#each runs as it}
         <tr>
@@ -18,7 +18,7 @@
           <td>{it.result}</td>
           <td class="unbroken">
             {#if it.took_ms !== null}{duration(it.took_ms)}{it.limit_ms ? ` of ${duration(it.limit_ms)}` : ''}{/if}
-            {#if isNear(it)}<span class="pill notable">near its limit</span>{/if}
+            {#if isNear(it)}<span class="pill notable">near its timeout</span>{/if}
           </td>
           <td><time>{it.at ? when(it.at * 1000) : ''}</time></td>
         </tr>

@@ -23,7 +23,7 @@
 </script>
 
 <Dialog title="Systole on {shared.door}">
-  <p class="quiet">{shared.overview ? 'Your session has ended. What you typed is still there.' : 'For members of the group haclient.'}</p>
+  <p class="quiet">{shared.overview ? 'Your session has ended. Sign in again to continue with your edits.' : 'For members of the group haclient.'}</p>
   <form class="stack" onsubmit={enter}>
     <label>User <input bind:value={user} required autocomplete="username" autocapitalize="none" /></label>
     <label>Password <input type="password" bind:value={password} required autocomplete="current-password" /></label>

@@ -18,7 +18,7 @@
           <th scope="row">{node.name}{#if node.chosen}<small class="block good">chosen</small>{/if}</th>
           <td class="number">{node.score.replace('INFINITY', '∞')}</td>
           <td>
-            {#if node.unavailable}<div class="notable">cannot: {node.unavailable}</div>{/if}
+            {#if node.unavailable}<div class="notable">unavailable: {node.unavailable}</div>{/if}
             {#each node.parts as [amount, cause]}<div><code>{amount}</code> {cause}</div>
             {:else}{#if !node.unavailable}<span class="quiet">no preference</span>{/if}{/each}
             {#each node.promotion as [amount, cause]}<div><code>{amount}</code> for promotion: {cause}</div>{/each}

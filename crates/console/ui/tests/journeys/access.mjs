@@ -79,9 +79,9 @@ journey('what access control hides, and secrets, reach no page', async () => {
   await cluster.run('crm_resource -r vault -p pin -v hunter3');
   await cluster.run('crm_resource -r vault -p pin -v hunter4');
   await alice.go('settings/access');
-  await alice.form('Give a role…', { Name: 'alice', Role: 'change' });
+  await alice.form('Assign a role…', { Name: 'alice', Role: 'change' });
   await alice.confirm();
-  await alice.press('Switch on…');
+  await alice.press('Enable…');
   await alice.confirm();
   await alice.check();
   await cluster.configure('role some read xpath:/cib deny xpath://acls deny xpath:"//*[@id=\'vault\']"', 'acl_target bob some');

@@ -3,16 +3,7 @@
 import assert from 'node:assert/strict';
 import { dummy } from '../support/cluster.mjs';
 import { journey } from '../support/journey.mjs';
-import { signedIn } from '../support/screen.mjs';
-
-/** Accepts the preview, and gives the configuration once the page shows it. */
-async function accept({ cluster, screen }) {
-  await screen.confirm();
-  await cluster.settle();
-  await screen.page.reload();
-  await screen.find('status').waitFor();
-  return cluster.configuration();
-}
+import { accept, signedIn } from '../support/screen.mjs';
 
 journey('from an empty cluster to a running address', async () => {
   const { cluster, screen } = await signedIn();
@@ -84,7 +75,7 @@ journey('undo takes one change back, and a later one stays', async () => {
   await screen.sees('Nothing has changed since');
   await screen.find('link', '‹ Older').waitFor();
   await screen.page.keyboard.type('<');
-  await screen.sees('failure-timeout=60', screen.card('Compared with now'));
+  await screen.sees('failure-timeout=60', screen.card('Later changes'));
   await screen.check();
   await screen.press('Undo…');
   await screen.confirm();
@@ -97,7 +88,7 @@ journey('a change set with an invalid change applies nothing, and names it', asy
   await screen.go('resource/web');
   await screen.press('Stop…');
   await screen.press('Add to change set');
-  await screen.form('Edit…', { 'New name': 'memory', 'New value': 'plenty' }, screen.card('Load'));
+  await screen.form('Edit…', { 'New name': 'memory', 'New value': 'plenty' }, screen.card('Utilization'));
   await screen.press('Add to change set');
   await screen.go('node/node3');
   await screen.press('Standby…');
@@ -107,7 +98,7 @@ journey('a change set with an invalid change applies nothing, and names it', asy
   await screen.check();
   assert.ok(await screen.find('button', 'Apply the change set').isDisabled());
   assert.equal(await cluster.configuration(), before);
-  await screen.press('Drop change 2');
+  await screen.press('Remove change 2');
   await screen.confirm();
   assert.equal((await cluster.get('changes')).at(-1).differences.length, 2, 'both in one change');
 });
@@ -127,16 +118,16 @@ journey('forms for resources: template, copy, parameters, operations, group, clo
     return accept(setup);
   }
   assert.match(await add('template', { Agent: 'ocf:pacemaker:Dummy', Name: 'base' }), /rsc_template base .*op monitor/);
-  assert.match(await add('resource', { Agent: '@base', Name: 'cache', 'With and after': 'web' }), /primitive cache @base[^]*inf: cache web[^]*Mandatory: web cache/);
-  assert.match(await add('resource/web', { 'as a member of a group': true, 'Group, existing or new': 'site' }), /group site web-copy/);
-  assert.match(await add('resource', { Agent: 'ocf:pacemaker:Stateful', Name: 'db', 'on every node, one promoted': true }), /clone db-clone db meta promotable=true/);
+  assert.match(await add('resource', { Agent: '@base', Name: 'cache', 'Colocate with and start after': 'web' }), /primitive cache @base[^]*inf: cache web[^]*Mandatory: web cache/);
+  assert.match(await add('resource/web', { 'Group member': true, 'Group, existing or new': 'site' }), /group site web-copy/);
+  assert.match(await add('resource', { Agent: 'ocf:pacemaker:Stateful', Name: 'db', 'Promotable clone': true, 'clone-max': '3' }), /clone db-clone db meta(?=.*promotable=true)(?=.*clone-max=3)/);
   await edit('resource/db-clone', 'Move promoted role…', { 'To node': 'node2', 'Keep it there with a constraint': true });
   await screen.runs('db-clone', 'node2', 'promoted');
 
   await screen.go('resource/web');
   await screen.press('Edit…', screen.card('Parameters'));
   await screen.fill({ fake: 'x', state: '/nowhere' });
-  await screen.sees('This restarts it.');
+  await screen.sees('This restarts the resource.');
   await screen.sees('reloaded without a restart');
   await screen.check('parameters');
   const password = screen.page.getByLabel('passwd');
@@ -147,13 +138,13 @@ journey('forms for resources: template, copy, parameters, operations, group, clo
   await screen.press('Preview');
   assert.match(await accept(setup), /fake=x/);
   assert.match(await edit('resource/web', 'Edit…', { 'timeout of monitor': '45s' }, 'Operations'), /interval=30s timeout=45s/);
-  assert.match(await edit('resource/web', 'Edit…', { 'migration-threshold': '2' }, 'Policy'), /migration-threshold=2/);
+  assert.match(await edit('resource/web', 'Edit…', { 'migration-threshold': '2' }, 'Meta attributes'), /migration-threshold=2/);
   await edit('resource/web', 'Edit as text…', {});
   assert.match(await setup.cluster.run('crm_resource -r web -g passwd'), /hunter2/);
   assert.match(await edit('resource/site', 'Edit…', { 'Add a member': 'cache' }, 'Members'), /group site web-copy cache/);
   assert.match(await edit('resource/web', 'Clone…', {}), /clone web-clone web/);
   assert.match(await edit('resources', 'New tag…', { Name: 'front', 'Add a member': ['site', 'db-clone'] }), /tag front site db-clone/);
-  await screen.press('Stop…');
+  await screen.press('Stop…', screen.card('Templates and tags'));
   assert.match(await accept(setup), /group site .*target-role=Stopped/);
   await screen.go('resource/web-clone');
   await screen.press('Unclone…');
@@ -164,31 +155,29 @@ journey('forms for resources: template, copy, parameters, operations, group, clo
   assert.doesNotMatch(await accept(setup), /primitive web /);
 });
 
-journey('forms for constraints, fencing levels, nodes and options', async () => {
+journey('forms for locations, groups, fencing levels, nodes and options', async () => {
   const setup = await signedIn(['ip', 'web', 'mail', 'backup'].map((id) => dummy(id)));
   const { screen } = setup;
   await screen.go('constraints');
-  await screen.press('Add…', screen.card('What starts first'));
-  await screen.fill({ 'Add a step': ['web', 'backup', 'ip'], 'Add to step 1': 'mail' });
+  await screen.form('Add…', { Resource: 'ip', Node: 'node2' }, screen.card('Location'));
+  await accept(setup);
+  await screen.form('Edit…', { Score: '60' }, screen.card('Location'));
+  assert.match(await accept(setup), /ip 60: node2/);
+  await screen.go('resources');
+  await screen.press('New group…');
+  await screen.fill({ Name: 'site', 'Add a member': ['web', 'backup', 'ip'] });
   await screen.press('Move ip up');
   await screen.dialog.getByText('2.').dragTo(screen.dialog.getByText('1.'));
-  await screen.check('resource-sets');
+  await screen.check();
   await screen.press('Preview');
-  await accept(setup);
-  await screen.sees('ip, then (web and mail in any order), then backup');
-  await screen.form('Add…', { 'Add a step': ['ip', 'web'] }, screen.card('What runs together'));
-  assert.match(await accept(setup), /inf: web ip/);
-  await screen.form('Add…', { Resource: 'ip', Node: 'node2' }, screen.card('Where it runs'));
-  await accept(setup);
-  await screen.form('Edit…', { Score: '60' }, screen.card('Where it runs'));
-  assert.match(await accept(setup), /ip 60: node2/);
-  await screen.form('Add a rule…', { Resource: 'mail', 'Name of the constraint': 'fast', Rule: 'disk eq ssd' });
-  await accept(setup);
-  await screen.sees('mail prefers to run where disk is ssd');
+  assert.match(await accept(setup), /group site ip web backup/);
+  await screen.go('nodes');
+  await screen.press('Cluster maintenance…');
+  assert.match(await accept(setup), /maintenance-mode=true/);
   await screen.go('node/node2');
   await screen.form('Levels…', { 'Add a level': 'power' });
   assert.match(await accept(setup), /fencing_topology node2: power/);
-  for (const card of ['Attributes', 'Capacity']) {
+  for (const card of ['Attributes', 'Utilization']) {
     await screen.form('Edit…', { 'New name': 'cores', 'New value': '8' }, screen.card(card));
     await accept(setup);
   }

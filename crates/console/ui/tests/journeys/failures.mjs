@@ -12,14 +12,14 @@ journey('a service fails three times: budget, failover, forget failures', async 
   await screen.go('resource/web');
   for (const used of [1, 2, 3]) {
     await cluster.crash('web', 'node2');
-    await screen.sees(`${used} of 3 failures used on node2, forgotten after`);
+    await screen.sees(`${used} of 3 allowed failures on node2, expires`);
     await cluster.settle();
   }
   await screen.check();
   await screen.go('');
   await screen.runs('web', 'node3');
   await screen.press('Mark as read');
-  await screen.press('Forget failures…');
+  await screen.press('Clean up…');
   await screen.sees('moves from node3 to node2');
   await screen.confirm();
   await screen.runs('web', 'node2');
@@ -35,8 +35,8 @@ quickJourney('a node is killed: the incident has cause, fencing and down time, a
   await screen.sees(/node2 fenced by power in/, incident);
   await screen.sees(/web started on node3\s+down/, incident);
   await screen.check();
-  await screen.find('link', /^Plan and scores/, incident).click();
-  await screen.sees("Yes: today's configuration leads to the same steps");
+  await screen.find('link', /^Transition and scores/, incident).click();
+  await screen.sees("The current configuration leads to the same steps");
   await screen.sees('fence node2', screen.card('Steps'));
 });
 
@@ -48,13 +48,13 @@ journey('the console and then the daemon restart: no text is lost, nor the histo
   await screen.press('Edit…', screen.card('Parameters'));
   await screen.fill({ fake: 'typed before' });
   await end(child);
-  await screen.sees(/The console does not answer.*Shown as of/s);
+  await screen.sees(/The console is not responding.*Shown as of/s);
   await cluster.console('node3', new URL(url).port);
   await screen.signIn('alice');
   await screen.sees('All services are running');
   await until('the failure is stored', async () => (await cluster.get('events/stored', 'node3')).some((it) => it.fields?.failed === 'true'));
   await end(cluster.daemons.node3);
-  await screen.sees('The cluster manager on node3 does not answer');
+  await screen.sees('The daemon on node3 is not responding');
   cluster.startNode('node3');
   await screen.signIn('alice');
   await screen.sees('All services are running');
@@ -95,5 +95,5 @@ journey('a fence test takes the typed name, and ends without the browser', async
   await screen.page.close();
   await until('the proof is recorded', async () => (await cluster.configuration()).includes('fence-proven'));
   const later = await Screen.open(`${url}#/nodes`, 'bob');
-  await later.sees(/proven .*reboot by power on node\d, [\d.]+ s/s, later.find('row', /^node2/));
+  await later.sees(/tested .*reboot by power on node\d, [\d.]+ s/s, later.find('row', /^node2/));
 });

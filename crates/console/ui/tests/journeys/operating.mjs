@@ -17,7 +17,7 @@ quickJourney('standby: the preview says what moves and what comes back, and the 
   await screen.confirm();
   await screen.go('');
   await screen.runs('web', 'node3');
-  await screen.sees('by alice', screen.card('Leftovers'));
+  await screen.sees('by alice', screen.card('Manual overrides'));
   await screen.check();
   await screen.press('End standby…');
   await screen.confirm();
@@ -27,12 +27,12 @@ quickJourney('standby: the preview says what moves and what comes back, and the 
 journey('a resource that runs nowhere: why names the constraint, and removing it there starts it', async () => {
   const { screen } = await signedIn([dummy('web'), 'location only-node9 web rule -inf: #uname ne node9']);
   await screen.find('link', 'web', screen.card('Needs attention')).first().click();
-  await screen.sees('only-node9', screen.card('Why it does not run'));
+  await screen.sees('only-node9', screen.card('Why it is not running'));
   await screen.check();
-  await screen.press('Remove constraint…');
+  await screen.press('Delete constraint…');
   await screen.sees('1 service starts');
   await screen.confirm();
-  await screen.card('Why here').waitFor();
+  await screen.card('Placement').waitFor();
 });
 
 journey('a move is finished although the user signs out and closes the browser', async () => {
@@ -52,7 +52,7 @@ journey('a node that is not the DC says what the cluster waits for', async () =>
   cluster.installAgent('test', 'Slow', (text) => text.replace('\n', '\n[ "$1" != stop ] || sleep 600\n'));
   await cluster.configure('primitive web ocf:test:Slow op stop interval=0 timeout=10min', WEB[1]);
   await cluster.run('pcs resource disable web');
-  await screen.sees(/Plan \d+: 0 of 1 done, waiting for stop of web on node2 \(.* of 10 min\)/);
+  await screen.sees(/Transition \d+: 0 of 1 done, waiting for stop of web on node2 \(.* of 10 min\)/);
   await screen.check();
 });
 
@@ -94,7 +94,7 @@ journey('sign in, find, stop and start by keyboard alone, also at the width of a
     await keyboard.type('/we');
     await screen.check();
     await keyboard.press('Enter');
-    for (const [verb, opposite, card] of [['Stop', 'Start', 'Why it does not run'], ['Start', 'Stop', 'Why here']]) {
+    for (const [verb, opposite, card] of [['Stop', 'Start', 'Why it is not running'], ['Start', 'Stop', 'Placement']]) {
       await tabTo(`${verb}…`);
       await tabTo(`${verb} web`);
       await screen.card(card).waitFor();

@@ -22,7 +22,7 @@ quickJourney("a stranger's CIB opens read-only with why and what if; markup in i
     assert.doesNotMatch(await screen.page.content(), /hunter2/);
     assert.equal(await screen.find('button', /…$/).count(), 0);
   }
-  await screen.sees('home', screen.card('Why here'));
+  await screen.sees('home', screen.card('Placement'));
   await screen.sees(`${MARKUP} ******`, screen.card('Failures'));
   await screen.check();
   await screen.press(`${MARKUP} is lost`);
@@ -36,7 +36,7 @@ journey('32 nodes and 500 resources: filter, open, back', async () => {
   assert.equal(await screen.find('rowheader').count(), 526);
   await screen.fill({ Filter: 'service-41' });
   await screen.check('large');
-  await screen.find('link', 'service-417', screen.card('What runs where')).click();
+  await screen.find('link', 'service-417', screen.card('Resources by node')).click();
   await screen.sees('27 more nodes');
   await screen.page.goBack();
   await screen.runs('service-417', 'node\\d+');
@@ -60,4 +60,22 @@ journey('bundles, remote nodes and guests are shown', async () => {
     await screen.check(`remote-${number}`);
     await screen.sees(word);
   }
+});
+
+journey('the overview says of each service whether it could fail over; a bundle shows where it is promoted', async () => {
+  const statements = [
+    dummy('web'),
+    dummy('tape'),
+    'location at-drive tape rule -inf: #uname ne node3',
+    'primitive db ocf:pacemaker:Stateful',
+    'bundle dbs podman image=db replicas=3 promoted-max=1 network control-port=3123 meta container-attribute-target=host primitive db',
+    'node 2: node2 attributes master-db=10',
+  ];
+  const screen = await Screen.open(await consoleOf(await savedCib(3, statements)));
+  await screen.sees('blocked', screen.find('row', /^tape/));
+  await screen.sees('unknown', screen.find('row', /^web/));
+  await screen.runs('dbs', 'node2', 'promoted');
+  await screen.sees('3 of 3 started, 1 promoted');
+  await screen.go('resources');
+  await screen.sees('node2 (promoted)', screen.find('row', /^dbs/));
 });

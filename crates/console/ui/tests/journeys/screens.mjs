@@ -65,7 +65,7 @@ journey('all screens', async () => {
     await screen.check(name);
     if (!place) await screen.press('Mark as read');
   }
-  await screen.find('link', /^Plan and scores/, screen.find('article', 'node3 was lost')).click();
+  await screen.find('link', /^Transition and scores/, screen.find('article', 'node3 was lost')).click();
   await screen.card('Steps').waitFor();
   await screen.check('plan');
 });

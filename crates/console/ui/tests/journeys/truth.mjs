@@ -31,18 +31,19 @@ const KINDS = [
   () => [`node/${pick(NODES.slice(1))}`, /^(End s|S)tandby…/],
   () => ['node/node3', /^(End m|M)aintenance…/],
   () => [`resource/${pick([...PRIMITIVES, 'site', 'pings'])}`, /^(Start|Stop)…/],
-  () => [`resource/${pick(['mail', 'pings'])}`, /^(Hands off|Manage again)…/],
+  () => [`resource/${pick(['mail', 'pings'])}`, /^(Maintenance|Manage)…/],
   () => [`resource/${pick(PRIMITIVES)}`, 'Move…', { 'To node': pick(NODES) }],
-  () => [`resource/${pick([...PRIMITIVES, 'pings'])}`, 'Keep off…', { Node: pick(NODES), For: '1 day' }],
+  () => [`resource/${pick([...PRIMITIVES, 'pings'])}`, 'Ban…', { Node: pick(NODES), Duration: '1 day' }],
   () => [`resource/${pick(PRIMITIVES)}`, 'Edit…', { fake: String(state) }, 'Parameters'],
+  () => [`resource/${pick(PRIMITIVES)}`, 'Restart…'],
   () => ['resource/dbs', 'Move promoted role…', { 'To node': pick(NODES) }],
-  () => ['constraints', 'Add…', { Resource: pick(['site', 'mail', 'batch']), Node: pick(NODES), Score: pick(['50', '500', '-200']) }, 'Where it runs'],
+  () => ['constraints', 'Add…', { Resource: pick(['site', 'mail', 'batch']), Node: pick(NODES), Score: pick(['50', '500', '-200']) }, 'Location'],
 ];
 
 async function openPreview(screen) {
   // taking leftovers back keeps the cluster from running dry
   const hasLeftovers = (await screen.byHand('overview')).body.leftovers.length > pick([0, 1, 2, 3]);
-  const [place, button, values, card] = hasLeftovers ? ['', /…$/, null, 'Leftovers'] : pick(KINDS)();
+  const [place, button, values, card] = hasLeftovers ? ['', /…$/, null, 'Manual overrides'] : pick(KINDS)();
   await screen.go(place);
   await screen.page.reload();
   if (values) await screen.form(button, values, card && screen.card(card));
@@ -72,7 +73,7 @@ journey(`random changes do what their dialog announced, and nothing else (seed $
     const isOpen = await screen.dialog.getByText('a promotion may follow').count();
     const certain = (all) => all.filter((step) => !(isOpen && /^(pro|de)mote/.test(step))).sort();
     await screen.confirm();
-    await until('a move is finished', async () => !(await cluster.send('cib?section=constraints')).text.includes('cli-prefer'));
+    await until('a move is finished', async () => !/cli-(prefer|moving)/.test((await cluster.send('cib?section=constraints')).text));
     await cluster.settle();
     const done = (await cluster.eventsAfter(last_event)).filter((it) => it.kind === 'fence' || (it.kind === 'operation' && it.fields.action !== 'monitor'));
     const reported = done.map(({ fields }) => `${fields.action.replace('-agent', '')} ${fields.resource} on ${fields.node}`);

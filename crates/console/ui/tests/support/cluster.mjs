@@ -113,7 +113,8 @@ export class Cluster {
   async configure(...statements) {
     const file = join(this.folder, 'wanted.crm');
     writeFileSync(file, statements.join('\n') + '\n');
-    await this.run(`apply ${file}`);
+    // the command does not see the agents that a journey gives to the nodes
+    await this.run(`apply --force ${file}`);
     await this.settle();
   }
 

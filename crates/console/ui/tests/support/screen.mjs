@@ -137,3 +137,12 @@ export async function signedIn(statements, node) {
   const { url, child } = await cluster.console(node);
   return { cluster, url, child, screen: await Screen.open(url, 'alice') };
 }
+
+/** Accepts the preview, and gives the configuration once the page shows it. */
+export async function accept({ cluster, screen }) {
+  await screen.confirm();
+  await cluster.settle();
+  await screen.page.reload();
+  await screen.find('status').waitFor();
+  return cluster.configuration();
+}

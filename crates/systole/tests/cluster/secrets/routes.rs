@@ -19,7 +19,9 @@ fn http(mut stream: impl Read + Write, path: &str, headers: &str, body: &Value) 
     stream
         .write_all(format!("{method} {path} HTTP/1.0\r\n{headers}\r\n{content}\r\n\r\n{body}").as_bytes())
         .unwrap();
-    std::io::read_to_string(stream).unwrap()
+    let mut response = Vec::new();
+    stream.read_to_end(&mut response).unwrap();
+    String::from_utf8_lossy(&response).into_owned()
 }
 
 fn ask(socket: &Path, user: &str, path: &str, body: &Value) -> String {
@@ -110,6 +112,9 @@ fn requests_for(host: &Host, method: &str, path: &str) -> Vec<(String, Value)> {
             json!({ "operation": "cleanup", "resource": "db" }),
             json!({ "operation": "register_fence_device", "device": "extra", "agent": "fence_none", "parameters": { "password": "******" } }),
         ]),
+        ("post", "/v1/nodes/services") => post(vec![json!({ "node": "node1", "running": true })]),
+        // the archive is compressed: the test of the console's routes looks inside
+        ("post", "/v1/report") => post(vec![json!({ "from": 2, "to": 1 })]),
         ("post", "/v1/sessions" | "/v1/sessions/end") => post(vec![json!({})]),
         _ => panic!("{method} {path} is a new route: add requests that would reveal a secret through it"),
     }
@@ -140,6 +145,10 @@ fn no_route_answers_with_a_hidden_value() {
     let of_root = leaks(&host.socket(), "root", &requests).concat();
     for route in ["cib?", "cib {", "changes?", "changes/undo", "plans", "attributes", "status", "events?"] {
         assert!(of_root.contains(&format!("root: /v1/{route}")), "the search finds nothing in {route}");
+    }
+    for user in USERS {
+        let report = ask(&host.socket(), user, "/v1/report", &json!({ "from": 2, "to": 1 }));
+        assert_eq!(json_of(&report)["code"], "permission-denied", "{user}");
     }
     assert!(of_root.contains("id-ref"), "no warning quotes a value");
     let dry_run =
@@ -201,6 +210,7 @@ fn no_console_route_answers_with_a_secret() {
     let routes =
         include_str!("../../../../console/src/data.rs").split('"').filter(|it| it.starts_with("/data/"));
     let wishes = json!([{ "do": "set", "of": "parameters", "id": "db", "values": [["passwd", "******"], ["fake", "1"]] }]);
+    let template = format!("rsc_template base ocf:pacemaker:Dummy params passwd={MARK}");
     let mut wrong = Vec::new();
     for user in USERS.into_iter().chain(["root"]) {
         let mut console = Server::start(&host, &format!("CIB_user={user}"), "console --port 0");
@@ -221,6 +231,9 @@ fn no_console_route_answers_with_a_secret() {
                 "/data/changes" | "/data/agents" => continue,
                 "/data/preview" => ("", wishes.clone()),
                 "/data/apply" => ("", json!({ "wishes": wishes, "promise": "" })),
+                "/data/report/open" => ("", json!({ "from": 0, "to": 4_000_000_000_000_u64 })),
+                "/data/report/file" => ("node1/cib.xml", Value::Null),
+                "/data/definition" => ("base", json!([{ "do": "write", "text": template }])),
                 "/data/resource" => ("db", Value::Null),
                 "/data/node" | "/data/loss" => ("node1", Value::Null),
                 "/data/version" => ("3", Value::Null),

@@ -1,0 +1,135 @@
+//! Work that needs root on the cluster's hosts, for unprivileged clients such as the console. The daemon checks the
+//! permission and runs the ordinary command in a child process.
+
+use std::ffi::OsString;
+use std::time::Duration;
+
+use agents::process::{self, Control, End, Environment, Spec};
+use api::{Done, Problem, Severity};
+use axum::Json;
+use serde::Deserialize;
+use tokio::sync::Semaphore;
+
+use super::caller::Caller;
+use super::routes::{Answer, Sent};
+use super::{rights, routes};
+
+/// Longer than the stop timeout of the systemd unit.
+const TIMEOUT: Duration = Duration::from_secs(35 * 60);
+
+/// Largest report, in bytes: it passes through the daemon's memory.
+const MAX_REPORT: u64 = 48 << 20;
+
+/// Commands that run at a time.
+static COMMANDS: Semaphore = Semaphore::const_new(4);
+
+#[derive(Deserialize, utoipa::ToSchema)]
+pub(super) struct NodeServices {
+    node: String,
+    running: bool,
+}
+
+#[derive(Deserialize, utoipa::ToSchema)]
+pub(super) struct ReportRequest {
+    /// Seconds since 1970.
+    from: i64,
+    to: i64,
+    /// Regular expressions for the names of further parameters to mask.
+    #[serde(default)]
+    masks: Vec<String>,
+}
+
+/// Starts or stops the cluster services of another node, as `pcs cluster start` and `pcs cluster stop` do.
+#[utoipa::path(post, path = "/v1/nodes/services", request_body = NodeServices,
+    responses((status = 200, body = Done), (status = 400, body = Problem), (status = 403, body = Problem),
+              (status = 502, body = Problem)))]
+pub(super) async fn node_services(caller: Caller, Sent(asked): Sent<NodeServices>) -> Answer<Json<Done>> {
+    permit(&caller, !caller.client.restricted, "only root and hacluster may start or stop a node")?;
+    let NodeServices { node, running } = asked;
+    let Json(status) = routes::status(caller.clone()).await?;
+    if node == status.node || node.starts_with('-') || status.members.iter().all(|it| it.name != node) {
+        return Err(Problem::new("invalid", 64, format!("'{node}' is not another cluster node")).into());
+    }
+    let verb = if running { "start" } else { "stop" };
+    let user = caller.client.user.as_deref().unwrap_or("an unknown user");
+    caller.context.journal.daemon(Severity::Notice, format!("{verb} of node {node} requested by {user}"));
+    let command = run(caller, ["pcs", "cluster", verb, &node].map(str::to_owned).to_vec());
+    // a client that disconnects must not leave the node half stopped
+    tokio::spawn(command).await.map_err(failed)??;
+    Ok(Json(Done::default()))
+}
+
+/// Collects the logs, events and configuration of all nodes, as `crm_report` does.
+#[utoipa::path(post, path = "/v1/report", request_body = ReportRequest,
+    responses((status = 200, description = "A .tar.gz archive", content_type = "application/gzip"),
+              (status = 403, body = Problem), (status = 502, body = Problem)))]
+pub(super) async fn report(
+    caller: Caller,
+    Sent(asked): Sent<ReportRequest>,
+) -> Answer<([(&'static str, &'static str); 1], Vec<u8>)> {
+    let Json(rights) = rights::rights(caller.clone()).await?;
+    permit(&caller, rights.read_all && rights.write_all, "a report needs write permission for all of /cib")?;
+    let folder = tempfile::tempdir_in(&caller.context.paths.state).map_err(failed)?;
+    let archive = folder.path().join("report.tar.gz");
+    let mut arguments = vec![
+        "crm_report".to_owned(),
+        format!("--from={}", local_time(asked.from)?),
+        format!("--to={}", local_time(asked.to)?),
+        format!("--dest={}", archive.display()),
+    ];
+    arguments.extend(asked.masks.iter().map(|mask| format!("--mask={mask}")));
+    run(caller, arguments).await?;
+    let read = tokio::task::spawn_blocking(move || match archive.metadata().map_err(failed)?.len() {
+        ..=MAX_REPORT => std::fs::read(archive).map_err(failed),
+        _ => Err(failed("the report is too large: choose a shorter period, or run crm_report on a node")),
+    });
+    Ok(([("content-type", "application/gzip")], read.await.map_err(failed)??))
+}
+
+fn permit(caller: &Caller, is_permitted: bool, reason: &str) -> Result<(), Problem> {
+    match caller.context.engine {
+        None => Err(Problem::new("permission-denied", 4, "this is not available on a remote node")),
+        Some(_) if is_permitted => Ok(()),
+        Some(_) => Err(Problem::new("permission-denied", 4, reason)),
+    }
+}
+
+fn failed(error: impl std::fmt::Display) -> Problem {
+    Problem::new("failed", 1, error.to_string())
+}
+
+fn local_time(seconds: i64) -> Result<String, Problem> {
+    let at =
+        jiff::Timestamp::from_second(seconds).map_err(|it| Problem::new("invalid", 64, it.to_string()))?;
+    Ok(at.to_zoned(jiff::tz::TimeZone::system()).strftime("%Y-%m-%d %H:%M:%S").to_string())
+}
+
+async fn run(caller: Caller, arguments: Vec<String>) -> Result<(), Problem> {
+    let busy =
+        |_| Problem::new("busy", 75, "too many reports, starts or stops are in progress: try again later");
+    let _turn = COMMANDS.try_acquire().map_err(busy)?;
+    let mut environment = Environment::default();
+    for name in ["PATH", "TZ", "TMPDIR"] {
+        std::env::var(name).iter().for_each(|value| environment.set(name, value));
+    }
+    // with this variable, commands leave the host's own services alone
+    let socket = &caller.context.paths.socket;
+    if *socket != platform::Paths::system().socket {
+        environment.set("SYSTOLE_SOCKET", &socket.to_string_lossy());
+    }
+    let spec = Spec {
+        program: platform::program::again().map_err(failed)?.get_program().into(),
+        arguments: arguments.into_iter().map(OsString::from).collect(),
+        environment,
+        input: None,
+        timeout: TIMEOUT,
+        spare_group: false,
+        identity: None,
+    };
+    let ended = process::execute(&spec, Control::default()).await;
+    match ended.end {
+        End::Exited(0) => Ok(()),
+        End::Exited(_) => Err(failed(String::from_utf8_lossy(&ended.stderr).trim())),
+        other => Err(failed(format!("the command did not finish: {other:?}"))),
+    }
+}
