@@ -1,4 +1,6 @@
-//! The cluster as numbers, in the text form that Prometheus reads. `docs/metrics.md` is their list.
+//! The cluster as numbers, in the text form that Prometheus reads.
+
+mod table;
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -11,6 +13,8 @@ use view::status::Status;
 use view::status::history::NodeHistory;
 use view::status::monitor::{FailCount, primitives};
 use view::why::Readiness;
+
+pub use table::METRICS;
 
 /// What the numbers are taken from.
 pub struct Sources<'s> {
@@ -29,21 +33,27 @@ type Labels<'l> = &'l [(&'l str, &'l str)];
 struct Page(String);
 
 impl Page {
-    fn metric(&mut self, name: &str, help: &str) {
+    fn metric(&mut self, name: &str) {
+        let (.., help) = METRICS.iter().find(|it| it.0 == name).expect("every metric is in the table");
         let kind = if name.ends_with("_total") { "counter" } else { "gauge" };
         // writing to a text cannot fail
         let _ = writeln!(self.0, "# HELP systole_{name} {help}\n# TYPE systole_{name} {kind}");
     }
 
     fn sample(&mut self, name: &str, labels: Labels<'_>, value: impl std::fmt::Display) {
+        let names = || labels.iter().map(|it| &it.0);
+        debug_assert!(
+            METRICS.iter().any(|it| it.0 == name && names().eq(it.1)),
+            "{name} differs from the table"
+        );
         let one = |(name, value): &(&str, &str)| format!("{name}=\"{}\"", escaped(value));
         let labels: Vec<String> = labels.iter().map(one).collect();
         let labels = if labels.is_empty() { String::new() } else { format!("{{{}}}", labels.join(",")) };
         let _ = writeln!(self.0, "systole_{name}{labels} {value}");
     }
 
-    fn single(&mut self, name: &str, help: &str, value: impl std::fmt::Display) {
-        self.metric(name, help);
+    fn single(&mut self, name: &str, value: impl std::fmt::Display) {
+        self.metric(name);
         self.sample(name, &[], value);
     }
 }
@@ -61,28 +71,20 @@ fn seconds(milliseconds: impl Into<i64>) -> String {
 #[must_use]
 pub fn text(sources: &Sources<'_>) -> String {
     let mut page = Page::default();
-    page.single(
-        "problems",
-        "What is not as it should be, and nobody asked for.",
-        sources.health.problem_count(),
-    );
+    page.single("problems", sources.health.problem_count());
     services(&mut page, sources.health);
     nodes(&mut page, sources.status);
     connections(&mut page, sources.status);
     resources(&mut page, sources.status);
     failures(&mut page, &sources.health.fail_counts);
     operations(&mut page, sources.configuration, sources.history);
-    page.metric("ticket_granted", "Whether a ticket is granted.");
+    page.metric("ticket_granted");
     for ticket in &sources.status.tickets {
         page.sample("ticket_granted", &[("ticket", &ticket.id)], u8::from(ticket.granted));
     }
     let options = &sources.status.options;
-    page.single("fencing_enabled", "Whether lost nodes are fenced.", u8::from(options.fencing_enabled));
-    page.single(
-        "maintenance",
-        "Whether the cluster leaves all alone.",
-        u8::from(sources.status.maintenance_mode),
-    );
+    page.single("fencing_enabled", u8::from(options.fencing_enabled));
+    page.single("maintenance", u8::from(sources.status.maintenance_mode));
     if let Some(live) = sources.live {
         of_node(&mut page, live);
     }
@@ -93,16 +95,16 @@ pub fn text(sources: &Sources<'_>) -> String {
 #[must_use]
 pub fn unreachable() -> String {
     let mut page = Page::default();
-    page.single("up", "Whether the cluster's manager answers on this node.", 0);
+    page.single("up", 0);
     page.0
 }
 
 fn services(page: &mut Page, health: &Health) {
-    page.metric("service_up", "Whether a service that should run is up.");
+    page.metric("service_up");
     for it in health.services.iter().filter(|it| it.should_run()) {
         page.sample("service_up", &[("service", &it.id)], u8::from(it.is_up()));
     }
-    page.metric("service_failover", "Whether a running service could fail over now.");
+    page.metric("service_failover");
     for it in health.services.iter().filter(|it| it.is_up()) {
         for state in ["ready", "unknown", "blocked"] {
             page.sample(
@@ -113,16 +115,8 @@ fn services(page: &mut Page, health: &Health) {
         }
     }
     let blocked = health.services.iter().filter(|it| matches!(it.failover, Readiness::Blocked(_)));
-    page.single(
-        "failover_blocked",
-        "Number of running services that could not fail over now.",
-        blocked.count(),
-    );
-    page.single(
-        "fencing_loops",
-        "Number of nodes that are fenced whenever they join.",
-        health.facts.loops.len(),
-    );
+    page.single("failover_blocked", blocked.count());
+    page.single("fencing_loops", health.facts.loops.len());
 }
 
 fn nodes(page: &mut Page, status: &Status) {
@@ -131,7 +125,7 @@ fn nodes(page: &mut Page, status: &Status) {
         NodeKind::Remote => "remote",
         NodeKind::Guest => "guest",
     };
-    page.metric("node", "The states that a node is in.");
+    page.metric("node");
     for node in &status.nodes {
         let states = [
             ("online", node.online),
@@ -155,7 +149,7 @@ fn connections(page: &mut Page, status: &Status) {
     let all: Vec<_> =
         status.nodes.iter().filter_map(|node| Some((node, node.whereabouts.as_ref()?))).collect();
     if !all.is_empty() {
-        page.metric("node_connection", "Whether a remote or guest node is connected, and where it is.");
+        page.metric("node_connection");
     }
     for (node, it) in all {
         let [through, launcher, host] =
@@ -167,7 +161,7 @@ fn connections(page: &mut Page, status: &Status) {
 
 fn resources(page: &mut Page, status: &Status) {
     let shown = || primitives(status).into_iter().filter(|it| !it.common.internal);
-    page.metric("resource_active", "Where a resource is active, and as what.");
+    page.metric("resource_active");
     for it in shown() {
         let role = it.role.to_string().to_lowercase();
         for node in &it.nodes {
@@ -176,7 +170,7 @@ fn resources(page: &mut Page, status: &Status) {
             page.sample("resource_active", &labels, 1);
         }
     }
-    page.metric("resource", "The states that a resource is in.");
+    page.metric("resource");
     for it in shown() {
         let states = [
             ("active", it.common.active),
@@ -194,14 +188,11 @@ fn resources(page: &mut Page, status: &Status) {
 fn failures(page: &mut Page, counts: &[FailCount]) {
     // instances that are alike have one count, and a sample may be there only once
     let counts: BTreeMap<_, _> = counts.iter().map(|it| ((&it.resource, &it.node), it)).collect();
-    page.metric(
-        "resource_failures",
-        "Failures of a resource on a node that still count; 1000000: it may not run there.",
-    );
+    page.metric("resource_failures");
     for it in counts.values() {
         page.sample("resource_failures", &[("resource", &it.resource), ("node", &it.node)], it.count);
     }
-    page.metric("resource_failures_allowed", "Failures after which a resource leaves the node.");
+    page.metric("resource_failures_allowed");
     for it in counts.values().filter(|it| it.threshold > 0) {
         page.sample(
             "resource_failures_allowed",
@@ -227,11 +218,11 @@ fn operations(page: &mut Page, configuration: &Configuration, history: &[NodeHis
             }
         }
     }
-    page.metric("operation_seconds", "How long an operation took when it ran last.");
+    page.metric("operation_seconds");
     for (run, time) in &runs {
         of_run(page, "operation_seconds", *run, *time);
     }
-    page.metric("operation_limit_seconds", "How long an operation may take.");
+    page.metric("operation_limit_seconds");
     let timeouts = Timeouts::of(configuration);
     for run @ (_, resource, task, interval) in runs.into_keys() {
         let limit = timeouts.get(resource, task, interval.into());
@@ -248,15 +239,11 @@ fn of_run(page: &mut Page, name: &str, (node, resource, task, interval): Run<'_>
 }
 
 fn of_node(page: &mut Page, live: &api::Status) {
-    page.single("up", "Whether the cluster's manager answers on this node.", 1);
-    page.single("quorate", "Whether this node is in the part that has quorum.", u8::from(live.quorate));
-    page.single(
-        "interlock_refusals",
-        "Number of operations that the interlock refuses.",
-        live.refusals.len(),
-    );
+    page.single("up", 1);
+    page.single("quorate", u8::from(live.quorate));
+    page.single("interlock_refusals", live.refusals.len());
     if let Some(quorum) = &live.quorum {
-        page.metric("votes", "Votes of the cluster, of this part, and how many quorum needs.");
+        page.metric("votes");
         let votes = [
             ("expected", quorum.expected_votes),
             ("present", quorum.total_votes),
@@ -264,10 +251,7 @@ fn of_node(page: &mut Page, live: &api::Status) {
         ];
         votes.into_iter().for_each(|(kind, votes)| page.sample("votes", &[("kind", kind)], votes));
     }
-    page.metric(
-        "fencing_last_seconds",
-        "When a node was last fenced, or last failed to be: seconds since 1970.",
-    );
+    page.metric("fencing_last_seconds");
     let mut seen = BTreeMap::new();
     for it in live.fencing.iter().filter(|it| it.state != "pending") {
         let at: &mut i64 = seen.entry((&*it.target, &*it.action, &*it.state)).or_default();
@@ -277,18 +261,14 @@ fn of_node(page: &mut Page, live: &api::Status) {
         page.sample("fencing_last_seconds", &[("node", node), ("action", action), ("state", state)], at);
     }
     let actions = live.transition.as_ref().map_or(0, |plan| plan.total - plan.done.min(plan.total));
-    page.single("actions_open", "Actions of the plan under way that are not done yet, on the DC.", actions);
+    page.single("actions_open", actions);
     let plans = live.plans;
-    page.single("plans_total", "Plans with actions that have ended.", plans.count);
-    page.single("plan_seconds_total", "Time spent carrying them out.", seconds(plans.total_ms.cast_signed()));
-    page.single("plan_last_seconds", "How long the last of them took.", seconds(plans.last_ms.cast_signed()));
-    page.single("monitors", "Recurring monitors of this node.", live.recurring);
-    page.single(
-        "manager_uptime_seconds",
-        "Time since the manager started on this node.",
-        live.uptime_ms / 1000,
-    );
-    page.single("configuration_epoch", "Grows with each change of the configuration.", live.version.epoch);
+    page.single("plans_total", plans.count);
+    page.single("plan_seconds_total", seconds(plans.total_ms.cast_signed()));
+    page.single("plan_last_seconds", seconds(plans.last_ms.cast_signed()));
+    page.single("monitors", live.recurring);
+    page.single("manager_uptime_seconds", live.uptime_ms / 1000);
+    page.single("configuration_epoch", live.version.epoch);
 }
 
 #[cfg(test)]
@@ -322,8 +302,8 @@ mod tests {
     #[test]
     fn values_of_users_stay_within_their_quotes() {
         let mut page = Page::default();
-        page.sample("x", &[("node", "a\"b\\c\nd")], 1);
-        assert_eq!(page.0, "systole_x{node=\"a\\\"b\\\\c\\nd\"} 1\n");
+        page.sample("service_up", &[("service", "a\"b\\c\nd")], 1);
+        assert_eq!(page.0, "systole_service_up{service=\"a\\\"b\\\\c\\nd\"} 1\n");
         assert_eq!((seconds(1503), seconds(7)), ("1.503".to_owned(), "0.007".to_owned()));
     }
 

@@ -25,6 +25,8 @@ pub enum Command {
     CheckPassword,
     /// Write the manual pages for these names of the program
     ManPages { directory: PathBuf, names: Vec<String> },
+    /// Write the pages of docs/reference
+    Reference { directory: PathBuf },
 }
 
 pub fn run(command: Command) -> ExitCode {
@@ -36,6 +38,7 @@ pub fn run(command: Command) -> ExitCode {
             commands::overwrite::take_and_write(&file, length, std::io::stdin().lock())
         }
         Command::Track { list, agent, arguments } => agents::watch::tracker::run(&list, &agent, &arguments),
+        Command::Reference { directory } => crate::reference::write(&directory),
         Command::CheckPassword => check_password(),
         Command::ManPages { directory, names } => crate::man_pages::write(&directory, &names),
     };

@@ -14,6 +14,7 @@ mod events;
 mod failover;
 mod fencing;
 mod format;
+mod help;
 mod history;
 mod host_service;
 mod internal;
@@ -23,6 +24,7 @@ mod maintenance;
 mod man_pages;
 mod metrics;
 mod node;
+mod reference;
 mod rehearsal;
 mod remote;
 mod replay;
@@ -39,7 +41,7 @@ mod why;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use clap::{CommandFactory, Parser, Subcommand};
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use commands::Effect;
 use commands::effect::Declared;
 
@@ -48,7 +50,7 @@ use commands::effect::Declared;
     name = "systole",
     version,
     about = "Keeps services running on a cluster of Linux machines",
-    after_help = "Examples:\n  systole demo                   three nodes on this machine, no root\n  systole status                 what runs where\n  systole pcs resource create A ocf:pacemaker:Dummy\n  systole pcs node standby node1 --dry-run     what would happen, and nothing is done\n\nThe names pcs, crm_mon, cibadmin, crm_resource and all others of the field work as commands of\ntheir own where they are links to this program: systole install-links DIR makes these.\n\nExit codes are those of Pacemaker's tools: 'systole crm_error --exit NUMBER' explains one."
+    after_help = "Examples:\n  systole demo                   three nodes on this machine, no root\n  systole status                 what runs where\n  systole pcs resource create A ocf:pacemaker:Dummy\n  systole pcs node standby node1 --dry-run     preview a change\n\nPacemaker's tools are included: systole crm_mon, systole cibadmin, and so on. The packages also\ninstall them under their own names; without a package, use 'systole install-links DIR'.\n\nExit codes are those of Pacemaker's tools: 'systole crm_error --exit NUMBER' explains one."
 )]
 struct Arguments {
     #[command(subcommand)]
@@ -59,71 +61,71 @@ struct Arguments {
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
 enum Command {
-    /// Run a node of the cluster
+    /// Run a cluster node
     Daemon(node::Arguments),
-    /// Run resources for a cluster that this host is not a member of
+    /// Run a remote node
     Remote(remote::Arguments),
-    /// Make and change the embedded bus of a cluster on one machine
+    /// Manage the embedded bus of a single-machine test cluster
     #[command(subcommand)]
     #[command(after_help = "Examples:\n  systole bus create /tmp/bus trial node1 node2")]
     Bus(BusCommand),
-    /// Set up a cluster of several machines
+    /// Create a cluster, and add or remove nodes
     #[command(subcommand)]
     #[command(after_help = "Examples:\n  systole cluster init my_cluster\n  systole cluster remove node3")]
     Cluster(cluster::Command),
-    /// The hosts that know each other, and the service by which they do
+    /// Manage trusted hosts and the host service
     Host(host_service::Arguments),
-    /// Change a running Pacemaker cluster over: how far it is, and what comes next
+    /// Assess and guide a migration from Pacemaker
     Adopt(adopt::Arguments),
-    /// Write the cluster's configuration and keys into one file
+    /// Back up the cluster's configuration and keys
     Backup(backup::Save),
-    /// Make a cluster anew from a backup
+    /// Restore a cluster from a backup
     Restore(backup::Restore),
-    /// Show a cluster of three nodes on this machine
+    /// Run a three-node demo cluster on this machine
     Demo(demo::Arguments),
-    /// Show what runs where, and what is wrong
+    /// Show resources, nodes and problems
     Status(status::Arguments),
-    /// Show the cluster live: what runs where, what is wrong, what happens (q quits)
+    /// Show the status and events live (q quits)
     #[command(
-        after_help = "Examples:\n  systole watch         on a terminal: drawn anew when something changes; arrows scroll, q quits\n  systole watch | cat   the whole status each time that something changes"
+        after_help = "Examples:\n  systole watch         on a terminal: redraws on each change; arrows scroll, q quits\n  systole watch | cat   prints the whole status on each change"
     )]
     Watch,
-    /// Open the cluster in a browser
+    /// Start the web console
     Console(console::Arguments),
-    /// Why a resource is where it is, and what would move it
+    /// Explain a resource's placement or a node's state
     Why(why::Arguments),
-    /// Prove that nodes can be fenced
+    /// Set up, check and test fencing
     #[command(subcommand)]
     #[command(after_help = "Examples:\n  systole fence status\n  systole fence test node2")]
     Fence(fencing::Command),
-    /// Show what happened, and why
+    /// Show cluster events and their causes
     Events(events::Arguments),
-    /// Find what is wrong or will hurt, with what mends it; the exit code is for monitoring
+    /// Check for problems and risks, and suggest fixes
     Doctor(doctor::Arguments),
-    /// Print the cluster as numbers that Prometheus reads
+    /// Print Prometheus metrics
     Metrics(metrics::Arguments),
     /// Show who changed the configuration
     History(history::Arguments),
-    /// Show what several changes of the configuration came to
+    /// Compare two versions of the configuration
     Diff(history::DiffArguments),
-    /// Leave nodes and resources alone for a while, with a reason
+    /// Put a resource, a node or the cluster in maintenance
     #[command(subcommand)]
     Maintenance(maintenance::Command),
-    /// Bring the configuration to what a file says
+    /// Apply a configuration file
     Apply(apply::Arguments),
-    /// Take one change of the configuration back
+    /// Undo one configuration change
     Undo(undo::Arguments),
-    /// Play a configuration against random faults, or a scenario of your own
+    /// Simulate random faults or your own scenario
     Simulate(simulate::Arguments),
-    /// Step through what a node saw and decided, from its recordings
+    /// Replay a node's recorded inputs and decisions
     Replay(replay::Arguments),
-    /// Find out which failures the cluster gets over, and for how long services are down
+    /// Check which failures the cluster survives, and estimate downtime
     Survive(survive::Arguments),
-    /// Write the schemas as files, for clients that read them
+    /// Install the CIB schema files for other clients
     InstallSchemas(schemas::Arguments),
-    /// Make the names of the classic commands as links to this program
+    /// Create links for pcs, crm_mon and the other classic commands
     InstallLinks(links::Arguments),
-    /// Print the completion for bash
+    /// Print the bash completion script
     Completion(completion::Arguments),
     /// Programs that shipped agents call
     #[command(hide = true, subcommand)]
@@ -172,7 +174,7 @@ impl Command {
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
 enum BusCommand {
-    /// Make the directory of a bus
+    /// Create a bus directory
     #[command(after_help = "Examples:\n  systole bus create /tmp/bus trial node1 node2")]
     Create {
         directory: PathBuf,
@@ -182,10 +184,10 @@ enum BusCommand {
         #[arg(required = true)]
         nodes: Vec<String>,
     },
-    /// Cut a node off from all others
+    /// Disconnect a node from all others
     #[command(after_help = "Examples:\n  systole bus cut /tmp/bus node2")]
     Cut { directory: PathBuf, node: String },
-    /// Connect a node that was cut off
+    /// Reconnect a node
     #[command(after_help = "Examples:\n  systole bus heal /tmp/bus node2")]
     Heal { directory: PathBuf, node: String },
 }
@@ -228,7 +230,8 @@ fn main() -> ExitCode {
 
 fn parse(name: &str, rest: &[String]) -> Result<Arguments, clap::Error> {
     let words = ["systole", name].into_iter().filter(|word| !word.is_empty());
-    Arguments::try_parse_from(words.chain(rest.iter().map(String::as_str)))
+    let words = words.chain(rest.iter().map(String::as_str));
+    Arguments::from_arg_matches_mut(&mut help::grouped(Arguments::command()).try_get_matches_from(words)?)
 }
 
 /// A command that is Systole's own.

@@ -11,37 +11,48 @@ use crate::format::Format;
 use crate::history;
 use crate::trial;
 
+const MODE: &str = "maintenance-mode";
+
+/// The whole cluster's name in the list. No node or resource can have it.
+const CLUSTER: &str = "(cluster)";
+
 #[derive(Debug, clap::Subcommand)]
 #[command(defer = true)]
 #[command(
-    after_help = "Examples:\n  systole maintenance on node1 --reason 'new disk' --for 2h\n  systole maintenance on Website --reason 'upgrade to 3.1'\n  systole maintenance list               what is left alone, and what happens when that ends\n  systole maintenance off node1 --dry-run\n\nNothing is started, stopped, watched or moved meanwhile. At the end the cluster looks at what it finds, and mends it."
+    after_help = "Examples:\n  systole maintenance on node1 --reason 'new disk' --for 2h\n  systole maintenance on Website --reason 'upgrade to 3.1'\n  systole maintenance on --cluster --reason 'new switches'\n  systole maintenance list\n  systole maintenance off node1 --dry-run\n\nDuring maintenance nothing is started, stopped, monitored or moved. Afterwards the cluster recovers what has failed."
 )]
 pub enum Command {
-    /// Leave a node with all that runs there, or a resource, alone
+    /// Begin maintenance
     #[command(after_help = "Examples:\n  systole maintenance on node1 --reason 'new disk' --for 2h")]
     On {
         /// A node or a resource
-        #[arg(value_name = "NODE|RESOURCE")]
-        name: String,
-        /// Why, for whoever finds it so
+        #[arg(value_name = "NODE|RESOURCE", required_unless_present = "cluster")]
+        name: Option<String>,
+        /// The whole cluster (maintenance-mode)
+        #[arg(long, conflicts_with = "name")]
+        cluster: bool,
+        /// The reason, for other administrators
         #[arg(long)]
         reason: String,
-        /// When the cluster takes care again by itself: 90min, 2h, 3d
-        #[arg(long = "for", value_name = "TIME", value_parser = duration)]
+        /// End it automatically after this time: 90min, 2h, 3d
+        #[arg(long = "for", value_name = "TIME", value_parser = duration, conflicts_with = "cluster")]
         time: Option<i64>,
         #[command(flatten)]
         options: trial::Options,
     },
-    /// Take care of it again
+    /// End maintenance
     #[command(after_help = "Examples:\n  systole maintenance off node1 --dry-run")]
     Off {
         /// A node or a resource
-        #[arg(value_name = "NODE|RESOURCE")]
-        name: String,
+        #[arg(value_name = "NODE|RESOURCE", required_unless_present = "cluster")]
+        name: Option<String>,
+        /// The whole cluster (maintenance-mode)
+        #[arg(long, conflicts_with = "name")]
+        cluster: bool,
         #[command(flatten)]
         options: trial::Options,
     },
-    /// Show what is left alone, and what happens when that ends
+    /// List current maintenance, and what will happen when it ends
     #[command(after_help = "Examples:\n  systole maintenance list --json")]
     List {
         #[command(flatten)]
@@ -69,13 +80,15 @@ fn seconds(text: &str) -> Result<i64, String> {
     };
     seconds
         .filter(|seconds| *seconds > 0)
-        .ok_or_else(|| "a time such as 90min, 2h or 3d is wanted".to_owned())
+        .ok_or_else(|| "expected a duration such as 90min, 2h or 3d".to_owned())
 }
 
 pub fn run(command: &Command) -> ExitCode {
     let outcome = match command {
-        Command::On { name, reason, time, .. } => on(name, reason, *time),
-        Command::Off { name, .. } => off(name),
+        Command::On { name: Some(name), reason, time, .. } => on(name, reason, *time),
+        Command::On { name: None, .. } => set_cluster(true),
+        Command::Off { name: None, .. } => set_cluster(false),
+        Command::Off { name: Some(name), .. } => off(name),
         Command::List { format } => list(format.is_json()),
     };
     match outcome {
@@ -95,7 +108,7 @@ fn on(name: &str, reason: &str, time: Option<i64>) -> Result<(), Problem> {
     })?;
     let end =
         until.map_or_else(|| format!("'systole maintenance off {name}' ends it"), |it| format!("until {it}"));
-    println!("{name} is left alone; {end}");
+    println!("{name} is in maintenance; {end}");
     Ok(())
 }
 
@@ -109,12 +122,38 @@ fn off(name: &str) -> Result<(), Problem> {
     println!(
         "{}",
         if was {
-            format!("The cluster takes care of {name} again")
+            format!("Maintenance of {name} has ended")
         } else {
             format!("{name} was not in maintenance")
         }
     );
     Ok(())
+}
+
+/// The history keeps the reason, as a part of the command.
+fn set_cluster(on: bool) -> Result<(), Problem> {
+    Session::open(None)?.edit("systole", |configuration: &mut Configuration| set_mode(configuration, on))?;
+    match on {
+        true => println!("The cluster is in maintenance; 'systole maintenance off --cluster' ends it"),
+        false => println!("Maintenance mode is off"),
+    }
+    Ok(())
+}
+
+fn set_mode(configuration: &mut Configuration, on: bool) -> Result<(), Problem> {
+    let values = vec![(MODE.to_owned(), on.to_string())];
+    Ok(change::apply(configuration, &change::Change::SetProperties { values }, false).map(drop)?)
+}
+
+fn of_cluster(configuration: &Configuration) -> Option<Rest> {
+    let (cib, _) = cib::Cib::from_document(&configuration.document);
+    let is_on = cib.cluster_options(&cib::rule::RuleInput::at(clock::now())).options.maintenance_mode;
+    is_on.then(|| Rest {
+        of: CLUSTER.to_owned(),
+        is_node: false,
+        reason: Some(format!("{MODE}=true")),
+        until: None,
+    })
 }
 
 /// What is left alone now.
@@ -144,11 +183,14 @@ fn list(as_json: bool) -> Result<(), Problem> {
         Vec::new()
     };
     let mut shown = Vec::new();
-    for rest in present(&configuration) {
+    let all: Vec<Rest> = of_cluster(&configuration).into_iter().chain(present(&configuration)).collect();
+    for rest in &all {
         let by = changes.iter().rev().find(|change| {
             change.differences.iter().any(|it| {
-                it.id == rest.of
-                    && it.setting.as_deref().map(cib::maintenance::setting_of) == Some("maintenance")
+                match it.setting.as_deref().map(cib::maintenance::setting_of) {
+                    Some(MODE) => rest.of == CLUSTER,
+                    setting => it.id == rest.of && setting == Some("maintenance"),
+                }
             })
         });
         let at_end = at_end(&configuration, &rest.of)?;
@@ -164,7 +206,7 @@ fn list(as_json: bool) -> Result<(), Problem> {
         if let Some(change) = by {
             println!("  since {}", history::title(change));
         }
-        println!("  until {}", rest.until.as_deref().unwrap_or("somebody ends it"));
+        println!("  until {}", rest.until.as_deref().unwrap_or("it is ended manually"));
         match at_end.is_quiet() {
             true => println!("  then nothing starts, stops or moves"),
             false => print!("  then:\n{}", preview::text(&at_end)),
@@ -172,7 +214,7 @@ fn list(as_json: bool) -> Result<(), Problem> {
     }
     if as_json {
         println!("{:#}", serde_json::Value::from(shown));
-    } else if present(&configuration).is_empty() {
+    } else if all.is_empty() {
         println!("Nothing is in maintenance.");
     }
     Ok(())
@@ -181,7 +223,10 @@ fn list(as_json: bool) -> Result<(), Problem> {
 /// What happens if the end comes now.
 fn at_end(configuration: &Configuration, name: &str) -> Result<preview::Preview, Problem> {
     let mut without = configuration.clone();
-    maintenance::end(&mut without, name).map_err(|text| Problem::new(exit::NO_SUCH, text))?;
+    match name {
+        CLUSTER => set_mode(&mut without, false)?,
+        _ => _ = maintenance::end(&mut without, name).map_err(|text| Problem::new(exit::NO_SUCH, text))?,
+    }
     let mut trial = Trial::new(configuration.document.clone(), clock::now().into());
     trial.replace(without.document);
     Ok(trial.finish())

@@ -25,5 +25,6 @@ mod manual {
     mod equivalence;
     mod examples;
     mod links;
+    mod reference;
     mod tools;
 }

@@ -1,5 +1,6 @@
 //! `systole doctor`: all that is wrong or will hurt, each with why it matters and what mends it.
 
+mod catalog;
 mod fencing;
 mod services;
 
@@ -14,6 +15,7 @@ use view::why::Risk;
 
 use crate::format::Format;
 use crate::maintenance;
+pub use catalog::FINDINGS;
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -29,10 +31,20 @@ pub struct Arguments {
 
 /// How bad a finding is. The numbers are exit codes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Severity {
+pub enum Severity {
     Note = 0,
     Warning = 1,
     Critical = 2,
+}
+
+impl Severity {
+    pub fn name(self) -> &'static str {
+        match self {
+            Severity::Critical => "critical",
+            Severity::Warning => "warning",
+            Severity::Note => "note",
+        }
+    }
 }
 
 /// Ends with this if nobody could be asked.
@@ -56,6 +68,12 @@ pub fn run(arguments: &Arguments) -> ExitCode {
             return ExitCode::from(UNKNOWN);
         }
     };
+    for Finding { number, severity, .. } in &found {
+        debug_assert!(
+            FINDINGS.iter().any(|it| it.0 == *number && it.1.contains(severity)),
+            "add {number} to catalog.rs"
+        );
+    }
     found.retain(|finding| !arguments.except.contains(&finding.number));
     found.sort_by_key(|finding| (std::cmp::Reverse(finding.severity), finding.number));
     if arguments.format.is_json() {
@@ -196,10 +214,11 @@ fn mistakes(configuration: &Configuration) -> Vec<Finding> {
 }
 
 fn print(it: &Finding) {
-    let (word, paint) = match it.severity {
-        Severity::Critical => ("critical", Colour::Red),
-        Severity::Warning => ("warning", Colour::Yellow),
-        Severity::Note => ("note", Colour::Dim),
+    let word = it.severity.name();
+    let paint = match it.severity {
+        Severity::Critical => Colour::Red,
+        Severity::Warning => Colour::Yellow,
+        Severity::Note => Colour::Dim,
     };
     let title = format!("[{:>2}] {word}: {}", it.number, view::plain::plain(&it.what));
     println!("{}", if colour::wanted() { colour::paint(paint, &title) } else { title });
@@ -208,11 +227,7 @@ fn print(it: &Finding) {
 }
 
 fn as_json(it: &Finding) -> Value {
-    let severity = match it.severity {
-        Severity::Critical => "critical",
-        Severity::Warning => "warning",
-        Severity::Note => "note",
-    };
+    let severity = it.severity.name();
     json!({
         "number": it.number, "severity": severity, "what": it.what, "why": it.why, "command": it.command, "risk": it.risk
     })

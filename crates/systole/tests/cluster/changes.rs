@@ -104,10 +104,22 @@ fn a_file_is_reached_once() {
 #[test]
 fn maintenance_has_a_reason_and_an_end() {
     let host = Host::start(CONFIGURATION);
-    says(&run(&host, "systole maintenance on A --reason 'new disk' --for 2h"), 0, "A is left alone; until");
+    says(
+        &run(&host, "systole maintenance on A --reason 'new disk' --for 2h"),
+        0,
+        "A is in maintenance; until",
+    );
     says(&run(&host, "systole maintenance list"), 0, "A: new disk");
     says(&run(&host, "systole status"), 0, "new disk");
-    says(&run(&host, "systole maintenance off A"), 0, "takes care of A again");
+    says(&run(&host, "systole maintenance off A"), 0, "Maintenance of A has ended");
+    says(
+        &run(&host, "systole maintenance on --cluster --reason switches --for 1h"),
+        64,
+        "cannot be used with",
+    );
+    says(&run(&host, "systole maintenance on --cluster --reason switches"), 0, "is in maintenance");
+    says(&run(&host, "systole maintenance list"), 0, "--reason switches");
+    says(&run(&host, "systole maintenance off --cluster"), 0, "is off");
     says(&run(&host, "systole maintenance list"), 0, "Nothing is in maintenance");
     says(
         &run(&host, "systole maintenance on nothing --reason x"),

@@ -1,0 +1,65 @@
+//! All metrics. `docs/reference/metrics.md` is generated from this table.
+
+/// Name without `systole_`, labels, and description.
+pub const METRICS: &[(&str, &[&str], &str)] = &[
+    ("up", &[], "1 if the daemon on this node responds."),
+    ("problems", &[], "Number of active problems, as in systole status."),
+    ("service_up", &["service"], "1 if a service is up; absent while it is disabled."),
+    (
+        "service_failover",
+        &["service", "state"],
+        "1 for a running service's readiness to fail over: ready, unknown or blocked.",
+    ),
+    (
+        "failover_blocked",
+        &[],
+        "Number of running services that cannot fail over. A standby raises this, but not the number of problems.",
+    ),
+    ("interlock_refusals", &[], "Number of operations that the interlock refuses."),
+    ("quorate", &[], "1 if this node has quorum."),
+    ("votes", &["kind"], "Quorum votes: expected, present or needed."),
+    (
+        "node",
+        &["node", "kind", "state"],
+        "1 for each current state of a node: online, unclean, standby, maintenance, pending, dc.",
+    ),
+    (
+        "node_connection",
+        &["node", "through", "launcher", "host"],
+        "1 if a remote or guest node is connected. 'through' holds the connection; a guest runs inside 'launcher' on 'host'.",
+    ),
+    (
+        "resource",
+        &["resource", "state"],
+        "1 for each current state of a resource: active, failed, blocked, managed, disabled.",
+    ),
+    ("resource_active", &["resource", "node", "role", "agent"], "1 where a resource is active."),
+    ("resource_failures", &["resource", "node"], "Current fail count; 1000000 is INFINITY."),
+    (
+        "resource_failures_allowed",
+        &["resource", "node"],
+        "The migration-threshold of a resource that has a fail count.",
+    ),
+    (
+        "operation_seconds",
+        &["resource", "node", "operation", "interval"],
+        "Duration of an operation's last recorded run.",
+    ),
+    ("operation_limit_seconds", &["resource", "node", "operation", "interval"], "Timeout of an operation."),
+    ("fencing_enabled", &[], "1 if fencing is enabled."),
+    (
+        "fencing_last_seconds",
+        &["node", "action", "state"],
+        "Unix time of a node's last successful (done) or failed fencing.",
+    ),
+    ("fencing_loops", &[], "Number of nodes that are fenced whenever they join."),
+    ("maintenance", &[], "1 if the cluster is in maintenance mode."),
+    ("ticket_granted", &["ticket"], "1 if a ticket is granted."),
+    ("actions_open", &[], "Unfinished actions of the current transition, on the DC."),
+    ("plans_total", &[], "Number of non-empty transitions since the daemon started."),
+    ("plan_seconds_total", &[], "Total duration of non-empty transitions since the daemon started."),
+    ("plan_last_seconds", &[], "Duration of the last non-empty transition."),
+    ("monitors", &[], "Number of recurring monitors on this node."),
+    ("manager_uptime_seconds", &[], "Uptime of the daemon on this node."),
+    ("configuration_epoch", &[], "Increases with each configuration change."),
+];

@@ -1,0 +1,101 @@
+//! The reference of events. Each kind is built from sample values and passed through the daemon's own formatting.
+
+use std::io;
+
+use cluster::{Event, EventId, EventKind};
+use serde::Deserialize;
+use serde_json::Value;
+
+use super::{code, codes, table};
+
+const EVENTS: &[(&str, &str)] = &[
+    ("view", "The membership or quorum changed."),
+    ("joined", "All members agreed on the DC and the CIB."),
+    ("join_refused", "The cluster refused this node."),
+    ("cib_changed", "A client changed the configuration or the status."),
+    ("requested", "A user requested an operation, such as a cleanup."),
+    ("attribute_changed", "A transient node attribute was set; without `value`, it was deleted."),
+    ("planned", "The DC computed a transition."),
+    ("action_started", "The DC dispatched an action."),
+    (
+        "operation_done",
+        "An operation finished, or the result of a monitor changed. Times are in milliseconds.",
+    ),
+    ("transition_done", "A transition completed or was aborted."),
+    ("fence_started", "A fencing operation began."),
+    ("fence_done", "A fencing operation ended; `state` is `done` or `failed`."),
+    ("fence_history_changed", "The fencing history was merged or cleared."),
+    ("shutdown_requested", "A node began a clean shutdown."),
+    ("interlock", "The [interlock](../interlock.md) had no proof that a resource is absent elsewhere."),
+    ("settled", "The cluster became idle."),
+    ("notice", "A message for administrators."),
+    ("ended", "This node's daemon is exiting."),
+];
+
+/// A value for every field of every event.
+const SAMPLE: &str = r#"{
+    "members": [], "came": [], "lost": [], "quorate": true, "dc": "", "cib_version": "", "cib_from": "", "reason": "",
+    "version": "", "configuration": true, "user": "", "program": "", "origin": "", "request": "", "name": "", "node": "",
+    "value": "", "transition": 1, "actions": 1, "summary": [], "action": "off", "operation": "start", "resource": "",
+    "probe": true, "through": "", "interval": 0, "status": 0, "exit_code": 0, "exit_reason": "", "executed": 0,
+    "failed": false, "complete": true, "incomplete_actions": 0, "id": "", "target": "", "client": "", "owner": "",
+    "executor": "", "devices": [], "state": "done", "at": 0, "merged_into": "", "survived": false, "how": "",
+    "other_end": "", "missing": [], "refused": true, "severity": "info", "text": "", "topic": "failover"
+}"#;
+
+const INTRODUCTION: &str = "\
+`systole events --json` and the [API](../api.md) give each event a `sequence`, `time_ms`, `node`, `severity`, `kind`, `message` and
+`fields`. Scripts should select by `kind` or `fields.what`: the wording of `message` may change.
+
+All values in `fields` are strings, and a list has one item per line. Fields that do not apply are omitted, and any event may have a `why`.
+The daemon's own messages have the kind `daemon`. An event of the kind `plan-input` names the `file` with the input of a `transition`.
+";
+
+pub fn page() -> io::Result<String> {
+    let rows: Vec<_> = names().iter().map(|what| row(what)).collect::<Result<_, _>>()?;
+    Ok(format!("{INTRODUCTION}\n{}", table(["`fields.what`", "`kind`", "meaning", "main fields"], rows)))
+}
+
+fn row(what: &str) -> io::Result<[String; 4]> {
+    let stale = |problem: String| io::Error::other(format!("{}: the event {what}: {problem}", file!()));
+    let (_, meaning) = EVENTS.iter().find(|it| it.0 == what).ok_or_else(|| stale("no description".into()))?;
+    let mut sample: Value = serde_json::from_str(SAMPLE)?;
+    sample["what"] = what.into();
+    // these fields have another type in other events
+    match what {
+        "action_started" => sample["action"] = 1.into(),
+        "operation_done" => sample["status"] = "Done".into(),
+        _ => {}
+    }
+    let kind = serde_json::from_value(sample).map_err(|error| stale(error.to_string()))?;
+    let event = daemon::describe("", Event { id: EventId(1), at: 0, kind, why: None, causes: Vec::new() });
+    let fields = event.fields.keys().map(String::as_str).filter(|name| *name != "what");
+    Ok([code(what), code(&event.kind), (*meaning).to_owned(), codes(fields)])
+}
+
+/// The names of all variants of [`EventKind`]. Serde passes them to the error about an unknown one.
+fn names() -> &'static [&'static str] {
+    let unknown = serde::de::value::MapDeserializer::<_, Variants>::new([("what", "")].into_iter());
+    EventKind::deserialize(unknown).err().map_or(&[], |error| error.0)
+}
+
+#[derive(Debug)]
+struct Variants(&'static [&'static str]);
+
+impl serde::de::Error for Variants {
+    fn custom<T>(_: T) -> Self {
+        Variants(&[])
+    }
+
+    fn unknown_variant(_: &str, expected: &'static [&'static str]) -> Self {
+        Variants(expected)
+    }
+}
+
+impl std::error::Error for Variants {}
+
+impl std::fmt::Display for Variants {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "expected one of {:?}", self.0)
+    }
+}
