@@ -51,7 +51,7 @@ fn of_constraint(configuration: &Configuration, it: Element<'_>, names: &[&str])
     }
     // an order may name one resource with two actions
     let has_actions =
-        it.descendants().flat_map(Element::attributes).any(|(name, _)| name.ends_with("action"));
+        it.descendants().flat_map(Element::attributes).any(|it| it.0.ends_with("action") && it.1 != "start");
     found.extend(repeated(names.iter().copied()).filter(|_| !has_actions));
     if it.attr("kind") == Some("Serialize") && is_true(it.attr("symmetrical")) {
         found.push(rules::invalid("symmetrical", "true", "false with the kind Serialize"));

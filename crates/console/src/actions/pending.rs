@@ -33,6 +33,8 @@ impl Pending {
         let document = preview::settled(cluster, &scene, wishes)?;
         let mask = cluster.mask(&[&document]);
         let mut picture = Picture::new(document, scene.live.as_ref(), scene.changes.clone(), mask);
+        // simulated operations have not run
+        picture.history.clone_from(&scene.history);
         // events may quote a secret that the change set replaces
         crate::secrets::masked(&scene.configuration.document, &mut picture.mask);
         let picture = Arc::new(picture);

@@ -176,6 +176,8 @@ pub fn leftovers(scene: &Scene) -> Vec<Attention> {
     all.extend(moves.map(|element| {
         let it = constraints::sentence(element);
         let state = if commands::lifetime::is_over(element) { "Expired" } else { "Move or ban" };
+        let state =
+            if it.id.starts_with(cib::temporary::PREFIX) { "Move or restart in progress" } else { state };
         let bans_promotion =
             checkup::bans_promotion(&scene.shown, element.id()) && !commands::lifetime::is_over(element);
         Attention {

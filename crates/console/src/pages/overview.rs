@@ -121,6 +121,7 @@ fn verdict(scene: &Scene, rows: &[Row]) -> (Tone, String) {
         health.services.iter().filter(|it| is_wanted(it)).map(|it| &*it.top).collect()
     };
     let (down, degraded) = (tops(Service::is_down), tops(|it| it.state == State::Degraded));
+    let stuck = tops(|it| it.state == State::Down);
     let blocked = tops(|it| matches!(it.failover, Readiness::Blocked(_)));
     let nodes = |state| {
         Vec::from_iter(scene.status.nodes.iter().filter(|it| node_state(it).1 == state).map(|it| &*it.name))
@@ -132,7 +133,8 @@ fn verdict(scene: &Scene, rows: &[Row]) -> (Tone, String) {
         _ => Some(format!("{} {plural} are {state}", names.len())),
     };
     let bad = [
-        (Vec::from_iter(down.clone()), "services", "down"),
+        (Vec::from_iter(stuck.clone()), "services", "down"),
+        (Vec::from_iter(&down - &stuck), "services", "starting"),
         (Vec::from_iter(&degraded - &down), "services", "degraded"),
         (nodes("lost"), "nodes", "lost"),
         (nodes("offline"), "nodes", "offline"),
@@ -146,7 +148,7 @@ fn verdict(scene: &Scene, rows: &[Row]) -> (Tone, String) {
             (Tone::Notable, "The cluster is in maintenance: nothing is monitored or recovered.")
         }
         _ if !bad.is_empty() => return (Tone::Notable, format!("{}.", bad.join("; "))),
-        _ if rows.is_empty() => (Tone::Notable, "The cluster is up and has no resources."),
+        _ if health.services.is_empty() => (Tone::Notable, "The cluster is up and has no services."),
         _ if rows.iter().any(|row| row.tone == Tone::Notable) => {
             (Tone::Notable, "No problems; some resources are disabled, unmanaged or pending.")
         }

@@ -149,8 +149,13 @@ impl Table<'_> {
         let promoted = services().filter(|it| it.role == Role::Promoted).count();
         let is_promotable = services().any(|it| it.role > Role::Started);
         let roles = if is_promotable { format!(", {promoted} promoted") } else { String::new() };
+        let of_role = match it.common.target_role {
+            _ if !is_promotable || promoted > 0 => Tone::Good,
+            Some(_) => Tone::Notable,
+            None => Tone::Bad,
+        };
         Row {
-            tone: containers.iter().map(|container| container.tone).max().unwrap_or(Tone::Good),
+            tone: containers.iter().map(|container| container.tone).fold(of_role, Tone::max),
             state: format!("{running} of {} started{roles}", it.size),
             marks: joined(containers.iter()),
             ..row(&it.common, "bundle", depth)

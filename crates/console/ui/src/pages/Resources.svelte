@@ -36,7 +36,7 @@
           <th scope="row" style:padding-left="{0.6 + 1.2 * it.inside.length}rem"><a href={linkTo('resource', it.id)}>{it.id}</a></th>
           <td class="desktop quiet">{it.kind}</td>
           <td class="desktop"><code>{it.agent}</code></td>
-          <td>{#if row}<span class="pill {row.tone}">{row.state}</span>{/if}</td>
+          <td>{#if row}<span class="pill unbroken {row.tone}">{row.state}</span>{/if}</td>
           <td><Places {row} {nodes} /></td>
           {#if rights.write_some}
             <td class="unbroken">

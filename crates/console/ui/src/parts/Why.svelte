@@ -1,6 +1,7 @@
 <script lang="ts">
   // Why a resource is where it is: obstacles with their fixes, then each node's score and what it is made of.
   import type { Why } from '../lib/types';
+  import { count } from '../lib/words';
   import Attentions from './Attentions.svelte';
   import Fold from './Fold.svelte';
 
@@ -33,7 +34,7 @@
   <Attentions items={it.obstacles} tone="bad" {past} />
   <Attentions items={it.failover} tone="notable" {past} />
   {@render sums(it.nodes.slice(0, FIRST))}
-  {#if it.nodes.length > FIRST}<Fold title="{it.nodes.length - FIRST} more nodes">{@render sums(it.nodes.slice(FIRST))}</Fold>{/if}
+  {#if it.nodes.length > FIRST}<Fold title={count(it.nodes.length - FIRST, 'more node')}>{@render sums(it.nodes.slice(FIRST))}</Fold>{/if}
   {#each it.remarks as text}<p class="notable">{text}</p>{/each}
   {#if it.outlook}<p class="quiet sentence">{it.outlook}</p>{/if}
 {/snippet}

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { dummy } from '../support/cluster.mjs';
+import { dummy, systole } from '../support/cluster.mjs';
 import { journey, quickJourney } from '../support/journey.mjs';
 import { consoleOf, many, savedCib } from '../support/saved.mjs';
 import { Screen } from '../support/screen.mjs';
@@ -69,13 +69,17 @@ journey('the overview says of each service whether it could fail over; a bundle 
     'location at-drive tape rule -inf: #uname ne node3',
     'primitive db ocf:pacemaker:Stateful',
     'bundle dbs podman image=db replicas=3 promoted-max=1 network control-port=3123 meta container-attribute-target=host primitive db',
-    'node 2: node2 attributes master-db=10',
   ];
-  const screen = await Screen.open(await consoleOf(await savedCib(3, statements)));
+  const file = await savedCib(3, statements);
+  await systole(['pcs', '-f', file, 'node', 'attribute', 'node2', 'master-db=10']);
+  await systole(['crm_simulate', '-Q', '-x', file, '-S', '-O', file]);
+  const screen = await Screen.open(await consoleOf(file));
   await screen.sees('blocked', screen.find('row', /^tape/));
   await screen.sees('unknown', screen.find('row', /^web/));
   await screen.runs('dbs', 'node2', 'promoted');
   await screen.sees('3 of 3 started, 1 promoted');
+  const { steps } = (await screen.byHand('preview', [{ do: 'restart', resource: 'dbs' }])).body.effects;
+  assert.match(steps.join(), /demote db.*stop dbs-podman-0.*start dbs-podman-0.*promote db/);
   await screen.go('resources');
   await screen.sees('node2 (promoted)', screen.find('row', /^dbs/));
 });

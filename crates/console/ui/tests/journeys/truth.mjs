@@ -35,7 +35,7 @@ const KINDS = [
   () => [`resource/${pick(PRIMITIVES)}`, 'Move…', { 'To node': pick(NODES) }],
   () => [`resource/${pick([...PRIMITIVES, 'pings'])}`, 'Ban…', { Node: pick(NODES), Duration: '1 day' }],
   () => [`resource/${pick(PRIMITIVES)}`, 'Edit…', { fake: String(state) }, 'Parameters'],
-  () => [`resource/${pick(PRIMITIVES)}`, 'Restart…'],
+  () => [`resource/${pick([...PRIMITIVES, 'site', 'pings', 'dbs'])}`, 'Restart…'],
   () => ['resource/dbs', 'Move promoted role…', { 'To node': pick(NODES) }],
   () => ['constraints', 'Add…', { Resource: pick(['site', 'mail', 'batch']), Node: pick(NODES), Score: pick(['50', '500', '-200']) }, 'Location'],
 ];
