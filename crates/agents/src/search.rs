@@ -35,11 +35,17 @@ impl Default for SearchPath {
             fence: vec!["/usr/sbin".into()],
             plugins: Plugins::default(),
             lsb: "/etc/init.d".into(),
-            nagios: "/usr/lib/nagios/plugins".into(),
+            nagios: nagios_plugins(),
             nagios_metadata: "/usr/share/nagios/plugins-metadata".into(),
             secrets: "/var/lib/pacemaker/lrm/secrets".into(),
         }
     }
+}
+
+/// RPM systems keep them in `lib64`.
+fn nagios_plugins() -> PathBuf {
+    let [lib, lib64] = ["/usr/lib/nagios/plugins", "/usr/lib64/nagios/plugins"].map(PathBuf::from);
+    if !lib.is_dir() && lib64.is_dir() { lib64 } else { lib }
 }
 
 impl SearchPath {

@@ -52,7 +52,7 @@ impl Credentials {
         socket.set_nodelay(true).map_err(end)?;
         let stream: TlsStream<TcpStream> = match self.0 {
             Kind::SharedKey { library, key, side } => {
-                let policy = setting("tls_priorities").unwrap_or_else(|| "NORMAL".to_owned());
+                let policy = setting("tls_priorities").unwrap_or_else(default_priorities);
                 let session = Session::new(library, side, socket, key, &format!("{policy}:+DHE-PSK:+PSK"))
                     .map_err(|error| {
                         LinkEnd::Refused(format!("cannot set up TLS with the policy {policy}: {error}"))
@@ -111,6 +111,13 @@ fn end(error: io::Error) -> LinkEnd {
 
 fn key_file() -> String {
     setting("authkey_location").unwrap_or_else(|| KEY.to_owned())
+}
+
+/// The system-wide crypto policy on distributions that have one, as in their builds of Pacemaker.
+fn default_priorities() -> String {
+    let has_policy = std::path::Path::new("/etc/crypto-policies/back-ends/gnutls.config").exists()
+        && std::path::Path::new("/etc/redhat-release").exists();
+    if has_policy { "@SYSTEM" } else { "NORMAL" }.to_owned()
 }
 
 /// The whole content of the file, a final newline included (rule 4.91.2).

@@ -53,7 +53,7 @@ impl Keys {
             if code.result().is_err() {
                 break;
             }
-            let bytes = name.iter().take_while(|byte| **byte != 0).map(|byte| byte.cast_unsigned());
+            let bytes = name.iter().take_while(|byte| **byte != 0).map(|byte| byte.to_ne_bytes()[0]);
             found.push(String::from_utf8_lossy(&bytes.collect::<Vec<u8>>()).into_owned());
         }
         // SAFETY: both handles are open
