@@ -5,6 +5,9 @@
 //! hangs it kills first. If the supervisor dies, the daemon goes on and starts another one (under systemd that is
 //! systemd's part); a new supervisor takes over the daemon that it finds. Resources never notice any of it.
 //!
+//! After an upgrade, SIGUSR2 makes the supervisor execute the new program, which then replaces the daemon. The process id
+//! stays, so systemd sees neither a failure nor a restart.
+//!
 //! ```text
 //! supervisor.lock   held by the supervisor
 //! daemon.pid        process of the daemon
@@ -23,7 +26,7 @@ use std::time::{Duration, Instant};
 
 use platform::program;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
-use rustix::process::{Pid, PidfdFlags, Signal, kill_process, pidfd_open};
+use rustix::process::{Pid, PidfdFlags, Signal, WaitOptions, kill_process, pidfd_open, waitpid};
 
 use crate::pulse::{self, Pulse};
 use crate::{DaemonError, PanicAction, end};
@@ -37,6 +40,9 @@ const FINAL: [i32; 3] = [0, 100, PANICKED];
 
 /// It brought its host down, or could not (rule 4.58.3).
 const PANICKED: i32 = 101;
+
+/// Tells the supervisor of the new program which daemon to replace.
+const OLD_DAEMON: &str = "SYSTOLE_OLD_DAEMON";
 
 /// What the supervisor needs to know.
 #[derive(Debug, Clone)]
@@ -67,6 +73,9 @@ impl Supervision {
         fs::create_dir_all(&self.state).map_err(self.fail(""))?;
         let _lock = self.lock()?;
         let signals = Signals::block().map_err(self.fail("signals"))?;
+        if let Some(code) = self.end_old_daemon() {
+            return Ok(code);
+        }
         let mut pause = Duration::ZERO;
         loop {
             let begun = Instant::now();
@@ -91,6 +100,23 @@ impl Supervision {
         }
     }
 
+    /// Ends the daemon from before an upgrade, without stopping its resources. Gives its exit code if it had just ended for good.
+    fn end_old_daemon(&self) -> Option<i32> {
+        let pid = Pid::from_raw(std::env::var(OLD_DAEMON).ok()?.parse().ok()?)?;
+        if let Some(handle) = pidfd_open(pid, PidfdFlags::empty()).ok().filter(|_| is_supervised(pid)) {
+            eprintln!("systole daemon: handing over to release {}", env!("CARGO_PKG_VERSION"));
+            let _ = kill_process(pid, Signal::KILL);
+            await_end(&handle);
+        }
+        // it is not a child if it was taken over from an earlier supervisor
+        let _ = waitpid(Some(pid), WaitOptions::NOHANG);
+        self.noted_exit().filter(|code| FINAL.contains(code))
+    }
+
+    fn noted_exit(&self) -> Option<i32> {
+        fs::read_to_string(self.file("daemon.exit")).ok()?.trim().parse().ok()
+    }
+
     fn lock(&self) -> Result<File, DaemonError> {
         let path = self.file("supervisor.lock");
         let options = || File::options().read(true).write(true).create(true).truncate(false).open(&path);
@@ -113,8 +139,7 @@ impl Supervision {
     fn one_life(&self, signals: &Signals) -> Result<ExitStatus, DaemonError> {
         if let Some((pid, handle)) = self.living() {
             signals.forward_until_end(pid, &handle, &self.state);
-            let code = fs::read_to_string(self.file("daemon.exit")).ok();
-            let code = code.and_then(|code| code.trim().parse::<i32>().ok());
+            let code = self.noted_exit();
             return Ok(code.map_or(ExitStatus::from_raw(9), |code| ExitStatus::from_raw(code << 8)));
         }
         let _ = fs::remove_file(self.file("daemon.exit"));
@@ -130,7 +155,7 @@ impl Supervision {
         let mut command = program::again()?;
         command.args(&self.arguments).arg(format!("--supervisor={}", std::process::id()));
         // the signals that this process keeps to itself must reach the daemon
-        command.stdin(Stdio::null());
+        command.stdin(Stdio::null()).env_remove(OLD_DAEMON);
         Signals::unblock_in(&mut command);
         command.spawn()
     }
@@ -169,7 +194,16 @@ fn describe(status: ExitStatus) -> String {
     }
 }
 
-/// SIGTERM and SIGINT, taken by a thread and passed on to the daemon.
+/// Executes the installed program in this process. Returns only if that fails.
+fn upgrade(daemon: Pid) -> io::Error {
+    let mut words = std::env::args_os();
+    let name = PathBuf::from(words.next().unwrap_or_default());
+    // monitoring looks for the process name `pacemakerd`, which comes from the link
+    let file = if name.is_absolute() { name.clone() } else { program::path().unwrap_or_default() };
+    Command::new(file).arg0(name).args(words).env(OLD_DAEMON, daemon.as_raw_nonzero().to_string()).exec()
+}
+
+/// SIGTERM and SIGINT, taken by a thread and passed on to the daemon; and SIGUSR2.
 struct Signals {
     asked: Arc<AtomicBool>,
     target: Arc<std::sync::Mutex<Option<Pid>>>,
@@ -184,15 +218,21 @@ impl Signals {
         std::thread::Builder::new().name("signals".to_owned()).spawn(move || {
             runtime.block_on(async move {
                 use tokio::signal::unix::{SignalKind, signal};
-                let streams = (signal(SignalKind::terminate()), signal(SignalKind::interrupt()));
+                let streams = [SignalKind::terminate(), SignalKind::interrupt(), SignalKind::user_defined2()].map(signal);
                 let _ = ready_in.send(());
-                let (Ok(mut term), Ok(mut int)) = streams else { return };
+                let [Ok(mut term), Ok(mut int), Ok(mut usr2)] = streams else { return };
                 loop {
-                    tokio::select! { _ = term.recv() => {}, _ = int.recv() => {} }
-                    noted.store(true, Ordering::SeqCst);
-                    let pid = *to.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
-                    if let Some(pid) = pid {
-                        let _ = kill_process(pid, Signal::TERM);
+                    let is_stop = tokio::select! { biased; _ = term.recv() => true, _ = int.recv() => true, _ = usr2.recv() => false };
+                    let was_stopping = noted.fetch_or(is_stop, Ordering::SeqCst);
+                    // while this is locked, no other daemon is started
+                    let daemon = to.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+                    match *daemon {
+                        Some(pid) if is_stop => _ = kill_process(pid, Signal::TERM),
+                        Some(pid) if !was_stopping => {
+                            let error = upgrade(pid);
+                            eprintln!("systole daemon: cannot run the new program: {error}");
+                        }
+                        _ => {}
                     }
                 }
             });

@@ -193,6 +193,21 @@ fn a_daemon_that_dies_is_started_again_or_brings_its_host_down() {
     assert_eq!(starts(once.path()), 1);
 }
 
+fn a_handover_is_no_failure_even_with_fail_fast() {
+    let state = tempfile::tempdir().unwrap();
+    let _guard = guard(&[state.path().to_path_buf()]);
+    let mut command = Command::new(std::env::current_exe().unwrap());
+    command.arg("supervisor").arg(state.path()).arg("waits").arg(state.path());
+    let mut supervisor =
+        command.env("SYSTOLE_STATE_DIR", state.path()).env("PCMK_fail_fast", "yes").spawn().unwrap();
+    for (count, name) in [(1, "-USR2"), (2, "-USR2"), (3, "-TERM")] {
+        wait("the next daemon", || (starts(state.path()) == count).then_some(()));
+        assert_eq!(daemon::processes(state.path()).len(), 2, "the supervisor and one daemon");
+        signal(name, &supervisor.id().to_string());
+    }
+    assert_eq!(end(&mut supervisor), Some(0));
+}
+
 /// Rule 4.38.4.
 fn a_daemon_that_hangs_is_killed_and_started_again() {
     let cluster = Cluster::without(1, &[1]);
@@ -236,6 +251,7 @@ fn scenarios() -> ExitCode {
             a_daemon_that_dies_is_started_again_or_brings_its_host_down,
         ),
         ("a_daemon_that_hangs_is_killed_and_started_again", a_daemon_that_hangs_is_killed_and_started_again),
+        ("a_handover_is_no_failure_even_with_fail_fast", a_handover_is_no_failure_even_with_fail_fast),
         ("a_daemon_that_still_waits_is_ended_at_once", a_daemon_that_still_waits_is_ended_at_once),
         ("an_upgrade_of_the_program_stops_nothing", an_upgrade_of_the_program_stops_nothing),
         ("one_node_starts_and_stops", one_node_starts_and_stops),
