@@ -32,6 +32,7 @@ pub mod restart;
 mod review;
 pub mod sets;
 pub mod undo;
+pub mod unsupported;
 mod utilization;
 pub mod wanted;
 

@@ -17,6 +17,43 @@ pub fn rename(configuration: &mut Configuration, old: &str, new: &str) -> Vec<St
     changed
 }
 
+/// The ids of the constraints, fencing levels and resources that name a node.
+pub fn references(configuration: &Configuration, node: &str) -> Vec<String> {
+    let names_it = |element: &NodeId| {
+        renamed(configuration, *element, node, "")
+            .is_some_and(|(attribute, value)| value != configuration.attribute(*element, attribute))
+    };
+    let owner = |element| {
+        let mut above = configuration.document.ancestors(element);
+        above.find(|it| matches!(configuration.name(*it), "primitive" | "rsc_location")).unwrap_or(element)
+    };
+    let all = configuration.descendants(configuration.document.root()).into_iter();
+    let mut ids: Vec<String> =
+        all.filter(names_it).map(|it| configuration.id(owner(it)).to_owned()).collect();
+    ids.dedup();
+    ids
+}
+
+/// What is useless without a node: its fencing levels, preferences for it, and the device that `systole fence setup` made
+/// for it. Bans are left, because they may protect data if the node joins again.
+pub fn only_for(configuration: &Configuration, node: &str) -> Vec<NodeId> {
+    let get = |element, name| configuration.attribute(element, name);
+    let section = |name| configuration.section(name).map(|it| configuration.children(it)).unwrap_or_default();
+    let device = section("resources").into_iter().find(|it| {
+        configuration.id(*it) == format!("fence-{node}")
+            && configuration.parameter(*it, "pcmk_host_list").as_deref() == Some(node)
+            && configuration.parameter(*it, "pcmk_host_map").is_none()
+    });
+    let is_useless = |it: &NodeId| {
+        let is_preference = get(*it, "node") == node
+            && !get(*it, "score").starts_with('-')
+            && get(*it, "resource-discovery").is_empty();
+        is_preference || device.is_some_and(|device| configuration.id(device) == get(*it, "rsc"))
+    };
+    let levels = section("fencing-topology").into_iter().filter(|it| get(*it, "target") == node);
+    levels.chain(section("constraints").into_iter().filter(is_useless)).chain(device).collect()
+}
+
 fn renamed(
     configuration: &Configuration,
     element: NodeId,

@@ -18,6 +18,9 @@ use crate::fencing::record;
 const NEVER_RESET: &str =
     "watchdog fencing of two nodes is unsafe unless one of them loses quorum in a split";
 
+const NO_CLUSTER: &str = "this host is in no cluster yet, and runs Corosync's example configuration: \
+    run 'systole cluster init NAME' or 'systole cluster join'";
+
 /// The assessment of a cluster now. `live` is `None` for a file.
 pub fn assess(configuration: &Configuration, live: Option<&api::Status>) -> Health {
     let (cib, _) = Cib::from_document(&configuration.document);
@@ -27,6 +30,9 @@ pub fn assess(configuration: &Configuration, live: Option<&api::Status>) -> Heal
 /// All facts but the authors; `cib` is the typed form of the configuration.
 pub fn facts(configuration: &Configuration, cib: &Cib, live: Option<&api::Status>) -> Facts {
     let mut facts = live.map(of_daemon).unwrap_or_default();
+    if let Some(status) = live.filter(|it| is_example(it) && configuration.resources().is_empty()) {
+        facts.complaints.push(Complaint { node: status.node.clone(), text: NO_CLUSTER.to_owned() });
+    }
     let input = cib::rule::RuleInput::at(clock::now());
     let devices = Devices::read(cib, &input);
     let options = cib.cluster_options(&input).options;
@@ -57,6 +63,11 @@ pub fn facts(configuration: &Configuration, cib: &Cib, live: Option<&api::Status
         facts.devices.insert(node.node, node.ways.into_iter().flat_map(|it| it.devices).collect());
     }
     facts
+}
+
+/// Whether this is the cluster that Debian's package `corosync` configures (rule 6.3.4).
+fn is_example(status: &api::Status) -> bool {
+    status.cluster.as_deref() == Some("debian") && status.node == "node1" && status.members.len() == 1
 }
 
 /// How each node can be fenced by the nodes that are online.

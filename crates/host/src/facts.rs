@@ -19,6 +19,9 @@ pub struct Facts {
     pub release: String,
     /// Its clock: milliseconds since 1970-01-01 UTC.
     pub clock: i64,
+    /// The least that its clock differs from that of the host that asked, in milliseconds. Set by that host.
+    #[serde(skip)]
+    pub clock_offset: i64,
     /// Programs that a node needs and that are not there.
     pub missing: Vec<String>,
     /// The cluster that it is configured for.
@@ -44,6 +47,8 @@ pub struct Facts {
     pub remote_runs: bool,
     pub has_device_client: bool,
     pub has_device_certificate: bool,
+    /// Nodes of a restored backup whose attributes it keeps until they join.
+    pub saved_nodes: Vec<String>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -89,6 +94,11 @@ impl NodeState {
 }
 
 impl Facts {
+    /// The host read its clock at some time between the request and the answer.
+    pub(crate) fn received(self, asked: i64, answered: i64) -> Facts {
+        Facts { clock_offset: (asked - self.clock).max(self.clock - answered).max(0), ..self }
+    }
+
     /// In a cluster that somebody would miss.
     pub fn is_member(&self) -> bool {
         self.cluster.as_ref().is_some_and(|cluster| !cluster.is_example)
@@ -102,6 +112,8 @@ pub fn gather(places: &Places, asked: &[String]) -> Facts {
     Facts {
         release: env!("CARGO_PKG_VERSION").to_owned(),
         clock: now(),
+        clock_offset: 0,
+        saved_nodes: crate::saved_nodes::names(places),
         missing: missing(),
         cluster: cluster(places),
         corosync_runs,

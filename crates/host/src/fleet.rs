@@ -32,6 +32,9 @@ pub fn set_request_timeout(limit: Duration) {
     REQUEST_TIMEOUT.get_or_init(|| limit);
 }
 
+const FIREWALLD: &str =
+    "with firewalld, run 'firewall-cmd --permanent --add-service=systole-host; firewall-cmd --reload' there";
+
 fn proxy_note() -> &'static str {
     let is_set =
         ["https_proxy", "HTTPS_PROXY", "all_proxy"].iter().any(|name| std::env::var_os(name).is_some());
@@ -41,7 +44,7 @@ fn proxy_note() -> &'static str {
 /// Why a host did not do what it was asked for.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Trouble {
-    #[error("no answer from {0}: the host is off, or a firewall blocks TCP port {1}{proxy}", proxy = proxy_note())]
+    #[error("no answer from {0}: the host is off, or a firewall blocks TCP port {1}{proxy}; {FIREWALLD}", proxy = proxy_note())]
     Silent(String, u16),
     #[error(
         "nobody listens on TCP port {1} of {0}: 'systemctl start systole-host' there starts the host service"

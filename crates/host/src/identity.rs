@@ -66,6 +66,9 @@ impl Identity {
         if is_new || serde_json::to_string(&identity).map_err(io::Error::other)? != old {
             files::save(&places.identity(), &identity)?;
         }
+        if !is_guarded && let Err(error) = crate::pcsd_hosts::update(places, identity.hosts()) {
+            tracing::debug!(%error, "the copy of the known hosts was not updated");
+        }
         Ok(identity)
     }
 

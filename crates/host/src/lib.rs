@@ -25,10 +25,12 @@ pub mod login;
 mod online;
 mod operations;
 pub mod pam;
+mod pcsd_hosts;
 pub mod places;
 pub mod plan;
 pub mod power;
 mod program;
+pub mod saved_nodes;
 mod secret;
 pub mod secrets;
 pub mod self_fencing;
@@ -42,7 +44,7 @@ pub use files::{PRIVATE, replace as replace_file, save as save_private};
 pub use places::Places;
 pub use secret::Secret;
 pub use tls::provider as tls_provider;
-pub use units::{ensure_served, running};
+pub use units::{UnitState, daemons, ensure_served, running};
 
 /// The port of the service, TCP.
 pub const PORT: u16 = 2225;

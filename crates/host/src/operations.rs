@@ -3,6 +3,7 @@
 mod firewall;
 mod leave;
 mod loaded;
+mod nodes;
 pub mod qdevice;
 pub mod trust;
 mod turn;
@@ -62,7 +63,8 @@ pub fn perform(places: &Places, request: Request) -> Reply {
             Ok(Answer::Done)
         }
         Request::Leave { alone } => leave::leave(places, alone),
-        Request::Forget { node } => forget(&node),
+        Request::Forget { node, clean_up } => nodes::forget(&node, clean_up),
+        Request::RestoreNode { node } => nodes::restore(places, &node),
         Request::TakeTurn { holder, seconds } => turn::take(places, &holder, seconds),
         Request::EndTurn { holder } => turn::end(places, &holder),
     }
@@ -136,11 +138,6 @@ fn report(places: &Places, from: &str, to: &str, masks: &[String], with_logs: bo
     options.extend((!with_logs).then(|| "--no-search".to_owned()));
     said(itself(&["crm_report", "--single-node"]).args(options))?;
     Ok(Answer::Content(std::fs::read(archive)?.into()))
-}
-
-/// The classic command does it all: node entries, status, what other nodes remember.
-fn forget(node: &str) -> Reply {
-    said(&mut itself(&["crm_node", "--force", "-R", node])).map(|_| Answer::Done)
 }
 
 /// The command checks its settings itself; what it does to disks is nobody else's business.

@@ -54,6 +54,20 @@ impl Places {
         self.state().join("setup.json")
     }
 
+    /// The name has the version of the format.
+    pub(crate) fn saved_nodes(&self) -> PathBuf {
+        self.state().join("saved-nodes-1.json")
+    }
+
+    pub(crate) fn pcsd_hosts(&self) -> PathBuf {
+        self.at("var/lib/pcsd/known-hosts")
+    }
+
+    /// Whether the package `systole-pcs` is installed.
+    pub(crate) fn has_own_pcs(&self) -> bool {
+        self.at("usr/sbin/pcs").read_link().is_ok_and(|target| target.ends_with("systole"))
+    }
+
     /// Who is changing the membership at present.
     pub fn turn(&self) -> PathBuf {
         self.state().join("turn.json")

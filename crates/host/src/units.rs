@@ -50,6 +50,37 @@ pub fn running() -> (bool, bool) {
     (states[0], states[1])
 }
 
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct UnitState {
+    pub is_active: bool,
+    pub is_enabled: bool,
+}
+
+/// The cluster's services under the names that pcs has for them; none without systemd. The remote daemon and sbd are
+/// listed only if they are in use.
+pub fn daemons() -> Vec<(&'static str, UnitState)> {
+    let all = [
+        ("corosync", COROSYNC, true),
+        ("pacemaker", manager(), true),
+        ("pacemaker_remote", REMOTE, false),
+        ("pcsd", "systole-host.service", true),
+        ("sbd", "sbd.service", false),
+    ];
+    if !std::path::Path::new("/run/systemd/system").exists() {
+        return Vec::new();
+    }
+    let show = ["systemctl", "show", "--property=ActiveState,UnitFileState"];
+    let text = crate::program::output(&[&show[..], &all.map(|it| it.1)].concat()).unwrap_or_default();
+    let states =
+        all.into_iter().zip(text.split_terminator("\n\n")).filter_map(|((name, _, is_basic), block)| {
+            let has = |line| block.lines().any(|it| it == line);
+            let state =
+                UnitState { is_active: has("ActiveState=active"), is_enabled: has("UnitFileState=enabled") };
+            (is_basic || state.is_active || state.is_enabled).then_some((name, state))
+        });
+    states.collect()
+}
+
 /// Carries out a job.
 pub fn run(places: &Places, job: Job) -> Result<()> {
     let with_device = |units: &[&'static str]| -> Vec<&'static str> {

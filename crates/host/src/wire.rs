@@ -116,6 +116,13 @@ pub enum Request {
     /// Forget a node that was removed: only a running cluster manager can.
     Forget {
         node: String,
+        /// Also delete what only served that node.
+        #[serde(default)]
+        clean_up: bool,
+    },
+    /// Give a node its attributes from a restored backup.
+    RestoreNode {
+        node: String,
     },
     /// Nobody else may change the membership meanwhile.
     TakeTurn {
@@ -193,6 +200,13 @@ pub enum CertificateJob {
     /// On the other nodes.
     Import {
         authority: Secret,
+        identity: Secret,
+    },
+    /// The two halves of `Import`, as `pcs qdevice net-client` has them.
+    ImportAuthority {
+        authority: Secret,
+    },
+    ImportIdentity {
         identity: Secret,
     },
     Remove,
@@ -344,7 +358,14 @@ impl fmt::Display for Request {
             Request::SelfFencing { words } => return write!(f, "sbd {}", words.join(" ")),
             Request::AwaitOnline { .. } => "wait until online",
             Request::Leave { .. } => "stop, and put aside what there is of a cluster",
-            Request::Forget { node } => return write!(f, "forget node {node}"),
+            Request::RestoreNode { node } => return write!(f, "restore the attributes of {node}"),
+            Request::Forget { node, clean_up: true } => {
+                return write!(
+                    f,
+                    "forget node {node}, with its own fence device, fencing levels and preferences"
+                );
+            }
+            Request::Forget { node, .. } => return write!(f, "forget node {node}"),
             Request::TakeTurn { .. } => "lock the membership",
             Request::EndTurn { .. } => "unlock the membership",
         })

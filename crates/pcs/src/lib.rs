@@ -6,11 +6,13 @@ mod archive;
 mod booth;
 mod bundle;
 mod by_hand;
+mod capabilities;
 mod checkpoint;
 mod cib_file;
 mod cluster;
 mod complete;
 mod constraint;
+mod daemons;
 mod defaults;
 mod describe;
 mod disable;
@@ -125,7 +127,7 @@ fn dispatch(options: &Options, words: &[String]) -> Result<ExitCode> {
 /// The version, or how commands are written.
 fn asked_for(options: &Options, words: &[String]) -> Option<String> {
     match strs(words).as_slice() {
-        _ if options.flag("--version") => Some("0.11.5".to_owned()),
+        _ if options.flag("--version") => Some(capabilities::version(options.flag("--full"))),
         _ if options.flag("--fullhelp") => Some(usage::complete()),
         ["help", ..] => Some(usage::main()),
         [] if options.flag("--help") => Some(usage::main()),

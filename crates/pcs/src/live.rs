@@ -64,7 +64,9 @@ pub fn print_status(session: &mut Session, options: &Options) -> Result<ExitCode
                 tickets::line(ticket, tickets::Detail::Attributes, &commands::clock::ctime).trim_end()
             );
         }
+        crate::daemons::print_hosts(session);
     }
+    crate::daemons::print_local(session);
     Ok(ExitCode::SUCCESS)
 }
 
@@ -162,6 +164,7 @@ pub fn print_cluster_status(session: &mut Session) -> Result<ExitCode> {
     for line in commands::status::node_lines(&outlook) {
         println!("   {line}");
     }
+    crate::daemons::print_hosts(session);
     Ok(ExitCode::SUCCESS)
 }
 

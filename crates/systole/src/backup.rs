@@ -9,7 +9,7 @@ use change::Configuration;
 use cib::mask::MASKED;
 use commands::{Problem, Session};
 use host::wire::{File, Shared};
-use host::{Places, Secret};
+use host::{Places, Secret, saved_nodes};
 use serde::{Deserialize, Serialize};
 
 /// Of the file; a later one gets a number of its own.
@@ -160,7 +160,21 @@ fn replacement(mut new: Configuration, old: &Configuration) -> CibChange {
 fn load(old: &Configuration) -> Result<(), Problem> {
     let mut session = Session::open(None)?;
     let new = Configuration::new(session.cib()?);
-    session.change_and_tell(&replacement(new, old))
+    // its warnings would take the nodes that have yet to join for typos
+    session.change_cib(&replacement(new, old)).map(drop)
+}
+
+/// The entries of the other cluster nodes, if they have attributes.
+fn other_nodes(old: &Configuration) -> saved_nodes::Entries {
+    let entry = |name: String| {
+        let node = old.node(&name).filter(|it| !is_remote(old, *it) && !old.children(*it).is_empty())?;
+        (name != host::identity::host_name()).then(|| (name, old.document.element_to_string(node)))
+    };
+    old.node_names().into_iter().filter_map(entry).collect()
+}
+
+fn is_remote(configuration: &Configuration, node: xml::NodeId) -> bool {
+    configuration.attribute(node, "type") == "remote"
 }
 
 /// A new cluster with one node, which gets the old configuration when it runs.
@@ -182,6 +196,7 @@ fn bring_back(backup: &Backup, how: &crate::cluster::How) -> Result<(), String> 
         return Ok(());
     }
     host::secrets::write(&Places::system(), &backup.secrets).map_err(|error| error.to_string())?;
+    saved_nodes::save(&Places::system(), &other_nodes(&old)).map_err(|error| error.to_string())?;
     load(&old).map_err(|problem| problem.message)?;
     println!("The cluster {} is back, with one node.", backup.cluster);
     let others: Vec<String> =
@@ -192,7 +207,7 @@ fn bring_back(backup: &Backup, how: &crate::cluster::How) -> Result<(), String> 
     crate::cluster::welcome(&Places::system()).map_err(|failure| failure.to_string())
 }
 
-/// Takes over all of the old configuration but its nodes: they are those that join now. Options and attributes of a
+/// Takes over all of the old configuration but its cluster nodes: they are those that join now. Options and attributes of a
 /// node with the same name stay its own.
 fn take_over(configuration: &mut Configuration, old: &Configuration) {
     let root = configuration.configuration();
@@ -214,11 +229,18 @@ fn take_over(configuration: &mut Configuration, old: &Configuration) {
         let name = configuration.document.attribute(node, "uname").map(str::to_owned);
         let same =
             nodes(old).into_iter().find(|other| old.document.attribute(*other, "uname") == name.as_deref());
-        if same.is_some() {
+        let same = same.map(|same| old.document.element_to_string(same));
+        if let Some(Ok(entry)) = same.map(|same| saved_nodes::with_id(&same, configuration.id(node))) {
             configuration.document.clear_children(node);
+            for part in entry.children(entry.root()) {
+                configuration.document.import(node, None, &entry, part);
+            }
         }
-        for part in same.map(|same| old.children(same)).unwrap_or_default() {
-            configuration.document.import(node, None, &old.document, part);
+    }
+    let section = configuration.section_or_new("nodes");
+    for remote in nodes(old).into_iter().filter(|it| is_remote(old, *it)) {
+        if configuration.node(old.attribute(remote, "uname")).is_none() {
+            configuration.document.import(section, None, &old.document, remote);
         }
     }
 }

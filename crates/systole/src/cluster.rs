@@ -77,7 +77,7 @@ pub fn run(command: Command) -> ExitCode {
         Command::Init { name, how } => init(&name, &how),
         Command::Join { invitation, how, skip_offline } => join(&invitation, &how, skip_offline),
         Command::Remove { node, force, skip_offline, dry_run } => {
-            with(force, skip_offline, dry_run, |command| command.remove(&node)).map(|_| {
+            with(force, skip_offline, dry_run, |command| command.remove_and_clean_up(&node)).map(|_| {
                 if !dry_run {
                     println!("{node} is no longer a node of this cluster.");
                 }

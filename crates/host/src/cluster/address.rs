@@ -1,10 +1,33 @@
 //! The address under which other hosts reach this one.
 
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::process::Command;
 
 use crate::facts::resolve;
+use crate::fleet::Fleet;
 use crate::identity::host_name;
+use crate::wire::{Answer, Request};
+
+/// The Corosync address of each known host, for when the user gives none. As in pcs it is the host's name, provided that
+/// all these hosts resolve the name to the address by which the host is known. Otherwise it is that address.
+pub fn default_addresses(fleet: &Fleet, hosts: &[String]) -> BTreeMap<String, String> {
+    let answers = fleet.ask_all(hosts, &Request::Check { addresses: hosts.to_vec() });
+    let choose = |name: &String| {
+        let known = &fleet.identity().hosts().get(name)?.address;
+        let expected = resolve(known).addresses;
+        let agrees = |answer: &Answer| match answer {
+            Answer::Facts(facts) => facts
+                .addresses
+                .get(name)
+                .and_then(|it| it.addresses.first())
+                .is_some_and(|it| expected.contains(it)),
+            _ => false,
+        };
+        Some((name.clone(), if answers.values().flatten().all(agrees) { name } else { known }.clone()))
+    };
+    hosts.iter().filter_map(choose).collect()
+}
 
 /// One address for each link, from addresses, names or network interfaces; a single one if none is given.
 pub fn own_for_links(given: &[String]) -> Result<Vec<String>, String> {

@@ -67,7 +67,7 @@ impl Command<'_> {
     /// What this host must fulfil before the invitation is used.
     fn judge_self(&mut self, name: &str) -> Result<()> {
         let facts = crate::facts::gather(self.places, &[]);
-        let mut problems = preflight::of_hosts(&Looked::from([(name.to_owned(), facts.clone())]), now());
+        let mut problems = preflight::of_hosts(&Looked::from([(name.to_owned(), facts.clone())]));
         problems.extend(preflight::of_membership(name, &facts, ""));
         self.weigh(problems)
     }
@@ -81,14 +81,22 @@ impl Command<'_> {
         let old = text(&shared);
         let conf = members::with(&old, newcomer)?;
         let hosts = names(&conf)?;
-        let looked = self.look(&fleet, &hosts, newcomer.addresses.clone(), self.skip_offline)?;
+        let others = corosync::parse(&old)?.members().into_iter().filter(|it| it.name != newcomer.name);
+        let others: Vec<String> = others.flat_map(|it| it.addresses).collect();
+        let looked =
+            self.look(&fleet, &hosts, [&newcomer.addresses[..], &others].concat(), self.skip_offline)?;
         let Some(facts) = looked.get(&newcomer.name) else {
             return Err(Failure::Other(format!(
                 "{} does not answer, and it is the one to be added",
                 newcomer.name
             )));
         };
-        let mut problems = preflight::of_hosts(&looked, now());
+        let mut problems = preflight::of_hosts(&looked);
+        problems.extend(preflight::of_names(&newcomer.name, facts, &others));
+        if !after.start && !members::with_saved(&newcomer.name, &looked).is_empty() {
+            let text = "it gets its attributes from the restored backup only if it is added with --start";
+            problems.push(Problem::new(&newcomer.name, Weight::Warning, text));
+        }
         problems
             .extend(preflight::of_addresses(&looked, &[(newcomer.name.clone(), newcomer.addresses.clone())]));
         let mut whole = corosync::parse(&conf)?;
@@ -109,6 +117,15 @@ impl Command<'_> {
 
     /// Takes a node out of the cluster, and its host out of the known ones.
     pub fn remove(&mut self, name: &str) -> Result<Plan> {
+        self.remove_node(name, false)
+    }
+
+    /// The same, and deletes the fence device, fencing levels and preferences that only served the node.
+    pub fn remove_and_clean_up(&mut self, name: &str) -> Result<Plan> {
+        self.remove_node(name, true)
+    }
+
+    fn remove_node(&mut self, name: &str, clean_up: bool) -> Result<Plan> {
         if crate::facts::nodes(self.places) == [name] {
             return Err(Failure::Other(format!(
                 "{name} is the last node: 'pcs cluster destroy' removes the cluster"
@@ -138,7 +155,7 @@ impl Command<'_> {
         self.weigh(members::against_removal(name, &whole, &looked))?;
         whole.remove_member(name);
         self.fit_tie_breaker(&mut whole, &looked);
-        let mut plan = members::remove(name, &whole.to_string(), &looked);
+        let mut plan = members::remove(name, &whole.to_string(), &looked, clean_up);
         turn.renew_in(&mut plan);
         self.carry_out(&fleet, &plan)?;
         drop(turn);

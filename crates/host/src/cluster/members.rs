@@ -71,11 +71,20 @@ pub fn add(
     if after.start {
         plan.then(&new, Request::Run(Job::Start));
     }
-    if let Some(seconds) = after.wait {
+    // not earlier: a node that is in the CIB before it has joined would be fenced
+    let saved = if after.start { with_saved(&newcomer.name, looked) } else { Vec::new() };
+    if let Some(seconds) = after.wait.or(After::ONLINE.wait.filter(|_| !saved.is_empty())) {
         let seen = others.iter().filter(|host| looked[*host].manager_runs).cloned().collect();
         plan.add(&new, Action::AwaitOnline { seconds, seen });
     }
+    plan.then(&saved, Request::RestoreNode { node: newcomer.name.clone() });
     plan
+}
+
+/// The running hosts that have attributes of this node from a backup.
+pub(super) fn with_saved(node: &String, looked: &Looked) -> Vec<String> {
+    let having = looked.iter().filter(|(_, facts)| facts.manager_runs && facts.saved_nodes.contains(node));
+    having.map(|(host, _)| host.clone()).collect()
 }
 
 /// Gives hosts the configuration that they do not have, and has one that runs load it for all.
@@ -124,7 +133,7 @@ pub fn against_removal(name: &str, conf: &corosync::Section, looked: &Looked) ->
 }
 
 /// What is to be done when a node goes (rule 6.6.2). `conf` is without it; `looked` has all hosts that answer.
-pub fn remove(name: &str, conf: &str, looked: &Looked) -> Plan {
+pub fn remove(name: &str, conf: &str, looked: &Looked, clean_up: bool) -> Plan {
     let mut plan = Plan::default();
     if looked.contains_key(name) {
         plan.then(&[name.to_owned()], Request::Leave { alone: true });
@@ -132,7 +141,7 @@ pub fn remove(name: &str, conf: &str, looked: &Looked) -> Plan {
     let others: Vec<String> = looked.keys().filter(|host| *host != name).cloned().collect();
     spread(&mut plan, &others, &Secret::from(conf), looked);
     if let Some(running) = others.iter().find(|host| looked[*host].manager_runs) {
-        plan.then(std::slice::from_ref(running), Request::Forget { node: name.to_owned() });
+        plan.then(std::slice::from_ref(running), Request::Forget { node: name.to_owned(), clean_up });
     }
     plan
 }
@@ -198,7 +207,7 @@ mod tests {
             Newcomer { name: "b".to_owned(), addresses: vec!["10.0.0.2".to_owned()], ..Newcomer::default() };
         let both = with(CONF, &newcomer).unwrap();
         assert_eq!(
-            steps(&remove("b", CONF, &looked(&both))),
+            steps(&remove("b", CONF, &looked(&both), false)),
             [
                 "b: stop, and put aside what there is of a cluster",
                 "a: write corosync.conf",

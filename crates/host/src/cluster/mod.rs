@@ -24,7 +24,7 @@ use crate::{Places, now};
 use preflight::{Looked, Problem, Weight};
 use setup::{After, Draft};
 
-pub use address::own_for_links as own_addresses;
+pub use address::{default_addresses, own_for_links as own_addresses};
 
 pub use crate::operations::shared;
 
@@ -122,7 +122,7 @@ impl Command<'_> {
         looked: &Looked,
         after: &After,
     ) -> Result<Plan> {
-        self.weigh(setup::problems(members, draft, looked, now()))?;
+        self.weigh(setup::problems(members, draft, looked))?;
         let plan = setup::plan(draft, looked, after);
         if !self.dry_run {
             draft.save(self.places)?;
@@ -197,9 +197,10 @@ impl Command<'_> {
         skip_offline: bool,
     ) -> Result<Looked> {
         let (mut looked, mut problems, mut unknown) = (Looked::new(), Vec::new(), Vec::new());
+        let asked = now();
         for (host, answer) in fleet.ask_all(hosts, &Request::Check { addresses }) {
             match answer {
-                Ok(Answer::Facts(facts)) => drop(looked.insert(host, *facts)),
+                Ok(Answer::Facts(facts)) => drop(looked.insert(host, facts.received(asked, now()))),
                 Err(Trouble::Unknown) => unknown.push(host),
                 Err(trouble) if skip_offline && trouble.is_offline() => {
                     self.voice.note(&host, &format!("left out: {trouble}"));

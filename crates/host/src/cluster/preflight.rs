@@ -32,8 +32,8 @@ impl Problem {
     }
 }
 
-/// Problems that hold for every host that is to be a node. `now` is the clock of the host that asks.
-pub fn of_hosts(looked: &Looked, now: i64) -> Vec<Problem> {
+/// Problems that hold for every host that is to be a node.
+pub fn of_hosts(looked: &Looked) -> Vec<Problem> {
     let mut problems = Vec::new();
     for (host, facts) in looked {
         if !facts.missing.is_empty() {
@@ -59,7 +59,7 @@ pub fn of_hosts(looked: &Looked, now: i64) -> Vec<Problem> {
             );
             problems.push(Problem::new(host, Weight::Warning, text));
         }
-        let off = (facts.clock - now).abs();
+        let off = facts.clock_offset;
         if off > CLOCK_WARNING {
             let weight = if off > CLOCK_LIMIT { Weight::Forcible } else { Weight::Warning };
             let text = format!(
@@ -106,6 +106,14 @@ pub fn of_addresses(looked: &Looked, members: &[(String, Vec<String>)]) -> Vec<P
         }
     }
     problems
+}
+
+/// Corosync does not start on a new node that cannot resolve the addresses of the others.
+pub fn of_names(host: &str, facts: &Facts, addresses: &[String]) -> Vec<Problem> {
+    let is_unknown = |name: &&String| facts.addresses.get(*name).is_some_and(|it| it.addresses.is_empty());
+    let text =
+        |name| format!("'{name}' of corosync.conf is not resolved there: put it into DNS or /etc/hosts");
+    addresses.iter().filter(is_unknown).map(|name| Problem::new(host, Weight::Fatal, text(name))).collect()
 }
 
 /// A host that is in a cluster is not taken into another one by accident. `ours`: digest of the configuration that an
@@ -160,7 +168,7 @@ mod tests {
     fn each_layer_is_named() {
         let (full, unlabelled) = (vec!["/etc".to_owned()], Some("/usr/bin/systole".to_owned()));
         let facts = Facts { has_pacemaker: true, full, unlabelled, ..Facts::default() };
-        let problems = of_hosts(&Looked::from([("a".to_owned(), facts)]), 0);
+        let problems = of_hosts(&Looked::from([("a".to_owned(), facts)]));
         for (word, weight) in
             [("Pacemaker", Weight::Fatal), ("/etc is full", Weight::Fatal), ("semanage", Weight::Warning)]
         {
@@ -170,9 +178,10 @@ mod tests {
 
     #[test]
     fn clocks_are_compared() {
-        let at = |clock| Looked::from([("a".to_owned(), Facts { clock, ..Facts::default() })]);
-        let weight = |clock| of_hosts(&at(clock), 0).first().map(|problem| problem.weight);
-        assert_eq!(weight(900), None);
+        let at =
+            |clock| Looked::from([("a".to_owned(), Facts { clock, ..Facts::default() }.received(0, 20_000))]);
+        let weight = |clock| of_hosts(&at(clock)).first().map(|problem| problem.weight);
+        assert_eq!([-900, 10, 19_000, 20_900].map(weight), [None; 4], "a slow answer is no difference");
         assert_eq!(weight(-5_000), Some(Weight::Warning));
         assert_eq!(weight(90_000), Some(Weight::Forcible));
     }

@@ -81,8 +81,8 @@ impl Draft {
 }
 
 /// Everything that speaks against it.
-pub fn problems(members: &[(String, Vec<String>)], draft: &Draft, looked: &Looked, now: i64) -> Vec<Problem> {
-    let mut problems = preflight::of_hosts(looked, now);
+pub fn problems(members: &[(String, Vec<String>)], draft: &Draft, looked: &Looked) -> Vec<Problem> {
+    let mut problems = preflight::of_hosts(looked);
     problems.extend(preflight::of_addresses(looked, members));
     let digest = draft.digest();
     problems.extend(looked.iter().filter_map(|(host, facts)| preflight::of_membership(host, facts, &digest)));
@@ -165,7 +165,7 @@ mod tests {
         let example = Cluster { is_example: true, ..Cluster::default() };
         let fresh = Facts { corosync_runs: true, cluster: Some(example), ..Facts::default() };
         let looked = Looked::from([("1".to_owned(), done), ("2".to_owned(), fresh)]);
-        assert!(problems(&setup().members, &draft, &looked, 0).is_empty());
+        assert!(problems(&setup().members, &draft, &looked).is_empty());
         let after = After { start: true, ..After::default() };
         assert_eq!(
             steps(&plan(&draft, &looked, &after)),

@@ -14,7 +14,7 @@ pub fn open() -> Option<String> {
         let add = |rule: &&str| runs("firewall-cmd", &[rule]) && runs("firewall-cmd", &["--permanent", rule]);
         return Some(told(RULES.iter().all(add), "firewalld"));
     }
-    let state = Command::new("ufw").arg("status").output().ok()?;
+    let state = Command::new("ufw").arg("status").env("LC_ALL", "C").env_remove("LANGUAGE").output().ok()?;
     let is_on = String::from_utf8_lossy(&state.stdout).contains("Status: active");
     is_on.then(|| told(PORTS.iter().all(|port| runs("ufw", &["allow", port])), "ufw"))
 }

@@ -28,6 +28,7 @@ pub fn leave(places: &Places, alone: bool) -> Reply {
         super::qdevice::remove(places)?;
     }
     files::remove(&places.removed())?;
+    files::remove(&places.saved_nodes())?;
     crate::sites::write(places, None)?;
     put_aside(places)?;
     if alone {

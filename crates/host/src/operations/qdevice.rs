@@ -42,6 +42,15 @@ pub fn perform(places: &Places, job: CertificateJob) -> io::Result<Secret> {
             create(places, &authority)?;
             with_file(&[CLIENT, "-m", "-c"], &identity)?;
         }
+        CertificateJob::ImportAuthority { authority } => replace_database(places, &authority)?,
+        CertificateJob::ImportIdentity { identity } => {
+            with_file(&[CLIENT, "-m", "-c"], &identity)?;
+            if !has_certificate(places) {
+                return Err(io::Error::other(
+                    "the input is not the cluster's certificate in PKCS #12 format",
+                ));
+            }
+        }
         CertificateJob::Remove => remove(places)?,
     }
     Ok(Secret::default())
@@ -60,6 +69,15 @@ pub fn remove(places: &Places) -> io::Result<()> {
 fn create(places: &Places, authority: &Secret) -> io::Result<()> {
     remove(places)?;
     with_file(&[CLIENT, "-i", "-c"], authority)
+}
+
+/// Keeps the old database if the certificate is invalid; Corosync's tool does not report that.
+fn replace_database(places: &Places, certificate: &Secret) -> io::Result<()> {
+    let trial = tempfile::tempdir()?;
+    let folder = trial.path().to_string_lossy();
+    output(&["certutil", "-N", "--empty-password", "-d", &folder])?;
+    with_file(&["certutil", "-A", "-d", &folder, "-n", AUTHORITY, "-t", ",,", "-i"], certificate)?;
+    create(places, certificate)
 }
 
 fn authority(database: &Path) -> io::Result<Secret> {

@@ -100,11 +100,18 @@ fn authorize(options: &Options, named: &[Named]) -> Result<ExitCode> {
 /// `host deauth [N…]`: all others, without names.
 pub fn forget(names: &[&str]) -> Result<ExitCode> {
     let places = Places::system();
-    let known = super::fleet()?.identity().others();
+    let fleet = super::fleet()?;
+    let (own, known) = (&fleet.identity().name, fleet.identity().others());
     let names: Vec<String> =
         if names.is_empty() { known.clone() } else { names.iter().map(|name| (*name).to_owned()).collect() };
-    let unknown: Vec<String> =
-        names.iter().filter(|name| !known.contains(name)).map(|name| format!("'{name}'")).collect();
+    if names.contains(own) {
+        eprintln!("Warning: '{own}' is this host, which always trusts itself");
+    }
+    let unknown: Vec<String> = names
+        .iter()
+        .filter(|name| *name != own && !known.contains(name))
+        .map(|name| format!("'{name}'"))
+        .collect();
     for name in names.iter().filter(|name| known.contains(name)) {
         host::cluster::forget(&places, name)?;
     }
@@ -121,8 +128,13 @@ pub fn status(names: &[&str]) -> Result<ExitCode> {
         [] => fleet.identity().hosts().names(),
         names => names.iter().map(|name| (*name).to_owned()).collect(),
     };
+    Ok(print_states(&fleet, &names))
+}
+
+/// A line for each host; the code is 2 unless all answer.
+pub fn print_states(fleet: &Fleet, names: &[String]) -> ExitCode {
     let mut code = ExitCode::SUCCESS;
-    for (host, answer) in fleet.ask_all(&names, &Request::Check { addresses: Vec::new() }) {
+    for (host, answer) in fleet.ask_all(names, &Request::Check { addresses: Vec::new() }) {
         let state = match answer {
             Ok(_) => "Online",
             Err(trouble) if trouble.is_stranger() => "Unable to authenticate",
@@ -133,7 +145,7 @@ pub fn status(names: &[&str]) -> Result<ExitCode> {
         }
         println!("  {host}: {state}");
     }
-    Ok(code)
+    code
 }
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! What pcs does across hosts (rules 5d.8 and 6.1 to 6.7), through Systole's host service.
 
 pub mod auth;
+pub mod certificates;
 pub mod config;
 pub mod corosync_conf;
 pub mod nodes;

@@ -24,11 +24,17 @@ pub fn add(options: &Options, member: Option<&str>, name: &str, words: &[&str]) 
         }
     }
     if addresses.is_empty() {
-        addresses.push(super::setup::known_address(&super::fleet()?, name)?);
+        addresses.push(default_address(name)?);
     }
     let newcomer = Newcomer { name: name.to_owned(), addresses, via: member.map(str::to_owned), devices };
     super::carry_out(options, |command| command.add(&newcomer, &after(options)))?;
     Ok(ExitCode::SUCCESS)
+}
+
+fn default_address(name: &str) -> Result<String> {
+    let fleet = super::fleet()?;
+    let mut defaults = host::cluster::default_addresses(&fleet, &fleet.identity().hosts().names());
+    defaults.remove(name).ok_or_else(|| host::cluster::Failure::Unknown(vec![name.to_owned()]).into())
 }
 
 /// `cluster node remove N…`.

@@ -5,8 +5,8 @@ use std::process::ExitCode;
 
 use change::Pair;
 use change::corosync::{Crypto, Setup, Transport};
+use host::cluster::default_addresses;
 use host::cluster::setup::After;
-use host::fleet::Fleet;
 
 use crate::given::repeated;
 use crate::hosts::corosync_conf;
@@ -43,10 +43,11 @@ pub fn run(options: &Options, words: &[String]) -> Result<ExitCode> {
     }
     // for a file alone no host is asked
     let fleet = options.corosync_conf.is_none().then(super::fleet).transpose()?;
+    let hosts: Vec<String> = setup.members.iter().map(|(name, _)| name.clone()).collect();
+    let mut defaults = fleet.map(|fleet| default_addresses(&fleet, &hosts)).unwrap_or_default();
     for (name, addresses) in setup.members.iter_mut().filter(|(_, addresses)| addresses.is_empty()) {
         // a host that is not known is told of below, together with all others
-        let known = fleet.as_ref().and_then(|fleet| known_address(fleet, name).ok());
-        let address = known.unwrap_or_else(|| name.clone());
+        let address = defaults.remove(name).unwrap_or_else(|| name.clone());
         eprintln!("No addresses specified for host '{name}', using '{address}'");
         addresses.push(address);
     }
@@ -59,13 +60,6 @@ pub fn run(options: &Options, words: &[String]) -> Result<ExitCode> {
         eprintln!("Cluster has been successfully set up.");
     }
     Ok(ExitCode::SUCCESS)
-}
-
-/// The address by which a host is known.
-pub fn known_address(fleet: &Fleet, name: &str) -> Result<String> {
-    let host = fleet.identity().hosts().get(name);
-    let unknown = || host::cluster::Failure::Unknown(vec![name.to_owned()]).into();
-    host.map(|host| host.address.clone()).ok_or_else(unknown)
 }
 
 /// What is done when the nodes are set up.

@@ -44,7 +44,7 @@ fn wording(action: &Action, hosts: &str) -> Option<(String, String)> {
         Request::PutBooth(_) => {
             ("Sending booth configuration to cluster nodes...".to_owned(), "Booth config saved".to_owned())
         }
-        Request::Forget { node } => {
+        Request::Forget { node, .. } => {
             (format!("Removing node '{node}' from the cluster configuration"), "Succeeded".to_owned())
         }
         _ => return None,

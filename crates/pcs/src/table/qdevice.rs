@@ -3,6 +3,7 @@
 use commands::Effect::{ChangesHost, ReadsHost};
 
 use super::{Command, Group, command, help};
+use crate::hosts::certificates;
 use crate::qdevice;
 
 pub const GROUP: Group = Group {
@@ -66,4 +67,10 @@ const COMMANDS: &[Command] = &[
         "No longer starts it then.",
         "pcs qdevice disable net",
     )]),
+    // as in pcs, the usage does not list these
+    command("net-client setup", 0..=0, ChangesHost, |_, _| certificates::set_up_client()),
+    command("net-client import-certificate", 0..=0, ChangesHost, |_, _| certificates::import()),
+    command("net-client destroy", 0..=0, ChangesHost, |_, _| certificates::destroy_client()),
+    command("sign-net-cert-request", 0..=0, ChangesHost, |pcs, _| certificates::sign(pcs.options))
+        .with_options("--name"),
 ];

@@ -3,6 +3,7 @@
 mod catalog;
 mod fencing;
 mod services;
+mod shutdown;
 
 use std::process::ExitCode;
 
@@ -113,6 +114,7 @@ fn examine() -> Result<Vec<Finding>, Problem> {
     let is_over = |constraint| lifetime::is_over(configuration.document.element(constraint));
     found.extend(advice(&configuration, is_over).into_iter().map(advised));
     found.extend(live.as_ref().and_then(|_| sbd_finding()));
+    found.extend(live.iter().filter(|it| it.quorum.is_some()).filter_map(|_| shutdown::finding()));
     found.extend(mistakes(&configuration));
     Ok(found)
 }
