@@ -121,6 +121,9 @@ fn check(given: &Given, out: &mut Output) -> Result<u8, Problem> {
             }
             _ => cib::verify::Typos::default(),
         };
+        if is_read || !given.has("xml-pipe") {
+            change::unsupported::settings(&document).iter().for_each(|text| eprintln!("warning: {text}"));
+        }
         let is_new = |text: &str| !found.iter().any(|finding| finding.plain == text);
         for (place, text) in typos.places().filter(|(_, text)| is_new(text)) {
             eprintln!("notice: {place}: {text}");

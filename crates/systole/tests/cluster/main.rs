@@ -3,6 +3,7 @@
 
 #![allow(clippy::unwrap_used)]
 
+mod adopt;
 mod agents;
 mod changes;
 mod demo;
@@ -15,6 +16,7 @@ mod kills;
 mod maintenance;
 mod masks;
 mod mistakes;
+mod own_agents;
 mod replay;
 mod restore;
 mod secrets;

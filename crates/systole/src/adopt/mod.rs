@@ -1,6 +1,10 @@
 //! `systole adopt`: how far a Pacemaker cluster has changed over to Systole, and what comes next (rule 6.19.2). It only
 //! looks: every step is a command that the administrator types.
 
+mod assess;
+mod plans;
+mod surroundings;
+
 use std::collections::BTreeSet;
 use std::process::{Command, ExitCode};
 
@@ -12,9 +16,13 @@ use platform::watchdog::SelfFencing;
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Example:\n  systole adopt      on any node, again after each step\n\nIt also runs before anything is installed: copy the program to a node of the Pacemaker cluster."
+    after_help = "Examples:\n  systole adopt --assess   on each node, before you decide\n  systole adopt            on any node, again after each step\n\nIt also runs before anything is installed: copy the program to a node of the Pacemaker cluster."
 )]
-pub struct Arguments {}
+pub struct Arguments {
+    /// List what would behave differently under Systole; exit with 1 if anything would, 2 if a check failed
+    #[arg(long)]
+    assess: bool,
+}
 
 /// The manager of this host.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -65,7 +73,10 @@ const DISKLESS_SBD: &str = "sbd runs without disks, and releases the watchdog on
 const WATCHDOG_WITH_DISKS: &str = "stonith-watchdog-timeout is set, but sbd with disks does not reset a node that loses quorum: \
     make sure that there is a fence_sbd device, then run 'pcs property set stonith-watchdog-timeout=0'";
 
-pub fn run(_: &Arguments) -> ExitCode {
+pub fn run(arguments: &Arguments) -> ExitCode {
+    if arguments.assess {
+        return assess::run();
+    }
     match look() {
         Ok(seen) => tell(&next(&seen)),
         Err(error) => {
@@ -107,7 +118,7 @@ fn next(seen: &Seen) -> Next {
             ),
         ),
         Manager::Pacemaker if !seen.maintenance => {
-            next(2, "Type on one node: pcs property set maintenance-mode=true".to_owned())
+            next(2, "'systole adopt --assess' lists what would behave differently.\nType on one node: pcs property set maintenance-mode=true".to_owned())
         }
         Manager::Systole if !seen.pacemaker.is_empty() => refuse(
             3,
@@ -119,12 +130,12 @@ fn next(seen: &Seen) -> Next {
         _ if !seen.pacemaker.is_empty() => next(
             3,
             format!(
-                "Type on each of {pacemaker}: systemctl stop pacemaker\nLeave Corosync running. Start nothing yet."
+                "With maintenance mode on, type on each of {pacemaker}: systemctl stop pacemaker\nLeave Corosync running. Start nothing yet."
             ),
         ),
         Manager::Pacemaker => next(3, "Type on each node: systemctl stop pacemaker".to_owned()),
         Manager::Stopped { installed: false } => {
-            next(4, "Type on each node: apt install ./target/dist/{systole,pacemaker*}_*.deb".to_owned())
+            next(4, format!("Type on each node: {}", install_command()))
         }
         Manager::Stopped { installed: true } => next(
             5,
@@ -148,12 +159,19 @@ fn next(seen: &Seen) -> Next {
     }
 }
 
+fn install_command() -> &'static str {
+    match std::path::Path::new("/etc/debian_version").exists() {
+        true => "apt install ./target/dist/{systole,pacemaker*}_*.deb",
+        false => "dnf install --allowerasing ./target/dist/systole-[0-9]*.rpm",
+    }
+}
+
 fn look() -> Result<Seen, String> {
     let pacemaker = pacemaker_nodes()?;
-    let own = host::identity::host_name();
     let manager = match Session::open(None) {
         Ok(_) => Manager::Systole,
-        Err(_) if pacemaker.contains(&own) => Manager::Pacemaker,
+        // the node need not have the name of its host
+        Err(_) if !pacemaker.is_empty() && output("cibadmin", &["--query"]).is_ok() => Manager::Pacemaker,
         Err(_) => Manager::Stopped { installed: std::path::Path::new("/usr/bin/systole").exists() },
     };
     let cib = match manager {
@@ -196,6 +214,11 @@ fn judged(manager: Manager, pacemaker: BTreeSet<String>, cib: String) -> Result<
     let mut planned = Outlook::of(&without.document).map_err(|problem| problem.message)?.unsettled();
     // watching is what it is there for
     planned.retain(|action| !matches!(action.planned_task.as_deref(), Some("monitor" | "cancel")));
+    // fence devices are started after every restart of the daemons
+    let is_device = |id: &String| without.resource(id).is_some_and(|it| without.is_fence_device(it));
+    planned.retain(|it| {
+        !(it.planned_task.as_deref() == Some("start") && it.resource.as_ref().is_some_and(is_device))
+    });
     let planned = planned.iter().map(ToString::to_string).collect();
     let options =
         cib::Cib::from_document(&without.document).0.cluster_options(&RuleInput::at(clock::now())).options;
@@ -236,7 +259,12 @@ fn lock_managers(configuration: &Configuration) -> Vec<String> {
 }
 
 fn output(program: &str, words: &[&str]) -> Result<String, String> {
-    let output = Command::new(program).args(words).output().map_err(|error| format!("{program}: {error}"))?;
+    output_of(Command::new(program).args(words))
+}
+
+fn output_of(command: &mut Command) -> Result<String, String> {
+    let program = command.get_program().display().to_string();
+    let output = command.output().map_err(|error| format!("{program}: {error}"))?;
     match output.status.success() {
         true => Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
         false => Err(format!("{program}: {}", String::from_utf8_lossy(&output.stderr).trim())),

@@ -1,0 +1,74 @@
+//! Settings and programs on this host that depend on Pacemaker itself.
+
+use std::fs;
+use std::io::ErrorKind;
+use std::path::Path;
+
+use super::assess::Checked;
+
+const SETTINGS: [&str; 2] = ["/etc/default/pacemaker", "/etc/sysconfig/pacemaker"];
+
+/// The `PCMK_` variables that the daemons read (docs/environment.md, docs/remote.md).
+const SUPPORTED: &str = "authkey_location ca_file cert_file crl_file debug fail_fast key_file logfacility logfile \
+    node_action_limit node_start_state panic_action remote_address remote_pid1 remote_port tls_priorities";
+
+/// The libraries by which a program connects to Pacemaker's daemons.
+const LIBRARIES: [&str; 4] = ["/libcib.so", "/libstonithd.so", "/liblrmd.so", "/libpacemaker.so"];
+
+pub(super) fn settings() -> Checked {
+    let mut found = Vec::new();
+    for path in SETTINGS.map(Path::new).into_iter().filter(|it| it.exists()) {
+        let bytes = fs::read(path).map_err(|error| format!("{}: {error}", path.display()))?;
+        let text = String::from_utf8_lossy(&bytes);
+        found.extend(
+            text.lines()
+                .filter_map(ignored)
+                .map(|name| format!("{name} in {} has no effect", path.display())),
+        );
+    }
+    let unit = "/etc/systemd/system/pacemaker.service";
+    found.extend(
+        Path::new(unit).is_file().then(|| format!("{unit} would hide Systole's unit: use a drop-in")),
+    );
+    Ok(found)
+}
+
+fn ignored(line: &str) -> Option<&str> {
+    let (variable, _) = line.trim_start().split_once('=')?;
+    let name = variable.strip_prefix("PCMK_")?.trim_end();
+    SUPPORTED.split(' ').all(|it| it != name).then_some(variable)
+}
+
+pub(super) fn programs() -> Checked {
+    let mut found = Vec::new();
+    for process in fs::read_dir("/proc").map_err(|error| format!("/proc: {error}"))?.flatten() {
+        let maps = match fs::read(process.path().join("maps")) {
+            Ok(maps) => String::from_utf8_lossy(&maps).into_owned(),
+            Err(error) if error.kind() == ErrorKind::PermissionDenied => {
+                return Err(format!("cannot inspect {}: {error}", process.path().display()));
+            }
+            // it has ended, or is no process
+            Err(_) => continue,
+        };
+        let Ok(name) = fs::read_to_string(process.path().join("comm")) else { continue };
+        if LIBRARIES.iter().any(|it| maps.contains(it)) {
+            let name = name.trim_end();
+            found.extend(
+                consequence(name)
+                    .map(|it| format!("{name} (process {}) {it}", process.file_name().display())),
+            );
+        }
+    }
+    Ok(found)
+}
+
+/// For a process that has loaded one of the [`LIBRARIES`].
+fn consequence(name: &str) -> Option<&'static str> {
+    match name {
+        "crm_mon" => Some("must be restarted after the changeover; Systole has no crm_mon.service"),
+        // the daemon answers sbd, and the package replaces the others
+        "sbd" | "cibadmin" | "attrd_updater" | "stonith_admin" | "dlm_stonith" => None,
+        _ if name.starts_with("pacemaker") || name.starts_with("crm") => None,
+        _ => Some("uses Pacemaker's C libraries, and cannot connect to Systole"),
+    }
+}
