@@ -1,25 +1,13 @@
-Requires: pacemaker-schemas, gnutls, glibc >= %{libc}
-Requires(post): pacemaker-libs
-Recommends: resource-agents, dbus
+%global unit pacemaker_remote.service
+%global is_node 1
+Requires: pacemaker-schemas, pacemaker-libs, resource-agents, bash, gnutls, glibc >= %{libc}
+Requires(pre): pacemaker-libs
+Recommends: dbus
 Provides: pacemaker-remote = 2.1.5, pacemaker-cli = 2.1.5, pcmk-cluster-manager = 2.1.5
+Provides: pacemaker-remote = 3.0.0, pacemaker-cli = 3.0.0, pcmk-cluster-manager = 3.0.0
 Conflicts: systole, pacemaker, pacemaker-cli, pacemaker-remote
 
-%description
-%{summary}. This package is untested on RPM systems.
-
-%post
-install -d -m 750 -o hacluster -g haclient /var/lib/pacemaker
-if selinuxenabled 2>/dev/null; then
-    semanage fcontext -a -t cluster_exec_t /usr/bin/systole 2>/dev/null || :
-    semanage port -a -t cluster_port_t -p tcp 2225 2>/dev/null || :
-    restorecon /usr/bin/systole || :
-fi
-[ -d /run/systemd/system ] || exit 0
-systemctl daemon-reload
-systemctl enable --quiet systole-host.service
-systemctl restart systole-host.service || :
-
 %preun
-[ "$1" = 0 ] && [ -d /run/systemd/system ] || exit 0
-systemctl stop pacemaker_remote.service || :
-systemctl disable --quiet --now systole-host.service || :
+[ "$1" = 0 ] || exit 0
+[ ! -d /run/systemd/system ] || systemctl stop %{unit} systole-host.service systole-console.service || :
+systemctl disable --quiet systole-host.service systole-console.service || :

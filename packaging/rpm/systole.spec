@@ -1,29 +1,13 @@
-Requires: corosync >= 3, pacemaker-schemas, dbus, tar, glibc >= %{libc}
-Requires(post): pacemaker-libs
-Recommends: resource-agents, fence-agents-common
+%global unit pacemaker.service
+%global is_node 1
+Requires: corosync >= 3, pacemaker-schemas, pacemaker-libs, resource-agents, bash, dbus, tar, glibc >= %{libc}
+# it creates the user hacluster
+Requires(pre): pacemaker-libs
+Recommends: fence-agents-common, gnutls
+# pcs 0.10 and 0.11 require Pacemaker 2, and 0.12 requires 3
 Provides: pacemaker = 2.1.5, pacemaker-cli = 2.1.5, pcmk-cluster-manager = 2.1.5, pacemaker-ticket-support = 2.0
+Provides: pacemaker = 3.0.0, pacemaker-cli = 3.0.0, pcmk-cluster-manager = 3.0.0
 Conflicts: pacemaker, pacemaker-cli, pacemaker-remote
-
-%description
-%{summary}. This package is untested on RPM systems.
-
-%post
-install -d -m 750 -o hacluster -g haclient /var/lib/pacemaker /var/lib/pacemaker/cib /var/lib/pacemaker/pengine
-install -d -m 770 -o hacluster -g haclient /var/log/pacemaker
-[ -e /var/log/pacemaker/pacemaker.log ] || install -m 660 -o hacluster -g haclient /dev/null /var/log/pacemaker/pacemaker.log
-if selinuxenabled 2>/dev/null; then
-    semanage fcontext -a -t cluster_exec_t /usr/bin/systole 2>/dev/null || :
-    semanage port -a -t cluster_port_t -p tcp 2225 2>/dev/null || :
-    restorecon /usr/bin/systole || :
-fi
-[ -d /run/systemd/system ] || exit 0
-systemctl daemon-reload
-systemctl enable --quiet systole-host.service
-systemctl restart systole-host.service || :
-systemctl try-restart systole-console.service || :
-if [ "$1" -gt 1 ]; then
-    /usr/share/systole/replace-daemon
-fi
 
 %triggerin -- pacemaker-schemas
 # pcs checks the tools' XML against this file, and RPM has no diversions
@@ -42,11 +26,10 @@ ln -sf /usr/bin/systole /usr/sbin/dlm_stonith
 
 %preun
 [ "$1" = 0 ] || exit 0
+[ ! -d /run/systemd/system ] || systemctl stop %{unit} systole-host.service systole-console.service || :
+systemctl disable --quiet systole-host.service systole-console.service || :
 result=/usr/share/pacemaker/api/api-result.rng
 find /usr/share/pacemaker -lname '/usr/share/systole/*' -delete
 for file in $result /usr/sbin/dlm_stonith; do
     [ ! -e $file.pacemaker ] || mv $file.pacemaker $file
 done
-[ -d /run/systemd/system ] || exit 0
-systemctl stop pacemaker.service || :
-systemctl disable --quiet --now systole-host.service systole-console.service || :

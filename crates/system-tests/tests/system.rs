@@ -45,6 +45,9 @@ fn tests() -> Vec<Trial> {
         test("live::crmsh", true, clients::crmsh),
         test("live::pcs", true, clients::pcs),
         test("machines::systemd", true, |binary, report| systemd::run(&workspace_root(), binary, report)),
+        test("rpm::dnf", false, |binary, report| {
+            report.record("dnf", setup::run_dnf(&workspace_root(), binary))
+        }),
     ];
     tests.extend(setup::ROWS.map(|(row, ..)| {
         test(&format!("machines::{row}"), setup::IN_CI.contains(&row), move |binary, report| {

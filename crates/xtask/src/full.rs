@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use test_support::program::{self, cargo, succeed};
 use test_support::report::Report;
 
+use crate::dist::{Arch, portable};
 use crate::{console, soak, system, test};
 
 /// Environment variables that change what a test checks.
@@ -51,6 +52,10 @@ pub fn run(root: &Path) -> Result<Report, String> {
             Err(_) => report.skip("packages", "needs dpkg-deb"),
         }
     }));
+    for arch in Arch::ALL {
+        let name = format!("portable {}", arch.name);
+        parts.push(part(name.clone(), move |report| test_portable(root, arch, &name, report)));
+    }
     parts.push(part("console journeys", |report| match console::ready() {
         Ok(()) => report.record("console journeys", succeed(&mut cargo(root, &["xtask", "console"]))),
         Err(why) => report.skip("console journeys", why),
@@ -69,6 +74,17 @@ pub fn run(root: &Path) -> Result<Report, String> {
         }));
     }
     with_system_tests(root, parts, system::list(root, "")?)
+}
+
+fn test_portable(root: &Path, arch: Arch, name: &str, report: &mut Report) {
+    let installed =
+        if test_support::is_root() { test_support::packages::install_only(&["qemu-user"]) } else { Ok(()) };
+    if let Err(why) = installed.and_then(|()| portable::ready(arch)) {
+        return report.skip(name, why);
+    }
+    let folder = program::target(root).join("portable/dist").join(arch.name);
+    let packed = succeed(cargo(root, &["xtask", "dist", "--portable", arch.name, "--out"]).arg(folder));
+    report.record(name, packed.and_then(|()| portable::Toolchain::install(root, arch)?.test()));
 }
 
 /// `cargo xtask soak NAME...`: only these system tests. `live` stands for all but the lab's.

@@ -60,7 +60,9 @@ cargo xtask COMMAND
   bench builds PROGRAM        scheduler and tools, in turn with another build of systole
   golden [--reference]        the recorded cases of the tools; --reference: record them anew from the
                               reference's tools on this machine, and this program's where they differ
-  dist [--out DIR]            packages of this build (target/dist): .deb, and .rpm where rpmbuild is
+  dist [--out DIR]            packages of this build (target/dist): .deb with dpkg-deb, .rpm with rpmbuild
+       [--portable ARCH [--profile NAME]]
+                              for glibc 2.28 on x86_64 or aarch64 (needs micromamba); --profile dev: a quick trial
   pack PROGRAM DIR [--rpm]    packages of a program that is already built
   assets                      build the web console's pages into the program (needs npm)
   console [PATTERN]           all journeys through the web console in a browser, or those that match
@@ -112,7 +114,7 @@ fn run(words: &[&str]) -> Result<ExitCode, String> {
         ["bench", "console"] => done(console::bench(root)),
         ["bench", _, ..] => tool(root, "benchmarks", words),
         ["compare", options @ ..] => tool(root, "compare", options),
-        ["dist", options @ ..] => dist::run(root, options),
+        ["dist", options @ ..] => done(dist::run(root, &dist::Options::parse(options)?)),
         ["pack", binary, folder, rpm @ ..] if matches!(rpm, [] | ["--rpm"]) => {
             done(dist::build(root, Path::new(binary), Path::new(folder), !rpm.is_empty()))
         }

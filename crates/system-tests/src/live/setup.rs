@@ -28,7 +28,7 @@ const POSTGRESQL: Kind = Kind::Database("postgresql");
 pub const IN_CI: [&str; 2] = ["setup", "postgresql"];
 
 /// Names, with the machines that each needs.
-pub const ROWS: [(&str, Kind, usize); 27] = [
+pub const ROWS: [(&str, Kind, usize); 29] = [
     ("setup", Kind::Fresh, 3),
     ("documents", Kind::Fresh, 4),
     ("kills", Kind::Fresh, 3),
@@ -42,6 +42,8 @@ pub const ROWS: [(&str, Kind, usize); 27] = [
     ("sbd-settings", Kind::Fresh, 1),
     ("packages", Kind::Pacemaker, 1),
     ("apt", Kind::Pacemaker, 3),
+    ("ansible", Kind::Pacemaker, 2),
+    ("routine", Kind::Fresh, 3),
     ("debian13", Kind::Debian13, 2),
     ("setup-time", Kind::Pacemaker, 3),
     ("postgresql", POSTGRESQL, 4),
@@ -75,6 +77,15 @@ pub fn run(row: &str, root: &Path, binary: &Path, report: &mut Report) {
             report.fail(format!("live {row}: {error}"), 1);
         }
     });
+}
+
+/// The RPMs, with `dnf --installroot` and stand-ins for the distribution's packages.
+pub fn run_dnf(root: &Path, binary: &Path) -> Result<(), String> {
+    test_support::packages::install_only(&["dnf", "createrepo-c"])?;
+    let packages = build(root, binary, true)?;
+    program::succeed(
+        program::in_workspace(root, root.join("crates/system-tests/rpm/dnf.sh")).arg(packages.path()),
+    )
 }
 
 /// A folder with the packages of this program.

@@ -1,12 +1,17 @@
-//! `cargo xtask dist`: packages for Debian, and for RPM systems where `rpmbuild` is installed.
+//! `cargo xtask dist`: .deb packages where `dpkg-deb` is installed, and RPMs where `rpmbuild` is.
 
+mod binary;
 mod notices;
+pub mod portable;
 mod rpm;
 mod tree;
 
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode};
+use std::process::{Command, Stdio};
 
+pub use binary::Arch;
+use binary::Binary;
+use portable::Toolchain;
 use tree::{Package, Tree};
 
 /// What a package needs and replaces (rules 6.13.2, 6.13.4 and 6.13.5).
@@ -41,7 +46,7 @@ const PACKAGES: [Package; 7] = [
         summary: "the command pcs of Systole, in the place of the package pcs",
         control: "Depends: systole | systole-remote\nProvides: pcs (= 0.11.5)\n\
             Conflicts: pcs (<< 1:0)\nReplaces: pcs (<< 1:0)\n",
-        scripts: None,
+        scripts: Some("packaging/debian/pcs"),
         fill: Tree::pcs,
     },
     stand_in("pacemaker", "2.1.5", NEEDS_SYSTOLE),
@@ -64,47 +69,66 @@ const fn stand_in(name: &'static str, version: &'static str, control: &'static s
     }
 }
 
-pub fn run(root: &Path, options: &[&str]) -> ExitCode {
-    let folder = match options {
-        [] => root.join("target/dist"),
-        ["--out", folder] => PathBuf::from(folder),
-        _ => {
-            eprintln!("xtask: dist takes only --out DIR");
-            return ExitCode::from(64);
+#[derive(Default)]
+pub struct Options<'a> {
+    out: Option<&'a str>,
+    portable: Option<Arch>,
+    profile: Option<&'a str>,
+}
+
+impl<'a> Options<'a> {
+    pub fn parse(words: &[&'a str]) -> Result<Options<'a>, String> {
+        let mut options = Options::default();
+        for pair in words.chunks(2) {
+            match pair {
+                ["--out", folder] => options.out = Some(folder),
+                ["--portable", arch] => options.portable = Some(Arch::parse(arch)?),
+                ["--profile", name] if words.contains(&"--portable") => options.profile = Some(name),
+                _ => return Err("dist takes [--out DIR] [--portable ARCH [--profile NAME]]".to_owned()),
+            }
         }
+        Ok(options)
+    }
+}
+
+pub fn run(root: &Path, options: &Options) -> Result<(), String> {
+    let with_rpm = is_installed("rpmbuild");
+    match (is_installed("dpkg-deb"), with_rpm) {
+        (false, false) => {
+            return Err("packages need dpkg-deb, or rpmbuild from the package rpm-build".to_owned());
+        }
+        (false, true) => println!("no .deb: it needs dpkg-deb"),
+        (true, false) => println!("no .rpm: it needs rpmbuild, which Debian's package 'rpm' has"),
+        (true, true) => {}
+    }
+    let binary = match options.portable {
+        Some(arch) => Toolchain::install(root, arch)?.build(options.profile.unwrap_or("release"))?,
+        None => crate::program::binary(root)?,
     };
-    if !rpm::is_possible() {
-        println!("no .rpm: it needs rpmbuild, which Debian's package 'rpm' has");
+    let folder = options.out.map_or_else(|| root.join("target/dist"), PathBuf::from);
+    // the documented file patterns would match the packages of an earlier version too
+    if options.out.is_none() && folder.exists() {
+        std::fs::remove_dir_all(&folder).map_err(|error| format!("{}: {error}", folder.display()))?;
     }
-    let built = crate::program::binary(root).and_then(|binary| {
-        // the documented file patterns would match the packages of an earlier version too
-        if options.is_empty() && folder.exists() {
-            std::fs::remove_dir_all(&folder).map_err(|error| format!("{}: {error}", folder.display()))?;
-        }
-        build(root, &binary, &folder, rpm::is_possible())
-    });
-    match built {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            eprintln!("xtask dist: {error}");
-            ExitCode::FAILURE
-        }
-    }
+    build(root, &binary, &folder, with_rpm)
 }
 
 /// Makes all packages of this program, and prints their files.
 pub fn build(root: &Path, binary: &Path, folder: &Path, with_rpm: bool) -> Result<(), String> {
+    let (binary, with_deb) = (Binary::open(root, binary)?, !with_rpm || is_installed("dpkg-deb"));
+    eprintln!("   Packaging for {} with glibc {} or newer", binary.arch.name, binary.libc);
     std::fs::create_dir_all(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
+    let packages: Vec<_> = PACKAGES.iter().filter(|it| with_deb || it.stands_in_for.is_none()).collect();
     let mut sums = String::new();
-    for (number, package) in (1..).zip(&PACKAGES) {
-        eprintln!("   Packaging {} ({number}/{})", package.name, PACKAGES.len());
-        let tree = Tree::new(root, binary)?;
+    for (number, package) in (1..).zip(&packages) {
+        eprintln!("   Packaging {} ({number}/{})", package.name, packages.len());
+        let tree = Tree::new(root, &binary)?;
         (package.fill)(&tree)?;
-        let path = package.deb(&tree, folder)?;
-        println!("{}", path.display());
-        sums += &checksum(&path)?;
-        if with_rpm && let Some(path) = rpm::build(package, &tree, folder)? {
-            println!("{} (untested on an RPM system)", path.display());
+        let deb = with_deb.then(|| package.deb(&tree, folder));
+        let rpm = (with_rpm && package.stands_in_for.is_none()).then(|| rpm::build(package, &tree, folder));
+        for path in deb.into_iter().chain(rpm) {
+            let path = path?;
+            println!("{}", path.display());
             sums += &checksum(&path)?;
         }
     }
@@ -121,9 +145,17 @@ fn checksum(file: &Path) -> Result<String, String> {
 
 /// Runs a program; its words are the error if it fails.
 fn run_program(program: &str, words: &[&str]) -> Result<String, String> {
-    let output = Command::new(program).args(words).output().map_err(|error| format!("{program}: {error}"))?;
+    let output = Command::new(program)
+        .args(words)
+        .env("LC_ALL", "C")
+        .output()
+        .map_err(|error| format!("{program}: {error}"))?;
     if output.status.success() {
         return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
     }
     Err(format!("{program}: {}", String::from_utf8_lossy(&output.stderr).trim()))
+}
+
+fn is_installed(program: &str) -> bool {
+    Command::new(program).arg("--version").stdout(Stdio::null()).status().is_ok()
 }

@@ -4,6 +4,7 @@ use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 
+use super::binary::Binary;
 use super::{notices, run_program};
 
 /// A package: what it says of itself, and what is in it.
@@ -22,8 +23,8 @@ pub struct Package {
 /// A directory that is filled and packed, and removed when it is dropped.
 pub struct Tree {
     folder: tempfile::TempDir,
-    root: PathBuf,
-    binary: PathBuf,
+    pub root: PathBuf,
+    pub binary: Binary,
 }
 
 /// Clients call the tools by their path in this directory (rule 6.15).
@@ -53,10 +54,10 @@ const PAM: &str = "etc/pam.d/systole";
 const SCHEMAS: [&str; 2] = ["pacemaker-3.10.rng", "pacemaker-4.0.rng"];
 
 impl Tree {
-    pub fn new(root: &Path, binary: &Path) -> Result<Tree, String> {
+    pub fn new(root: &Path, binary: &Binary) -> Result<Tree, String> {
         let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
         set_mode(folder.path(), 0o755)?;
-        Ok(Tree { folder, root: root.to_owned(), binary: binary.to_owned() })
+        Ok(Tree { folder, root: root.to_owned(), binary: binary.clone() })
     }
 
     pub fn path(&self) -> &Path {
@@ -105,7 +106,7 @@ impl Tree {
 
     /// The main package.
     pub fn systole(&self) -> Result<(), String> {
-        self.copy(&self.binary, "usr/bin/systole", 0o755)?;
+        self.copy(&self.binary.path, "usr/bin/systole", 0o755)?;
         let names = self.names()?;
         for name in &names {
             match name.starts_with("pacemaker-") {
@@ -131,12 +132,11 @@ impl Tree {
 
     /// Manual pages and bash completion for these names of the program.
     fn manual(&self, names: &[String]) -> Result<(), String> {
-        let binary = self.binary.to_string_lossy();
         let pages = tempfile::tempdir().map_err(|error| error.to_string())?;
         let folder = pages.path().to_string_lossy();
         for name in names {
-            run_program(&binary, &["internal", "man-pages", &folder, name])?;
-            let script = run_program(&binary, &["completion", name])?;
+            self.binary.run(&["internal", "man-pages", &folder, name])?;
+            let script = self.binary.run(&["completion", name])?;
             self.write(&format!("usr/share/bash-completion/completions/{name}"), &script, 0o644)?;
         }
         run_program("gzip", &["-9nrq", &folder])?;
@@ -168,8 +168,7 @@ impl Tree {
     /// The names that `systole install-links` makes, except those of other packages.
     fn names(&self) -> Result<Vec<String>, String> {
         let links = tempfile::tempdir().map_err(|error| error.to_string())?;
-        let binary = self.binary.to_string_lossy();
-        run_program(&binary, &["install-links", &links.path().to_string_lossy()])?;
+        self.binary.run(&["install-links", &links.path().to_string_lossy()])?;
         let entries = fs::read_dir(links.path()).map_err(|error| error.to_string())?;
         let mut names: Vec<String> =
             entries.flatten().filter_map(|entry| entry.file_name().into_string().ok()).collect();
@@ -183,6 +182,8 @@ impl Tree {
         let unit = self.read("packaging/systole.service")?;
         let changed = [
             ("Conflicts=pacemaker.service\n", ""),
+            // sbd's unit orders itself before this name; naming it here would make Ansible see an sbd where there is none
+            ("After=corosync.service sbd.service\n", "After=corosync.service\n"),
             ("Type=exec\n", "Type=exec\nEnvironment=PCMK_logfile=/var/log/pacemaker/pacemaker.log\n"),
             ("ExecStart=/usr/bin/systole daemon\n", "ExecStart=/usr/sbin/pacemakerd\n"),
         ];
@@ -203,7 +204,7 @@ impl Tree {
         let files = [
             ("packaging/systole-host.service", "lib/systemd/system/systole-host.service"),
             ("packaging/systole-console.service", "lib/systemd/system/systole-console.service"),
-            ("packaging/logind.conf", "usr/lib/systemd/logind.conf.d/systole.conf"),
+            ("packaging/logind.conf", "usr/lib/systemd/logind.conf.d/zz-systole.conf"),
             ("packaging/firewalld.xml", "usr/lib/firewalld/services/systole-host.xml"),
             ("packaging/pam", PAM),
         ];
@@ -221,23 +222,9 @@ impl Tree {
         self.write(&format!("{SBIN}/fence_watchdog"), &self.read("packaging/fence_watchdog")?, 0o755)
     }
 
-    /// The oldest C library that the program runs with, from the symbol versions that it needs.
-    pub fn libc(&self) -> Result<String, String> {
-        let needs = run_program("readelf", &["--version-info", &self.binary.to_string_lossy()])?;
-        let minors = needs
-            .split("Name: GLIBC_2.")
-            .skip(1)
-            .filter_map(|rest| rest.split([' ', '.']).next()?.parse::<u32>().ok());
-        minors
-            .chain(needs.contains("GLIBC_ABI_DT_RELR").then_some(36))
-            .max()
-            .map(|minor| format!("2.{minor}"))
-            .ok_or_else(|| "the program is not linked with glibc".to_owned())
-    }
-
     fn schemas(&self) -> Result<(), String> {
         let schemas = tempfile::tempdir().map_err(|error| error.to_string())?;
-        run_program(&self.binary.to_string_lossy(), &["install-schemas", &schemas.path().to_string_lossy()])?;
+        self.binary.run(&["install-schemas", &schemas.path().to_string_lossy()])?;
         for name in SCHEMAS {
             self.copy(&schemas.path().join(name), &format!("usr/share/systole/schemas/{name}"), 0o644)?;
         }
@@ -246,7 +233,7 @@ impl Tree {
 
     /// The package of remote hosts.
     pub fn remote(&self) -> Result<(), String> {
-        self.copy(&self.binary, "usr/bin/systole", 0o755)?;
+        self.copy(&self.binary.path, "usr/bin/systole", 0o755)?;
         // sbd resolves symbolic links when it looks for the daemon (rule 4.98.4)
         fs::hard_link(self.place("usr/bin/systole")?, self.place("usr/sbin/pacemaker-remoted")?)
             .map_err(|error| format!("pacemaker-remoted: {error}"))?;
@@ -286,14 +273,14 @@ impl Package {
 
     /// Packs the tree for Debian.
     pub fn deb(&self, tree: &Tree, folder: &Path) -> Result<PathBuf, String> {
-        let architecture = run_program("dpkg", &["--print-architecture"])?;
+        let architecture = tree.binary.arch.debian;
         let control = format!(
             "Package: {}\nVersion: {}\nArchitecture: {}\nSection: admin\nPriority: optional\n\
              Maintainer: The Systole developers <systole@localhost>\n{}Description: {}\n",
             self.name,
             self.version(),
-            architecture.trim(),
-            self.control.replace("@LIBC@", &tree.libc()?),
+            architecture,
+            self.control.replace("@LIBC@", &tree.binary.libc),
             self.summary
         );
         tree.write("DEBIAN/control", &control, 0o644)?;
@@ -305,7 +292,7 @@ impl Package {
         }
         let version = self.version();
         let version = version.split_once(':').map_or(version.as_str(), |(_, version)| version);
-        let file = folder.join(format!("{}_{version}_{}.deb", self.name, architecture.trim()));
+        let file = folder.join(format!("{}_{version}_{}.deb", self.name, architecture));
         let (tree, target) =
             (tree.path().to_string_lossy().into_owned(), file.to_string_lossy().into_owned());
         run_program("dpkg-deb", &["--root-owner-group", "-Zzstd", "--build", &tree, &target])?;

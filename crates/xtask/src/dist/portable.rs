@@ -1,0 +1,138 @@
+//! Builds for glibc 2.28 with a toolchain from conda-forge, and tests them.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use test_support::program::{self, in_workspace, succeed};
+
+use super::binary::Arch;
+use super::{is_installed, run_program};
+
+/// That of RHEL 8.
+const GLIBC: &str = "2.28";
+
+/// A standard library fits only its own compiler, so the user's compiler cannot be used.
+const RUST: &str = "1.94.0";
+
+/// Compilers and a sysroot for one architecture.
+pub struct Toolchain {
+    root: PathBuf,
+    prefix: PathBuf,
+    arch: Arch,
+}
+
+/// The error names what is missing to build and run programs for this architecture.
+pub fn ready(arch: Arch) -> Result<(), String> {
+    if !is_installed("micromamba") {
+        return Err("a portable build needs micromamba (https://mamba.readthedocs.io)".to_owned());
+    }
+    match arch.emulator().filter(|it| !is_installed(it)) {
+        Some(emulator) => {
+            Err(format!("a build for {} needs {emulator}, from the package qemu-user", arch.name))
+        }
+        None => Ok(()),
+    }
+}
+
+impl Toolchain {
+    /// Downloads it into `target/portable` the first time.
+    pub fn install(root: &Path, arch: Arch) -> Result<Toolchain, String> {
+        ready(arch)?;
+        let prefix = program::target(root).join(format!("portable/{}-{GLIBC}-{RUST}", arch.name));
+        let complete = prefix.join("complete");
+        if !complete.exists() {
+            let mut create = in_workspace(root, "micromamba");
+            create
+                .args(["create", "--yes", "--override-channels", "--channel=conda-forge", "--prefix"])
+                .arg(&prefix);
+            succeed(create.arg("patchelf").args([
+                format!("rust={RUST}"),
+                format!("rust-std-{}={RUST}", arch.triple()),
+                format!("gcc_impl_{}", arch.conda),
+                format!("sysroot_{}={GLIBC}", arch.conda),
+            ]))?;
+            std::fs::write(&complete, "").map_err(|error| format!("{}: {error}", complete.display()))?;
+        }
+        Ok(Toolchain { root: root.to_owned(), prefix, arch })
+    }
+
+    fn tool(&self, name: &str) -> PathBuf {
+        self.prefix.join("bin").join(name)
+    }
+
+    fn output(&self) -> PathBuf {
+        self.prefix.with_file_name("build")
+    }
+
+    fn sysroot(&self) -> String {
+        format!("{}/{}-conda-linux-gnu/sysroot", self.prefix.display(), self.arch.name)
+    }
+
+    /// The search path for glibc and libgcc.
+    fn libraries(&self) -> String {
+        format!("{0}/lib64:{0}/../lib", self.sysroot())
+    }
+
+    /// The words before a program of this architecture; none if this machine runs it.
+    pub fn runner(&self) -> Vec<String> {
+        let words = |emulator| {
+            [
+                emulator,
+                "-L".into(),
+                self.sysroot(),
+                "-E".into(),
+                format!("LD_LIBRARY_PATH={}", self.libraries()),
+            ]
+        };
+        self.arch.emulator().into_iter().flat_map(words).collect()
+    }
+
+    fn cargo(&self, arguments: &[&str]) -> Command {
+        let triple = self.arch.triple();
+        let [gcc, ar] =
+            ["gcc", "ar"].map(|it| self.tool(&format!("{}-conda-linux-gnu-{it}", self.arch.name)));
+        let mut cargo = in_workspace(&self.root, self.tool("cargo"));
+        cargo.args(arguments).args(["--locked", "--target", &triple]);
+        cargo.arg(format!("--config=target.{triple}.linker={gcc:?}"));
+        cargo.args(
+            self.arch.emulator().map(|_| format!("--config=target.{triple}.runner={:?}", self.runner())),
+        );
+        cargo.env("RUSTC", self.tool("rustc")).env("CARGO_TARGET_DIR", self.output());
+        cargo.env(format!("CC_{triple}"), gcc).env(format!("AR_{triple}"), ar);
+        cargo
+    }
+
+    /// Builds the program with this profile.
+    pub fn build(&self, profile: &str) -> Result<PathBuf, String> {
+        succeed(&mut self.cargo(&["build", "--bin=systole", "--profile", profile]))?;
+        let built =
+            self.output().join(self.arch.triple()).join(if profile == "dev" { "debug" } else { profile });
+        // conda's gcc makes programs look for libraries in its own folder
+        self.patched(&built.join("systole"), "portable", &["--remove-rpath"])
+    }
+
+    /// A copy in a subfolder, changed by `patchelf`.
+    fn patched(&self, program: &Path, folder: &str, options: &[&str]) -> Result<PathBuf, String> {
+        let copy = program.with_file_name(folder).join("systole");
+        succeed(Command::new("install").arg("-D").arg(program).arg(&copy))?;
+        succeed(Command::new(self.tool("patchelf")).args(options).arg(&copy))?;
+        Ok(copy)
+    }
+
+    /// Runs the demo on the old glibc. Under emulation the program cannot start itself, so there the scheduler cases and
+    /// scenarios run instead.
+    pub fn test(&self) -> Result<(), String> {
+        if self.arch.emulator().is_some() {
+            let tests = ["--package=compare", "--test=recorded", "--package=simulator", "--test=scenarios"];
+            return succeed(self.cargo(&["test", "--profile=tested"]).args(tests));
+        }
+        let (loader, libraries) = (format!("{}/lib64/ld-{GLIBC}.so", self.sysroot()), self.libraries());
+        let options = ["--set-interpreter", &loader, "--force-rpath", "--set-rpath", &libraries];
+        let program = self.patched(&self.build("release")?, "old-glibc", &options)?;
+        let loaded = run_program(&loader, &["--list", &program.to_string_lossy()])?;
+        if !loaded.contains(&format!("{}/lib64/libc.so.6", self.sysroot())) {
+            return Err(format!("the demo would not use glibc {GLIBC}:\n{loaded}"));
+        }
+        succeed(in_workspace(&self.root, program).args(["demo", "--script"]))
+    }
+}
