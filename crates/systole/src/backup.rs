@@ -160,8 +160,7 @@ fn replacement(mut new: Configuration, old: &Configuration) -> CibChange {
 fn load(old: &Configuration) -> Result<(), Problem> {
     let mut session = Session::open(None)?;
     let new = Configuration::new(session.cib()?);
-    // its warnings would take the nodes that have yet to join for typos
-    session.change_cib(&replacement(new, old)).map(drop)
+    session.change_and_tell(&replacement(new, old))
 }
 
 /// The entries of the other cluster nodes, if they have attributes.

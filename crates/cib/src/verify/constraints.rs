@@ -204,7 +204,15 @@ pub(super) fn unknown_node(
     let text = format!("Constraint '{}' is for node '{node}', which is not known", constraint.id);
     let mut notice = Notice::new(severity, place, text);
     notice.subject = Some(node.clone());
-    notice.suggest(known.hint(known.nodes.iter().map(String::as_str), node));
+    let letters = |name: &str| name.replace(|c: char| c.is_ascii_digit(), "");
+    match known.hint(known.nodes.iter().map(String::as_str), node) {
+        // node3 is no misspelling of node1
+        Some(near) if letters(near) == letters(node) => {
+            notice.kind = crate::notice::NoticeKind::Misspelt;
+            notice.text.push_str(" (a wrong number, or a node that was removed or has yet to join)");
+        }
+        near => notice.suggest(near),
+    }
     Some(notice)
 }
 
