@@ -70,7 +70,9 @@ impl Toolchain {
 
     /// The search path for glibc and libgcc.
     fn libraries(&self) -> String {
-        format!("{0}/lib64:{0}/../lib", self.sysroot())
+        let versions = self.prefix.join(format!("lib/gcc/{}-conda-linux-gnu", self.arch.name)).read_dir();
+        let gcc = versions.into_iter().flatten().flatten().map(|it| format!(":{}", it.path().display()));
+        format!("{}/lib64{}", self.sysroot(), String::from_iter(gcc))
     }
 
     /// The words before a program of this architecture; none if this machine runs it.
