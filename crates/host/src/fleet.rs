@@ -33,7 +33,7 @@ pub fn set_request_timeout(limit: Duration) {
 }
 
 const FIREWALLD: &str =
-    "with firewalld, run 'firewall-cmd --permanent --add-service=systole-host; firewall-cmd --reload' there";
+    "with firewalld, run 'firewall-cmd --reload; firewall-cmd --add-service=systole-host' there";
 
 fn proxy_note() -> &'static str {
     let is_set =

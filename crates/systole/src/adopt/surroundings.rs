@@ -40,12 +40,13 @@ fn ignored(line: &str) -> Option<&str> {
 }
 
 pub(super) fn programs() -> Checked {
-    let mut found = Vec::new();
+    let (mut found, mut denied) = (Vec::new(), 0);
     for process in fs::read_dir("/proc").map_err(|error| format!("/proc: {error}"))?.flatten() {
         let maps = match fs::read(process.path().join("maps")) {
             Ok(maps) => String::from_utf8_lossy(&maps).into_owned(),
             Err(error) if error.kind() == ErrorKind::PermissionDenied => {
-                return Err(format!("cannot inspect {}: {error}", process.path().display()));
+                denied += 1;
+                continue;
             }
             // it has ended, or is no process
             Err(_) => continue,
@@ -58,6 +59,10 @@ pub(super) fn programs() -> Checked {
                     .map(|it| format!("{name} (process {}) {it}", process.file_name().display())),
             );
         }
+    }
+    if denied > 0 {
+        found.push(format!("no permission to inspect {denied} of the processes"));
+        return Err(found.join("; "));
     }
     Ok(found)
 }
