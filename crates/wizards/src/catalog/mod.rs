@@ -1,6 +1,7 @@
 //! All wizards.
 
 mod basic;
+mod crmsh_names;
 mod databases;
 mod servers;
 mod storage;
@@ -9,10 +10,12 @@ use crate::Wizard;
 
 /// By category, then by name.
 pub static ALL: &[Wizard] = &[
+    crmsh_names::LIBVIRT,
     basic::MAIL,
     basic::SYSTEMD,
     basic::ADDRESS,
     basic::MACHINE,
+    crmsh_names::DATABASE,
     databases::GALERA,
     databases::MARIADB,
     databases::POSTGRESQL,
@@ -24,7 +27,9 @@ pub static ALL: &[Wizard] = &[
     servers::NGINX,
     storage::DLM,
     storage::DRBD,
+    crmsh_names::EXPORTFS,
     storage::FILESYSTEM,
     storage::GFS2,
     storage::LVM,
+    crmsh_names::OCFS2,
 ];
