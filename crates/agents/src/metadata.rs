@@ -288,11 +288,12 @@ const LSB_ACTIONS: [(&str, &str, Option<&str>); 7] = [
 ];
 
 const SYSTEMD_ACTIONS: [(&str, &str, Option<&str>); 5] = [
-    ("start", "100s", None),
-    ("stop", "100s", None),
-    ("status", "100s", None),
-    ("monitor", "100s", Some("60s")),
-    ("meta-data", "5s", None),
+    // without units, as in Pacemaker 2.1.5: they become part of the ids of default operations
+    ("start", "100", None),
+    ("stop", "100", None),
+    ("status", "100", None),
+    ("monitor", "100", Some("60")),
+    ("meta-data", "5", None),
 ];
 
 fn systemd_metadata(kind: &str, description: &str) -> String {

@@ -91,7 +91,9 @@ impl AgentName {
                 Some(AgentName { class: "ocf".into(), provider: Some(provider.into()), kind: kind.into() })
             }
             // names of templated units contain a colon of their own
-            (Some(class), Some(kind), rest) if class != "ocf" => {
+            (Some(class), Some(kind), rest)
+                if class != "ocf" && (rest.is_none() || matches!(class, "systemd" | "service")) =>
+            {
                 let kind = rest.map_or_else(|| kind.to_owned(), |rest| format!("{kind}:{rest}"));
                 Some(AgentName { class: class.into(), provider: None, kind })
             }

@@ -112,6 +112,14 @@ impl Configuration {
             .find(|element| self.document.attribute(*element, "id") == Some(id))
     }
 
+    /// Whether an element has this id as its own. References, nodes and users may share the id of another element.
+    pub fn defines(&self, id: &str) -> bool {
+        const SHARING: [&str; 6] = ["resource_ref", "obj_ref", "role", "node", "acl_target", "acl_group"];
+        let mut all =
+            self.document.root_element().child("configuration").into_iter().flat_map(|it| it.descendants());
+        all.any(|it| it.attr("id") == Some(id) && !SHARING.contains(&it.name()))
+    }
+
     /// The resource (primitive, group, clone, bundle) with this id.
     pub fn resource(&self, id: &str) -> Option<NodeId> {
         self.resources().into_iter().find(|element| self.id(*element) == id)

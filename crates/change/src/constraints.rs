@@ -2,7 +2,7 @@
 
 use xml::NodeId;
 
-use crate::configuration::sanitized;
+use crate::operations::modern_role;
 use crate::{Configuration, Note, Pair, Refusal, Review};
 
 /// A resource's score on one node.
@@ -84,20 +84,29 @@ pub(crate) fn add_location(
     if let Subject::Resource(id) = &location.subject {
         check_resource(configuration, id, review);
     }
+    let is_location = |id: &str| {
+        constraint_or_rule(configuration, id).is_some_and(|it| configuration.name(it) == "rsc_location")
+    };
+    if let Some(id) = location.id.as_ref().filter(|id| configuration.defines(id) && !is_location(id)) {
+        review.object(Note::IdTaken { id: id.clone(), kind: crate::note::IdKind::Constraint });
+    }
     review.passed()?;
     let Location { node, score, .. } = location;
     let (attribute, subject) = location.subject.attribute();
-    let id = location.id.clone().unwrap_or_else(|| sanitized(&format!("location-{subject}-{node}-{score}")));
     let section = configuration.section_or_new("constraints");
     for old in configuration.children(section) {
         let same_pair = configuration.name(old) == "rsc_location"
             && configuration.attribute(old, attribute) == subject
             && configuration.attribute(old, "node").eq_ignore_ascii_case(node)
             && configuration.child(old, "rule").is_none();
-        if same_pair || configuration.id(old) == id {
+        if same_pair || location.id.as_deref() == Some(configuration.id(old)) {
             configuration.document.remove(old);
         }
     }
+    let id = location
+        .id
+        .clone()
+        .unwrap_or_else(|| configuration.free_id(&format!("location-{subject}-{node}-{score}")));
     let mut attributes = vec![("id", &*id), (attribute, subject), ("node", node), ("score", score)];
     attributes.extend(location.resource_discovery.as_deref().map(|value| ("resource-discovery", value)));
     append(configuration, "rsc_location", &attributes);
@@ -141,7 +150,10 @@ pub(crate) fn add_colocation(
     check_resource(configuration, dependent, review);
     check_resource(configuration, primary, review);
     let ends = [("rsc", &**dependent), ("with-rsc", primary)];
-    refuse_duplicate(configuration, "rsc_colocation", &ends, review);
+    let given = [&colocation.dependent_role, &colocation.primary_role].map(Option::as_deref);
+    let roles =
+        [("rsc-role", given[0].unwrap_or("Started")), ("with-rsc-role", given[1].unwrap_or("Started"))];
+    refuse_duplicate(configuration, "rsc_colocation", &[ends, roles].concat(), review);
     review.passed()?;
     let id = colocation
         .id
@@ -149,10 +161,8 @@ pub(crate) fn add_colocation(
         .unwrap_or_else(|| configuration.free_id(&format!("colocation-{dependent}-{primary}-{score}")));
     let mut attributes = ends.to_vec();
     attributes.extend([("score", &**score), ("id", &id)]);
-    let roles = (colocation.dependent_role.as_deref(), colocation.primary_role.as_deref());
-    if roles != (None, None) {
-        attributes.push(("rsc-role", roles.0.unwrap_or("Started")));
-        attributes.push(("with-rsc-role", roles.1.unwrap_or("Started")));
+    if given != [None, None] {
+        attributes.extend(roles);
     }
     attributes.extend(named(&colocation.options, &["influence", "node-attribute"]));
     append(configuration, "rsc_colocation", &attributes);
@@ -205,6 +215,7 @@ pub(crate) fn delete(
             configuration.document.remove(constraint);
         }
     }
+    crate::references::remove_dangling_permissions(configuration);
     Ok(())
 }
 
@@ -260,8 +271,13 @@ fn refuse_duplicate(
         configuration.name(*element) == tag
             && attributes.iter().all(|(name, value)| {
                 let actual = configuration.document.attribute(*element, name);
-                // both actions default to start
-                actual == Some(value) || (actual.is_none() && *value == "start")
+                match *name {
+                    "first-action" | "then-action" => actual.unwrap_or("start") == *value,
+                    "rsc-role" | "with-rsc-role" => {
+                        modern_role(actual.unwrap_or("Started")) == modern_role(value)
+                    }
+                    _ => actual == Some(value),
+                }
             })
     };
     if let Some(old) = all.into_iter().find(says_the_same) {

@@ -111,7 +111,7 @@ impl Primitive {
         let remote =
             self.parameters.iter().filter(|(name, _)| self.agent.is_connection() && name == "server");
         for (_, name) in guest.chain(remote) {
-            if configuration.by_id(name).is_some() || configuration.remote_addresses().contains(name) {
+            if configuration.by_id(name).is_some() || configuration.has_remote_address(name, None) {
                 review.object(Note::IdTaken { id: name.clone(), kind: IdKind::Node });
             }
         }

@@ -9,6 +9,8 @@ pub struct Diagnostic {
     pub text: String,
     /// The same in the field's words alone, where it has words for it.
     pub plain: String,
+    /// For someone who typed a command: without lines and paths of XML.
+    pub for_command: String,
 }
 
 /// Names and values that are probably mistakes. The classic verdict says nothing of them, so that they
@@ -26,6 +28,7 @@ pub fn findings(document: &xml::Document, now: DateTime) -> Vec<Diagnostic> {
             is_error: finding.severity == cib::Severity::Error,
             text: finding.to_string(),
             plain: finding.to_string(),
+            for_command: finding.plain.clone(),
         })
         .collect();
     let (cib, mut notices) = cib::Cib::from_document(document);
@@ -35,8 +38,16 @@ pub fn findings(document: &xml::Document, now: DateTime) -> Vec<Diagnostic> {
         let text = format!("{}: {}", notice.place, notice.text);
         if known.insert(text.clone()) {
             let is_error = notice.severity == cib::Severity::Error;
-            found.push(Diagnostic { is_error, text, plain: notice.text.clone() });
+            let for_command =
+                format!("{}: {}", cib::notice::Place { line: 0, ..notice.place.clone() }, notice.text);
+            found.push(Diagnostic { is_error, text, plain: notice.text.clone(), for_command });
         }
     }
     found
+}
+
+/// Why a document violates its schema, for someone who typed a command.
+pub fn violations(document: &xml::Document) -> Vec<String> {
+    let all = cib::schema::validate(document).into_iter();
+    all.filter(|it| it.severity == cib::Severity::Error).map(|it| it.plain).collect()
 }

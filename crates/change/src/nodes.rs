@@ -14,15 +14,16 @@ impl Configuration {
         self.resources().into_iter().filter_map(name).collect()
     }
 
-    /// The names and addresses of remote and guest nodes, which no other may have.
-    pub fn remote_addresses(&self) -> Vec<String> {
+    /// Whether a remote or guest node has this name or address. `except` is the resource that is being changed.
+    pub fn has_remote_address(&self, address: &str, except: Option<NodeId>) -> bool {
         let names = |resource: NodeId| {
-            let is_remote = self.attribute(resource, "type") == "remote";
-            let server = self.parameter(resource, "server").filter(|_| is_remote);
-            let guest = ["remote-node", "remote-addr"].map(|name| self.meta(resource, name));
-            guest.into_iter().chain([server]).flatten()
+            let server =
+                || self.parameter(resource, "server").unwrap_or_else(|| self.id(resource).to_owned());
+            let guest = self.meta(resource, "remote-node");
+            let guest_address = guest.as_ref().and_then(|_| self.meta(resource, "remote-addr"));
+            [guest, guest_address, self.agent(resource).is_connection().then(server)].into_iter().flatten()
         };
-        self.resources().into_iter().flat_map(names).collect()
+        self.resources().into_iter().filter(|it| Some(*it) != except).flat_map(names).any(|it| it == address)
     }
 
     /// Names of the nodes of all kinds. Remote and guest nodes are listed in `nodes` only once they have a setting.

@@ -94,6 +94,7 @@ pub enum IdKind {
     Clone,
     Operation,
     Node,
+    Constraint,
 }
 
 impl IdKind {
@@ -103,6 +104,7 @@ impl IdKind {
             IdKind::FenceDevice => "stonith name",
             IdKind::Group => "group name",
             IdKind::Operation => "operation id",
+            IdKind::Constraint => "constraint id",
             IdKind::Clone | IdKind::Node => "id",
         }
     }

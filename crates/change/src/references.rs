@@ -42,10 +42,15 @@ pub(crate) fn remove_with_references(
         .for_each(|id| review.tell(Note::ConstraintRemoved { id }));
 }
 
-/// Takes out all that names an element that is gone; gives the constraints that went.
+/// Takes out all that names an element that is gone, and what names those; gives the constraints that went.
 pub fn remove_references(configuration: &mut Configuration, id: &str) -> Vec<String> {
-    remove_other_references(configuration, id);
-    remove_constraints_of(configuration, id)
+    remove_from_levels(configuration, id);
+    let mut removed = remove_constraints_of(configuration, id);
+    for tag in remove_from_tags(configuration, id) {
+        removed.extend(remove_references(configuration, &tag));
+    }
+    remove_dangling_permissions(configuration);
+    removed
 }
 
 /// The tags that name an element.
@@ -86,20 +91,24 @@ fn remove_constraints_of(configuration: &mut Configuration, id: &str) -> Vec<Str
     removed
 }
 
-/// Tags, fencing levels and access-control permissions that name a deleted element.
-fn remove_other_references(configuration: &mut Configuration, id: &str) {
-    if let Some(tags) = configuration.section("tags") {
-        for tag in configuration.children(tags) {
-            for reference in configuration.children(tag) {
-                if configuration.id(reference) == id {
-                    configuration.document.remove(reference);
-                }
-            }
-            if configuration.children(tag).is_empty() {
-                configuration.document.remove(tag);
+/// Returns the tags that were removed because they became empty.
+fn remove_from_tags(configuration: &mut Configuration, id: &str) -> Vec<String> {
+    let mut removed = Vec::new();
+    for tag in configuration.section("tags").map(|it| configuration.children(it)).unwrap_or_default() {
+        for reference in configuration.children(tag) {
+            if configuration.id(reference) == id {
+                configuration.document.remove(reference);
             }
         }
+        if configuration.children(tag).is_empty() {
+            removed.push(configuration.id(tag).to_owned());
+            configuration.document.remove(tag);
+        }
     }
+    removed
+}
+
+fn remove_from_levels(configuration: &mut Configuration, id: &str) {
     if let Some(topology) = configuration.section("fencing-topology") {
         for level in configuration.children(topology) {
             let devices = configuration.attribute(level, "devices").to_owned();
@@ -117,9 +126,17 @@ fn remove_other_references(configuration: &mut Configuration, id: &str) {
             configuration.document.remove(topology);
         }
     }
+}
+
+/// Removes the permissions for elements that no longer exist.
+pub fn remove_dangling_permissions(configuration: &mut Configuration) {
     if let Some(acls) = configuration.section("acls") {
         for element in configuration.descendants(acls) {
-            if configuration.document.attribute(element, "reference") == Some(id) {
+            if configuration
+                .document
+                .attribute(element, "reference")
+                .is_some_and(|id| !configuration.defines(id))
+            {
                 configuration.document.remove(element);
             }
         }

@@ -142,6 +142,7 @@ pub(crate) fn delete(
         delete_element(configuration, element, review);
         forget_nodes(configuration, &nodes, review);
     }
+    crate::references::remove_dangling_permissions(configuration);
     Ok(())
 }
 

@@ -78,3 +78,10 @@ pub fn day(time_ms: u64) -> String {
     let at = i64::try_from(time_ms).ok().and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
     at.map(|at| at.to_zoned(zone::local()).date().to_string()).unwrap_or_default()
 }
+
+/// As [`ctime`], in the zone that is `offset` seconds east of UTC.
+pub fn ctime_at(seconds: i64, offset: i32) -> String {
+    jiff::Timestamp::from_second(seconds.saturating_add(offset.into()))
+        .map(|at| at.strftime("%a %b %e %H:%M:%S %Y").to_string())
+        .unwrap_or_default()
+}

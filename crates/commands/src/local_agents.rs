@@ -95,6 +95,35 @@ impl LocalAgents {
         Ok(self.effective()?.block_on(self.all().fence(run, Control::default())))
     }
 
+    /// Runs `validate-all`. Returns the agent's reason if it rejects the parameters.
+    pub fn validate(
+        &self,
+        agent: &AgentName,
+        resource: &str,
+        parameters: &[(String, String)],
+    ) -> Result<Option<String>, String> {
+        if !agent.is_fence_agent() {
+            let run = self.run_once(agent, resource, "validate-all", parameters)?;
+            return Ok(
+                (run.code != 0).then(|| if run.output.trim().is_empty() { run.text } else { run.output })
+            );
+        }
+        // a configured `action` must not turn the check into a fencing
+        let own =
+            parameters.iter().filter(|(name, _)| !name.starts_with("pcmk_") && name != "action").cloned();
+        let input = own.chain([("action".to_owned(), "validate-all".to_owned())]).collect();
+        let (agent, device) = (agent.kind.clone(), resource.to_owned());
+        let outcome =
+            self.fence(&agents::FenceRun { agent, device, input, timeout: Duration::from_secs(20) })?;
+        let is_valid = outcome.status == agents::Status::Done && outcome.exit_code == 0;
+        let reasons = [
+            outcome.stdout + &outcome.stderr,
+            outcome.exit_reason,
+            format!("exit code {}", outcome.exit_code),
+        ];
+        Ok(reasons.into_iter().find(|it| !is_valid && !it.trim().is_empty()))
+    }
+
     /// Runs one action of an agent, outside the cluster's control.
     pub fn run_once(
         &self,
@@ -137,6 +166,10 @@ impl Catalog for LocalAgents {
             .map_err(|error| error.to_string())?;
         match self.runtime()?.block_on(self.having(&name).metadata_text(&name)) {
             Ok(text) => Ok(read_metadata(&text, name.class == Class::Stonith)?),
+            Err(MetadataError::NotInstalled(_)) if agent.class == "nagios" => {
+                let file = self.installed.search.nagios_metadata.join(format!("{}.xml", agent.kind));
+                Err(format!("a monitoring plugin needs the metadata file {}", file.display()).into())
+            }
             Err(MetadataError::NotInstalled(_)) => Err(NoMetadata::NotInstalled),
             Err(error) => Err(error.to_string().into()),
         }

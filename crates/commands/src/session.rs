@@ -137,6 +137,24 @@ impl Session {
         client_name: &str,
         edit: impl Fn(&mut Configuration) -> Result<T, E>,
     ) -> Result<T, E> {
+        self.edit_with(client_name, edit, without_xml)
+    }
+
+    /// The same for XML that the user wrote: a schema error keeps its path.
+    pub fn edit_xml<T, E: From<Problem>>(
+        &mut self,
+        client_name: &str,
+        edit: impl Fn(&mut Configuration) -> Result<T, E>,
+    ) -> Result<T, E> {
+        self.edit_with(client_name, edit, |problem, _, _| problem)
+    }
+
+    fn edit_with<T, E: From<Problem>>(
+        &mut self,
+        client_name: &str,
+        edit: impl Fn(&mut Configuration) -> Result<T, E>,
+        explain: fn(Problem, &Document, &Document) -> Problem,
+    ) -> Result<T, E> {
         let mut last = None;
         for _ in 0..ATTEMPTS {
             let before = self.cib()?;
@@ -155,7 +173,7 @@ impl Session {
                 }
                 // on what somebody else has changed meanwhile it may be right
                 Err(problem) if self.is_other_than(&before)? => last = Some(problem),
-                Err(problem) => return Err(problem.into()),
+                Err(problem) => return Err(explain(problem, &before, &after.document).into()),
             }
         }
         Err(last.unwrap_or_else(|| Problem::new(1, "the configuration keeps changing; try again")).into())
@@ -200,6 +218,16 @@ impl Session {
             }
         }
     }
+}
+
+/// Replaces a schema error about generated XML by what is wrong with the command.
+fn without_xml(problem: Problem, before: &Document, after: &Document) -> Problem {
+    if problem.cause != crate::Cause::Refused(cib::RefusalCode::Schema) {
+        return problem;
+    }
+    let [old, mut new] = [before, after].map(change::findings::violations);
+    new.retain(|it| !old.contains(it));
+    if new.is_empty() { problem } else { Problem::refused(cib::RefusalCode::Schema, new.join("\n  ")) }
 }
 
 /// Prints the warnings about a change, but for what the command has warned of already.

@@ -76,21 +76,9 @@ pub fn facts(configuration: &Configuration, host: Option<String>) -> Facts {
     }
 }
 
-/// The items of the resource list, one level out (rule 5b.15.3).
-pub fn resource_lines(outlook: &Outlook, fence_devices: bool) -> Vec<String> {
-    let mut status = outlook.status.clone();
-    status.resources.retain(|resource| is_fence_device(resource) == fence_devices);
-    let mut items = Items::new(1);
-    text::resources(
-        &status,
-        text::Options { inactive: true, pending: true, ..Default::default() },
-        &mut items,
-    );
-    items.into_text().lines().map(str::to_owned).collect()
-}
-
-/// The same for some resources, and where they are on some nodes. No names: all. Empty if none is listed.
-pub fn chosen_resource_lines(
+/// The items of the resource list, one level out (rule 5b.15.3), for these resources and nodes. Without ids: either the
+/// fence devices, also those in groups and clones, or all else.
+pub fn resource_lines(
     outlook: &Outlook,
     ids: &[&str],
     nodes: &[&str],
@@ -108,7 +96,12 @@ pub fn chosen_resource_lines(
         history: &mut Vec::new(),
         fencing: &mut Vec::new(),
     });
-    outlook.status.resources.retain(|resource| is_fence_device(resource) == fence_devices);
+    let resources = &mut outlook.status.resources;
+    if ids.is_empty() && fence_devices {
+        let all = resources.iter().flat_map(monitor::primitives_of);
+        *resources = all.map(|it| view::status::ResourceStatus::Primitive(it.clone())).collect();
+    }
+    resources.retain(|resource| !ids.is_empty() || is_fence_device(resource) == fence_devices);
     let (mut items, options) =
         (Items::new(1), text::Options { inactive, pending: true, ..Default::default() });
     if text::lists_resources(&outlook.status, options) {

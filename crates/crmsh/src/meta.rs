@@ -64,6 +64,7 @@ fn make_room(document: &mut Document, shell: &Shell, owner: NodeId, name: &str) 
     let is_cloned = matches!(document.name(owner), "clone" | "master");
     let members: Vec<NodeId> = document
         .descendants(owner)
+        .skip(1)
         .filter(|one| document.name(*one) == "primitive" || document.name(*one) == "group")
         .collect();
     for member in members {
@@ -91,6 +92,33 @@ fn make_room(document: &mut Document, shell: &Shell, owner: NodeId, name: &str) 
             document.remove(pair);
         }
     }
+}
+
+/// Offers to remove the settings that compete with the maintenance of a node. Returns the ids of the pairs to remove.
+pub fn conflicts_with_node(document: &Document, shell: &Shell, node: &str) -> Result<Vec<String>, Trouble> {
+    let outlook = commands::outlook::Outlook::current(document)?;
+    let mut going = Vec::new();
+    for object in language::objects(document) {
+        let is_node = object.kind == "node" && object.is_named(node);
+        let sets = document.element(object.element).children_named(if is_node {
+            "instance_attributes"
+        } else {
+            "meta_attributes"
+        });
+        for pair in sets.filter(|it| !cib::maintenance::is_reserved(*it)).flat_map(xml::Element::children) {
+            let conflict = match pair.attr("name") {
+                Some("is-managed") => "'is-managed' conflicts with 'maintenance'",
+                Some("maintenance") if !is_node => "'maintenance' attribute already exists",
+                _ => continue,
+            };
+            let active = outlook.active_on(&object.id);
+            let question = format!("{conflict} in {}. Remove it", if is_node { node } else { &object.id });
+            if (is_node || active.iter().all(|it| it == node)) && is_to_go(shell, &question) {
+                going.extend(pair.attr("id").map(str::to_owned));
+            }
+        }
+    }
+    Ok(going)
 }
 
 fn remove_empty_sets(document: &mut Document, owner: NodeId) {
@@ -129,6 +157,7 @@ fn write(document: &mut Document, owner: NodeId, name: &str, value: &str) {
     }
     if sets.is_empty() {
         let id = format!("{}-meta_attributes", document.attribute(owner, "id").unwrap_or_default());
+        let id = language::free_id(document, &id);
         let set = match document.name(owner) {
             "primitive" => document.append_element(owner, "meta_attributes"),
             _ => document.insert_element(owner, 0, "meta_attributes"),
@@ -138,6 +167,7 @@ fn write(document: &mut Document, owner: NodeId, name: &str, value: &str) {
     }
     for set in sets {
         let id = format!("{}-{name}", document.attribute(set, "id").unwrap_or_default());
+        let id = language::free_id(document, &id);
         let pair = document.append_element(set, "nvpair");
         for (name, value) in [("id", id.as_str()), ("name", name), ("value", value)] {
             document.set_attribute(pair, name, value);

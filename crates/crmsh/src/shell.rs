@@ -120,7 +120,7 @@ pub fn run(options: Options, words: &[String]) -> ExitCode {
             return ExitCode::FAILURE;
         }
     }
-    if !words.is_empty() && !shell.obey(&compose::statement(words)) {
+    if !words.is_empty() && !shell.obey(&compose::command_line(words)) {
         return ExitCode::FAILURE;
     }
     // a level alone is entered, and the session begins there

@@ -63,7 +63,7 @@ impl Work {
     fn is_sound(&self, some: &[Listed], shell: &Shell) -> bool {
         let mut sound = true;
         for finding in change::findings::findings(&self.edited, clock::now()) {
-            shell.say.finding(finding.is_error, &finding.text);
+            shell.say.finding(finding.is_error, &finding.for_command);
             sound = false;
         }
         if shell.settings.checks() == Checks::Never {

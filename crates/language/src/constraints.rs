@@ -103,15 +103,18 @@ fn forget_in_tags(document: &mut Document, id: &str, notes: &mut Vec<Note>) {
         .child(document.root(), "configuration")
         .and_then(|configuration| document.child(configuration, "tags"));
     let tags: Vec<NodeId> = section.into_iter().flat_map(|section| document.children(section)).collect();
+    let mut emptied = Vec::new();
     for tag in tags {
         let named: Vec<NodeId> =
             document.children(tag).filter(|one| document.attribute(*one, "id") == Some(id)).collect();
         named.iter().for_each(|one| document.remove(*one));
         if !named.is_empty() && document.children(tag).next().is_none() {
             notes.push(Note(format!("hanging {} deleted", label(document, tag))));
+            emptied.extend(document.attribute(tag, "id").map(str::to_owned));
             document.remove(tag);
         }
     }
+    emptied.iter().for_each(|tag| forget(document, tag, None, notes));
 }
 
 fn take_out(document: &mut Document, constraint: NodeId, id: &str) {

@@ -3,7 +3,7 @@
 use xml::{Document, NodeId};
 
 use super::show::{Listed, objects};
-use super::{Note, constraints};
+use super::{Note, constraints, ids};
 
 const MEMBERS: [&str; 5] = ["primitive", "group", "clone", "master", "bundle"];
 
@@ -25,6 +25,9 @@ pub fn delete(document: &mut Document, chosen: &[&Listed]) -> Vec<Note> {
     found.sort_by(|one, other| (one.group, &one.id).cmp(&(other.group, &other.id)));
     for object in found.iter().rev() {
         with_empty_containers(document, object.element, &mut notes);
+    }
+    if !found.is_empty() {
+        remove_dangling_acls(document, &mut notes);
     }
     notes
 }
@@ -59,7 +62,8 @@ fn remove(document: &mut Document, element: NodeId, notes: &mut Vec<Note>) {
     let inside: Vec<NodeId> =
         document.children(element).filter(|child| MEMBERS.contains(&document.name(*child))).collect();
     let heir = inside.first().and_then(|first| document.attribute(*first, "id")).map(str::to_owned);
-    let is_resource = MEMBERS.contains(&document.name(element)) || document.name(element) == "template";
+    let is_resource =
+        MEMBERS.contains(&document.name(element)) || matches!(document.name(element), "template" | "tag");
     let resources = document
         .child(document.root(), "configuration")
         .and_then(|configuration| document.child(configuration, "resources"));
@@ -72,30 +76,61 @@ fn remove(document: &mut Document, element: NodeId, notes: &mut Vec<Note>) {
     }
 }
 
-/// Gives an object another id; constraints follow.
+/// Gives an object another id; all references follow.
 pub fn rename(document: &mut Document, old: &str, new: &str) -> Result<Vec<Note>, String> {
     let found = object(document, old)?;
     if document.name(found.element) == "node" {
         return Err("cannot rename nodes".to_owned());
+    }
+    let is_unique = ids::is_unique(document.name(found.element));
+    if is_unique {
+        super::parse::check_own_id(new)?;
     }
     if document.subtree(document.root()).any(|element| document.attribute(element, "id") == Some(new)) {
         return Err(format!("{new}: id is already in use"));
     }
     document.set_attribute(found.element, "id", new);
     let mut notes = Vec::new();
-    constraints::rename(document, old, new, &mut notes);
-    let rights = document.root_element().descendants().filter_map(|it| {
-        let attribute = match it.name() {
-            "acl_permission" => "reference",
-            "role" => "id",
-            _ => return None,
-        };
-        (it.attr(attribute) == Some(old)).then_some((it.id(), attribute))
-    });
-    for (element, attribute) in rights.collect::<Vec<_>>() {
-        document.set_attribute(element, attribute, new);
+    if is_unique {
+        constraints::rename(document, old, new, &mut notes);
+        rename_references(document, old, new);
     }
     Ok(notes)
+}
+
+/// In tags, fencing levels, ACLs, and the users of a template or container.
+fn rename_references(document: &mut Document, old: &str, new: &str) {
+    let references = document.root_element().descendants().filter_map(|it| {
+        let attribute = match it.name() {
+            "acl_permission" => "reference",
+            "role" | "obj_ref" => "id",
+            "primitive" => "template",
+            "fencing-level" => "devices",
+            "nvpair" if it.attr("name") == Some("container") && it.parent()?.name() == "meta_attributes" => {
+                "value"
+            }
+            _ => "id-ref",
+        };
+        let ids = it.attr(attribute)?.split(',').map(|id| if id == old { new } else { id });
+        Some((it.id(), attribute, ids.collect::<Vec<_>>().join(",")))
+    });
+    for (element, attribute, value) in references.collect::<Vec<_>>() {
+        document.set_attribute(element, attribute, &value);
+    }
+}
+
+/// Removes permissions for, and assignments of, what no longer exists.
+fn remove_dangling_acls(document: &mut Document, notes: &mut Vec<Note>) {
+    let acls = document.root_element().child("configuration").and_then(|it| it.child("acls"));
+    let dangling = acls.into_iter().flat_map(|it| it.descendants()).filter_map(|it| {
+        let id = it.attr(if it.name() == "role" { "id" } else { "reference" })?;
+        let note = Note(format!("removed {id} from the ACLs of {}", it.parent()?.attr("id")?));
+        ids::owner(document, id).is_none().then_some((it.id(), note))
+    });
+    for (element, note) in dangling.collect::<Vec<_>>() {
+        document.remove(element);
+        notes.push(note);
+    }
 }
 
 /// Removes all objects but nodes.

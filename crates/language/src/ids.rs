@@ -29,9 +29,13 @@ impl Ids {
     }
 
     /// `base`, or `base-0`, `base-1`… if that is taken.
-    fn free(&mut self, base: &str) -> String {
+    pub fn free(&mut self, base: &str) -> String {
+        // names of nodes and attributes may have what an id cannot
+        let prefix = if base.starts_with(|it: char| it.is_ascii_digit()) { "num-" } else { "" };
+        let base =
+            prefix.to_owned() + &base.replace(|it: char| !it.is_alphanumeric() && !"_-".contains(it), ".");
         let numbered = (0u32..).map(|number| format!("{base}-{number}"));
-        let mut candidates = std::iter::once(base.to_owned()).chain(numbered);
+        let mut candidates = std::iter::once(base.clone()).chain(numbered);
         candidates.find(|candidate| self.taken.insert(candidate.clone())).unwrap_or_default()
     }
 
@@ -70,6 +74,22 @@ impl Ids {
             self.below(document, child, &id);
         }
     }
+}
+
+/// `base`, numbered as crmsh does if the CIB has that id already.
+pub fn free_id(document: &Document, base: &str) -> String {
+    Ids::of(document).free(base)
+}
+
+/// Whether no other element may have the id of one with this tag.
+pub(super) fn is_unique(tag: &str) -> bool {
+    !REFERENCES.contains(&tag) && !matches!(tag, "node" | "acl_target" | "acl_group")
+}
+
+/// The element of the configuration whose unique id this is.
+pub(super) fn owner(document: &Document, id: &str) -> Option<NodeId> {
+    let mut all = document.root_element().child("configuration")?.descendants();
+    all.find(|it| it.attr("id") == Some(id) && is_unique(it.name())).map(|it| it.id())
 }
 
 fn within(document: &Document, top: NodeId) -> impl Iterator<Item = &str> {

@@ -9,6 +9,7 @@ mod index;
 mod merge;
 mod parse;
 mod put;
+mod removed_forms;
 mod roles;
 mod select;
 mod show;
@@ -18,6 +19,7 @@ mod yaml;
 use std::fmt;
 
 pub use edits::{delete, erase, erase_nodes, rename};
+pub use ids::free_id;
 pub use merge::merge;
 pub use parse::{Agents, Object, Target, is_statement, object};
 pub use put::{Existing, Note, put, put_all, refuse_repeated, standalone};

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use xml::{Document, NodeId};
 
-use super::ids::{Ids, inherit, set_first};
+use super::ids::{self, Ids, inherit, set_first};
 use super::index::{Index, namespace};
 use super::parse::{Object, Target};
-use super::{Fault, Place, Word, constraints, roles};
+use super::{Fault, Place, Word, constraints, removed_forms, roles};
 
 /// Something that was changed beside the object itself, in the words of the field.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -51,7 +51,12 @@ pub fn put_all(
     mut objects: Vec<Object>,
     existing: Existing,
 ) -> Result<Vec<Note>, Fault> {
+    if roles::schema(document) >= Some((4, 0)) {
+        objects = objects.into_iter().flat_map(removed_forms::convert).collect();
+    }
     let mut index = Index::of(document);
+    // a generated id must not take one that a later statement names
+    objects.iter().for_each(|it| index.ids.take(&it.element, it.element.root()));
     if existing != Existing::Refuse {
         objects.iter().for_each(|object| release(document, &index, object));
     }
@@ -184,7 +189,12 @@ fn place(
 ) -> Result<(), Fault> {
     let id = object.element.attribute(object.element.root(), "id").unwrap_or_default().to_owned();
     let old = find(document, index, object.section, &object.element);
-    if let Some(old) = old.filter(|_| existing == Existing::Refuse && object.section != "nodes") {
+    let of_other_kind =
+        || ids::owner(document, &id).filter(|_| ids::is_unique(object.element.root_element().name()));
+    if existing == Existing::Refuse
+        && object.section != "nodes"
+        && let Some(old) = old.or_else(of_other_kind)
+    {
         let (new, old) =
             (statement_of(object.element.name(object.element.root())), statement_of(document.name(old)));
         let message = format!("Cannot create {new} with ID '{id}': Found existing {old} with same ID.");
@@ -397,6 +407,7 @@ fn settings(document: &mut Document, ids: &mut Ids, object: &Object, existing: E
             };
             let taken = sets.iter().any(|set| document.attribute(*set, "id") == Some(usual));
             let free = if taken { format!("{usual}-{}", sets.len()) } else { usual.to_owned() };
+            let free = if ids::owner(document, &free).is_some() { ids.free(&free) } else { free };
             document.set_attribute(set, "id", &free);
         }
         comment(document, set);

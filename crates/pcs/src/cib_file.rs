@@ -123,7 +123,7 @@ fn push_difference(session: &mut Session, original: &Document, new: &Document) -
     let Some(patch) = Patchset::compare(original, new, patchset::Options::default()) else {
         return Ok(false);
     };
-    session.edit("pcs", |configuration: &mut Configuration| -> Result<()> {
+    session.edit_xml("pcs", |configuration: &mut Configuration| -> Result<()> {
         let patched = patch.apply(&configuration.document).map_err(|refusal| {
             format!("the changes do not fit the cluster's configuration any more: {refusal}")
         })?;
@@ -170,7 +170,7 @@ fn is_older(copy: &Document, present: &Document) -> bool {
 
 fn push_whole(session: &mut Session, file: &str, scope: Option<&str>, new: &Configuration) -> Result<()> {
     let root = new.document.root();
-    session.edit("pcs", |configuration: &mut Configuration| -> Result<()> {
+    session.edit_xml("pcs", |configuration: &mut Configuration| -> Result<()> {
         if scope.is_none() && is_older(&new.document, &configuration.document) {
             return Err(OLDER.into());
         }

@@ -97,6 +97,8 @@ fn dispatch(options: &Options, words: &[String]) -> Result<ExitCode> {
         println!("{text}");
         return Ok(ExitCode::SUCCESS);
     }
+    let read = || Session::open(options.file.as_deref()).ok()?.cib().ok().map(Configuration::new);
+    let words = &older::resolve_masters(words, read);
     let call = table::find(words).ok_or_else(Failure::words)?;
     let is_older = matches!(
         strs(words).as_slice(),
@@ -156,7 +158,7 @@ struct Context<'a> {
 
 /// Schemas to which a command upgrades when it has to. Those of Pacemaker 2 come first: 4.0 rewrites the configuration,
 /// and closes the way back.
-const UPGRADES: [&str; 3] = ["pacemaker-3.9", "pacemaker-3.10", cib::upgrade::NEWEST];
+const UPGRADES: [&str; 3] = [cib::upgrade::DEFAULT, "pacemaker-3.10", cib::upgrade::NEWEST];
 
 /// The request for the first upgrade after which a change fits.
 fn upgrade_for(

@@ -83,23 +83,8 @@ fn cluster_name(session: &mut Session, document: &xml::Document) -> String {
         .unwrap_or_default()
 }
 
-/// `pcs resource [status]` and `pcs stonith [status]`.
-pub fn print_resource_status(session: &mut Session, fence_devices: bool) -> Result<ExitCode> {
-    let configuration = Configuration::new(session.cib()?);
-    if !configuration.resources().into_iter().any(|it| configuration.is_fence_device(it) == fence_devices) {
-        let what = if fence_devices { "stonith devices" } else { "resources" };
-        println!("NO {what} configured");
-        return Ok(ExitCode::SUCCESS);
-    }
-    let outlook = Outlook::current(&configuration.document)?;
-    for line in commands::status::resource_lines(&outlook, fence_devices) {
-        println!("{line}");
-    }
-    Ok(ExitCode::SUCCESS)
-}
-
 /// `pcs status resources [ID] [node=N] [--hide-inactive]`, and the same of fence devices.
-pub fn print_some_resources(
+pub fn print_resources(
     session: &mut Session,
     options: &Options,
     words: &[&str],
@@ -129,21 +114,18 @@ pub fn print_some_resources(
             (None, None) => return Err(format!("resource or tag id '{id}' not found").into()),
         }
     }
-    // whoever names one means it, whatever it is
-    let is_device =
-        |id: &String| configuration.resource(id).map(|found| configuration.is_fence_device(found));
-    let fence_devices = wanted.first().and_then(is_device).unwrap_or(fence_devices);
+
     let wanted: Vec<&str> = wanted.iter().map(String::as_str).collect();
     let inactive = !options.flag("--hide-inactive");
     let outlook = Outlook::current(&configuration.document)?;
-    let lines = commands::status::chosen_resource_lines(&outlook, &wanted, &nodes, inactive, fence_devices);
+    let lines = commands::status::resource_lines(&outlook, &wanted, &nodes, inactive, fence_devices);
     if lines.is_empty() {
         println!(
             "{}",
             match fence_devices {
+                _ if id.is_some() || !nodes.is_empty() || !inactive => "No active resources",
                 true => "NO stonith devices configured",
-                false if nodes.is_empty() && inactive => "NO resources configured",
-                false => "No active resources",
+                false => "NO resources configured",
             }
         );
         return Ok(ExitCode::SUCCESS);

@@ -7,7 +7,7 @@ use xml::NodeId;
 
 use super::given::{check_names, check_new_id};
 use super::resource;
-use super::wording::{Told, apply};
+use super::wording::{Told, apply, quoted};
 use super::words::{Failure, Options, Result, pairs_as_given};
 
 /// What describes a guest node among the meta attributes of what it runs in.
@@ -118,6 +118,12 @@ pub fn add_remote(
             tell_of_address(name, known.unwrap_or(name), told);
         }
         check_new_id(configuration, name, "node name", told);
+        if configuration.by_id(name).is_none()
+            && (configuration.has_remote_address(name, None)
+                || options.file.is_none() && configuration.has_node(name))
+        {
+            told.object(format!("'{name}' already exists"));
+        }
         told.passed()?;
         told.add(resource::create_connection(configuration, &WithConnections(catalog), &line, options)?);
         if known.is_none() {
@@ -153,9 +159,12 @@ pub fn add_guest(
         }
         check_names(&given, &GUEST, "guest ", None, told);
         check_guest(&given, told);
-        let others = configuration.remote_addresses();
+        let address = change::value_of(&given, "remote-addr").filter(|it| it != name);
+        if let Some(address) = address.filter(|it| configuration.has_remote_address(it, None)) {
+            told.object(format!("'{address}' already exists"));
+        }
         if configuration.by_id(name).is_some()
-            || others.contains(name)
+            || configuration.has_remote_address(name, None)
             || (options.file.is_none() && configuration.node(name).is_some())
         {
             told.object(format!("'{name}' already exists"));
@@ -204,7 +213,7 @@ pub fn remove_guest(configuration: &mut Configuration, wanted: &str, options: &O
     }
     let none: Vec<(String, String)> =
         GUEST.iter().chain(&["remote-node"]).map(|name| ((*name).to_owned(), String::new())).collect();
-    let mut told = Told::default();
+    let mut told = refuse_several(wanted, found.iter().map(|it| configuration.id(*it)).collect(), options)?;
     for resource in found {
         let node = configuration.meta(resource, "remote-node").unwrap_or_default();
         tell_of_the_end(&node, options, &mut told);
@@ -228,10 +237,23 @@ pub fn remove_remote(configuration: &mut Configuration, wanted: &str, options: &
     if resources.is_empty() {
         return Err(format!("remote node '{wanted}' does not appear to exist in configuration").into());
     }
-    let mut told = Told::default();
+    let mut told = refuse_several(wanted, crate::strs(&resources), options)?;
     resources.iter().for_each(|node| tell_of_the_end(node, options, &mut told));
     told.add(apply(configuration, &Change::DeleteResources { resources }, false)?);
     Ok(told)
+}
+
+/// The name of one node may be the address of another.
+fn refuse_several(wanted: &str, resources: Vec<&str>, options: &Options) -> Result<Told> {
+    Told::of(|told| {
+        if resources.len() > 1 {
+            told.object_unless(
+                options.force,
+                format!("more than one resource for '{wanted}' found: {}", quoted(resources)),
+            );
+        }
+        told.passed()
+    })
 }
 
 #[cfg(test)]

@@ -98,7 +98,8 @@ pub fn levels(configuration: &Configuration) -> Vec<String> {
         }
     };
     let mut levels = configuration.children(section);
-    levels.sort_by_key(|level| target(*level));
+    levels
+        .sort_by_key(|level| (target(*level), configuration.attribute(*level, "index").parse::<u32>().ok()));
     for level in levels {
         let attribute = |name| configuration.attribute(level, name);
         let (_, target) = target(level);
@@ -140,7 +141,9 @@ pub fn resources(configuration: &Configuration, only: &[String], fence_devices: 
 /// The resources of one family, or those that are named, as the configuration has them.
 pub(super) fn chosen(configuration: &Configuration, only: &[String], fence_devices: bool) -> Vec<NodeId> {
     let Some(section) = configuration.section("resources") else { return Vec::new() };
-    let mut chosen: Vec<NodeId> = if only.is_empty() {
+    let mut chosen: Vec<NodeId> = if only.is_empty() && fence_devices {
+        configuration.primitives(section)
+    } else if only.is_empty() {
         configuration.children(section)
     } else {
         only.iter().filter_map(|id| configuration.resource(id)).collect()

@@ -16,6 +16,8 @@ pub struct Options {
     pub wait: Option<Option<u64>>,
     pub output_format: Option<String>,
     pub flags: Vec<String>,
+    /// How many words come before `--clone` or `--master`.
+    pub words_before_clone: usize,
     /// Negative numbers among the words that no `--` stands before.
     pub unguarded: Vec<String>,
     /// Long options with a value that one command or another knows.
@@ -142,6 +144,12 @@ pub fn split(arguments: &[String]) -> Result<(Options, Vec<String>)> {
             words.extend(rest.by_ref().cloned());
             break;
         }
+        if let Some(name) =
+            word.strip_prefix(['–', '—']).filter(|it| long_options().any(|known| known[2..] == **it))
+        {
+            return Err(Failure::from(format!("'{word}' begins with a typographic dash"))
+                .with_hint(format!("did you mean '--{name}'?")));
+        }
         // a negative score such as -INFINITY or -5 is a word
         if !word.starts_with('-') || word == "-" || is_negative_score(word) {
             if is_negative_score(word) && !is_guarded {
@@ -177,6 +185,10 @@ pub fn split(arguments: &[String]) -> Result<(Options, Vec<String>)> {
                 let text = value(name)?;
                 let name = if name == "-u" { "username" } else { "password" };
                 options.values.insert(name.to_owned(), text);
+            }
+            "--clone" | "--master" => {
+                options.flags.push(name.to_owned());
+                options.words_before_clone = words.len();
             }
             known if FLAGS.contains(&known) => options.flags.push(known.to_owned()),
             known if VALUES.contains(&known) => {

@@ -145,7 +145,11 @@ fn check(before: &Configuration, after: &Configuration, force: bool) -> Result<V
 }
 
 fn errors(cib: &Document) -> Vec<String> {
-    findings::findings(cib, clock::now()).into_iter().filter(|it| it.is_error).map(|it| it.text).collect()
+    findings::findings(cib, clock::now())
+        .into_iter()
+        .filter(|it| it.is_error)
+        .map(|it| it.for_command)
+        .collect()
 }
 
 /// In an asymmetric cluster an agent need not be installed on this node.

@@ -101,7 +101,7 @@ fn pacemakerd(words: &[String]) -> ExitCode {
         Some("--version" | "-$") => version::print(),
         Some("--features" | "-F") => {
             println!("Pacemaker 2.1.5 (Build: systole-{})", env!("CARGO_PKG_VERSION"));
-            println!(" Supporting v3.16.1: cibsecrets corosync-ge-2 lha monotonic remote systemd");
+            println!(" Supporting v3.16.1: cibsecrets corosync-ge-2 lha monotonic nagios remote systemd");
         }
         Some("--help" | "-?" | "-h") => print!("{}", describe_pacemakerd().render_help()),
         Some(other) => {

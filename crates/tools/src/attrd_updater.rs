@@ -22,7 +22,7 @@ pub const TABLE: Table = Table {
         value('B', "update-both", "VALUE", "Set the value and the delay"),
         flag('Y', "update-delay", "Set only the delay"),
         flag('D', "delete", "Unset the attribute"),
-        flag('Q', "query", "Show the value"),
+        flag('Q', "query", "Show the value (the default)"),
         flag('A', "all", "With --query: on all nodes"),
         flag('R', "refresh", "Write all values to the configuration again"),
         value('d', "delay", "TIME", "Wait this long for further changes before the value is written"),
@@ -51,9 +51,7 @@ fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
         }
     }
     let command = given.last_of(&["update", "update-both", "update-delay", "delete", "query", "refresh"]);
-    let Some(command) = command else {
-        return Err(usage("a command is needed: -U VALUE, -B VALUE, -Y, -D, -Q or -R (see --help)"));
-    };
+    let command = command.unwrap_or("query");
     let name = given.value("name").or_else(|| given.value("pattern"));
     if name.is_none() && command != "refresh" {
         return Err(usage("Command requires --name or --pattern argument"));

@@ -444,8 +444,17 @@ fn update(
             .or(subject.id.as_deref())
             .ok_or_else(|| failed(Problem::new(NO_SUCH, RefusalCode::NotFound.text())))?;
         let first = cib::incremented("value", value, "0").filter(|_| is_score);
-        let (set, change) = creation(subject, name, first.as_deref().unwrap_or(value));
-        return send(session, change).map_err(|text| set_failed(subject, name, value, Some(&set), text, out));
+        let first = first.as_deref().unwrap_or(value);
+        // the usual ids are nearly always free, so the CIB is read only after a refusal
+        let (set, change) = creation(subject, name, first, &Document::new("cib"));
+        let sent = send(session, change).or_else(|problem| match problem.cause {
+            commands::Cause::Refused(RefusalCode::Schema) => {
+                let (_, change) = creation(subject, name, first, &session.cib()?);
+                send(session, change)
+            }
+            _ => Err(problem),
+        });
+        return sent.map_err(|text| set_failed(subject, name, value, Some(&set), text, out));
     }
     for pair in pairs {
         send(session, modification(&pair.id, value))
@@ -503,7 +512,8 @@ fn modification(id: &str, value: &str) -> CibChange {
 }
 
 /// Rule 5a.6.2: an attribute in the usual set, which is made if it is missing; and that set's id.
-fn creation(subject: &Subject, name: &str, value: &str) -> (String, CibChange) {
+/// It avoids the ids in `cib`.
+fn creation(subject: &Subject, name: &str, value: &str, cib: &Document) -> (String, CibChange) {
     let section = subject.section.name();
     let mut document = Document::new(if subject.section == Section::Status { "node_state" } else { section });
     let root = document.root();
@@ -537,11 +547,18 @@ fn creation(subject: &Subject, name: &str, value: &str) -> (String, CibChange) {
         }
         _ => root,
     };
-    let set_id = subject.set.clone().unwrap_or(usual_set);
+    let is_own = |it: xml::Element<'_>| {
+        it.name() == subject.set_tag()
+            && it.parent().is_some_and(|it| it.name() == section || it.attr("id") == Some(&node_id))
+    };
+    let set_id = subject.set.clone().unwrap_or_else(|| target::free_id(cib, &usual_set, is_own));
     let set = document.append_element(place, subject.set_tag());
     document.set_attribute(set, "id", &set_id);
     let pair = document.append_element(set, "nvpair");
-    let id = subject.id.clone().unwrap_or_else(|| clean_id(&format!("{set_id}-{name}")));
+    let id = subject
+        .id
+        .clone()
+        .unwrap_or_else(|| target::free_id(cib, &clean_id(&format!("{set_id}-{name}")), |_| false));
     document.set_attribute(pair, "id", &id);
     document.set_attribute(pair, "name", name);
     document.set_attribute(pair, "value", value);

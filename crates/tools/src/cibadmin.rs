@@ -256,7 +256,7 @@ fn refused(problem: Problem) -> Problem {
 }
 
 fn empty(given: &Given, out: &mut Output) -> Result<(), Problem> {
-    let schema = given.value("empty").unwrap_or(cib::upgrade::NEWEST);
+    let schema = given.value("empty").unwrap_or(cib::upgrade::DEFAULT);
     if schema != "none" && !cib::upgrade::SCHEMAS.contains(&schema) {
         let newest = cib::upgrade::NEWEST;
         let message = format!("the schema '{schema}' is not known; '{newest}' is the newest");

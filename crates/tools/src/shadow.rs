@@ -204,8 +204,7 @@ fn checked_file(name: &str) -> Result<PathBuf, Problem> {
 }
 
 fn empty(given: &Given, out: &mut Output) -> Result<String, Problem> {
-    let usual = || if crmsh::is_caller() { crmsh::SCHEMA } else { cib::upgrade::NEWEST };
-    let schema = given.value("validate-with").unwrap_or_else(usual);
+    let schema = given.value("validate-with").unwrap_or(cib::upgrade::DEFAULT);
     if cib::upgrade::schema_rank(schema).is_none() {
         return Err(Problem::new(
             78,

@@ -379,8 +379,18 @@ fn fence(given: &Given, command: &str, host: &str) -> Result<u8, Problem> {
     let mut client = connect()?;
     // the cluster knows the limit of the operation and keeps it (rule 4.53.4)
     client.set_timeout(Duration::from_secs(3600));
-    client
-        .operate(&operation)
-        .map_err(|error| Problem::from(error).context(format!("Couldn't {command} {host}")))?;
+    let (begun, timeout) =
+        (std::time::Instant::now(), milliseconds(given, "timeout")?.map(Duration::from_millis));
+    client.operate(&operation).map_err(|error| {
+        let problem = Problem::from(error).context(format!("Couldn't {command} {host}"));
+        // each device has its own timeout, so several that fail can use up the caller's
+        let is_late = timeout.is_some_and(|it| begun.elapsed() >= it);
+        match problem.cause {
+            commands::Cause::Refused(cib::RefusalCode::Failed) if is_late => {
+                problem.with_code(cib::RefusalCode::TimedOut.exit_status())
+            }
+            _ => problem,
+        }
+    })?;
     Ok(0)
 }

@@ -75,3 +75,11 @@ pub fn elements(answer: &Document) -> Vec<xml::Element<'_>> {
     let root = answer.root_element();
     if root.name() == "xpath-query" { root.children().collect() } else { vec![root] }
 }
+
+/// `usual`, numbered if an element has that id already and is not the one that is meant.
+pub fn free_id(cib: &xml::Document, usual: &str, is_meant: impl Fn(xml::Element<'_>) -> bool) -> String {
+    let is_free =
+        |id: &String| cib.root_element().descendants().all(|it| it.attr("id") != Some(id) || is_meant(it));
+    let numbered = (1..).map(|number| format!("{usual}-{number}"));
+    std::iter::once(usual.to_owned()).chain(numbered).find(is_free).unwrap_or_default()
+}

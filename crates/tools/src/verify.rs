@@ -48,7 +48,8 @@ fn of_the_state(cib: &cib::Cib, has_status: bool) -> Vec<Diagnostic> {
     let lost = lost.map(|(_, node)| (false, format!("Node {} is unclean but cannot be fenced", node.name)));
     let limited = model.notices.iter().filter(|notice| notice.severity == Severity::Limit);
     let all = limited.map(|notice| (true, notice.to_string())).chain(lost);
-    all.map(|(is_error, text)| Diagnostic { is_error, plain: text.clone(), text }).collect()
+    all.map(|(is_error, text)| Diagnostic { is_error, plain: text.clone(), for_command: text.clone(), text })
+        .collect()
 }
 
 /// What only planning finds beside the findings; like typos it does not change the verdict.
@@ -101,8 +102,7 @@ fn check(given: &Given, out: &mut Output) -> Result<u8, Problem> {
             let text = if is_read { &finding.text } else { &finding.plain };
             out.error(format!("{}: {text}", if finding.is_error { "error" } else { "warning" }));
         }
-        if is_wrong && !is_read {
-            // so the field ends its list of errors, whatever they are
+        if !is_read && !change::findings::violations(&document).is_empty() {
             out.error("error: CIB did not pass schema validation");
         }
     }

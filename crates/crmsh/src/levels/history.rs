@@ -3,19 +3,19 @@
 mod scope;
 
 use commands::Effect::{Local, Reads};
-use commands::{Session, clock};
+use commands::Session;
 use xml::Document;
 
 use super::{Command, command, ended};
 use crate::own;
-use crate::past::{Deed, Input, Past, deeds, inputs, lines, read};
+use crate::past::{Deed, Input, Past, deeds, incidents, inputs, lines, read};
 use crate::scratch::Scratch;
 use crate::shell::{Done, Given, Shell, Trouble};
 use language::{objects, show as statements};
 
 pub const COMMANDS: &[Command] = &[
     command("info", Reads, &[], "", 0, "what there is to look at", info),
-    command("events", Reads, &[], "", 0, "operations that ended, in their order", events),
+    command("events", Reads, &[], "", 0, "operations, lost nodes and fencing, in order", events),
     command("resource", Reads, &[], "RSC…", 1, "the same of some resources", resource),
     command("node", Reads, &[], "NODE…", 1, "the same of some nodes", node),
     command("log", Reads, &[], "[TEXT…]", 0, "lines of the logs, all or with one of these texts", log),
@@ -84,10 +84,6 @@ pub const COMMANDS: &[Command] = &[
     command("refresh", Reads, &[], "[force]", 0, "nothing to do: each command looks anew", |_, _| Ok(())),
 ];
 
-fn time(seconds: i64) -> String {
-    clock::ctime(seconds)
-}
-
 /// Documents that hold results: those of the inputs, and the cluster's own while it is there.
 fn documents(past: &Past) -> Vec<Document> {
     let saved = inputs(past).iter().filter_map(|input| read(input).ok()).collect::<Vec<_>>();
@@ -104,7 +100,7 @@ fn info(shell: &mut Shell, _: &Given<'_>) -> Done {
     println!("Source: {}", past.source());
     let all = inputs(past);
     if let (Some(first), Some(last)) = (all.first(), all.last()) {
-        println!("Period: {} - {}", time(first.time), time(last.time));
+        println!("Period: {} - {}", shell.past.time(first.time), shell.past.time(last.time));
     }
     let documents = documents(past);
     if let Some(document) = documents.last() {
@@ -125,9 +121,10 @@ fn info(shell: &mut Shell, _: &Given<'_>) -> Done {
     Ok(())
 }
 
-fn tell(shell: &Shell, wanted: impl Fn(&Deed) -> bool) -> Done {
+/// Prints the wanted operations among other lines, by time.
+fn tell(shell: &Shell, mut lines: Vec<(i64, String)>, wanted: impl Fn(&Deed) -> bool) -> Done {
     let found = deeds(&documents(&shell.past));
-    for deed in found.iter().filter(|deed| shell.past.covers(deed.time) && wanted(deed)) {
+    for deed in found.iter().filter(|deed| wanted(deed)) {
         let is_idle_probe = deed.operation == "monitor" && deed.code == "7";
         let failed = if is_idle_probe || matches!(deed.code.as_str(), "0" | "8") {
             ""
@@ -135,26 +132,30 @@ fn tell(shell: &Shell, wanted: impl Fn(&Deed) -> bool) -> Done {
             "  (not as it should be)"
         };
         let Deed { node, resource, operation, code, .. } = deed;
-        let line = format!("{}  {node}: {resource} {operation} rc={code}{failed}", time(deed.time));
-        if shell.past.shows(&line) && (shell.past.detailed || !is_idle_probe) {
-            println!("{line}");
+        let line =
+            format!("{}  {node}: {resource} {operation} rc={code}{failed}", shell.past.time(deed.time));
+        if shell.past.detailed || !is_idle_probe {
+            lines.push((deed.time, line));
         }
     }
+    lines.retain(|(time, line)| shell.past.covers(*time) && shell.past.shows(line));
+    lines.sort_by_key(|(time, _)| *time);
+    lines.iter().for_each(|(_, line)| println!("{}", commands::plain(line)));
     Ok(())
 }
 
 fn events(shell: &mut Shell, _: &Given<'_>) -> Done {
-    tell(shell, |_| true)
+    tell(shell, incidents(&shell.past, &[]), |_| true)
 }
 
 fn resource(shell: &mut Shell, given: &Given<'_>) -> Done {
     // instances of a clone have a number behind the resource's id
     let base = |id: &str| id.split(':').next().unwrap_or_default().to_owned();
-    tell(shell, |deed| given.texts().contains(&base(&deed.resource).as_str()))
+    tell(shell, Vec::new(), |deed| given.texts().contains(&base(&deed.resource).as_str()))
 }
 
 fn node(shell: &mut Shell, given: &Given<'_>) -> Done {
-    tell(shell, |deed| given.texts().contains(&deed.node.as_str()))
+    tell(shell, incidents(&shell.past, &given.texts()), |deed| given.texts().contains(&deed.node.as_str()))
 }
 
 fn log(shell: &mut Shell, given: &Given<'_>) -> Done {
@@ -170,7 +171,7 @@ fn transitions(shell: &mut Shell, _: &Given<'_>) -> Done {
     println!("{:<26}{:<16}Kind", "Time", "Name");
     for input in inputs(&shell.past) {
         let kind = input.name.trim_start_matches("pe-").split('-').next().unwrap_or_default().to_owned();
-        println!("{:<26}{:<16}{kind}", time(input.time), input.name);
+        println!("{:<26}{:<16}{kind}", shell.past.time(input.time), input.name);
     }
     Ok(())
 }
@@ -188,7 +189,7 @@ fn peinputs(shell: &mut Shell, given: &Given<'_>) -> Done {
     };
     for input in inputs(&shell.past).into_iter().filter(is_meant) {
         match given.texts().contains(&"v") {
-            true => println!("{:<26}{}", time(input.time), input.path.display()),
+            true => println!("{:<26}{}", shell.past.time(input.time), input.path.display()),
             false => println!("{}", input.path.display()),
         }
     }

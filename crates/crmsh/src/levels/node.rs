@@ -159,7 +159,17 @@ fn told(shell: &Shell, what: &str, nodes: &[String]) -> Done {
 }
 
 fn maintenance(shell: &mut Shell, given: &Given<'_>) -> Done {
-    mode(shell, given, "true")
+    let node = given.word(0).map_or_else(local, |node| Ok(node.to_owned()))?;
+    // first, so that no resource is managed in between
+    mode(shell, given, "true")?;
+    let mut session = Session::open(None)?;
+    let going = crate::meta::conflicts_with_node(&session.cib()?, shell, &node)?;
+    session.edit("crm_shell", |cib: &mut Configuration| {
+        for id in &going {
+            cib.by_id(id).into_iter().for_each(|pair| cib.document.remove(pair));
+        }
+        Ok(())
+    })
 }
 
 fn ready(shell: &mut Shell, given: &Given<'_>) -> Done {

@@ -294,7 +294,19 @@ fn setting(shell: &mut Shell, given: &Given<'_>, kind: &[&str]) -> Done {
             own::run("crm_resource", &[&options[..], &["--get-parameter", words[2]]].concat());
             return Ok(());
         }
-        ("delete", None) => options.extend(["--delete-parameter", words[2]]),
+        ("delete", None) => {
+            let answer =
+                own::ask("crm_resource", &[&options[..], &["--delete-parameter", words[2]]].concat());
+            // as with Pacemaker 2.1, it is no error that the value is not set
+            if answer.code == commands::exit::NO_SUCH
+                && change::Configuration::new(Session::open(None)?.cib()?).resource(words[0]).is_some()
+            {
+                return Ok(());
+            }
+            print!("{}", answer.stdout);
+            eprint!("{}", answer.stderr);
+            return changed(shell, answer.code);
+        }
         ("show" | "delete", Some(_)) => {
             return Err(Trouble::new(format!("Too many arguments to {}", words[1])));
         }

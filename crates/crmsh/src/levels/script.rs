@@ -25,9 +25,15 @@ pub const COMMANDS: &[Command] = &[
 /// Answers of other versions about how a script is carried out.
 const CONTROL: [&str; 4] = ["dry_run", "nodes", "action", "statefile"];
 
+/// The one script of crmsh that checks the cluster instead of configuring it.
+const HEALTH: &str = "health";
+
 const STEP: &str = "Configure cluster resources";
 
 fn list(_: &mut Shell, given: &Given<'_>) -> Done {
+    if let Some(word) = given.texts().into_iter().find(|it| !matches!(*it, "all" | "names")) {
+        return Err(Trouble::new(format!("Unexpected argument '{word}': expected [all|names]")));
+    }
     if given.texts().contains(&"names") {
         let mut names: Vec<&str> = ALL.iter().map(|wizard| wizard.name).collect();
         names.sort_unstable();
@@ -44,6 +50,9 @@ fn list(_: &mut Shell, given: &Given<'_>) -> Done {
 }
 
 pub fn wizard(name: &str) -> Result<&'static Wizard, Trouble> {
+    if name == HEALTH {
+        return Err(Trouble::new("health has no parameters: 'script run health' runs 'systole doctor'"));
+    }
     find(name).ok_or_else(|| {
         let names = ALL.iter().map(|wizard| wizard.name);
         let near = cib::options::closest(names, name).map(|near| format!("; did you mean '{near}'?"));
@@ -128,6 +137,9 @@ fn verify(shell: &mut Shell, given: &Given<'_>) -> Done {
 }
 
 fn run(shell: &mut Shell, given: &Given<'_>) -> Done {
+    if given.texts() == [HEALTH] {
+        return super::ended(crate::own::run("doctor", &[]));
+    }
     let wizard = wizard(&given.words[0].text)?;
     let (answers, is_dry) = answers(wizard, given)?;
     let work = made(wizard, &answers)?;

@@ -1,6 +1,6 @@
 //! Saved inputs of plans, and the operations that are recorded in them.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
@@ -64,6 +64,8 @@ pub fn read(input: &Input) -> Result<Document, String> {
 pub struct Deed {
     pub time: i64,
     pub node: String,
+    /// Orders the operations of one node within a second.
+    pub call: i64,
     pub resource: String,
     /// `start`, or `monitor` with its interval.
     pub operation: String,
@@ -72,39 +74,33 @@ pub struct Deed {
 
 /// Operations that are recorded in the status of some documents, each once, the oldest first.
 pub fn deeds<'a>(documents: impl IntoIterator<Item = &'a Document>) -> Vec<Deed> {
-    let mut found: BTreeMap<(String, String, String), Deed> = BTreeMap::new();
+    let mut found: BTreeSet<Deed> = BTreeSet::new();
     for document in documents {
         let Some(status) = document.child(document.root(), "status") else { continue };
         for state in document.children(status) {
             let node = document.attribute(state, "uname").unwrap_or_default();
             let operations = document.descendants(state).filter(|one| document.name(*one) == "lrm_rsc_op");
-            for operation in operations {
-                if let Some((call, deed)) = deed(document, operation, node) {
-                    found.insert((node.to_owned(), call, deed.operation.clone()), deed);
-                }
-            }
+            found.extend(operations.filter_map(|operation| deed(document, operation, node)));
         }
     }
-    let mut deeds: Vec<Deed> = found.into_values().collect();
-    deeds.sort();
-    deeds
+    found.into_iter().collect()
 }
 
-fn deed(document: &Document, operation: NodeId, node: &str) -> Option<(String, Deed)> {
+fn deed(document: &Document, operation: NodeId, node: &str) -> Option<Deed> {
     let attribute = |name: &str| document.attribute(operation, name);
     let resource = document.parent(operation).and_then(|resource| document.attribute(resource, "id"))?;
     let interval = attribute("interval").filter(|interval| *interval != "0");
     // one that is pending has not ended
     let name = attribute("operation").filter(|_| attribute("op-status") != Some("-1"))?;
     let operation = interval.map_or(name.to_owned(), |interval| format!("{name} every {interval}ms"));
-    let deed = Deed {
+    Some(Deed {
+        call: attribute("call-id").and_then(|it| it.parse().ok()).unwrap_or_default(),
         time: attribute("last-rc-change")?.parse().ok()?,
         node: node.to_owned(),
         resource: resource.to_owned(),
         operation,
         code: attribute("rc-code").unwrap_or_default().to_owned(),
-    };
-    Some((attribute("call-id").unwrap_or_default().to_owned(), deed))
+    })
 }
 
 /// An input by its name, its number, its path, or how many it is before the latest (`-1`).

@@ -1,11 +1,13 @@
 //! What happened: inputs of plans, the results that are recorded in them, and logs. From this host or from a report.
 
+mod incidents;
 mod inputs;
 mod log;
 
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
+pub use incidents::incidents;
 pub use inputs::{Deed, Input, deeds, find, inputs, read};
 pub use log::lines;
 
@@ -14,6 +16,8 @@ pub use log::lines;
 pub struct Past {
     /// The folder of a report, instead of this host.
     pub report: Option<PathBuf>,
+    /// A moment of the report in the zone of its logs. All times are read and shown in that zone.
+    pub written: Option<cib::iso8601::DateTime>,
     /// Seconds since 1970.
     pub from: Option<i64>,
     pub to: Option<i64>,
@@ -39,7 +43,22 @@ impl Past {
             }
             _ => return Err(format!("source {source} doesn't exist")),
         };
+        self.written = self.report.as_deref().and_then(log::written);
         Ok(())
+    }
+
+    /// The present, in the zone that is used.
+    pub fn now(&self) -> cib::iso8601::DateTime {
+        let now = commands::clock::now();
+        self.written.map_or(now, |it| now.with_offset(it.offset))
+    }
+
+    /// A moment as text, in the zone that is used.
+    pub fn time(&self, seconds: i64) -> String {
+        self.written.map_or_else(
+            || commands::clock::ctime(seconds),
+            |it| commands::clock::ctime_at(seconds, it.offset),
+        )
     }
 
     pub fn source(&self) -> String {

@@ -281,13 +281,17 @@ fn checked_id(word: &Word) -> Parsed<&str> {
 /// The id of a new object, also as `id=ID`: a letter or `_`, then letters, digits, `_`, `.` and `-`.
 fn own_id(word: &Word) -> Parsed<&str> {
     let id = word.text.strip_prefix("id=").unwrap_or(&word.text);
+    check_own_id(id).map_err(|message| Fault::new(word.place, message))
+}
+
+pub(super) fn check_own_id(id: &str) -> Result<&str, String> {
     let begins = |character: char| character.is_ascii_alphabetic() || character == '_';
     let goes_on = |character: char| character.is_alphanumeric() || matches!(character, '_' | '.' | '-');
     if id.starts_with(begins) && id.chars().all(goes_on) {
         return Ok(id);
     }
     let rule = "an id begins with a letter or '_' and holds letters, digits, '_', '.' and '-'";
-    Err(Fault::new(word.place, format!("{id}: invalid object id: {rule}")))
+    Err(format!("{id}: invalid object id: {rule}"))
 }
 
 /// A score in the CIB's own form, if the word is one: `inf` is INFINITY.

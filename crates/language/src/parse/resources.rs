@@ -50,7 +50,11 @@ fn agent(parser: &mut Parser<'_>) -> Parsed<()> {
     let word = parser.expect("an agent such as ocf:heartbeat:IPaddr2")?;
     let parts: Vec<&str> = word.text.split(':').collect();
     let (class, provider, kind) = match parts[..] {
-        [class, provider, kind] => (class.to_owned(), Some(provider.to_owned()), kind),
+        ["ocf", provider, kind] => ("ocf".to_owned(), Some(provider.to_owned()), kind),
+        [class @ ("systemd" | "service"), unit, ..] if unit.contains('@') => {
+            (class.to_owned(), None, &word.text[class.len() + 1..])
+        }
+        [_, _, _] => return Err(Fault::new(word.place, "only agents of the class ocf have a provider")),
         [class, kind] => (class.to_owned(), None, kind),
         [kind] => {
             let (class, provider) =
@@ -132,9 +136,12 @@ fn operation(parser: &mut Parser<'_>, list: NodeId) -> Parsed<()> {
     }
     loop {
         if parser.keyword("op_params") {
-            match parameters {
+            // a set with an id, score or rule stays apart from the operation's other parameters
+            let is_plain =
+                parser.peek().is_some_and(|it| it.assignment().is_some() && !it.text.starts_with('$'));
+            match parameters.take().filter(|_| is_plain) {
                 Some(parameters) => fill(parser, parameters, &ENDS)?,
-                None => parameters = Some(set(parser, operation, "instance_attributes", &ENDS)?),
+                None => _ = set(parser, operation, "instance_attributes", &ENDS)?,
             }
         } else if parser.keyword("op_meta") {
             set(parser, operation, "meta_attributes", &ENDS)?;

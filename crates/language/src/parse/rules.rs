@@ -88,7 +88,13 @@ fn expression(parser: &mut Parser<'_>, rule: NodeId) -> Parsed<()> {
     let value = parser.expect("the value to compare with")?;
     parser.set(expression, "operation", &comparison);
     parser.set(expression, "attribute", &first.text);
-    parser.set(expression, "value", &value.text);
+    match value.text.strip_suffix('}').and_then(|it| it.split_once('{')) {
+        Some((source @ ("literal" | "param" | "meta"), name)) => {
+            parser.set(expression, "value", name);
+            parser.set(expression, "value-source", source);
+        }
+        _ => parser.set(expression, "value", &value.text),
+    }
     if let Some(kind) = kind {
         parser.set(expression, "type", kind);
     }

@@ -41,7 +41,7 @@ pub(super) fn tag(parser: &mut Parser<'_>) -> Parsed<()> {
     let word = parser.expect("the id of this tag")?;
     let root = parser.root();
     let id = Word { text: word.text.trim_end_matches(':').to_owned(), ..word.clone() };
-    parser.set(root, "id", checked_id(&id)?);
+    parser.set(root, "id", super::own_id(&id)?);
     parser.take_if(|word| word.text == ":");
     let mut count = 0;
     while let Some(resource) = parser.take() {

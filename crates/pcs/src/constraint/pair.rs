@@ -132,7 +132,12 @@ pub fn colocation(configuration: &mut Configuration, words: &[String], force: bo
         if let Some(id) = option(&options, "id") {
             unused_id(configuration, id, "constraint id")?;
         }
-        check_options(&options, &["id", "influence", "node-attribute", "score"])?;
+        check_options(
+            &options,
+            &["id", "influence", "node-attribute", "rsc-role", "score", "with-rsc-role"],
+        )?;
+        let mut named = |name| option(&options, name).map(|it| checked_role(it, told)).transpose();
+        let (role, with_role) = (named("rsc-role")?.or(role), named("with-rsc-role")?.or(with_role));
         let score = checked_score(option(&options, "score").unwrap_or(plain_score))?;
         // only a score without a name is part of the id
         let usual = format!("colocation-{dependent}-{primary}-{plain_score}");

@@ -40,8 +40,12 @@ impl Context<'_> {
         }
         let mut session = self.session()?;
         let configuration = Configuration::new(session.cib()?);
-        let corosync = self.options.corosync_conf.is_some().then(|| hosts::configuration(self.options));
-        let corosync = corosync.transpose()?;
+        let corosync = match hosts::configuration(self.options) {
+            named if self.options.corosync_conf.is_some() => Some(named?),
+            // another daemon, such as a demo's, does not use this host's file
+            _ if std::env::var_os(client::SOCKET_VARIABLE).is_some() => None,
+            of_host => of_host.ok(),
+        };
         let (name, members) = match session.client() {
             _ if corosync.is_some() => {
                 let whole = corosync.clone().unwrap_or_default();

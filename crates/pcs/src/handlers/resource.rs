@@ -19,11 +19,8 @@ use crate::{
 impl Context<'_> {
     pub(crate) fn resource_status(&self, filter: &[&str], family: Family) -> Result<ExitCode> {
         let is_stonith = family == Family::Stonith;
-        if !filter.is_empty() || self.options.flag("--hide-inactive") {
-            return live::print_some_resources(&mut self.session()?, self.options, filter, is_stonith);
-        }
-        let code = live::print_resource_status(&mut self.session()?, is_stonith)?;
-        if is_stonith {
+        let code = live::print_resources(&mut self.session()?, self.options, filter, is_stonith)?;
+        if is_stonith && filter.is_empty() {
             print_lines(&show::level_section(&self.configuration()?))?;
         }
         Ok(code)
@@ -133,30 +130,35 @@ impl Context<'_> {
         })
     }
 
-    /// Asks the agent what it thinks of a resource's parameters.
+    /// Refuses parameters that the agent rejects, unless it rejects the present ones too.
     fn have_validated(&self, tried: &Configuration, id: &str) -> Result<()> {
-        let Some(resource) = tried.resource(id).filter(|found| tried.name(*found) == "primitive") else {
-            return Ok(());
+        let Some(reason) = self.rejection(tried, id)? else { return Ok(()) };
+        let lines: Vec<String> =
+            reason.lines().filter(|it| !it.is_empty()).map(|it| format!("  {it}")).collect();
+        let reason = lines.join("\n");
+        if self.rejection(&self.configuration()?, id)?.is_some() {
+            eprintln!("Warning: The resource was misconfigured before the update, and still is:\n{reason}");
+        } else if self.options.force {
+            eprintln!("Warning: Validation result from agent:\n{reason}");
+        } else {
+            return Err(Told::default()
+                .refuse(format!("Validation result from agent (use --force to override):\n{reason}")));
+        }
+        Ok(())
+    }
+
+    /// Why the agent rejects a resource's parameters.
+    fn rejection(&self, cib: &Configuration, id: &str) -> Result<Option<String>> {
+        let Some(resource) = cib.resource(id).filter(|found| cib.name(*found) == "primitive") else {
+            return Ok(None);
         };
-        let (catalog, agent) = (self.catalog(), tried.agent(resource));
+        let (catalog, agent) = (self.catalog(), cib.agent(resource));
         let metadata = catalog.metadata(&agent).unwrap_or_default();
         if !metadata.actions.iter().any(|action| action.name == "validate-all") {
-            return Ok(());
+            return Ok(None);
         }
-        let set = tried.child(resource, "instance_attributes");
-        let parameters = set.map(|set| tried.pairs(set)).unwrap_or_default();
-        let outcome = catalog.run_once(&agent, id, "validate-all", &parameters)?;
-        if outcome.code == 0 {
-            return Ok(());
-        }
-        let lines: Vec<String> = outcome.output.lines().map(|line| format!("  {line}")).collect();
-        let mut told = Told::default();
-        if self.options.force {
-            eprintln!("Warning: Validation result from agent:\n{}", lines.join("\n"));
-            return Ok(());
-        }
-        Err(told
-            .refuse(format!("Validation result from agent (use --force to override):\n{}", lines.join("\n"))))
+        let parameters = cib.child(resource, "instance_attributes").map(|set| cib.pairs(set));
+        Ok(catalog.validate(&agent, id, &parameters.unwrap_or_default())?)
     }
 
     pub(crate) fn meta(&self, words: &[String], family: Family) -> Result<ExitCode> {

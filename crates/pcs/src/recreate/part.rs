@@ -41,7 +41,11 @@ impl Part<'_> {
             it.child("rule").is_some() && it.children_named("rule").all(is_over)
         };
         let all = section.into_iter().flat_map(|section| configuration.document.element(section).children());
-        all.filter(is_meant).filter(|it| with_expired || !is_expired(it)).map(Element::id).collect()
+        let mut listed: Vec<NodeId> =
+            all.filter(is_meant).filter(|it| with_expired || !is_expired(it)).map(Element::id).collect();
+        // fencing levels, in the order in which they are tried
+        listed.sort_by_key(|it| configuration.attribute(*it, "index").parse::<u32>().ok());
+        listed
     }
 
     /// These elements of it as one object.

@@ -26,6 +26,11 @@ impl Typed {
             Family::Resource => &["op", "meta", "clone", "promotable", "bundle", "group"],
             Family::Stonith => &["op", "meta"],
         };
+        let words = &if family == Family::Resource {
+            crate::older::clone_keywords(words, options)
+        } else {
+            words.to_vec()
+        };
         let (parameters, mut parts) = sections(words, keywords);
         if options.flag("--future") {
             // there `meta` behind `clone` is the clone's
@@ -41,7 +46,7 @@ impl Typed {
         };
         let typed = Typed {
             meta: pairs_as_given(&of("meta"))?,
-            parameters: pairs_as_given(parameters).map_err(|failure| explain_master(failure, parameters))?,
+            parameters: pairs_as_given(parameters)?,
             operations: (parts.iter().filter(|(keyword, _)| *keyword == "op"))
                 .map(|(_, words)| read_operations(words))
                 .collect::<Result<Vec<_>>>()?
@@ -84,15 +89,6 @@ fn read_group(words: &[String]) -> Result<Parent> {
         }
     };
     Ok(Parent::Group { id: words[0].clone(), beside })
-}
-
-fn explain_master(failure: Failure, parameters: &[String]) -> Failure {
-    if parameters.iter().find(|word| !word.contains('=')).is_none_or(|word| word != "master") {
-        return failure;
-    }
-    failure.with_hint(
-        "Master/Slave resources have been renamed to promotable clones, please use the 'promotable' keyword instead of 'master'. See 'man pcs' -> Changes in pcs-0.10.",
-    )
 }
 
 /// `resource create` and `stonith create`.
@@ -184,9 +180,7 @@ fn parent_from_options(options: &Options) -> Result<Option<Parent>> {
         (None, Some(_)) if group.is_none() => return Err("you cannot use --after without --group".into()),
         _ => super::groups::beside(options)?,
     };
-    let group = group.map(|id| Parent::Group { id: id.to_owned(), beside });
-    let flag = ["--clone", "--master"].into_iter().find(|flag| options.flag(flag));
-    Ok(group.or(flag.map(|flag| read_clone(flag == "--master", &[])).transpose()?))
+    Ok(group.map(|id| Parent::Group { id: id.to_owned(), beside }))
 }
 
 fn read_clone(promotable: bool, words: &[String]) -> Result<Parent> {

@@ -228,7 +228,7 @@ impl Machine {
         expect(has(&list("lsb")?, "oldie"), || "oldie is not among lsb".to_owned())?;
         let about = |agent: &str| self.ok(&format!("systole crm_resource --show-metadata {agent}"));
         let text = about("systemd:simple")?;
-        expect(text.contains("A plain one") && text.contains("timeout=\"100s\""), || text.clone())?;
+        expect(text.contains("A plain one") && text.contains("timeout=\"100\""), || text.clone())?;
         for agent in ["lsb:oldie", "service:oldie"] {
             let text = about(agent)?;
             expect(text.contains("An init script") && text.contains("Default-Stop: 0 1 6"), || text.clone())?;

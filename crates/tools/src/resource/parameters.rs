@@ -8,6 +8,7 @@ use xml::{Document, Element};
 
 use super::moves::active_nodes;
 use super::{Call, verdict_alone};
+use crate::target::{clean_id, free_id};
 
 /// More than one attribute is meant.
 const MULTIPLE: u8 = 109;
@@ -345,8 +346,16 @@ impl<'r> Request<'r> {
         let kind = call.element(target).map_or("primitive", |it| it.name()).to_owned();
         let (set, pair) = match &found[..] {
             [] => {
-                let set = self.set.map_or_else(|| format!("{target}-{}", self.tag), str::to_owned);
-                let pair = self.pair.map_or_else(|| format!("{set}-{}", self.name), str::to_owned);
+                let is_own = |it: Element<'_>| {
+                    it.name() == self.tag && it.parent().and_then(|it| it.attr("id")) == Some(target)
+                };
+                let set = self.set.map_or_else(
+                    || free_id(&call.document, &format!("{target}-{}", self.tag), is_own),
+                    str::to_owned,
+                );
+                let usual = clean_id(&format!("{set}-{}", self.name));
+                let pair =
+                    self.pair.map_or_else(|| free_id(&call.document, &usual, |_| false), str::to_owned);
                 (Some(set), pair)
             }
             [only] => (self.set.map(str::to_owned), only.id.clone()),

@@ -1,10 +1,7 @@
-//! Debian's crmsh 4.4 was made for Pacemaker 2.1: it resets a shadow copy without `--force`, and takes an empty one for a
-//! CIB with `ms` and with several rules in a location. It has no way to say so, and others count on Pacemaker 3's answers.
+//! Debian's crmsh 4.4 was made for Pacemaker 2.1: it resets a shadow copy without `--force`. Other callers need that option,
+//! as with Pacemaker 3.
 
 use std::path::Path;
-
-/// The newest schema of Pacemaker 2.1.5.
-pub const SCHEMA: &str = "pacemaker-3.9";
 
 /// Whether crmsh has run this command, itself or through a shell.
 pub fn is_caller() -> bool {

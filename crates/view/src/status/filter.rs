@@ -88,7 +88,11 @@ fn holds(resources: &[ResourceStatus], id: &str) -> bool {
                     _ => false,
                 }),
                 ResourceStatus::Bundle(it) => {
-                    it.replicas.iter().any(|replica| replica.parts().any(|part| part.common.name == id))
+                    // the history of a bundle is shown as a whole, whichever part is asked for
+                    let parts = it.replicas.iter().flat_map(|it| {
+                        [it.ip.as_ref(), it.child.as_ref(), Some(&it.container), it.connection.as_ref()]
+                    });
+                    parts.flatten().any(|part| part.common.name == id)
                 }
             }
     })

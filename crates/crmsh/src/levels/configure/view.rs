@@ -25,11 +25,7 @@ impl Chosen {
     /// XML shows a member inside its container, so the whole container is edited.
     fn for_editing(mut self, work: &Work) -> Chosen {
         let cib = &work.edited;
-        let top = |it: &Listed| {
-            let containers =
-                cib.ancestors(it.element).take_while(|it| RESOURCE_TAGS.contains(&cib.name(*it)));
-            containers.last().unwrap_or(it.element)
-        };
+        let top = |it: &Listed| outermost(cib, it);
         self.named.clear();
         if self.as_xml {
             let tops: Vec<NodeId> = self.objects.iter().map(top).collect();
@@ -37,6 +33,11 @@ impl Chosen {
         }
         self
     }
+}
+
+fn outermost(cib: &Document, object: &Listed) -> NodeId {
+    let containers = cib.ancestors(object.element).take_while(|it| RESOURCE_TAGS.contains(&cib.name(*it)));
+    containers.last().unwrap_or(object.element)
 }
 
 fn chosen(work: &Work, shell: &Shell, words: &[&str]) -> Result<Chosen, Trouble> {
@@ -72,14 +73,10 @@ fn as_xml(document: &Document, chosen: &Chosen, hidden: &[String]) -> String {
     if let Some(status) = shown.child(shown.root(), "status") {
         shown.remove(status);
     }
-    let kept: Vec<NodeId> = chosen.objects.iter().map(|object| object.element).collect();
+    let kept: Vec<NodeId> = chosen.objects.iter().map(|object| outermost(document, object)).collect();
     let all: Vec<NodeId> = language::objects(document).into_iter().map(|object| object.element).collect();
     let is_kept = |element: NodeId| {
-        let within = document.ancestors(element).any(|above| kept.contains(&above));
-        within
-            || kept
-                .iter()
-                .any(|one| *one == element || document.ancestors(*one).any(|above| above == element))
+        kept.contains(&element) || document.ancestors(element).any(|above| kept.contains(&above))
     };
     for element in all.into_iter().filter(|element| !is_kept(*element)) {
         if shown.contains(element) {

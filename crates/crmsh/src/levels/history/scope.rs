@@ -85,15 +85,14 @@ fn script(past: &Past) -> String {
 }
 
 pub fn limit(shell: &mut Shell, given: &Given<'_>) -> Done {
-    let moment = |word: Option<&str>| word.map(moment).transpose();
+    let moment = |word: Option<&str>| word.map(|it| moment(it, shell.past.now())).transpose();
     let (from, to) = (moment(given.word(0))?, moment(given.word(1))?);
     (shell.past.from, shell.past.to) = (from, to);
     Ok(())
 }
 
 /// `-2H`, `-30M` and `-3D` count from now; others are dates.
-fn moment(word: &str) -> Result<i64, Trouble> {
-    let now = clock::now();
+fn moment(word: &str, now: DateTime) -> Result<i64, Trouble> {
     if let Some(back) = word.strip_prefix('-') {
         let time = if back.ends_with(['D', 'd']) { "" } else { "T" };
         if let Ok(duration) = Duration::parse(&format!("P{time}{}", back.to_uppercase())) {

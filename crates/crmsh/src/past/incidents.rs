@@ -1,0 +1,41 @@
+//! Nodes that joined, were lost or were fenced: from Systole's events, and from the logs in a report of Pacemaker.
+
+use client::Client;
+
+use super::{Past, log};
+
+/// How Pacemaker logs these.
+const PHRASES: [&str; 5] =
+    ["state is now lost", "state is now member", "will be fenced", "was terminated", "was not terminated"];
+
+/// Times and lines, for these nodes or else for all.
+pub fn incidents(past: &Past, nodes: &[&str]) -> Vec<(i64, String)> {
+    let is_meant = |name: &str| nodes.is_empty() || nodes.contains(&name);
+    let mut found = Vec::new();
+    for event in events(past).iter().filter(|it| matches!(&*it.kind, "membership" | "fence")) {
+        let names = ["came", "lost", "target"].into_iter().filter_map(|it| event.fields.get(it));
+        if names.flat_map(|it| it.lines()).any(is_meant) {
+            let time = i64::try_from(event.time_ms / 1000).unwrap_or_default();
+            found.push((time, format!("{}  {}: {}", past.time(time), event.node, event.message)));
+        }
+    }
+    for line in past.report.iter().flat_map(|_| log::lines(past).unwrap_or_default()) {
+        let subject =
+            PHRASES.iter().find_map(|it| line.text.split_once(it)?.0.split_whitespace().next_back());
+        if subject.is_some_and(is_meant) {
+            found.extend(line.time.map(|time| (time, line.text)));
+        }
+    }
+    found
+}
+
+fn events(past: &Past) -> Vec<api::Event> {
+    let Some(folder) = &past.report else {
+        let stored = Client::connect(Client::default_socket()).and_then(Client::past_events);
+        return stored.map(|(events, _)| events).unwrap_or_default();
+    };
+    log::of_report(folder, &["events.jsonl"], 3)
+        .lines()
+        .filter_map(|it| serde_json::from_str(it).ok())
+        .collect()
+}
