@@ -9,7 +9,7 @@ rm -f /run/%{name}.enable
 [ ! -L /etc/systemd/system/multi-user.target.wants/%{unit} ] || touch /run/%{name}.enable
 # Stop it while its own tools are there: agents need them.
 if [ -d /run/systemd/system ] && systemctl is-active --quiet %{unit}; then
-    echo "%{name}: stopping %{unit}, and waiting for what it runs"
+    echo "%{name}: stopping %{unit}, and waiting for its resources"
     systemctl stop %{unit} || :
 fi
 

@@ -53,7 +53,7 @@ pub enum MetadataError {
     #[error("agent {0} is not installed on this node")]
     NotInstalled(String),
     /// It did not answer well.
-    #[error("agent {agent} gave no metadata: {reason}")]
+    #[error("agent {agent} returned no metadata: {reason}")]
     Failed {
         /// Which.
         agent: String,
@@ -61,7 +61,7 @@ pub enum MetadataError {
         reason: String,
     },
     /// Its answer is not XML.
-    #[error("the metadata of agent {agent} is not understood: {error}")]
+    #[error("cannot parse the metadata of agent {agent}: {error}")]
     Malformed {
         /// Which.
         agent: String,
@@ -145,7 +145,7 @@ impl Agents {
         }
         if agent.class == Class::Ocf && !is_known_version(metadata.version.as_deref()) {
             let version = metadata.version.as_deref().unwrap_or("none");
-            tracing::warn!(%agent, version, "an OCF version that is not known: taken for 1.0 or 1.1");
+            tracing::warn!(%agent, version, "unknown OCF version, assuming 1.0 or 1.1");
         }
         Ok(metadata)
     }

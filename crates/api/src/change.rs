@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// One change of the configuration by somebody: an element of the answer of `GET /v1/changes`.
+/// One configuration change: an element of the answer of `GET /v1/changes`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Change {
@@ -65,7 +65,7 @@ pub struct Difference {
     pub text: String,
 }
 
-/// What became of something.
+/// The kind of a difference.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
@@ -78,7 +78,7 @@ pub enum DifferenceKind {
     Changed,
 }
 
-/// Patch sets that repeat a change, and that take it back from the configuration that it led to.
+/// Patch sets that apply and revert a change.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Patches {
@@ -100,13 +100,13 @@ pub struct ChangesQuery {
     pub patches: bool,
 }
 
-/// `POST /v1/changes/undo`: takes one change back; later ones stay.
+/// `POST /v1/changes/undo`: undoes one change and keeps later ones.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Undo {
     /// Number of the change.
     pub number: u64,
-    /// Check everything, change nothing.
+    /// Validate the request without changing anything.
     #[serde(default)]
     pub dry_run: bool,
 }

@@ -42,28 +42,28 @@ pub const INVOCATION_HEADER: &str = "x-invocation";
 /// Longest request body a node accepts, in bytes. A ten-thousand-resource configuration is about a third of it.
 pub const MAX_BODY: usize = 32 << 20;
 
-/// A refusal or failure, the body of every answer outside 2xx.
+/// An error: the body of every non-2xx response.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Problem {
-    /// Stable machine word, such as `permission-denied`, `no-such-object`, `invalid-xml`, `schema`, `old-version`.
+    /// Stable error code, such as `permission-denied`, `no-such-object`, `invalid-xml`, `schema`, `old-version`.
     pub code: String,
-    /// A stable word that refines `code`, if there is one: `masked-value`.
+    /// A stable code that refines `code`, if there is one: `masked-value`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-    /// Exit code of the classic tools for this refusal (rule 5a.2.1: 4 permission, 105 no such object, …).
+    /// Exit code of the classic tools for this error (4 permission, 105 no such object, …).
     pub exit_code: u8,
-    /// One sentence for people: what is wrong.
+    /// Human-readable error message.
     pub message: String,
-    /// Further lines: where, and what to do.
+    /// Further lines: the location and a suggested fix.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub details: Vec<String>,
-    /// Place in the XML that was sent, if the problem has one.
+    /// Position in the XML that was sent, if the problem has one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub place: Option<Place>,
 }
 
-/// A place in a text: both count from 1.
+/// A position in a text; line and column start at 1.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Place {
@@ -107,7 +107,7 @@ impl std::fmt::Display for Problem {
 
 impl std::error::Error for Problem {}
 
-/// Version of the configuration, compared in field order (rule 4.23.2).
+/// Version of the configuration, compared in field order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Version {
@@ -128,15 +128,15 @@ pub enum CibOperation {
     Create,
     /// Merge into the element with the same id.
     Modify,
-    /// Put the sent element in the place of the existing one.
+    /// Replace the existing element.
     Replace,
     /// Remove the element that matches (or all that match an XPath, with `delete_all`).
     Delete,
     /// Apply a patchset (`diff` element).
     Patch,
-    /// Raise `epoch` without another change.
+    /// Increment `epoch` without any other change.
     Bump,
-    /// Bring the document to the newest schema.
+    /// Upgrade the document to the newest schema.
     Upgrade,
     /// Empty the configuration.
     Erase,
@@ -156,7 +156,7 @@ pub struct CibChange {
     /// Target chosen by XPath instead of by section and id.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub xpath: Option<String>,
-    /// The element to create, merge, put or remove, as text.
+    /// The element to create, merge, replace or remove, as text.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub xml: Option<String>,
     /// `modify`: create what does not exist (`--allow-create`).
@@ -168,7 +168,7 @@ pub struct CibChange {
     /// `delete` by XPath: all matches, not just one (`--delete-all`).
     #[serde(default)]
     pub delete_all: bool,
-    /// Changes nothing: what would be refused without it is refused. Taken because `cibadmin --force` always was.
+    /// Has no effect. Accepted for compatibility with `cibadmin --force`.
     #[serde(default)]
     pub force: bool,
     /// `commit`: the changes, in order.
@@ -178,10 +178,10 @@ pub struct CibChange {
     /// The version that the change was made for: refused if the configuration has changed since. `num_updates` is ignored.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expect: Option<Version>,
-    /// Check everything, change nothing.
+    /// Validate the request without changing anything.
     #[serde(default)]
     pub dry_run: bool,
-    /// Name of the tool, recorded in `update-client` (rule 4.23.4).
+    /// Name of the tool, recorded in `update-client`.
     #[serde(default)]
     pub client: String,
 }
@@ -214,10 +214,10 @@ pub struct CibChanged {
     pub version: Version,
     /// Whether the configuration was changed, not only the status.
     pub configuration: bool,
-    /// A dry run: what the document would be.
+    /// For a dry run: the resulting document.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub xml: Option<String>,
-    /// What was accepted with a remark.
+    /// Warnings about the accepted change.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
 }
@@ -243,12 +243,12 @@ pub struct Status {
     pub cluster: Option<String>,
     /// `offline`, `starting`, `joining`, `member`, `dc`, `leaving`, `failed`.
     pub state: String,
-    /// Name of the DC, if one is settled.
+    /// Name of the DC, if one has been elected.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub dc: Option<String>,
     /// Whether this partition has quorum.
     pub quorate: bool,
-    /// How quorum comes about, as Corosync tells it; none on the embedded bus.
+    /// Quorum details from Corosync; absent on the embedded bus.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub quorum: Option<Quorum>,
     /// Every configured node and its state as this node sees it.
@@ -262,23 +262,23 @@ pub struct Status {
     pub operations: Vec<RunningOperation>,
     /// Recurring monitors of this node.
     pub recurring: usize,
-    /// The last plan has been carried out and nothing has happened since.
+    /// The cluster is idle: the last transition is complete and nothing has happened since.
     pub settled: bool,
-    /// Fencing operations, as all nodes remember them.
+    /// The cluster-wide fencing history.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub fencing: Vec<Fencing>,
     /// Fence devices that were registered with this node only.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub registered: Vec<FenceDevice>,
-    /// How soon lost hosts are noticed; none on the embedded bus.
+    /// Failure detection times for hosts; absent on the embedded bus.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failover: Option<Failover>,
     /// Sequence number of the newest event of the journal.
     pub last_event: u64,
-    /// How long plans took since this daemon started.
+    /// Transition statistics since this daemon started.
     #[serde(default)]
     pub plans: PlanTimes,
-    /// Open problems of this daemon: a damaged configuration file that was replaced, a full disk, …
+    /// Active problems of this daemon: a damaged configuration file that was replaced, a full disk, …
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub problems: Vec<String>,
     /// Operations that the interlock refuses until it has a proof. They are among the problems too.
@@ -315,19 +315,19 @@ pub struct InterlockRefusal {
     pub text: String,
 }
 
-/// Plans with actions, each timed until the cluster was settled or another plan took over.
+/// Statistics of non-empty transitions, each timed until the cluster was idle or the next one began.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct PlanTimes {
-    /// How many have ended.
+    /// Number of finished transitions.
     pub count: u64,
-    /// Milliseconds of all of them.
+    /// Their total duration in milliseconds.
     pub total_ms: u64,
-    /// Milliseconds of the last one.
+    /// Duration of the last one in milliseconds.
     pub last_ms: u64,
 }
 
-/// How quorum comes about.
+/// Votes and quorum options.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Quorum {
@@ -337,15 +337,15 @@ pub struct Quorum {
     pub total_votes: u32,
     /// Votes that quorum needs.
     pub needed_votes: u32,
-    /// Options in force: `two_node`, `wait_for_all`, `last_man_standing`, `auto_tie_breaker`, `allow_downscale`.
+    /// Active options: `two_node`, `wait_for_all`, `last_man_standing`, `auto_tie_breaker`, `allow_downscale`.
     pub modes: Vec<String>,
-    /// The quorum device in words, if one is registered.
+    /// Description of the quorum device, if one is registered.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub device: Option<String>,
 }
 
 impl Quorum {
-    /// One line for people.
+    /// Human-readable message.
     #[must_use]
     pub fn line(&self) -> String {
         let mut text = format!(
@@ -362,36 +362,36 @@ impl Quorum {
     }
 }
 
-/// A fencing operation (rule 4.62.1).
+/// A fencing operation.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Fencing {
     /// Unique id.
     pub id: String,
-    /// Node acted on.
+    /// Target node.
     pub target: String,
     /// `off`, `reboot` or `on`.
     pub action: String,
-    /// Who asked.
+    /// The requesting client.
     pub client: String,
     /// Node that owns the operation.
     pub origin: String,
     /// Node that ran the agent, `a human` for a confirmation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub executor: Option<String>,
-    /// Devices that were used with success.
+    /// Devices that were used successfully.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub devices: Vec<String>,
     /// `pending`, `done` or `failed`.
     pub state: String,
-    /// While it is pending: `querying`, `executing`, or `duplicate` if an equal one is waited for.
+    /// While it is pending: `querying`, `executing`, or `duplicate` if it is waiting for an identical operation.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub phase: String,
-    /// It was not carried out by itself: an equal one was under way.
+    /// It was merged with an identical pending operation.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub merged: bool,
-    /// The target was heard after this had been announced as done: the device lies, or cuts off something
-    /// else than power.
+    /// The target was still running after success was reported: the device is faulty, or cuts off something other than
+    /// power.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub survived: bool,
     /// Its devices were reconfigured since it was requested.
@@ -400,7 +400,7 @@ pub struct Fencing {
     /// Why the cluster fenced the node; absent if a client asked for it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cause: Option<String>,
-    /// Seconds since 1970-01-01 UTC of its end, of the request while pending.
+    /// Completion time (request time while pending), in seconds since 1970-01-01 UTC.
     pub at: i64,
     /// The same in milliseconds.
     #[serde(default)]
@@ -433,12 +433,12 @@ pub struct Member {
     /// Its feature set, if it is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub feature_set: Option<String>,
-    /// Why its manager, which is there, takes no part: it speaks another protocol, say.
+    /// Why its running cluster manager cannot join, such as an incompatible protocol.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problem: Option<String>,
 }
 
-/// The transition being carried out.
+/// The transition in progress.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Transition {
@@ -448,7 +448,7 @@ pub struct Transition {
     pub total: u32,
     /// Actions confirmed.
     pub done: u32,
-    /// Actions sent and not confirmed, as `OPERATION_KEY on NODE`: what is waited for.
+    /// Pending actions, as `OPERATION_KEY on NODE`.
     pub waiting_for: Vec<String>,
     /// Why it was aborted, if it was.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -469,20 +469,20 @@ pub struct RunningOperation {
     pub running_ms: u64,
 }
 
-/// How much an event matters to the one on call.
+/// The severity of an event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum Severity {
     /// Detail.
     Debug,
-    /// Normal working.
+    /// Normal operation.
     Info,
     /// Something changed that an administrator may want to know.
     Notice,
-    /// Something is wrong, the cluster deals with it.
+    /// A problem that the cluster handles itself.
     Warning,
-    /// Something is wrong and needs somebody.
+    /// A problem that needs an administrator.
     Error,
 }
 
@@ -498,11 +498,11 @@ pub struct Event {
     pub node: String,
     /// Weight.
     pub severity: Severity,
-    /// Stable word: `membership`, `dc`, `join`, `cib`, `transition`, `operation`, `fence`, `attribute`, `daemon`, …
+    /// Stable event kind: `membership`, `dc`, `join`, `cib`, `transition`, `operation`, `fence`, `attribute`, `daemon`, …
     pub kind: String,
-    /// One line for people.
+    /// Human-readable message.
     pub message: String,
-    /// The same as data; names depend on the kind.
+    /// Structured data; the names depend on the kind.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub fields: BTreeMap<String, String>,
 }
@@ -526,7 +526,7 @@ pub struct EventQuery {
     /// Only entries after this sequence number; absent: only new ones. 0: all that are kept.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<u64>,
-    /// End the answer after the kept entries instead of waiting for new ones.
+    /// End the response after the stored entries instead of waiting for new ones.
     #[serde(default)]
     pub no_follow: bool,
 }
@@ -541,15 +541,15 @@ pub struct CibQuery {
     /// Only what this XPath selects; several results are wrapped in `xpath-query`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub xpath: Option<String>,
-    /// Leave out the children of what is returned.
+    /// Omit the children of the returned elements.
     #[serde(default)]
     pub no_children: bool,
-    /// With `xpath`: only the paths of what is selected.
+    /// With `xpath`: only the paths of the matches.
     #[serde(default)]
     pub paths_only: bool,
 }
 
-/// `POST /v1/attributes`: change a node attribute (rules 4.27.1 to 4.27.6).
+/// `POST /v1/attributes`: change a node attribute.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct AttributeChange {
@@ -564,19 +564,19 @@ pub struct AttributeChange {
     /// `name` is an extended regular expression over existing names.
     #[serde(default)]
     pub pattern: bool,
-    /// Leave the value, change only the dampening.
+    /// Keep the value and change only the dampening.
     #[serde(default)]
     pub only_dampening: bool,
-    /// Leave the value, write all values to the configuration document again.
+    /// Keep the value and write all values to the CIB again.
     #[serde(default)]
     pub refresh: bool,
-    /// Damping of this attribute in milliseconds, if it is to be set.
+    /// Dampening of this attribute in milliseconds, if it is to be set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub dampening_ms: Option<u64>,
     /// Set id in the status section instead of `status-NODEID`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub set: Option<String>,
-    /// Keep it out of the configuration document.
+    /// Do not write it to the CIB.
     #[serde(default)]
     pub private: bool,
     /// Change `name` as utilization attribute.
@@ -596,7 +596,7 @@ pub struct Attribute {
     pub value: String,
 }
 
-/// Query of `GET /v1/attributes`: transient attributes as this node's memory has them.
+/// Query of `GET /v1/attributes`: transient attributes from this node's memory.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
 pub struct AttributeQuery {
@@ -608,12 +608,12 @@ pub struct AttributeQuery {
     pub name: Option<String>,
 }
 
-/// `POST /v1/operations`: administrative verbs that are more than a change of the configuration.
+/// `POST /v1/operations`: administrative operations that are more than a change of the configuration.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(tag = "operation", rename_all = "snake_case")]
 pub enum Operation {
-    /// Forget failures and probe again (rule 4.36.1).
+    /// Clear failures and reprobe.
     Cleanup {
         /// Resource; none: all.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -628,7 +628,7 @@ pub enum Operation {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         interval_ms: Option<u64>,
     },
-    /// Forget the whole history and probe again (rule 4.36.2).
+    /// Clear the whole operation history and reprobe.
     Refresh {
         /// Resource; none: all.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -637,7 +637,7 @@ pub enum Operation {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         node: Option<String>,
     },
-    /// Pretend that a running resource failed (rule 4.36.3).
+    /// Mark a running resource as failed.
     Fail {
         /// Resource.
         resource: String,
@@ -663,46 +663,46 @@ pub enum Operation {
         /// On or off.
         on: bool,
     },
-    /// Stop the answering node's resources and end its daemon (rule 4.34.1). Answered at once.
+    /// Stop this node's resources and its daemon. Returns immediately.
     Shutdown {
         /// Do not wait for the resources.
         #[serde(default)]
         now: bool,
     },
-    /// Fence a node on an administrator's demand (rule 4.50.1).
+    /// Fence a node at an administrator's request.
     Fence {
         /// Target.
         node: String,
         /// `off`, `reboot` or `on`.
         action: String,
-        /// Time allowed in milliseconds (120 s unless told).
+        /// Timeout in milliseconds (default: 120 s).
         #[serde(default, skip_serializing_if = "Option::is_none")]
         timeout_ms: Option<u64>,
-        /// Milliseconds to wait before; none: no delays at all, the devices' own included.
+        /// Delay in milliseconds; if absent, all delays are skipped, including those of the devices.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         delay_ms: Option<u64>,
-        /// A success of the same action this many seconds ago counts.
+        /// Do nothing if the same action succeeded within this many seconds.
         #[serde(default)]
         tolerance_s: u64,
-        /// Who asks, for the record.
+        /// Client name for the fencing history.
         #[serde(default)]
         client: String,
     },
-    /// Say that a human has made sure that the node is down (rule 4.63.1).
+    /// Confirm manually that the node is down.
     ConfirmFenced {
         /// Target.
         node: String,
     },
-    /// Forget finished fencing operations.
+    /// Clear finished operations from the fencing history.
     ForgetFencing {
         /// Target; none: all.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         node: Option<String>,
     },
-    /// Register a fence device with the answering node only, until its daemon ends; one of the same name is
-    /// replaced (rule 4.50.2). Only for root.
+    /// Register a fence device with the answering node only, until its daemon exits; one of the same name is replaced.
+    /// Only for root.
     RegisterFenceDevice(FenceDevice),
-    /// Forget a registered fence device; what the configuration says of it holds again.
+    /// Deregister a fence device; its definition in the CIB, if any, applies again.
     DeregisterFenceDevice {
         /// Its id.
         device: String,
@@ -716,34 +716,34 @@ pub enum Operation {
         /// Devices, all of which are needed.
         devices: Vec<String>,
     },
-    /// Forget what was registered for a level.
+    /// Deregister a fencing level.
     DeregisterFenceLevel {
         /// As it was registered.
         target: String,
         /// 1 to 9; 0: all levels.
         level: u32,
     },
-    /// Grant, revoke or hold back a ticket.
+    /// Grant or revoke a ticket, or put it in standby.
     Ticket {
         /// Its id.
         ticket: String,
         /// Grant or revoke.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         granted: Option<bool>,
-        /// Hold back or not.
+        /// Put in standby or activate.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         standby: Option<bool>,
     },
-    /// Answered when the cluster has nothing to do and nothing under way.
+    /// Returns when the cluster is idle.
     WaitSettled,
-    /// Forget a node that is down (`crm_node -R`).
+    /// Remove a node that is down (`crm_node -R`).
     RemoveNode {
         /// Node name.
         node: String,
     },
 }
 
-/// A fence device that a node knows beside the configuration.
+/// A fence device that is registered with a node, outside the CIB.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct FenceDevice {
@@ -751,8 +751,8 @@ pub struct FenceDevice {
     pub device: String,
     /// File name of the agent.
     pub agent: String,
-    /// As in the resource's `instance_attributes`. Who may not register devices is shown only how the
-    /// cluster uses it (`pcmk_…`), for the others may be secret.
+    /// As in the resource's `instance_attributes`. Users who may not register devices see only the `pcmk_…` parameters,
+    /// because the others may be secret.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub parameters: BTreeMap<String, String>,
 }
@@ -761,7 +761,7 @@ pub struct FenceDevice {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Done {
-    /// What was done, one line each, for people.
+    /// Human-readable results, one per line.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub messages: Vec<String>,
 }

@@ -25,7 +25,7 @@ impl fmt::Debug for SignIn {
     }
 }
 
-/// Somebody who has signed in.
+/// The session of a signed-in user.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Session {

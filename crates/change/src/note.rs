@@ -140,7 +140,7 @@ impl fmt::Display for Note {
             }
             Note::NoSuchNode { node } => write!(f, "there is no node '{node}'"),
             Note::NoSuchResource { id } => write!(f, "there is no resource '{id}'"),
-            Note::IdTaken { id, .. } => write!(f, "there is something with the id '{id}' already"),
+            Note::IdTaken { id, .. } => write!(f, "the id '{id}' is already in use"),
             Note::BadId { problem, .. } => f.write_str(problem),
             Note::NoSuchResourceOrTag { id } => write!(f, "there is no resource or tag '{id}'"),
             Note::NoSuchConstraints { ids } => write!(f, "there is no constraint '{}'", ids.join("', '")),
@@ -159,21 +159,21 @@ impl fmt::Display for Note {
             Note::UnknownMeta { name, near } => {
                 write!(f, "the meta attribute '{name}' has no effect{}", hint(near))
             }
-            Note::NoWholeNumber { name, value } => write!(f, "{name}={value} is not a whole number"),
+            Note::NoWholeNumber { name, value } => write!(f, "{name}={value} is not an integer"),
             Note::UtilizationIgnored => {
                 f.write_str("utilization has no effect until the option 'placement-strategy' is set")
             }
             Note::Unmanaged { id } => write!(f, "'{id}' is unmanaged"),
-            Note::Unmonitored { id } => write!(f, "'{id}' has no monitor that is on"),
+            Note::Unmonitored { id } => write!(f, "'{id}' has no enabled monitor"),
             Note::Tagged { id, tags } => {
-                write!(f, "'{id}' cannot go while a tag names it: '{}'", tags.join("', '"))
+                write!(f, "'{id}' cannot be removed while a tag refers to it: '{}'", tags.join("', '"))
             }
             Note::InsideContainer { id, kind, container } => {
-                write!(f, "'{id}' is part of the {kind} '{container}': constrain that")
+                write!(f, "'{id}' is part of the {kind} '{container}': use that in the constraint")
             }
-            Note::SameGroup => f.write_str("the resources of a group are ordered already"),
-            Note::DuplicateConstraint { id } => write!(f, "the constraint '{id}' says the same"),
-            Note::ConstraintRemoved { id } => write!(f, "the constraint '{id}' went as well"),
+            Note::SameGroup => f.write_str("the resources of a group are already ordered"),
+            Note::DuplicateConstraint { id } => write!(f, "this duplicates the constraint '{id}'"),
+            Note::ConstraintRemoved { id } => write!(f, "the constraint '{id}' is removed as well"),
             Note::ResourceRemoved { id } => write!(f, "the resource '{id}' is removed"),
             Note::NoSuchId { id } => write!(f, "'{id}' does not exist"),
             Note::WrongKind { id, expected } => write!(f, "'{id}' is not a {expected}"),

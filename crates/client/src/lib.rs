@@ -29,7 +29,7 @@ pub const SOCKET_VARIABLE: &str = "SYSTOLE_SOCKET";
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// Nothing listens on the socket.
-    #[error("the cluster is not running on this node (nobody answers on {path}): {hint}")]
+    #[error("the cluster is not running on this node (nothing is listening on {path}): {hint}")]
     NotRunning {
         /// Socket asked.
         path: PathBuf,
@@ -46,7 +46,7 @@ pub enum Error {
     #[error("{0}")]
     Refused(api::Problem),
     /// No answer in time; whether a change was made is unknown.
-    #[error("no answer from {path} within {seconds} s (the node may be busy; see `systole events`)")]
+    #[error("no response from {path} within {seconds} s (the node may be busy; see `systole events`)")]
     Timeout {
         /// Socket asked.
         path: PathBuf,
@@ -233,7 +233,7 @@ impl Client {
     /// Any path, as text: for `systole api GET PATH` and tests.
     pub fn get_text(&mut self, path: &str, query: &[(String, String)]) -> Result<String> {
         let body = self.send("GET", &target(path, query), None)?;
-        String::from_utf8(body).map_err(|_| self.broken("the answer is not UTF-8"))
+        String::from_utf8(body).map_err(|_| self.broken("the response is not UTF-8"))
     }
 
     fn get<T: serde::de::DeserializeOwned>(&mut self, path: &str, query: &[(String, String)]) -> Result<T> {
@@ -257,7 +257,7 @@ impl Client {
 
     fn decode<T: serde::de::DeserializeOwned>(&self, body: &[u8]) -> Result<T> {
         serde_json::from_slice(body)
-            .map_err(|error| self.broken(&format!("the answer is not understood: {error}")))
+            .map_err(|error| self.broken(&format!("cannot parse the response: {error}")))
     }
 
     fn broken(&self, message: &str) -> Error {

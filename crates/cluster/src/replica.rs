@@ -160,7 +160,7 @@ impl Replica {
             .err()
             .filter(|problem| matches!(problem, cib::upgrade::UpgradeError::UnknownSchema(_)))?;
         Some(format!(
-            "the stored CIB cannot be used: {problem}. Upgrade this program; or, to take what the other nodes have, \
+            "the stored CIB cannot be used: {problem}. Upgrade this program; or, to use the other nodes' CIB, \
              remove cib.xml and cib.xml.sig"
         ))
     }
@@ -610,7 +610,7 @@ impl Replica {
         let denied = |message: &str| Refusal { code: RefusalCode::Denied, message: message.to_owned() };
         let parts = match request.right() {
             Right::Root if client.restricted => {
-                return Err(denied("this may be done by root only, or by the cluster's own user"));
+                return Err(denied("only root or the cluster user may do this"));
             }
             Right::WholeCib if self.partial_reader(client).is_some() => {
                 return Err(denied("this needs permission to read and change the CIB as a whole"));

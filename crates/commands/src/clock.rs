@@ -70,7 +70,7 @@ pub fn moment(text: &str) -> Result<i64, String> {
     let found = text.parse::<jiff::Timestamp>().ok().or(zoned.map(|time| time.timestamp()));
     found
         .map(|time| time.as_millisecond())
-        .ok_or_else(|| "write 03:10, '2026-12-24 03:10' or '20m ago'".to_owned())
+        .ok_or_else(|| "expected 03:10, '2026-12-24 03:10' or '20m ago'".to_owned())
 }
 
 /// The local date of an event.

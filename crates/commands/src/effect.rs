@@ -115,6 +115,6 @@ impl Declared {
 
     /// The message that refuses `--dry-run`.
     pub fn no_dry_run(&self) -> String {
-        format!("'{}' cannot be tried with --dry-run: nothing was done", self.name)
+        format!("'{}' does not support --dry-run: nothing was done", self.name)
     }
 }

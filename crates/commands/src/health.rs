@@ -18,8 +18,8 @@ use crate::fencing::record;
 const NEVER_RESET: &str =
     "watchdog fencing of two nodes is unsafe unless one of them loses quorum in a split";
 
-const NO_CLUSTER: &str = "this host is in no cluster yet, and runs Corosync's example configuration: \
-    run 'systole cluster init NAME' or 'systole cluster join'";
+const NO_CLUSTER: &str = "this host is not in a cluster yet, and runs Corosync's example configuration: run 'systole cluster init NAME' \
+    or 'systole cluster join'";
 
 /// The assessment of a cluster now. `live` is `None` for a file.
 pub fn assess(configuration: &Configuration, live: Option<&api::Status>) -> Health {

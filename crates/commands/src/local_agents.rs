@@ -51,7 +51,7 @@ impl LocalAgents {
     /// What runs agents; nothing while a command is only tried, for they would do what they are told.
     fn effective(&self) -> Result<&tokio::runtime::Runtime, String> {
         if crate::copies::are_used() {
-            return Err("agents are not run by a command that is only tried (--dry-run)".to_owned());
+            return Err("agents are not run with --dry-run".to_owned());
         }
         self.runtime()
     }

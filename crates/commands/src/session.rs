@@ -79,7 +79,7 @@ impl Session {
             Source::Live(client) => Ok(client),
             Source::File(path) => Err(Problem::new(
                 1,
-                format!("this needs the live cluster, and the CIB is the file {}", path.display()),
+                format!("this needs the live cluster, but the CIB is the file {}", path.display()),
             )),
         }
     }

@@ -147,7 +147,7 @@ impl Shell {
         match read {
             Ok(statements) if self.is_understood(&statements) => self.script(&statements),
             Ok(_) => {
-                self.say.error(format!("{}: nothing of it was carried out", path.display()));
+                self.say.error(format!("{}: nothing was executed", path.display()));
                 false
             }
             Err(message) => {

@@ -95,7 +95,7 @@ impl Work {
         let changed = select(&self.edited, &self.original, &["changed"]).unwrap_or_default();
         let has_primitives = objects(&self.edited).iter().any(|object| object.kind == "primitive");
         if has_primitives && !self.is_sound(&changed, shell) && !self.is_wanted_anyway(shell) {
-            let hint = "nothing is committed; 'commit force' or 'crm --force' does it in spite of that";
+            let hint = "nothing is committed; 'commit force' or 'crm --force' overrides this";
             let is_read = std::io::IsTerminal::is_terminal(&std::io::stderr());
             return Err(if is_read { Trouble::general(hint) } else { Trouble::told() });
         }

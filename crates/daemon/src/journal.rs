@@ -382,7 +382,7 @@ fn words(kind: &EventKind) -> String {
             let what = if *configuration { "configuration" } else { "status" };
             format!("{what} changed to {version} by {asker}")
         }
-        EventKind::Requested { request, asker } => format!("{request}, asked by {asker}"),
+        EventKind::Requested { request, asker } => format!("{request}, requested by {asker}"),
         EventKind::AttributeChanged { name, node, value: Some(value), asker } => {
             format!("{name}={value} on {node}{}", by(asker))
         }
@@ -408,7 +408,7 @@ fn words(kind: &EventKind) -> String {
         }
         EventKind::FenceStarted(record) => {
             let user = record.user.as_ref().map(|user| format!("{user} with ")).unwrap_or_default();
-            format!("fencing: {} of {} asked by {user}{}", record.action, record.target, record.client)
+            format!("fencing: {} of {} requested by {user}{}", record.action, record.target, record.client)
         }
         EventKind::FenceDone(record) => fence_end(record),
         EventKind::Interlock(report) => report.to_string(),

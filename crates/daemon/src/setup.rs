@@ -343,7 +343,7 @@ async fn finish(
     match ending {
         Ending::Left { code, reason } => {
             let severity = if code == 0 { Severity::Notice } else { Severity::Error };
-            journal.daemon(severity, format!("the daemon ends with exit code {code}: {reason}"));
+            journal.daemon(severity, format!("the daemon stops with exit code {code}: {reason}"));
             // the driver, and with it the storage thread's channel, is gone; let the last write end
             let _ = tokio::task::spawn_blocking(move || storage.join()).await;
             // and watchers read the last words

@@ -84,14 +84,14 @@ impl Supervision {
                 return Ok(code);
             }
             if let Some(action) = self.fail_fast {
-                eprintln!("systole daemon: {}: PCMK_fail_fast: this host is brought down", describe(ended));
+                eprintln!("systole daemon: {}: PCMK_fail_fast: bringing this host down", describe(ended));
                 end::panic(action, &self.state);
                 return Ok(PANICKED);
             }
             if begun.elapsed() >= LIVED {
                 pause = Duration::ZERO;
             }
-            eprintln!("systole daemon: {}: starting it again", describe(ended));
+            eprintln!("systole daemon: {}: restarting it", describe(ended));
             std::thread::sleep(pause);
             if signals.asked() {
                 return Ok(0);
@@ -188,9 +188,9 @@ fn last_word(ended: ExitStatus, asked: bool) -> Option<i32> {
 
 fn describe(status: ExitStatus) -> String {
     match (status.code(), status.signal()) {
-        (Some(code), _) => format!("the daemon ended with code {code}"),
-        (None, Some(signal)) => format!("the daemon was ended by signal {signal}"),
-        (None, None) => "the daemon ended".to_owned(),
+        (Some(code), _) => format!("the daemon exited with code {code}"),
+        (None, Some(signal)) => format!("the daemon was killed by signal {signal}"),
+        (None, None) => "the daemon exited".to_owned(),
     }
 }
 
@@ -280,7 +280,7 @@ fn end_if_it_hangs(pid: Pid, handle: &OwnedFd, state: &Path) {
     // a question that is not answered takes its time itself
     while !has_ended(handle, Some(if pulse.is_felt() { pulse::PAUSE } else { Duration::ZERO })) {
         if let Err(reason) = pulse.feel() {
-            eprintln!("systole daemon: {reason}: it is killed");
+            eprintln!("systole daemon: {reason}: killing it");
             let _ = kill_process(pid, Signal::KILL);
             return;
         }
@@ -311,13 +311,13 @@ pub fn watch_supervisor(supervisor: u32, arguments: Vec<String>) {
             });
             match started {
                 Ok(mut child) => drop(child.wait()),
-                Err(error) => tracing::error!(%error, "no new supervisor can be started"),
+                Err(error) => tracing::error!(%error, "cannot start a new supervisor"),
             }
             std::thread::sleep(Duration::from_millis(100));
         }
     };
     if let Err(error) = std::thread::Builder::new().name("supervisor-watch".to_owned()).spawn(work) {
-        tracing::error!(%error, "the supervisor is not watched");
+        tracing::error!(%error, "cannot monitor the supervisor");
     }
 }
 

@@ -229,7 +229,7 @@ fn a_daemon_that_hangs_is_killed_and_started_again() {
     signal("-TERM", &supervisor.id().to_string());
     assert_eq!(end(&mut supervisor), Some(0));
     let text = std::fs::read_to_string(log).unwrap();
-    assert!(text.contains("the daemon ends with exit code 0"), "{text}");
+    assert!(text.contains("the daemon stops with exit code 0"), "{text}");
 }
 
 fn scenarios() -> ExitCode {

@@ -47,18 +47,18 @@ pub enum Trouble {
     #[error("no answer from {0}: the host is off, or a firewall blocks TCP port {1}{proxy}; {FIREWALLD}", proxy = proxy_note())]
     Silent(String, u16),
     #[error(
-        "nobody listens on TCP port {1} of {0}: 'systemctl start systole-host' there starts the host service"
+        "nothing is listening on TCP port {1} of {0}: 'systemctl start systole-host' there starts the host service"
     )]
     NoService(String, u16),
-    #[error("the name {0} is not resolved here: put it into DNS or /etc/hosts")]
+    #[error("the name {0} cannot be resolved here: add it to DNS or /etc/hosts")]
     NoAddress(String),
     #[error("its certificate is {0} by the clock of this host: compare 'date' on both")]
     Clock(&'static str),
-    #[error("another host than expected answers on {0}: it was reinstalled, or belongs to other hosts now")]
+    #[error("an unexpected host answers on {0}: it was reinstalled, or belongs to another cluster now")]
     Stranger(String),
     #[error("{}", .0.text)]
     Refused(Refusal),
-    #[error("the connection broke off: {0}")]
+    #[error("the connection was lost: {0}")]
     Broken(String),
     #[error("it is not one of the known hosts")]
     Unknown,
@@ -223,7 +223,7 @@ async fn converse(
     request.check_guard().map_err(Trouble::Refused)?;
     let mut stream = connect(host, identity, authority).await?;
     let broken = |error: io::Error| match error.kind() {
-        io::ErrorKind::UnexpectedEof => Trouble::Broken("the host ended it without an answer".to_owned()),
+        io::ErrorKind::UnexpectedEof => Trouble::Broken("the host closed it without a response".to_owned()),
         _ => Trouble::Broken(error.to_string()),
     };
     wire::send(&mut stream, request).await.map_err(broken)?;

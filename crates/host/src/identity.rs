@@ -33,7 +33,7 @@ pub struct Trust {
 }
 
 fn failed(error: rcgen::Error) -> io::Error {
-    io::Error::other(format!("a key or certificate cannot be made: {error}"))
+    io::Error::other(format!("cannot create a key or certificate: {error}"))
 }
 
 impl Identity {
@@ -52,7 +52,7 @@ impl Identity {
         let before: Option<Identity> = files::load(&places.identity())?;
         if let Some(format) = before.as_ref().map(|known| known.format).filter(|format| *format > FORMAT) {
             let path = places.identity();
-            let text = format!("{}: format {format} is of a later release of Systole", path.display());
+            let text = format!("{}: format {format} is from a newer release of Systole", path.display());
             return Err(io::Error::other(text));
         }
         // under a guard a new identity is not stored

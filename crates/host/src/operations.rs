@@ -88,7 +88,7 @@ fn put(places: &Places, file: File, content: &Secret, replaces: Option<&str>) ->
         return Ok(Answer::Done);
     }
     if replaces.is_some_and(|expected| old.as_ref().map(Secret::digest).as_deref() != Some(expected)) {
-        let text = format!("{} was changed meanwhile", path.display());
+        let text = format!("{} was changed in the meantime", path.display());
         return Err(Refusal::new(Reason::Changed, text));
     }
     let (mode, group) = match file {
@@ -143,7 +143,7 @@ fn report(places: &Places, from: &str, to: &str, masks: &[String], with_logs: bo
 /// The command checks its settings itself; what it does to disks is nobody else's business.
 fn self_fencing(places: &Places, words: &[String]) -> Reply {
     if !matches!(words.first().map(String::as_str), None | Some("enable" | "disable" | "config" | "status")) {
-        return Err(denied("only settings and state are asked for from afar"));
+        return Err(denied("only settings and status can be requested remotely"));
     }
     let name = Identity::load(places)?.name;
     said(itself(&["pcs", "stonith", "sbd"]).args(words).env(THIS_HOST, name)).map(Answer::Note)

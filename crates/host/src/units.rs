@@ -136,7 +136,7 @@ fn uses_device(places: &Places) -> bool {
 
 fn start(places: &Places, units: &[&str]) -> Result<()> {
     if !places.corosync_conf().exists() {
-        return Err(failed("this host is in no cluster: there is no corosync.conf"));
+        return Err(failed("this host is not in a cluster: there is no corosync.conf"));
     }
     let started = systemctl("start", units);
     // what failed too often before must not count against this time
@@ -196,7 +196,7 @@ fn reload() -> Result<()> {
             Err(error) if error.to_string().contains("TRY_AGAIN") && Instant::now() < end => {
                 std::thread::sleep(Duration::from_millis(200));
             }
-            Err(error) => return Err(failed(format!("Corosync does not take the configuration: {error}"))),
+            Err(error) => return Err(failed(format!("Corosync rejects the configuration: {error}"))),
         }
     }
 }

@@ -310,11 +310,11 @@ impl Request {
     /// What it is, for the log: nothing that is secret.
     pub(crate) fn summary(&self) -> String {
         match self {
-            Request::Enter { name, .. } => format!("let {name} in by an invitation"),
+            Request::Enter { name, .. } => format!("admit {name} by invitation"),
             Request::Adopt { user, meeting, .. } => {
                 format!("trust {}, by the password of {user}", meeting.caller)
             }
-            Request::Check { .. } => "say its state".to_owned(),
+            Request::Check { .. } => "report its status".to_owned(),
             Request::Hosts(_) => "compare known hosts".to_owned(),
             other => other.to_string(),
         }
@@ -324,9 +324,9 @@ impl Request {
 impl fmt::Display for Request {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Request::Enter { .. } | Request::Adopt { .. } => "become one of the hosts",
-            Request::Check { .. } => "look at the host",
-            Request::Hosts(_) | Request::Unite(_) => "tell the known hosts",
+            Request::Enter { .. } | Request::Adopt { .. } => "join the trusted hosts",
+            Request::Check { .. } => "inspect the host",
+            Request::Hosts(_) | Request::Unite(_) => "list the known hosts",
             Request::Fetch => "read the cluster's files",
             Request::Put { file, .. } => return write!(f, "write {file}"),
             Request::PutCib(_) => "write cib.xml",
@@ -353,19 +353,19 @@ impl fmt::Display for Request {
             Request::Run(Job::StopCorosync) => "stop Corosync",
             Request::Run(Job::Enable) => "start the cluster at boot",
             Request::Run(Job::Disable) => "do not start the cluster at boot",
-            Request::Run(Job::Reload) => "have Corosync read its configuration again",
+            Request::Run(Job::Reload) => "reload Corosync's configuration",
             Request::Run(Job::Kill) => "kill the cluster's processes",
             Request::SelfFencing { words } => return write!(f, "sbd {}", words.join(" ")),
             Request::AwaitOnline { .. } => "wait until online",
-            Request::Leave { .. } => "stop, and put aside what there is of a cluster",
+            Request::Leave { .. } => "stop the cluster and move its files aside",
             Request::RestoreNode { node } => return write!(f, "restore the attributes of {node}"),
             Request::Forget { node, clean_up: true } => {
                 return write!(
                     f,
-                    "forget node {node}, with its own fence device, fencing levels and preferences"
+                    "remove node {node}, with its own fence device, fencing levels and preferences"
                 );
             }
-            Request::Forget { node, .. } => return write!(f, "forget node {node}"),
+            Request::Forget { node, .. } => return write!(f, "remove node {node}"),
             Request::TakeTurn { .. } => "lock the membership",
             Request::EndTurn { .. } => "unlock the membership",
         })
@@ -415,7 +415,7 @@ pub(crate) async fn receive<T: DeserializeOwned>(
 ) -> io::Result<T> {
     let length = stream.read_u32().await?;
     if length > most {
-        return Err(io::Error::other(format!("a message of {length} bytes; at most {most} are taken")));
+        return Err(io::Error::other(format!("a message of {length} bytes exceeds the limit of {most}")));
     }
     let mut text = vec![0; length as usize];
     stream.read_exact(&mut text).await?;

@@ -77,7 +77,7 @@ pub fn refuse_repeated(objects: &[Object]) -> Result<(), Fault> {
     for object in objects.iter().filter(|it| it.target != Target::Settings) {
         let namespace = namespace(object.element.root_element().name());
         if let Some(id) = object.id().filter(|id| !known.insert((namespace, *id))) {
-            return Err(Fault::new(object.place, format!("{id} is there twice")));
+            return Err(Fault::new(object.place, format!("{id} is defined twice")));
         }
     }
     Ok(())

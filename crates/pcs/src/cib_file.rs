@@ -125,7 +125,7 @@ fn push_difference(session: &mut Session, original: &Document, new: &Document) -
     };
     session.edit_xml("pcs", |configuration: &mut Configuration| -> Result<()> {
         let patched = patch.apply(&configuration.document).map_err(|refusal| {
-            format!("the changes do not fit the cluster's configuration any more: {refusal}")
+            format!("the changes no longer apply to the cluster's configuration: {refusal}")
         })?;
         let patched = Configuration::new(patched);
         let source = patched.child(patched.document.root(), "configuration");
@@ -177,7 +177,9 @@ fn push_whole(session: &mut Session, file: &str, scope: Option<&str>, new: &Conf
         match scope.filter(|scope| *scope != "configuration") {
             None if !matches!(new.name(root), "cib" | "configuration") => {
                 let name = new.name(root);
-                return Err(format!("{file} is no CIB: its outermost element is '{name}', not 'cib'").into());
+                return Err(
+                    format!("{file} is not a CIB: its outermost element is '{name}', not 'cib'").into()
+                );
             }
             None => {
                 let source = (new.name(root) == "configuration").then_some(root);
@@ -255,7 +257,7 @@ pub fn edit(session: &mut Session, words: &[&str], options: &Options) -> Result<
     if result.is_ok() {
         let _ = std::fs::remove_dir_all(&folder);
     } else {
-        eprintln!("What was edited is in {}", file.display());
+        eprintln!("Your edits are saved in {}", file.display());
     }
     result
 }

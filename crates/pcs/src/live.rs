@@ -282,7 +282,7 @@ pub fn stop_before_delete(session: &mut Session, ids: &[String], force: bool) ->
     if !left.is_empty() && !force {
         let left = left.join(", ");
         return Err(format!(
-            "Unable to stop: {left}. Deleted, it would go on running and nothing would watch it: 'systole why {left}' says what keeps it. It stays disabled; use --force to override"
+            "Unable to stop: {left}. If deleted, it would keep running unmonitored: 'systole why {left}' shows what blocks the stop. It stays disabled; use --force to override"
         )
         .into());
     }

@@ -107,7 +107,7 @@ pub fn add_remote(
         rest => (None, rest),
     };
     if rest.iter().any(|word| word.starts_with("server=")) {
-        return Err("invalid resource option 'server', the address stands behind the name of the node".into());
+        return Err("invalid resource option 'server', give the address after the node name".into());
     }
     let mut line = vec![name.clone(), "ocf:pacemaker:remote".to_owned()];
     line.push(format!("server={}", address.map(String::as_str).or(known).unwrap_or(name)));

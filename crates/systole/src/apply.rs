@@ -19,15 +19,15 @@ use crate::{agent_values, trial};
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole apply cluster.xml --dry-run    what would be different, and what it does to services\n  systole apply cluster.crm              the language of the crm shell\n  systole apply cluster.xml --prune      also remove what the file does not have\n  cibadmin -Q | systole apply -          (nothing to do)\n\nThe file is XML (a CIB, or its configuration), what 'crm configure show' prints, or the same as YAML.\nWhat the cluster has already, under whatever ids, is not touched. Nodes, and values that agents or the cluster write, stay."
+    after_help = "Examples:\n  systole apply cluster.xml --dry-run    show the changes and their effect on services\n  systole apply cluster.crm              a file in crm shell syntax\n  systole apply cluster.xml --prune      also remove objects that are not in the file\n  cibadmin -Q | systole apply -          (nothing to do)\n\nThe file is XML (a CIB, or its configuration), the output of 'crm configure show', or the same as YAML.\nObjects that already match are left unchanged, even if their ids differ. Nodes, and values that agents or the cluster write, are kept."
 )]
 pub struct Arguments {
-    /// The wanted configuration; '-' is standard input
+    /// The desired configuration; '-' is standard input
     file: String,
-    /// Remove resources, constraints and options that the file does not have
+    /// Remove resources, constraints and options that are not in the file
     #[arg(long)]
     prune: bool,
-    /// End with 3 if there was nothing to do
+    /// Exit with 3 if there was nothing to do
     #[arg(long)]
     exit_code: bool,
     /// Accept missing agents, and unknown, missing or duplicate parameters
@@ -71,9 +71,9 @@ impl Outcome {
         agent_values::report(&self.kept);
         match self.changes.as_deref() {
             None if self.kept.is_empty() => {
-                println!("Nothing to do: the cluster has all that {} says.", arguments.file)
+                println!("Nothing to do: the cluster already matches {}.", arguments.file)
             }
-            None => println!("Nothing to do: the cluster has everything else that {} says.", arguments.file),
+            None => println!("Nothing to do: the cluster otherwise matches {}.", arguments.file),
             Some([]) => println!("~ the order or structure of sets or rules changed"),
             Some(changes) => changes.iter().for_each(|it| println!("{}", line(it))),
         }
@@ -175,7 +175,7 @@ fn wanted(arguments: &Arguments, text: &str, cluster: &Document) -> Result<Docum
             cib.import(top, None, &document, root);
             Ok(cib)
         }
-        other => Err(unusable(format!("it begins with <{other}>, and <cib> or <configuration> is expected"))),
+        other => Err(unusable(format!("it begins with <{other}>, but <cib> or <configuration> is expected"))),
     }
 }
 

@@ -20,16 +20,16 @@ const OLDEST_SCHEMA: &str = "pacemaker-1.2";
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole backup                        my_cluster-2026-11-30.backup in this folder\n  systole backup /mnt/safe/ha.backup\n\nThe file has the cluster's keys: it is for root only, and should stay so."
+    after_help = "Examples:\n  systole backup                        my_cluster-2026-11-30.backup in this directory\n  systole backup /mnt/safe/ha.backup\n\nThe file contains the cluster's keys: keep it readable only by root."
 )]
 pub struct Save {
-    /// Where to write it; an existing file is replaced
+    /// Output file; an existing file is replaced
     file: Option<PathBuf>,
 }
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Example:\n  systole restore ha.backup      on the first new machine; it prints what to type on the others\n  systole restore ha.backup --dry-run"
+    after_help = "Example:\n  systole restore ha.backup      on the first new machine; it prints the command for the others\n  systole restore ha.backup --dry-run"
 )]
 pub struct Restore {
     file: PathBuf,
@@ -71,8 +71,9 @@ fn ended(command: &str, done: Result<(), String>) -> ExitCode {
 fn write(arguments: &Save) -> Result<(), String> {
     let places = Places::system();
     let mut files = host::cluster::shared(&places).map_err(|error| error.to_string())?;
-    let conf =
-        files.remove(&File::CorosyncConf).ok_or("this host is in no cluster: there is no corosync.conf")?;
+    let conf = files
+        .remove(&File::CorosyncConf)
+        .ok_or("this host is not in a cluster: there is no corosync.conf")?;
     let corosync_conf = String::from_utf8_lossy(conf.bytes()).into_owned();
     let cluster = change::corosync::parse(&corosync_conf)?.cluster_name().unwrap_or("cluster").to_owned();
     let cib = Session::open(None).and_then(|mut session| session.cib_text());
@@ -83,7 +84,7 @@ fn write(arguments: &Save) -> Result<(), String> {
     let secrets = host::secrets::read(&places).map_err(|error| error.to_string())?;
     let backup = Backup { format: FORMAT, cluster, corosync_conf, keys: files, cib, secrets };
     host::save_private(&file, &backup).map_err(|error| error.to_string())?;
-    println!("{} has the configuration and the keys of {}.", file.display(), backup.cluster);
+    println!("{} contains the configuration and the keys of {}.", file.display(), backup.cluster);
     if let Err(error) = checked(&backup) {
         eprintln!("Warning: 'systole restore' will refuse this file: {error}");
     }
@@ -93,11 +94,11 @@ fn write(arguments: &Save) -> Result<(), String> {
 fn read(file: &std::path::Path) -> Result<Backup, String> {
     let named = |error: String| format!("{}: {error}", file.display());
     let text = std::fs::read(file).map_err(|error| named(error.to_string()))?;
-    let backup: Backup = serde_json::from_slice(&text)
-        .map_err(|error| named(format!("this is no backup of Systole: {error}")))?;
+    let backup: Backup =
+        serde_json::from_slice(&text).map_err(|error| named(format!("not a Systole backup: {error}")))?;
     match backup.format {
         FORMAT => Ok(backup),
-        other => Err(named(format!("format {other} is of a later release of Systole"))),
+        other => Err(named(format!("format {other} is from a newer release of Systole"))),
     }
 }
 
@@ -184,7 +185,7 @@ fn bring_back(backup: &Backup, how: &crate::cluster::How) -> Result<(), String> 
         if old.attribute(pair, "name").ends_with("-watchdog-timeout") && old.attribute(pair, "value") != "0" {
             old.document.set_attribute(pair, "value", "0");
             println!(
-                "Watchdog fencing is left out: run 'systole fence setup watchdog' when all nodes have joined."
+                "Watchdog fencing was not restored: run 'systole fence setup watchdog' when all nodes have joined."
             );
         }
     }
@@ -197,11 +198,11 @@ fn bring_back(backup: &Backup, how: &crate::cluster::How) -> Result<(), String> 
     host::secrets::write(&Places::system(), &backup.secrets).map_err(|error| error.to_string())?;
     saved_nodes::save(&Places::system(), &other_nodes(&old)).map_err(|error| error.to_string())?;
     load(&old).map_err(|problem| problem.message)?;
-    println!("The cluster {} is back, with one node.", backup.cluster);
+    println!("The cluster {} is restored, with one node.", backup.cluster);
     let others: Vec<String> =
         old.node_names().into_iter().filter(|name| *name != host::identity::host_name()).collect();
     if !others.is_empty() {
-        println!("Its other nodes were {}: let them, or others in their place, join.", others.join(", "));
+        println!("Its other nodes were {}: join them or their replacements.", others.join(", "));
     }
     crate::cluster::welcome(&Places::system()).map_err(|failure| failure.to_string())
 }

@@ -22,7 +22,7 @@ use crate::steps::with;
 pub enum Command {
     /// Make this host the first node of a new cluster, and print an invitation for the next
     #[command(
-        after_help = "Examples:\n  systole cluster init my_cluster\n  systole cluster init my_cluster --address 192.168.0.11   on a host with several networks\n  systole cluster init my_cluster --dry-run                what would be done"
+        after_help = "Examples:\n  systole cluster init my_cluster\n  systole cluster init my_cluster --address 192.168.0.11   on a host with several networks\n  systole cluster init my_cluster --dry-run                show the steps only"
     )]
     Init {
         /// Name of the cluster
@@ -30,7 +30,7 @@ pub enum Command {
         #[command(flatten)]
         how: How,
     },
-    /// Make this host a node of the cluster that the invitation is from
+    /// Join this host to a cluster, using an invitation
     #[command(
         after_help = "Example:\n  systole cluster join 5b0e...@192.168.0.11:2225     the line that init or 'systole host invite' printed\n  systole cluster join -                             reads it from standard input"
     )]
@@ -39,21 +39,21 @@ pub enum Command {
         invitation: String,
         #[command(flatten)]
         how: How,
-        /// Go on if nodes of the cluster cannot be reached
+        /// Continue even if cluster nodes are unreachable
         #[arg(long)]
         skip_offline: bool,
     },
-    /// Take a node out of the cluster; its services are stopped or moved first
+    /// Remove a node from the cluster; its services are stopped or moved first
     #[command(after_help = "Example:\n  systole cluster remove node3")]
     Remove {
         node: String,
-        /// Also if it cannot be reached: it must be off, and stay so
+        /// Remove it even if it is unreachable; it must be powered off and stay off
         #[arg(long)]
         force: bool,
-        /// Go on if other nodes cannot be reached
+        /// Continue even if other nodes are unreachable
         #[arg(long)]
         skip_offline: bool,
-        /// Show what would be done, and do nothing
+        /// Show what would be done without changing anything
         #[arg(long)]
         dry_run: bool,
     },
@@ -64,10 +64,10 @@ pub struct How {
     /// Address or network interface of this host for the cluster's traffic; once for each link
     #[arg(long)]
     address: Vec<String>,
-    /// Also if this host is in a cluster already, which it leaves, or if its clock is wrong
+    /// Continue even if this host is already in a cluster (which it leaves) or its clock is wrong
     #[arg(long)]
     force: bool,
-    /// Show what would be done, and do nothing
+    /// Show what would be done without changing anything
     #[arg(long)]
     pub dry_run: bool,
 }
@@ -96,7 +96,7 @@ pub fn run(command: Command) -> ExitCode {
 fn init(name: &str, how: &How) -> cluster::Result<()> {
     let places = Places::system();
     if !how.dry_run && is_node_of(&places, name) {
-        println!("{} is a node of {name} already.", host_name());
+        println!("{} is already a node of {name}.", host_name());
         return welcome(&places);
     }
     with(how.force, false, how.dry_run, |command| {
@@ -105,7 +105,7 @@ fn init(name: &str, how: &How) -> cluster::Result<()> {
     if how.dry_run {
         return Ok(());
     }
-    println!("The cluster {name} runs, with {} as its first node.", host_name());
+    println!("The cluster {name} is running, with {} as its first node.", host_name());
     welcome(&places)
 }
 

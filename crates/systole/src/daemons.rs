@@ -72,12 +72,12 @@ fn ask(name: &str, words: &[String]) -> ExitCode {
             ExitCode::SUCCESS
         }
         Some("--help" | "-?" | "-h") => {
-            println!("{name} metadata\n\nTells which options there are, as OCF metadata.");
+            println!("{name} metadata\n\nLists the available options as OCF metadata.");
             println!("Systole's own daemon is one program: systole daemon");
             ExitCode::SUCCESS
         }
         _ => {
-            eprintln!("{name}: this name only answers 'metadata'; the daemon is 'systole daemon'");
+            eprintln!("{name}: only 'metadata' is supported; the daemon is 'systole daemon'");
             ExitCode::from(exit::USAGE)
         }
     }
@@ -105,7 +105,7 @@ fn pacemakerd(words: &[String]) -> ExitCode {
         }
         Some("--help" | "-?" | "-h") => print!("{}", describe_pacemakerd().render_help()),
         Some(other) => {
-            eprintln!("pacemakerd: unknown option {other:?}; 'pacemakerd --help' lists what there is");
+            eprintln!("pacemakerd: unknown option {other:?}; 'pacemakerd --help' lists the options");
             return ExitCode::from(exit::USAGE);
         }
         None => return node::run(node::Arguments::default()),
@@ -119,17 +119,10 @@ fn metadata(name: &str) -> String {
         CLUSTER_OPTIONS.iter().filter(|option| wanted(option.name)).collect()
     };
     let (title, options) = match name {
-        "pacemaker-based" => ("Options of the configuration store", cluster(&|it| BASED.contains(&it))),
-        "pacemaker-controld" => {
-            ("Options of the node and its cluster", cluster(&|it| CONTROLD.contains(&it)))
-        }
-        "pacemaker-fenced" => {
-            ("Parameters that every fencing device understands", FENCING_PARAMETERS.iter().collect())
-        }
-        _ => (
-            "Options of decisions about resources",
-            cluster(&|it| !BASED.contains(&it) && !CONTROLD.contains(&it)),
-        ),
+        "pacemaker-based" => ("CIB manager options", cluster(&|it| BASED.contains(&it))),
+        "pacemaker-controld" => ("Controller options", cluster(&|it| CONTROLD.contains(&it))),
+        "pacemaker-fenced" => ("Parameters common to all fence devices", FENCING_PARAMETERS.iter().collect()),
+        _ => ("Scheduler options", cluster(&|it| !BASED.contains(&it) && !CONTROLD.contains(&it))),
     };
     let mut xml = Markup::new();
     let english = [("lang", "en")];

@@ -49,7 +49,7 @@ enum Command {
         /// Continue even if nodes are unreachable
         #[arg(long)]
         skip_offline: bool,
-        /// Show what would be done, and do nothing
+        /// Show what would be done without changing anything
         #[arg(long)]
         dry_run: bool,
     },
@@ -174,7 +174,7 @@ fn status(places: &Places) -> ExitCode {
                 }
                 _ => "not in a cluster".to_owned(),
             },
-            Ok(_) => "gave an answer that does not fit".to_owned(),
+            Ok(_) => "sent an unexpected response".to_owned(),
             Err(trouble) => {
                 all_fine = false;
                 trouble.to_string()

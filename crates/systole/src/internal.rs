@@ -13,17 +13,17 @@ const MAX_PASSWORD: u64 = 4096;
 pub enum Command {
     /// Serve `Hello from NODE` until killed
     WebServer { address: IpAddr, port: u16, node: String },
-    /// Ask for a page; exit 0 if there is one
+    /// Request a page; exit 0 on success
     WebCheck { url: String },
     /// Hold a loopback address until killed
     HoldAddress { address: IpAddr },
     /// Run an agent, and list the processes that it leaves running
     Track { list: PathBuf, agent: PathBuf, arguments: Vec<String> },
-    /// Write a text of so many bytes from standard input over a file
+    /// Overwrite a file with the given number of bytes from standard input
     Overwrite { file: PathBuf, length: u64 },
-    /// Read a user's name, a zero byte and a password; print the user's groups if it is the password
+    /// Read a user's name, a NUL byte and a password; print the user's groups if the password is correct
     CheckPassword,
-    /// Write the manual pages for these names of the program
+    /// Write the manual pages for these command names
     ManPages { directory: PathBuf, names: Vec<String> },
     /// Write the pages of docs/reference
     Reference { directory: PathBuf },
@@ -54,7 +54,7 @@ pub fn run(command: Command) -> ExitCode {
 fn check_password() -> io::Result<()> {
     let mut text = String::new();
     io::stdin().lock().take(MAX_PASSWORD).read_to_string(&mut text)?;
-    let (user, password) = text.split_once('\0').ok_or_else(|| io::Error::other("no zero byte was sent"))?;
+    let (user, password) = text.split_once('\0').ok_or_else(|| io::Error::other("no NUL byte was sent"))?;
     host::pam::check(user, &password.into()).map_err(io::Error::other)?;
     host::pam::groups(user).iter().for_each(|group| println!("{group}"));
     Ok(())

@@ -199,7 +199,7 @@ fn main() -> ExitCode {
         // written to the CIB it would silently become another one
         let character = character.escape_default();
         eprintln!(
-            "the command has the control character {character}, which no configuration can hold: leave it out"
+            "the command contains the control character {character}, which is not allowed in the configuration: remove it"
         );
         return ExitCode::from(65);
     }
@@ -287,7 +287,7 @@ fn own(name: &str, rest: &[String]) -> ExitCode {
                     eprintln!("systole: there is no command {name:?}; did you mean 'systole {near}'?")
                 }
                 None => {
-                    eprintln!("systole: there is no command {name:?}; 'systole --help' lists what there is")
+                    eprintln!("systole: there is no command {name:?}; 'systole --help' lists the commands")
                 }
             }
             ExitCode::from(64)

@@ -71,7 +71,7 @@ fn take_back(number: u64, options: &agent_values::Protection) -> Result<String, 
             format!("{what} contains only values written by agents; nothing was changed"),
         ));
     }
-    Ok(if is_changed { format!("Taken back: {what}") } else { format!("Nothing is left to undo of {what}") })
+    Ok(if is_changed { format!("Undone: {what}") } else { format!("Nothing is left to undo of {what}") })
 }
 
 fn patch(text: &str) -> Result<Patchset, Problem> {

@@ -25,12 +25,17 @@ pub const TABLE: Table = Table {
         flag('Q', "query", "Show the value (the default)"),
         flag('A', "all", "With --query: on all nodes"),
         flag('R', "refresh", "Write all values to the configuration again"),
-        value('d', "delay", "TIME", "Wait this long for further changes before the value is written"),
+        value(
+            'd',
+            "delay",
+            "TIME",
+            "Dampening: wait this long for further changes before the value is written",
+        ),
         value('s', "set", "SET", "Id of the set of attributes"),
         value('N', "node", "NODE", "Attribute of this node"),
         flag('p', "private", "Keep it out of the configuration"),
         flag('z', "utilization", "A utilization attribute"),
-        value('W', "wait", "UNTIL", "How far an update must be: no, local or cluster"),
+        value('W', "wait", "UNTIL", "How far to wait for the update to propagate: no, local or cluster"),
         old_value('v', "value", "update"),
         old_value('S', "section", "section"),
         old_value('l', "lifetime", "section"),
@@ -98,7 +103,7 @@ fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
 /// Milliseconds.
 fn delay(text: &str) -> Result<u64, Problem> {
     cib::value::parse_interval(text)
-        .ok_or_else(|| usage(format!("Invalid value '{text}' for --delay: a time such as 5s is needed")))
+        .ok_or_else(|| usage(format!("Invalid value '{text}' for --delay: a duration such as 5s is needed")))
 }
 
 fn query(client: &mut Client, given: &Given, name: &str, out: &mut Output) -> Result<u8, Problem> {

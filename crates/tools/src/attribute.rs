@@ -24,20 +24,20 @@ pub const TABLE: Table = Table {
         value('n', "name", "NAME", "Name of the attribute"),
         value('P', "pattern", "REGEX", "All attributes whose name matches"),
         flag('G', "query", "Show the value (the default)"),
-        value('v', "update", "VALUE", "Set the value; NAME++ and NAME+=N count up"),
+        value('v', "update", "VALUE", "Set the value; NAME++ and NAME+=N increment it"),
         flag('D', "delete", "Delete the attribute"),
         maybe('p', "promotion", "RSC", "The promotion score of a resource (in an agent: its own)"),
         value('t', "type", "SECTION", "crm_config, nodes, status, rsc_defaults, op_defaults or tickets"),
         value('l', "lifetime", "LIFETIME", "forever (as -t nodes) or reboot (as -t status)"),
         value('N', "node", "NODE", "Attribute of this node"),
-        value('d', "default", "VALUE", "With --query: what to show if there is none"),
+        value('d', "default", "VALUE", "With --query: the value to show if none is set"),
         flag('q', "quiet", "Show only the value"),
         value('s', "set-name", "SET", "Id of the set of attributes"),
         value('i', "id", "ID", "Id of the attribute"),
         flag('z', "utilization", "A utilization attribute of a node"),
-        value('W', "wait", "UNTIL", "How far an update must be: no, local or cluster"),
-        flag(NO_SHORT, "score", "Count up with value++ and value+=N also where there is no value yet"),
-        value('L', "list-options", "TYPE", "Show what options there are: cluster"),
+        value('W', "wait", "UNTIL", "How far to wait for the update to propagate: no, local or cluster"),
+        flag(NO_SHORT, "score", "Increment with value++ and value+=N even if there is no value yet"),
+        value('L', "list-options", "TYPE", "List the available options: cluster"),
         flag('a', "all", "With --list-options: advanced and deprecated ones too"),
         old_flag('Q', "old-quiet", "quiet"),
         old_flag(NO_SHORT, "get-value", "query"),
@@ -130,7 +130,7 @@ fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
         let is_counted = score.contains("++") || score.contains("+=");
         if !is_counted && cib::value::Score::parse(score).is_none() {
             out.fail(format!(
-                "'{score}' is no promotion score and counts as 0: an integer or INFINITY is one"
+                "'{score}' is not a valid promotion score and is treated as 0: use an integer or INFINITY"
             ));
         }
     }
@@ -311,7 +311,9 @@ impl Subject {
         let is_time = matches!(option.kind, OptionKind::Duration | OptionKind::Timeout);
         match option.meant(value) {
             Meant::Instead(meant) if is_time => {
-                eprintln!("crm_attribute: '{value}' is written as {meant}, which the cluster reads so");
+                eprintln!(
+                    "crm_attribute: '{value}' is written as {meant}, which is how the cluster interprets it"
+                );
                 Ok(meant)
             }
             _ => Ok(value.to_owned()),

@@ -35,7 +35,7 @@ struct Asked {
 
 impl Asked {
     fn take(&mut self, name: &str, value: &str) -> Result<(), Problem> {
-        let wrong = |_| Problem::new(exit::USAGE, format!("{name}={value}: this is no number"));
+        let wrong = |_| Problem::new(exit::USAGE, format!("{name}={value}: not a number"));
         match name {
             "node" => self.node = Some(value.trim().parse().map_err(wrong)?),
             "fail_time" => self.fail_time = Some(value.trim().parse().map_err(wrong)?),

@@ -25,17 +25,17 @@ pub const TABLE: Table = Table {
     options: &[
         flag('w', "which", "Show the name of the active shadow copy"),
         flag('p', "display", "Show the content of the active shadow copy"),
-        flag('d', "diff", "Show what the active shadow copy changes (exit code 1: something)"),
+        flag('d', "diff", "Show what the active shadow copy changes (exit code 1 if it differs)"),
         flag('F', "file", "Show where the active shadow copy is"),
         flag('E', "edit", "Edit the active shadow copy with $EDITOR"),
-        value('c', "create", "NAME", "Make a shadow copy of the configuration"),
-        value('e', "create-empty", "NAME", "Make a shadow copy without any configuration"),
-        value('C', "commit", "NAME", "Put the shadow copy in the place of the configuration (needs --force)"),
+        value('c', "create", "NAME", "Create a shadow copy of the configuration"),
+        value('e', "create-empty", "NAME", "Create an empty shadow copy"),
+        value('C', "commit", "NAME", "Replace the configuration with the shadow copy (needs --force)"),
         value('D', "delete", "NAME", "Delete the shadow copy (needs --force)"),
-        value('r', "reset", "NAME", "Make the shadow copy anew from the configuration (needs --force)"),
+        value('r', "reset", "NAME", "Recreate the shadow copy from the configuration (needs --force)"),
         value('s', "switch", "NAME", "Make the shadow copy the active one"),
-        flag('f', "force", "Do what would else be refused"),
-        flag('b', "batch", "Start no shell: show what makes the shadow copy active"),
+        flag('f', "force", "Force an operation that would otherwise be refused"),
+        flag('b', "batch", "Do not start a shell; print the command that activates the shadow copy"),
         flag('a', "all", "With --commit: the status section too"),
         value('v', "validate-with", "SCHEMA", "With --create-empty: an older schema"),
     ],
@@ -158,7 +158,7 @@ fn edit() -> Result<u8, Problem> {
         Command::new("/bin/sh").args(["-c", &format!("{editor} \"$1\""), "editor"]).arg(&path).status();
     match status {
         Ok(status) if status.success() => Ok(0),
-        Ok(status) => Err(Problem::new(1, format!("the editor '{editor}' ended with {status}"))),
+        Ok(status) => Err(Problem::new(1, format!("the editor '{editor}' exited with {status}"))),
         Err(error) => Err(Problem::new(1, format!("Could not invoke EDITOR ({editor}): {error}"))),
     }
 }

@@ -17,7 +17,7 @@ use super::dlm_stonith;
 pub const TABLE: Table = Table {
     tool: "stonith_admin",
     effect: commands::Effect::ActsOnCluster,
-    about: "fence nodes, and ask about fence devices and fencing operations",
+    about: "fence nodes, and query fence devices and fencing operations",
     options: &[
         flag('I', "list-installed", "List the fence agents of this host"),
         flag('L', "list-registered", "List the fence devices in use"),
@@ -30,25 +30,25 @@ pub const TABLE: Table = Table {
         value('F', "fence", "HOST", "Switch a host off"),
         value('U', "unfence", "HOST", "Switch a host on"),
         value('B', "reboot", "HOST", "Reset a host"),
-        value('C', "confirm", "HOST", "Swear that a host is down"),
-        flag('K', "validate", "Let an agent check its parameters (with -a and -o)"),
-        value('R', "register", "ID", "Have this node use a device until it restarts (with -a and -o)"),
-        value('D', "deregister", "ID", "Forget such a device"),
-        value('r', "register-level", "TARGET", "Add devices to a level likewise (with -i and -v)"),
-        value('d', "deregister-level", "TARGET", "Forget such a level (with -i; without: all)"),
+        value('C', "confirm", "HOST", "Confirm that a host is down"),
+        flag('K', "validate", "Validate an agent's parameters (with -a and -o)"),
+        value('R', "register", "ID", "Register a device with this node until it restarts (with -a and -o)"),
+        value('D', "deregister", "ID", "Deregister a device"),
+        value('r', "register-level", "TARGET", "Register a fencing level with this node (with -i and -v)"),
+        value('d', "deregister-level", "TARGET", "Deregister a fencing level (with -i; without: all)"),
         value('i', "index", "LEVEL", "Level of the topology, 1 to 9"),
         maybe('v', "device", "DEVICE", "A device of the level (may be given several times)"),
         value('a', "agent", "AGENT", "The agent"),
         value('o', "option", "NAME=VALUE", "A parameter for the agent"),
         value('e', "env-option", "NAME", "A parameter for the agent, whose value is in the environment"),
-        value('t', "timeout", "TIME", "How long it may take (120 s)"),
-        value(NO_SHORT, "tolerance", "TIME", "A success of the same kind this young counts"),
-        value('y', "delay", "SECONDS", "Wait before; -1: not even the devices' own delays"),
-        value('T', "tag", "TAG", "Name of the caller, for the record"),
+        value('t', "timeout", "TIME", "Timeout (default: 120 s)"),
+        value(NO_SHORT, "tolerance", "TIME", "Do nothing if the same action succeeded within this time"),
+        value('y', "delay", "SECONDS", "Delay before fencing; -1 also disables the devices' own delays"),
+        value('T', "tag", "TAG", "Client name for the fencing history"),
         flag('n', "as-node-id", "The host is given by its id"),
-        flag('c', "cleanup", "With -H: forget finished operations"),
+        flag('c', "cleanup", "With -H: clear finished operations"),
         flag('b', "broadcast", "With -H: ask all nodes"),
-        flag('q', "quiet", "Say less"),
+        flag('q', "quiet", "Print less output"),
         flag('?', "help", "Show this help and exit"),
         old_flag(NO_SHORT, "unfencing", "unfence"),
         flag(NO_SHORT, "html-cgi", "With --output-as=html: begin with the header lines of a CGI program"),
@@ -180,7 +180,8 @@ fn deregister_level(given: &Given, target: &str) -> Result<u8, Problem> {
 /// Level 0 unless given.
 fn level(given: &Given) -> Result<u32, Problem> {
     let text = given.value("index").unwrap_or("0");
-    text.parse().map_err(|_| usage(format!("Invalid value for --index: '{text}' is no level (1 to 9)")))
+    text.parse()
+        .map_err(|_| usage(format!("Invalid value for --index: '{text}' is not a valid level (1 to 9)")))
 }
 
 fn refused_level(verb: &str, level: u32, target: &str, error: &client::Error) -> Problem {
@@ -331,7 +332,7 @@ fn last(given: &Given, node: &str, out: &mut Output) -> Result<u8, Problem> {
     let mut client = connect()?;
     let name = match (given.has("as-node-id"), node.parse()) {
         (true, Ok(id)) => dlm_stonith::name_of(&mut client, id)?,
-        (true, Err(_)) => return Err(usage(format!("'{node}' is no node id: it must be a number"))),
+        (true, Err(_)) => return Err(usage(format!("'{node}' is not a node id: it must be a number"))),
         (false, _) => node.to_owned(),
     };
     match dlm_stonith::last_fenced(&client.status()?.fencing, &name) {
@@ -351,9 +352,9 @@ fn last(given: &Given, node: &str, out: &mut Output) -> Result<u8, Problem> {
 
 fn milliseconds(given: &Given, name: &str) -> Result<Option<u64>, Problem> {
     let Some(text) = given.value(name) else { return Ok(None) };
-    cib::value::parse_interval(text)
-        .map(Some)
-        .ok_or_else(|| usage(format!("Invalid value for --{name}: '{text}' is no time (examples: 30, 2min)")))
+    cib::value::parse_interval(text).map(Some).ok_or_else(|| {
+        usage(format!("Invalid value for --{name}: '{text}' is not a duration (examples: 30, 2min)"))
+    })
 }
 
 fn fence(given: &Given, command: &str, host: &str) -> Result<u8, Problem> {

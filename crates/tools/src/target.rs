@@ -37,7 +37,7 @@ pub fn node_name(session: &mut Session, given: Option<&str>) -> Result<String, P
         None if session.is_live() => Ok(session.client()?.status()?.node),
         None => std::fs::read_to_string("/proc/sys/kernel/hostname")
             .map(|name| name.trim().to_owned())
-            .map_err(|error| Problem::new(1, format!("cannot tell this host's name: {error}"))),
+            .map_err(|error| Problem::new(1, format!("cannot determine this host's name: {error}"))),
     }
 }
 

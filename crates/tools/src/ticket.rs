@@ -35,7 +35,7 @@ pub const TABLE: Table = Table {
         flag('C', "cleanup", "Delete all state of the ticket in this cluster"),
         value('v', "attr-value", "VALUE", "Value for --set-attr"),
         value('d', "default", "VALUE", "With --get-attr: what to show if the attribute is not set"),
-        flag('f', "force", "Do what would else be refused"),
+        flag('f', "force", "Force an operation that would otherwise be refused"),
         value('t', "ticket", "ID", "The ticket"),
         old_value('n', "set-name", "set-name"),
         old_value('i', "nvpair", "nvpair"),

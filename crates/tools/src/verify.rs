@@ -18,10 +18,10 @@ pub const TABLE: Table = Table {
         flag('L', "live-check", "Check the running cluster's configuration"),
         value('x', "xml-file", "FILE", "Check this file"),
         value('X', "xml-text", "TEXT", "Check this text"),
-        flag('p', "xml-pipe", "Check what comes on standard input"),
+        flag('p', "xml-pipe", "Check standard input"),
         value('S', "save-xml", "FILE", "Save the configuration to this file"),
-        flag('V', "verbose", "Say what is wrong, not only that something is"),
-        flag('q', "quiet", "Say nothing"),
+        flag('V', "verbose", "Show each problem in detail"),
+        flag('q', "quiet", "Print nothing"),
         old_flag('b', "blank", "blank"),
     ],
     examples: &[

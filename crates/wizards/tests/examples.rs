@@ -46,10 +46,7 @@ fn examples_make_sound_configurations() {
 fn a_second_use_of_an_id_is_refused() {
     let wizard = find("address").unwrap();
     let changes = wizard.changes(&answers(wizard.example)).unwrap();
-    assert_eq!(
-        made(&[changes.clone(), changes].concat()).err().unwrap(),
-        "there is something with the id 'vip' already"
-    );
+    assert_eq!(made(&[changes.clone(), changes].concat()).err().unwrap(), "the id 'vip' is already in use");
 }
 
 #[test]

@@ -258,24 +258,24 @@ impl<'a> Validator<'a> {
             Kind::Boolean if matches!(value.trim(), "true" | "false" | "1" | "0") => return,
             Kind::Boolean => "true or false".to_owned(),
             Kind::Integer if value.trim().parse::<i64>().is_ok() => return,
-            Kind::Integer => "a whole number".to_owned(),
+            Kind::Integer => "an integer".to_owned(),
             Kind::NonNegative if value.trim().parse::<u64>().is_ok() => return,
-            Kind::NonNegative => "a whole number from 0".to_owned(),
+            Kind::NonNegative => "a non-negative integer".to_owned(),
             Kind::Positive if value.trim().parse::<u64>().is_ok_and(|number| number > 0) => return,
-            Kind::Positive => "a whole number from 1".to_owned(),
+            Kind::Positive => "a positive integer".to_owned(),
             Kind::Score if is_score(value.trim()) => {
                 return self.score_size(element, name, value);
             }
-            Kind::Score => "a whole number, INFINITY or -INFINITY".to_owned(),
+            Kind::Score => "an integer, INFINITY or -INFINITY".to_owned(),
             Kind::Words(words) if words.contains(&value) => return,
             Kind::Words(words) => {
                 let hint = meant(closest(words.iter().copied(), value));
                 format!("one of {}{hint}", words.join(", "))
             }
             Kind::PortRange if is_port_range(value) => return,
-            Kind::PortRange => "a port or two ports with '-' between".to_owned(),
+            Kind::PortRange => "a port or a port range (FIRST-LAST)".to_owned(),
             Kind::Devices if are_devices(value) => return,
-            Kind::Devices => "ids of fence devices with commas between".to_owned(),
+            Kind::Devices => "a comma-separated list of fence device ids".to_owned(),
         };
         let message = format!("{} has {name}='{value}', which should be {expected}", element.name());
         let plain = format!("'{value}' is not a valid {name} value, use {expected}");
@@ -297,8 +297,8 @@ impl<'a> Validator<'a> {
         }
         if !is_xml_name(id) {
             let message = format!(
-                "'{id}' is no valid id of {}: it must begin with a letter or '_' and may hold letters, digits, \
-                 '.', '-', '_' and ':'",
+                "'{id}' is not a valid id for {}: it must begin with a letter or '_' and may contain letters, \
+                 digits, '.', '-', '_' and ':'",
                 element.name()
             );
             self.error(element, message);
@@ -346,7 +346,7 @@ impl<'a> Validator<'a> {
                     counts[index] += 1;
                     if index < latest && self.schema <= row.ordered_until {
                         let message = format!(
-                            "{} must stand before {} in {}",
+                            "{} must come before {} in {}",
                             child.name(),
                             known[latest].name,
                             element.name()
@@ -361,14 +361,14 @@ impl<'a> Validator<'a> {
                         known[index].until,
                     );
                     if counts[index] == 2 && matches!(known[index].count, Count::One | Count::Optional) {
-                        let message = format!("{} may hold only one {}", element.name(), child.name());
+                        let message = format!("{} may contain only one {}", element.name(), child.name());
                         self.error(child, message);
                     }
                 }
                 None => {
                     let hint = meant(closest(known.iter().map(|row| row.name), child.name()));
                     let message =
-                        format!("element {} cannot stand in {}{hint}", child.name(), element.name());
+                        format!("element {} is not allowed in {}{hint}", child.name(), element.name());
                     self.error(child, message);
                 }
             }
@@ -379,7 +379,7 @@ impl<'a> Validator<'a> {
             }
         }
         if !element.text().trim().is_empty() {
-            self.error(element, format!("{} cannot hold text", element.name()));
+            self.error(element, format!("{} cannot contain text", element.name()));
         }
     }
 
@@ -427,7 +427,7 @@ fn are_devices(text: &str) -> bool {
 fn out_of_range(element: &str, name: &str, value: &str) -> Option<String> {
     let number = value.trim().parse::<i64>().ok()?;
     let beyond = number.unsigned_abs() > 1_000_000;
-    beyond.then(|| format!("{element} has {name}='{value}'; scores end at 1000000, which is INFINITY"))
+    beyond.then(|| format!("{element} has {name}='{value}'; the maximum score is 1000000, which is INFINITY"))
 }
 
 /// Scores of constraints that are beyond INFINITY, with their lines.

@@ -66,7 +66,7 @@ fn says_what_was_probably_meant() {
     );
     assert_eq!(
         findings("", "<primitve id='b'/>", ""),
-        ["error: element primitve cannot stand in resources; did you mean 'primitive'?"]
+        ["error: element primitve is not allowed in resources; did you mean 'primitive'?"]
     );
     assert_eq!(
         constraint("<rsc_order id='o' first='a' then='B' kind='mandatory'/>"),
@@ -81,7 +81,7 @@ fn says_what_was_probably_meant() {
         findings("", resources, rest),
         [
             "error: IDREF attribute rsc references an unknown ID \"databse\"; did you mean 'database'?",
-            "error: rsc_location has score='x', which should be a whole number, INFINITY or -INFINITY"
+            "error: rsc_location has score='x', which should be an integer, INFINITY or -INFINITY"
         ]
     );
     let wrong = document("pacemaker-4.o", "", "", "<constraints/>");
@@ -132,7 +132,7 @@ fn forms_exclude_each_other() {
         ),
         (
             "<rsc_location id='l' rsc='a' node='n' score='2000000'/>",
-            "warning: rsc_location has score='2000000'; scores end at 1000000, which is INFINITY",
+            "warning: rsc_location has score='2000000'; the maximum score is 1000000, which is INFINITY",
         ),
     ] {
         assert_eq!(constraint(xml), [expected], "{xml}");
@@ -153,7 +153,7 @@ fn forms_exclude_each_other() {
             "<master id='c'><primitive id='b' class='lsb' type='x'/></master>",
             "error: element master is no longer allowed since schema pacemaker-4.0",
         ),
-        ("<primitive id='b' class='lsb' type='x'>text</primitive>", "error: primitive cannot hold text"),
+        ("<primitive id='b' class='lsb' type='x'>text</primitive>", "error: primitive cannot contain text"),
         (
             "<primitive id='b' class='lsb' type='x'><meta_attributes id='m'><nvpair id='n' name='restart-type' value='x'/></meta_attributes></primitive>",
             "error: option 'restart-type' no longer exists in schema pacemaker-4.0",

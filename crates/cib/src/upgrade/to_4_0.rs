@@ -38,7 +38,7 @@ fn pairs_with_both(editor: &mut Editor<'_>) {
             .iter()
             .find(|candidate| editor.doc.attribute(**candidate, "id") == Some(target.as_str()))
             .and_then(|found| editor.attr(*found, "value"));
-        editor.changed(*pair, format!("Made a pair of its own from the reference to {target}"));
+        editor.changed(*pair, format!("Replaced the reference to {target} with a copy of the pair"));
         editor.doc.clear_attributes(*pair);
         editor.doc.set_attribute(*pair, "id", &format!("{PREFIX}{target}-{name}"));
         editor.doc.set_attribute(*pair, "name", &name);
@@ -250,7 +250,7 @@ fn lifetimes(editor: &mut Editor<'_>) {
         }
         let rules = editor.children(lifetime, "rule");
         if rules.is_empty() {
-            editor.drop(lifetime, "it holds no rule");
+            editor.drop(lifetime, "it contains no rule");
             continue;
         }
         editor.changed(constraint, "Made the lifetime a part of the rule");

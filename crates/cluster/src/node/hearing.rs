@@ -74,7 +74,7 @@ impl Node {
                 self.notice(Severity::Warning, text.to_owned(), out);
             }
             RingEvent::NotHurried { reason } => {
-                self.notice(Severity::Info, format!("the new ring was not hurried: {reason}"), out);
+                self.notice(Severity::Info, format!("Corosync's timeout was not shortened: {reason}"), out);
             }
         }
     }

@@ -163,7 +163,7 @@ impl Copy {
 }
 
 fn cannot(what: &str) -> Problem {
-    Problem::new(exit::ERROR, format!("{what} cannot be tried on a copy (--dry-run); nothing was done"))
+    Problem::new(exit::ERROR, format!("{what} does not support --dry-run; nothing was done"))
 }
 
 /// The node that is named, else the one that answers.

@@ -14,29 +14,29 @@ use crate::shell::{Done, Given, Shell, Trouble};
 use language::{objects, show as statements};
 
 pub const COMMANDS: &[Command] = &[
-    command("info", Reads, &[], "", 0, "what there is to look at", info),
+    command("info", Reads, &[], "", 0, "summary of the available history", info),
     command("events", Reads, &[], "", 0, "operations, lost nodes and fencing, in order", events),
-    command("resource", Reads, &[], "RSC…", 1, "the same of some resources", resource),
-    command("node", Reads, &[], "NODE…", 1, "the same of some nodes", node),
-    command("log", Reads, &[], "[TEXT…]", 0, "lines of the logs, all or with one of these texts", log),
-    command("latest", Reads, &[], "", 0, "the latest plan", latest),
-    command("transitions", Reads, &[], "", 0, "all plans, with their times", transitions),
+    command("resource", Reads, &[], "RSC…", 1, "operations of the given resources", resource),
+    command("node", Reads, &[], "NODE…", 1, "operations on the given nodes", node),
     command(
-        "peinputs",
+        "log",
         Reads,
         &[],
-        "[NUMBER|FIRST:LAST]… [v]",
+        "[TEXT…]",
         0,
-        "files with what went into them",
-        peinputs,
+        "log lines, optionally only those that contain one of these texts",
+        log,
     ),
+    command("latest", Reads, &[], "", 0, "the latest transition", latest),
+    command("transitions", Reads, &[], "", 0, "all transitions, with their times", transitions),
+    command("peinputs", Reads, &[], "[NUMBER|FIRST:LAST]… [v]", 0, "scheduler input files", peinputs),
     command(
         "transition",
         Local,
         &[],
         "[showdot|log|tags|save] [INPUT] [SHADOW|scores|utilization]…",
         0,
-        "what a plan did, by its input",
+        "the actions of a transition",
         transition,
     ),
     command("show", Reads, &[], "INPUT [status]", 1, "the configuration of an input, or its status", show),
@@ -55,7 +55,7 @@ pub const COMMANDS: &[Command] = &[
         &[],
         "[live|FOLDER|ARCHIVE]",
         0,
-        "where to look: this host or a report",
+        "set the source: this host or a report",
         scope::source,
     ),
     command(
@@ -64,11 +64,11 @@ pub const COMMANDS: &[Command] = &[
         &["timeframe"],
         "[FROM] [TO]",
         0,
-        "when to look, such as -2H or 2026-12-24T10:00",
+        "set the time range, such as -2H or 2026-12-24T10:00",
         scope::limit,
     ),
-    command("setnodes", Reads, &[], "[NODE…]", 0, "look at these nodes only", scope::nodes),
-    command("exclude", Reads, &[], "[PATTERN|clear]", 0, "leave out lines that match", scope::exclude),
+    command("setnodes", Reads, &[], "[NODE…]", 0, "show only these nodes", scope::nodes),
+    command("exclude", Reads, &[], "[PATTERN|clear]", 0, "exclude matching lines", scope::exclude),
     command("detail", Reads, &[], "0|1", 1, "1: also probes that found nothing", scope::detail),
     command(
         "session",
@@ -76,12 +76,28 @@ pub const COMMANDS: &[Command] = &[
         &[],
         "[save|load|delete|update|list] [NAME]",
         0,
-        "keep source, limits and filters",
+        "save or load the source, limits and filters",
         scope::session,
     ),
     command("wdiff", Local, &[], "INPUT INPUT [status]", 2, "as 'diff', word by word; needs wdiff", diff),
-    command("graph", Local, &[], "INPUT [dot [FILE [FORMAT]]]", 1, "a drawing of its configuration", graph),
-    command("refresh", Reads, &[], "[force]", 0, "nothing to do: each command looks anew", |_, _| Ok(())),
+    command(
+        "graph",
+        Local,
+        &[],
+        "INPUT [dot [FILE [FORMAT]]]",
+        1,
+        "draw the configuration of an input",
+        graph,
+    ),
+    command(
+        "refresh",
+        Reads,
+        &[],
+        "[force]",
+        0,
+        "has no effect: every command reads current data",
+        |_, _| Ok(()),
+    ),
 ];
 
 /// Documents that hold results: those of the inputs, and the cluster's own while it is there.
@@ -129,7 +145,7 @@ fn tell(shell: &Shell, mut lines: Vec<(i64, String)>, wanted: impl Fn(&Deed) -> 
         let failed = if is_idle_probe || matches!(deed.code.as_str(), "0" | "8") {
             ""
         } else {
-            "  (not as it should be)"
+            "  (unexpected result)"
         };
         let Deed { node, resource, operation, code, .. } = deed;
         let line =

@@ -8,7 +8,7 @@ use crate::shell::{Done, Given, Shell, Trouble};
 
 pub const COMMANDS: &[Command] = &[
     command("on", ChangesCib, &[], "[RSC]", 0, "turn maintenance mode on", on),
-    command("off", ChangesCib, &[], "[RSC]", 0, "the cluster acts again", off),
+    command("off", ChangesCib, &[], "[RSC]", 0, "turn maintenance mode off", off),
     command(
         "action",
         ActsOnCluster,

@@ -18,26 +18,18 @@ pub const COMMANDS: &[Command] = &[
         &[],
         "[NODE…] [--all] [reboot|forever]",
         0,
-        "run no resources there",
+        "put a node in standby",
         standby,
     ),
     command("online", ActsOnCluster, &[], "[NODE…] [--all]", 0, "end standby", online),
-    command("maintenance", ChangesCib, &[], "[NODE]", 0, "leave what runs there alone", maintenance),
+    command("maintenance", ChangesCib, &[], "[NODE]", 0, "put a node in maintenance mode", maintenance),
     command("ready", ChangesCib, &[], "[NODE]", 0, "end maintenance", ready),
-    command("attribute", ChangesCib, &[], SETTING, 3, "attributes that last", attribute),
-    command(
-        "status-attr",
-        ActsOnCluster,
-        &[],
-        SETTING,
-        3,
-        "attributes until the node restarts",
-        status_attribute,
-    ),
-    command("utilization", ChangesCib, &[], SETTING, 3, "what it offers", utilization),
-    command("fence", ActsOnCluster, &[], "NODE", 1, "power it off and on", fence),
-    command("clearstate", ActsOnCluster, &[], "[NODE]", 0, "say that it is down, for sure", clear_state),
-    command("delete", ActsOnCluster, &[], "NODE", 1, "forget a node that is gone", delete),
+    command("attribute", ChangesCib, &[], SETTING, 3, "permanent node attributes", attribute),
+    command("status-attr", ActsOnCluster, &[], SETTING, 3, "transient node attributes", status_attribute),
+    command("utilization", ChangesCib, &[], SETTING, 3, "node capacity", utilization),
+    command("fence", ActsOnCluster, &[], "NODE", 1, "fence a node", fence),
+    command("clearstate", ActsOnCluster, &[], "[NODE]", 0, "confirm that a node is down", clear_state),
+    command("delete", ActsOnCluster, &[], "NODE", 1, "remove a node from the configuration", delete),
     command("server", Reads, &[], "[NODE…]", 0, "names of hosts", server),
 ];
 
@@ -232,7 +224,7 @@ fn fence(shell: &mut Shell, given: &Given<'_>) -> Done {
     let node = &given.words[0].text;
     let effect = "will shut down the node and migrate any resources that are running on it!";
     if !shell.ask(&format!("Fencing {node} {effect} Do you want to fence {node}")) {
-        return Err(Trouble::new("nothing is fenced without a yes ('crm --force' says it)"));
+        return Err(Trouble::new("not confirmed, so nothing was fenced ('crm --force' confirms)"));
     }
     ended(own::run("stonith_admin", &["--reboot", node]))
 }
@@ -240,7 +232,7 @@ fn fence(shell: &mut Shell, given: &Given<'_>) -> Done {
 fn clear_state(shell: &mut Shell, given: &Given<'_>) -> Done {
     let node = given.word(0).map_or_else(local, |node| Ok(node.to_owned()))?;
     if !shell.ask(&format!("Do you really want to drop state for node {node}")) {
-        return Err(Trouble::new("nothing is dropped without a yes ('crm --force' says it)"));
+        return Err(Trouble::new("not confirmed, so nothing was dropped ('crm --force' confirms)"));
     }
     ended(own::run("stonith_admin", &["--confirm", &node]))
 }

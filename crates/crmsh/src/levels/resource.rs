@@ -17,36 +17,52 @@ pub const COMMANDS: &[Command] = &[
     command("status", Reads, &["show", "list"], "[RSC…]", 0, "what runs, and where", status),
     command("start", ChangesCib, &[], "RSC…", 0, "start resources", start),
     command("stop", ChangesCib, &[], "RSC…", 0, "stop resources", stop),
-    command("restart", ActsOnCluster, &[], "RSC…", 0, "stop, wait, start", restart),
+    command("restart", ActsOnCluster, &[], "RSC…", 0, "restart resources", restart),
     command("promote", ChangesCib, &[], "RSC", 1, "promote an instance", promote),
     command("demote", ChangesCib, &[], "RSC", 1, "demote all instances", demote),
-    command("manage", ChangesCib, &[], "RSC", 1, "let the cluster start and stop it", manage),
-    command("unmanage", ChangesCib, &[], "RSC", 1, "do not let the cluster touch it", unmanage),
+    command("manage", ChangesCib, &[], "RSC", 1, "let the cluster manage a resource", manage),
+    command("unmanage", ChangesCib, &[], "RSC", 1, "stop managing a resource", unmanage),
     command(
         "maintenance",
         ChangesCib,
         &[],
         "RSC [on|off|true|false]",
         1,
-        "leave it alone, unwatched",
+        "set maintenance mode for a resource",
         maintenance,
     ),
-    command("move", ChangesCib, &["migrate"], "RSC [NODE] [LIFETIME] [force]", 1, "to another node", go),
-    command("ban", ChangesCib, &[], "RSC [NODE] [LIFETIME] [force]", 1, "away from a node", ban),
-    command("clear", ChangesCib, &["unmove", "unmigrate", "unban"], "RSC", 1, "forget moves and bans", clear),
-    command("cleanup", ActsOnCluster, &[], "[RSC] [NODE] [force]", 0, "forget failures", cleanup),
+    command(
+        "move",
+        ChangesCib,
+        &["migrate"],
+        "RSC [NODE] [LIFETIME] [force]",
+        1,
+        "move a resource to another node",
+        go,
+    ),
+    command("ban", ChangesCib, &[], "RSC [NODE] [LIFETIME] [force]", 1, "ban a resource from a node", ban),
+    command(
+        "clear",
+        ChangesCib,
+        &["unmove", "unmigrate", "unban"],
+        "RSC",
+        1,
+        "remove move and ban constraints",
+        clear,
+    ),
+    command("cleanup", ActsOnCluster, &[], "[RSC] [NODE] [force]", 0, "clean up failures", cleanup),
     command(
         "refresh",
         ActsOnCluster,
         &["reprobe"],
         "[RSC] [NODE] [force]",
         0,
-        "forget the history and look again",
+        "clear the operation history and reprobe",
         refresh,
     ),
     command("param", ChangesCib, &[], SETTING, 3, "parameters", parameter),
     command("meta", ChangesCib, &[], SETTING, 3, "meta attributes", meta),
-    command("utilization", ChangesCib, &[], SETTING, 3, "what it needs", utilization),
+    command("utilization", ChangesCib, &[], SETTING, 3, "utilization attributes", utilization),
     command(
         "secret",
         Local,
@@ -62,12 +78,12 @@ pub const COMMANDS: &[Command] = &[
         &[],
         "RSC set|delete|show NODE [VALUE] [OPERATION] [INTERVAL]",
         3,
-        "how often it failed",
+        "fail counts",
         failures::failcount,
     ),
-    command("constraints", Reads, &[], "RSC", 1, "what it is tied to", constraints),
-    command("operations", Reads, &[], "[RSC] [NODE]", 0, "what was done", operations),
-    command("locate", Reads, &[], "RSC…", 0, "where it runs", locate),
+    command("constraints", Reads, &[], "RSC", 1, "constraints of a resource", constraints),
+    command("operations", Reads, &[], "[RSC] [NODE]", 0, "operation history", operations),
+    command("locate", Reads, &[], "RSC…", 0, "show where a resource runs", locate),
     command("scores", Reads, &[], "", 0, "placement scores", scores),
     command(
         "trace",
@@ -75,10 +91,10 @@ pub const COMMANDS: &[Command] = &[
         &[],
         "RSC [OPERATION] [INTERVAL] [FOLDER]",
         1,
-        "have its agent write down what it does",
+        "trace the resource agent",
         trace::trace,
     ),
-    command("untrace", ChangesCib, &[], "RSC [OPERATION] [INTERVAL]", 1, "end that", trace::untrace),
+    command("untrace", ChangesCib, &[], "RSC [OPERATION] [INTERVAL]", 1, "stop tracing", trace::untrace),
 ];
 
 fn status(shell: &mut Shell, given: &Given<'_>) -> Done {
@@ -224,7 +240,9 @@ fn movement(shell: &mut Shell, given: &Given<'_>, kind: &str) -> Done {
                 target = Some(node);
             }
             "reboot" => {
-                return Err(Trouble::new("a constraint cannot end with a reboot: give a time such as PT1H"));
+                return Err(Trouble::new(
+                    "a constraint cannot expire at reboot: give a duration such as PT1H",
+                ));
             }
             lifetime
                 if lifetime.starts_with('P') || lifetime.starts_with(|one: char| one.is_ascii_digit()) =>

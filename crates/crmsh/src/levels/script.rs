@@ -15,11 +15,27 @@ use crate::work::{Committed, Work};
 use language::{select, show as statements};
 
 pub const COMMANDS: &[Command] = &[
-    command("list", Reads, &[], "[all] [names]", 0, "what there is", list),
-    command("show", Reads, &["info", "describe"], "WIZARD [all]", 1, "what it does, and what it asks", show),
-    command("verify", Reads, &[], "WIZARD NAME=VALUE…", 1, "what the answers would come to", verify),
-    command("run", ChangesCib, &[], "WIZARD NAME=VALUE…", 1, "make it so", run),
-    command("json", Local, &[], "'[\"list|show|verify|run\", …]'", 1, "the same for programs", json::run),
+    command("list", Reads, &[], "[all] [names]", 0, "list the wizards", list),
+    command(
+        "show",
+        Reads,
+        &["info", "describe"],
+        "WIZARD [all]",
+        1,
+        "describe a wizard and its parameters",
+        show,
+    ),
+    command("verify", Reads, &[], "WIZARD NAME=VALUE…", 1, "show the resulting configuration", verify),
+    command("run", ChangesCib, &[], "WIZARD NAME=VALUE…", 1, "run a wizard", run),
+    command(
+        "json",
+        Local,
+        &[],
+        "'[\"list|show|verify|run\", …]'",
+        1,
+        "JSON interface for programs",
+        json::run,
+    ),
 ];
 
 /// Answers of other versions about how a script is carried out.
@@ -106,7 +122,7 @@ fn answers(wizard: &Wizard, given: &Given<'_>) -> Result<(Vec<Pair>, bool), Trou
 pub fn made(wizard: &Wizard, answers: &[Pair]) -> Result<Work, Trouble> {
     let changes = wizard.changes(answers).map_err(|mistakes| {
         let mistakes: Vec<String> = mistakes.iter().map(ToString::to_string).collect();
-        Trouble::new(format!("{}; 'script show {}' has all parameters", mistakes.join("; "), wizard.name))
+        Trouble::new(format!("{}; 'script show {}' lists all parameters", mistakes.join("; "), wizard.name))
     })?;
     let mut work = Work::open()?;
     let mut configuration = Configuration::new(work.edited.clone());

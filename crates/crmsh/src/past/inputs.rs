@@ -123,7 +123,7 @@ pub fn find(past: &Past, word: &str) -> Result<Input, String> {
             name: file.file_stem().unwrap_or_default().to_string_lossy().into_owned(),
             path: file.to_owned(),
         }),
-        None => Err(format!("there is no plan input '{word}'; 'history transitions' lists them")),
+        None => Err(format!("there is no scheduler input '{word}'; 'history transitions' lists them")),
     }
 }
 

@@ -59,7 +59,7 @@ impl FromRequestParts<Locked> for Caller {
     type Rejection = Failure;
 
     async fn from_request_parts(parts: &mut Parts, locked: &Locked) -> Result<Self, Failure> {
-        let nobody = || Problem::new("permission-denied", 4, "nobody knows who asks");
+        let nobody = || Problem::new("permission-denied", 4, "cannot identify the caller");
         let peer = parts.extensions.get::<Peer>().cloned().ok_or_else(nobody)?;
         let header = |name| parts.headers.get(name).and_then(|value| value.to_str().ok());
         let peer = match parts.headers.get(SESSION_HEADER) {
@@ -94,7 +94,7 @@ impl Caller {
     /// A place for following the journal, to be held as long; nothing if none is needed.
     pub(super) fn place_to_follow(&self) -> Result<Option<OwnedSemaphorePermit>, Failure> {
         let Some(followers) = self.followers.clone() else { return Ok(None) };
-        let busy = || Problem::new("busy", 75, "too many programs of root follow the events: end some");
+        let busy = || Problem::new("busy", 75, "root has too many event streams open: close some");
         Ok(Some(followers.try_acquire_owned().map_err(|_| busy())?))
     }
 

@@ -98,7 +98,7 @@ impl Context {
 
     fn unavailable(&self) -> Problem {
         let text = match self.engine {
-            Some(_) => "this node's daemon is ending",
+            Some(_) => "this node's daemon is shutting down",
             None => "this remote node is not connected to a cluster: see 'systole status' on a cluster node",
         };
         Problem::new("unavailable", 102, text)
@@ -156,9 +156,9 @@ macro_rules! interface {
         #[openapi(
             info(
                 title = "Systole node",
-                description = "One node of a Systole cluster: its configuration, state, journal and administrative verbs. \
-                               Served on a Unix socket; the kernel tells the node who asks: root, the daemon's own user and \
-                               members of group haclient may read and write."
+                description = "One node of a Systole cluster: its configuration, state, journal and administrative operations. \
+                               Served on a Unix socket; callers are identified by their peer credentials: root, the daemon's \
+                               own user and members of group haclient may read and write."
             ),
             paths($($module::$handler),*)
         )]
@@ -221,7 +221,7 @@ fn temporary(path: &Path) -> PathBuf {
 /// Serves until the runtime ends.
 pub(crate) async fn serve(listener: UnixListener, context: Context) {
     let router = router()
-        .fallback(async || Failure(Problem::new("no-such-object", 105, "there is nothing under this path")))
+        .fallback(async || Failure(Problem::new("no-such-object", 105, "no such API path")))
         .layer(DefaultBodyLimit::max(MAX_BODY))
         .with_state(Locked::new(context));
     let mut places = Places::new();
@@ -243,7 +243,7 @@ pub(crate) async fn serve(listener: UnixListener, context: Context) {
                 });
             }
             Err(error) => {
-                tracing::warn!(%error, "no API connection could be accepted");
+                tracing::warn!(%error, "cannot accept an API connection");
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
         }
@@ -258,7 +258,7 @@ async fn answer(
 ) -> Result<Response, Infallible> {
     // the connection takes in more than the bound
     if head_length(&request) > MAX_HEAD {
-        let text = format!("the request's head is longer than {MAX_HEAD} bytes");
+        let text = format!("the request header is longer than {MAX_HEAD} bytes");
         let problem = unreadable(Problem::new("too-long", 65, text));
         return Ok((StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE, problem).into_response());
     }
@@ -276,7 +276,7 @@ fn head_length(request: &Request<Incoming>) -> usize {
 /// A client that misbehaves or goes away harms nobody but itself.
 fn log_end(error: &hyper::Error) {
     if error.is_parse() || error.is_timeout() {
-        tracing::warn!(%error, "an API connection was closed: it did not speak HTTP, or not in time");
+        tracing::warn!(%error, "an API connection was closed: invalid HTTP or timeout");
     } else {
         tracing::debug!(%error, "an API connection was closed");
     }

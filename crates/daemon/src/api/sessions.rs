@@ -150,7 +150,7 @@ pub(super) async fn sign_in(
 ) -> Answer<Json<Session>> {
     peer.check_place()?;
     let sessions = &locked.sessions;
-    let wrong = || Problem::new("permission-denied", 4, "name or password is wrong");
+    let wrong = || Problem::new("permission-denied", 4, "wrong user name or password");
     // neither remembered nor logged
     if [&asked.user, &asked.password].iter().any(|word| word.len() > MAX_WORD) {
         return Err(wrong().into());
@@ -163,7 +163,7 @@ pub(super) async fn sign_in(
     if let Err(pause) = begun {
         let seconds = pause.as_secs() + 1;
         return Err(
-            Problem::new("wait", 75, format!("too many wrong passwords: next try in {seconds} s")).into()
+            Problem::new("wait", 75, format!("too many wrong passwords: try again in {seconds} s")).into()
         );
     }
     let from = from.unwrap_or("this host").to_owned();

@@ -80,7 +80,7 @@ pub fn rubbish_on_the_api_harms_nobody() {
     });
     assert!(flood.is_empty() || flood.contains("413"), "{flood}");
     let log = log(&cluster, 1);
-    for told in ["did not speak HTTP", "invalid request body", "the body is longer than"] {
+    for told in ["invalid HTTP", "invalid request body", "the body is longer than"] {
         assert!(log.contains(told), "the log does not have: {told}");
     }
     let idle: Vec<UnixStream> = (0..100).map(|_| UnixStream::connect(&socket).unwrap()).collect();

@@ -218,7 +218,10 @@ pub fn users_may_do_what_their_roles_say(group: String) {
     assert!(ask(&socket, "0", "0", standby).contains("200 OK"));
     let events = cluster.client(1).events(&EventQuery { after: Some(0), no_follow: true }).unwrap();
     let messages: Vec<String> = events.map(|event| event.unwrap().message).collect();
-    assert!(messages.iter().any(|text| text.starts_with("standby of node1, asked by root")), "{messages:#?}");
+    assert!(
+        messages.iter().any(|text| text.starts_with("standby of node1, requested by root")),
+        "{messages:#?}"
+    );
 }
 
 /// Names, values and reasons are not told by way of the journal to who may not read them.

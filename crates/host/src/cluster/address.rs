@@ -51,9 +51,9 @@ fn own(given: Option<&str>) -> Result<String, String> {
     if let Some(given) = given {
         let found = resolve(given);
         return match found.addresses.first() {
-            None => Err(format!("'{given}' is neither an address nor a name that is known here")),
+            None => Err(format!("'{given}' is neither an address nor a resolvable name")),
             Some(address) if address.is_loopback() => {
-                Err(format!("'{given}' is {address}, where no other host can reach this one"))
+                Err(format!("'{given}' is {address}, which other hosts cannot reach"))
             }
             Some(address) if !found.is_own => Err(format!("this host has no address {address}")),
             Some(address) => Ok(address.to_string()),
@@ -74,7 +74,10 @@ fn choose(addresses: &[IpAddr]) -> Result<String, String> {
         ([], []) => Err("this host has no address that others could reach: is its network up?".to_owned()),
         _ => {
             let list: Vec<String> = addresses.iter().map(ToString::to_string).collect();
-            Err(format!("this host has several addresses: choose with --address one of {}", list.join(", ")))
+            Err(format!(
+                "this host has several addresses: use --address to choose one of {}",
+                list.join(", ")
+            ))
         }
     }
 }
@@ -96,7 +99,7 @@ mod tests {
         assert_eq!(choose(&parse("10.0.0.1 fd00::1")).as_deref(), Ok("10.0.0.1"));
         assert_eq!(choose(&parse("fd00::1")).as_deref(), Ok("fd00::1"));
         assert!(choose(&parse("10.0.0.1 10.0.1.1")).unwrap_err().contains("10.0.0.1, 10.0.1.1"));
-        assert!(own(Some("127.0.0.1")).unwrap_err().contains("no other host"));
+        assert!(own(Some("127.0.0.1")).unwrap_err().contains("other hosts cannot reach"));
         assert!(choose(&[]).is_err());
     }
 }

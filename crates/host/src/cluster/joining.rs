@@ -21,7 +21,7 @@ impl Command<'_> {
         let place = format!("{}:{}", invitation.address, invitation.port);
         let told = |trouble: Trouble| match trouble {
             Trouble::Stranger(_) => Failure::Other(format!(
-                "the host that answers at {place} is not the one that gave this invitation: check the address, and that the invitation is from this cluster"
+                "the host that answers at {place} is not the one that issued this invitation: check the address, and that the invitation is from this cluster"
             )),
             other => Failure::Other(format!("{place}: {other}")),
         };
@@ -50,7 +50,7 @@ impl Command<'_> {
             let contact =
                 fleet::first_contact(&invitation.address, invitation.port, &invitation.fingerprint, &request);
             let Answer::Trust(trust) = contact.map_err(told)? else {
-                return Err(Failure::Other(format!("{place} gave an answer that does not fit")));
+                return Err(Failure::Other(format!("{place} sent an unexpected response")));
             };
             Identity::change(self.places, |identity| identity.adopt(trust, &name))?;
         }
@@ -147,7 +147,7 @@ impl Command<'_> {
             Err(trouble) => self.weigh(vec![Problem::new(
                 name,
                 Weight::Forcible,
-                format!("{trouble}. Removed now, it must not run again: switch it off, and clean it up when it is back"),
+                format!("{trouble}. If it is removed now, it must not run again: switch it off, and clean it up when it is back"),
             )])?,
             Ok(_) => {}
         }
@@ -196,7 +196,7 @@ fn inherited(
     let own = &newcomer.devices;
     match looked.get(member).and_then(|facts| facts.self_fencing.as_ref()) {
         Some(theirs) if theirs.disks.is_empty() && !own.disks.is_empty() => {
-            refuse(&newcomer.name, "the cluster uses sbd without disks: leave out 'device'".to_owned());
+            refuse(&newcomer.name, "the cluster uses sbd without disks: omit 'device'".to_owned());
         }
         Some(theirs) => {
             let settings = theirs.with_devices(own);
@@ -209,10 +209,7 @@ fn inherited(
             actions.push(Action::Ask(settings.request(false)));
         }
         None if own.watchdog.is_some() || !own.disks.is_empty() => {
-            refuse(
-                &newcomer.name,
-                "the cluster does not use sbd: leave out 'watchdog' and 'device'".to_owned(),
-            );
+            refuse(&newcomer.name, "the cluster does not use sbd: omit 'watchdog' and 'device'".to_owned());
         }
         None => {}
     }

@@ -177,7 +177,7 @@ mod tests {
             "b: open the cluster's ports in the firewall",
             "b: write corosync authkey",
             "a: write corosync.conf",
-            "a: have Corosync read its configuration again",
+            "a: reload Corosync's configuration",
             "b: write corosync.conf",
             "b: do not start the cluster at boot",
             "b: start the cluster",
@@ -209,10 +209,10 @@ mod tests {
         assert_eq!(
             steps(&remove("b", CONF, &looked(&both), false)),
             [
-                "b: stop, and put aside what there is of a cluster",
+                "b: stop the cluster and move its files aside",
                 "a: write corosync.conf",
-                "a: have Corosync read its configuration again",
-                "a: forget node b",
+                "a: reload Corosync's configuration",
+                "a: remove node b",
             ]
         );
     }

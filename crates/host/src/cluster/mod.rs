@@ -85,7 +85,7 @@ impl fmt::Display for Failure {
             }
             Failure::Unknown(hosts) => {
                 let names = hosts.join(" ");
-                write!(f, "hosts that are not known here: {names}; 'pcs host auth {names}' makes them known")
+                write!(f, "unknown hosts: {names}; authenticate them with 'pcs host auth {names}'")
             }
             Failure::Other(text) => f.write_str(text),
             Failure::Stopped(stopped) => stopped.fmt(f),
@@ -139,7 +139,7 @@ impl Command<'_> {
         let mut conf = corosync::parse(&text(shared))?;
         if conf.quorum_device().is_some() {
             conf.section_mut("quorum").remove_section("device");
-            self.voice.warn(&host, "the quorum device is left out: add it again when all nodes have joined");
+            self.voice.warn(&host, "the quorum device is skipped: add it again when all nodes have joined");
         }
         for link in conf.links().into_iter().filter(|link| *link >= addresses.len()) {
             conf.remove_link_options(link);
@@ -203,12 +203,10 @@ impl Command<'_> {
                 Ok(Answer::Facts(facts)) => drop(looked.insert(host, facts.received(asked, now()))),
                 Err(Trouble::Unknown) => unknown.push(host),
                 Err(trouble) if skip_offline && trouble.is_offline() => {
-                    self.voice.note(&host, &format!("left out: {trouble}"));
+                    self.voice.note(&host, &format!("skipped: {trouble}"));
                 }
                 Err(trouble) => problems.push(Problem::new(&host, Weight::Fatal, trouble.to_string())),
-                Ok(_) => {
-                    problems.push(Problem::new(&host, Weight::Fatal, "gave an answer that does not fit"))
-                }
+                Ok(_) => problems.push(Problem::new(&host, Weight::Fatal, "sent an unexpected response")),
             }
         }
         match (unknown.is_empty(), problems.is_empty()) {
@@ -252,7 +250,7 @@ impl Command<'_> {
         }
         match troubles.is_empty() {
             true => Err(Failure::Other(
-                "none of the known hosts is a node of a cluster: 'systole cluster init NAME' on one makes a cluster"
+                "none of the known hosts is a node of a cluster: 'systole cluster init NAME' creates one"
                     .to_owned(),
             )),
             false => Err(Failure::Problems(troubles)),
@@ -264,7 +262,7 @@ impl Command<'_> {
 pub fn fetch(fleet: &Fleet, host: &str) -> Result<Shared> {
     match fleet.ask(host, &Request::Fetch) {
         Ok(Answer::Files(shared)) => Ok(shared),
-        Ok(_) => Err(Failure::Other(format!("{host} gave an answer that does not fit"))),
+        Ok(_) => Err(Failure::Other(format!("{host} sent an unexpected response"))),
         Err(trouble) => Err(Failure::Other(format!("{host}: {trouble}"))),
     }
 }

@@ -54,8 +54,8 @@ pub fn of_hosts(looked: &Looked) -> Vec<Problem> {
         }
         if let Some(file) = &facts.unlabelled {
             let text = format!(
-                "SELinux is enforcing, and may deny resource agents their work: run 'semanage fcontext -a -t cluster_exec_t \
-                 {file} && restorecon {file}' there"
+                "SELinux is enforcing, and may block resource agents: run 'semanage fcontext -a -t \
+                 cluster_exec_t {file} && restorecon {file}' there"
             );
             problems.push(Problem::new(host, Weight::Warning, text));
         }
@@ -63,7 +63,7 @@ pub fn of_hosts(looked: &Looked) -> Vec<Problem> {
         if off > CLOCK_WARNING {
             let weight = if off > CLOCK_LIMIT { Weight::Forcible } else { Weight::Warning };
             let text = format!(
-                "its clock differs by {} s from this host's: 'timedatectl set-ntp true' on both keeps them right",
+                "its clock differs by {} s from this host's: 'timedatectl set-ntp true' on both keeps them synchronized",
                 off / 1000
             );
             problems.push(Problem::new(host, weight, text));
@@ -83,10 +83,10 @@ pub fn of_addresses(looked: &Looked, members: &[(String, Vec<String>)]) -> Vec<P
     for (name, address) in members.iter().flat_map(|(name, all)| all.iter().map(move |one| (name, one))) {
         let Some(own) = looked.get(name).and_then(|facts| facts.addresses.get(address)) else { continue };
         let wrong = match own.addresses.first() {
-            None => Some(format!("'{address}' is not resolved there: put it into DNS or /etc/hosts")),
+            None => Some(format!("'{address}' cannot be resolved there: add it to DNS or /etc/hosts")),
             Some(first) if first.is_loopback() => Some(format!(
-                "'{address}' is {first} there, where no other host can reach it: remove the line of /etc/hosts that \
-                 says so, or name the real address"
+                "'{address}' is {first} there, which other hosts cannot reach: remove that line from /etc/hosts, \
+                 or name the real address"
             )),
             Some(first) if !own.is_own => Some(format!("it has no address {first} ('{address}')")),
             Some(_) => None,
@@ -112,7 +112,7 @@ pub fn of_addresses(looked: &Looked, members: &[(String, Vec<String>)]) -> Vec<P
 pub fn of_names(host: &str, facts: &Facts, addresses: &[String]) -> Vec<Problem> {
     let is_unknown = |name: &&String| facts.addresses.get(*name).is_some_and(|it| it.addresses.is_empty());
     let text =
-        |name| format!("'{name}' of corosync.conf is not resolved there: put it into DNS or /etc/hosts");
+        |name| format!("'{name}' from corosync.conf cannot be resolved there: add it to DNS or /etc/hosts");
     addresses.iter().filter(is_unknown).map(|name| Problem::new(host, Weight::Fatal, text(name))).collect()
 }
 

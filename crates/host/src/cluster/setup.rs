@@ -170,7 +170,7 @@ mod tests {
         assert_eq!(
             steps(&plan(&draft, &looked, &after)),
             [
-                "2: stop, and put aside what there is of a cluster",
+                "2: stop the cluster and move its files aside",
                 "1, 2: open the cluster's ports in the firewall",
                 "2: write corosync authkey",
                 "2: write pacemaker authkey",

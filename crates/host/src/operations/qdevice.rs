@@ -89,7 +89,7 @@ fn plain(cluster: &str) -> io::Result<&str> {
     match !cluster.is_empty() && cluster.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c)) {
         true => Ok(cluster),
         false => Err(io::Error::other(format!(
-            "the cluster name {cluster:?} does not fit into a certificate: rename the cluster"
+            "the cluster name {cluster:?} cannot be used in a certificate: rename the cluster"
         ))),
     }
 }

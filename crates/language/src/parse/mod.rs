@@ -141,8 +141,8 @@ fn unknown_statement(word: &str) -> String {
         .filter(|name| name.get(..2) == word.get(..2))
         .min_by_key(|name| name.len().abs_diff(word.len()))
     {
-        Some(near) => format!("there is no statement '{word}'; did you mean '{near}'?"),
-        None => format!("there is no statement '{word}'; 'help' lists them"),
+        Some(near) => format!("unknown statement '{word}'; did you mean '{near}'?"),
+        None => format!("unknown statement '{word}'; 'help' lists them"),
     }
 }
 
@@ -272,7 +272,7 @@ fn checked_id(word: &Word) -> Parsed<&str> {
         _ if word.text.is_empty() => Err(Fault::new(word.place, "an id cannot be empty")),
         Some(at) => {
             let character = word.text[at..].chars().next().unwrap_or(' ');
-            Err(Fault::new(word.place, format!("an id cannot hold '{character}': {}", word.text)))
+            Err(Fault::new(word.place, format!("an id cannot contain '{character}': {}", word.text)))
         }
         None => Ok(&word.text),
     }
@@ -290,7 +290,7 @@ pub(super) fn check_own_id(id: &str) -> Result<&str, String> {
     if id.starts_with(begins) && id.chars().all(goes_on) {
         return Ok(id);
     }
-    let rule = "an id begins with a letter or '_' and holds letters, digits, '_', '.' and '-'";
+    let rule = "an id must begin with a letter or '_' and contain only letters, digits, '_', '.' and '-'";
     Err(format!("{id}: invalid object id: {rule}"))
 }
 
@@ -315,7 +315,8 @@ fn score(text: &str) -> Option<String> {
 fn raw(parser: &mut Parser<'_>) -> Parsed<()> {
     let place = parser.here();
     let text = parser.text.trim_start().get("xml".len()..).unwrap_or_default();
-    parser.element = Document::parse(text).map_err(|error| Fault::new(place, format!("the XML: {error}")))?;
+    parser.element =
+        Document::parse(text).map_err(|error| Fault::new(place, format!("invalid XML: {error}")))?;
     parser.next = parser.words.len();
     let name = parser.element.name(parser.root()).to_owned();
     let defaults = ["rsc_defaults", "op_defaults"].into_iter().find(|section| *section == name);

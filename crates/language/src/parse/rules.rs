@@ -47,10 +47,7 @@ fn expressions(parser: &mut Parser<'_>, rule: NodeId) -> Parsed<()> {
             break;
         };
         if joined_by.is_some_and(|before| before != operator) {
-            return Err(Fault::new(
-                parser.here(),
-                "one rule joins by 'and' or by 'or', not by both: write two rules",
-            ));
+            return Err(Fault::new(parser.here(), "a rule cannot mix 'and' and 'or': write two rules"));
         }
         joined_by = Some(operator);
         parser.take();

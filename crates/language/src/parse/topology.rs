@@ -17,7 +17,10 @@ pub(super) fn node(parser: &mut Parser<'_>) -> Parsed<()> {
     parser.set(root, "uname", name);
     if let Some(kind) = kind {
         if !["member", "remote", "normal", "ping"].contains(&kind) {
-            return Err(Fault::new(word.place, format!("'{kind}' is no kind of node: member or remote")));
+            return Err(Fault::new(
+                word.place,
+                format!("'{kind}' is not a node type: expected member or remote"),
+            ));
         }
         parser.set(root, "type", kind);
     }

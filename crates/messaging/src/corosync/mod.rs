@@ -103,8 +103,8 @@ impl CorosyncError {
                     .to_owned()
             }
             (_, Some(wrong)) => format!(
-                "its configuration is wrong: {wrong}. Mend it ('corosync -t' checks it), then start Corosync with \
-                 'systemctl start corosync'"
+                "its configuration is invalid: {wrong}. Fix it ('corosync -t' checks it), then start Corosync \
+                 with 'systemctl start corosync'"
             ),
             (_, None) => {
                 "start it with 'systemctl start corosync', and see its log if it does not stay up".to_owned()
@@ -371,7 +371,7 @@ fn conclude(shared: &Shared, events: &mpsc::Sender<Event>, end: End) {
     if let End::Gone(code) = end
         && !closed
     {
-        tell_lost(shared, events, format!("Corosync has ended: {code}"));
+        tell_lost(shared, events, format!("Corosync has exited: {code}"));
     }
 }
 

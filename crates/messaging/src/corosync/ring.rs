@@ -159,7 +159,7 @@ impl RingWatch {
             sleep(SAMPLE);
             self.look(elapsed(self.looked_at).min(settings.pace.period), settings, shared, tell);
             if !order.without.iter().all(|host| self.hosts.get(host).is_some_and(Pings::is_silent)) {
-                return Err("the host is heard again");
+                return Err("the host is responding again");
             }
             match hurry.step(self.sample(order, settings, begun).ok_or(UNREADABLE)?) {
                 Step::Wait => {}

@@ -35,7 +35,7 @@ impl Context<'_> {
         }
         if self.options.output_format.as_deref() == Some("json") {
             return Err(
-                "JSON is there for each part, as in 'pcs resource config --output-format=json'".into()
+                "JSON is available for each part, as in 'pcs resource config --output-format=json'".into()
             );
         }
         let mut session = self.session()?;

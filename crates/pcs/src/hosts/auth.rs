@@ -70,7 +70,8 @@ fn place(text: &str) -> Result<(String, u16)> {
         Some((address, port)) if !address.contains(':') || address.ends_with(']') => (address, Some(port)),
         _ => (text, None),
     };
-    let wrong = || format!("'{text}' is no address: write A, A:PORT or [A]:PORT with a port from 1 to 65535");
+    let wrong =
+        || format!("'{text}' is not a valid address: use A, A:PORT or [A]:PORT with a port from 1 to 65535");
     let port = port.map_or(Ok(PORT), |port| port.parse().ok().filter(|port| *port > 0).ok_or_else(wrong))?;
     let address = address.trim_start_matches('[').trim_end_matches(']');
     if address.is_empty() { Err(wrong().into()) } else { Ok((address.to_owned(), port)) }

@@ -63,8 +63,8 @@ pub fn sync_certificates() -> Result<ExitCode> {
 pub const NO_CERTKEY: &str = "hosts make and renew their certificates themselves; for browsers use \
     'systole console serve --certificate FILE --key FILE'";
 
-pub const NO_LOCAL_AUTH: &str = "'pcs client local-auth' is not part of Systole yet: there is no pcsd here that would \
-    carry out commands of other users; run them as root, or give the user rights with 'pcs acl'";
+pub const NO_LOCAL_AUTH: &str = "'pcs client local-auth' is not part of Systole yet: there is no pcsd here that would run commands for other \
+    users; run them as root, or give the user permissions with 'pcs acl'";
 
 impl From<HostFailure> for Failure {
     fn from(failure: HostFailure) -> Failure {

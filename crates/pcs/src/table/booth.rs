@@ -109,7 +109,7 @@ const COMMANDS: &[Command] = &[
         .with_help(&[help("enable", "Starts the arbitrator when the host boots.", "pcs booth enable")]),
     command("disable", 0..=0, ChangesHost, |pcs, _| done(booth::control("disable", pcs.options)))
         .with_options("--name")
-        .with_help(&[help("disable", "No longer starts it then.", "pcs booth disable")]),
+        .with_help(&[help("disable", "Disables starting it at boot.", "pcs booth disable")]),
     command("start", 0..=0, ChangesHost, |pcs, _| done(booth::control("start", pcs.options)))
         .with_options("--name")
         .with_help(&[help("start", "Starts the arbitrator.", "pcs booth start")]),

@@ -25,5 +25,5 @@ const COMMANDS: &[Command] =
                 "pcs host auth node1 node2 -u hacluster",
             )]),
         command("deauth", 0..=ANY, ChangesHost, |_, args| hosts::auth::forget(&strs(args)))
-            .with_help(&[help("deauth [<host name>]...", "Ends that.", "pcs host deauth node3")]),
+            .with_help(&[help("deauth [<host name>]...", "Stops trusting hosts.", "pcs host deauth node3")]),
     ];

@@ -21,7 +21,7 @@ const COMMANDS: &[Command] = &[
         .with_options("--full --force --enable --start")
         .with_help(&[help(
             "status <device model> [--full] [<cluster name>]",
-            "Which clusters it serves.",
+            "Shows the quorum device's status and its clusters.",
             "pcs qdevice status net",
         )]),
     command("setup model", 1..=1, ChangesHost, |pcs, args| {
@@ -37,18 +37,22 @@ const COMMANDS: &[Command] = &[
         qdevice::with_model(&args[0], || qdevice::destroy(pcs.options))
     })
     .with_options("--full --force --enable --start")
-    .with_help(&[help("destroy <device model>", "Ends that.", "pcs qdevice destroy net")]),
+    .with_help(&[help(
+        "destroy <device model>",
+        "Removes the quorum device from this host.",
+        "pcs qdevice destroy net",
+    )]),
     command("start", 1..=1, ChangesHost, |_, args| {
         qdevice::with_model(&args[0], || qdevice::control("start"))
     })
     .with_options("--full --force --enable --start")
-    .with_help(&[help("start <device model>", "Starts it.", "pcs qdevice start net")]),
+    .with_help(&[help("start <device model>", "Starts the quorum device.", "pcs qdevice start net")]),
     command("stop", 1..=1, ChangesHost, |_, args| qdevice::with_model(&args[0], || qdevice::control("stop")))
         .with_options("--full --force --enable --start")
-        .with_help(&[help("stop <device model>", "Stops it.", "pcs qdevice stop net")]),
+        .with_help(&[help("stop <device model>", "Stops the quorum device.", "pcs qdevice stop net")]),
     command("kill", 1..=1, ChangesHost, |_, args| qdevice::with_model(&args[0], qdevice::kill))
         .with_options("--full --force --enable --start")
-        .with_help(&[help("kill <device model>", "Ends it at once.", "pcs qdevice kill net")]),
+        .with_help(&[help("kill <device model>", "Kills the quorum device.", "pcs qdevice kill net")]),
     command("enable", 1..=1, ChangesHost, |_, args| {
         qdevice::with_model(&args[0], || qdevice::control("enable"))
     })
@@ -64,7 +68,7 @@ const COMMANDS: &[Command] = &[
     .with_options("--full --force --enable --start")
     .with_help(&[help(
         "disable <device model>",
-        "No longer starts it then.",
+        "Disables starting it at boot.",
         "pcs qdevice disable net",
     )]),
     // as in pcs, the usage does not list these

@@ -91,7 +91,8 @@ fn the_ring_is_not_hurried_with_dlm() {
                <primitive id='dlm' class='ocf' provider='pacemaker' type='controld'/></clone></resources>";
     change(&mut world, "node1", modify(dlm));
     world.run_ring(5000);
-    let reason = "node2 queries fence meanwhile, but the ring is not hurried in a cluster with DLM";
+    let reason =
+        "node2 queries fence meanwhile, but Corosync's timeout is not shortened in a cluster with DLM";
     assert_eq!(forecast(&world), (times.timeout(), reason.to_owned()));
     world.power_off("node1");
     world.run_ring(times.timeout() + 2000);
@@ -366,7 +367,7 @@ fn recover(world: &mut World, times: RingTimes) {
     };
     ensure(world, names.iter().all(|name| done(name) == done(&names[0])), "all have the same operations");
     let survived = world.node("node1").status().fencing.iter().any(|record| record.survived);
-    ensure(world, !survived, "no run that lives was announced as fenced");
+    ensure(world, !survived, "no run that lives was reported as fenced");
 }
 
 /// Returns how many rings were hurried.

@@ -131,7 +131,7 @@ fn rule_4_58_2_a_node_that_is_announced_as_fenced_and_lives_leaves_and_its_devic
     world.run(1000);
     let records = history(&world, "node2");
     assert!(records.last().is_some_and(|record| record.survived), "{records:?}");
-    assert!(world.timeline_text().contains("was announced as fenced by fence, and yet it runs"));
+    assert!(world.timeline_text().contains("was reported as fenced by fence, but is still running"));
 }
 
 #[test]
@@ -140,7 +140,7 @@ fn whoever_confirmed_a_node_that_lives_is_told_so() {
     world.request("node2", Request::ConfirmFenced { target: "node3".to_owned() });
     wait(&mut world, 30_000, |world| world.host("node3").ended.is_some());
     world.run(1000);
-    assert!(world.timeline_text().contains("node3 was confirmed to be off, and yet it runs"));
+    assert!(world.timeline_text().contains("node3 was confirmed to be off, but is still running"));
 }
 
 #[test]

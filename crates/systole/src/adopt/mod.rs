@@ -61,12 +61,12 @@ struct Next {
 
 const STEPS: [&str; 7] = [
     "every node is online, and nothing has failed",
-    "the cluster leaves its resources alone",
-    "Pacemaker is stopped on all nodes; Corosync and the services go on",
+    "the cluster is in maintenance mode",
+    "Pacemaker is stopped on all nodes; Corosync and the services keep running",
     "Systole is installed on all nodes",
     "Systole runs on all nodes, and finds the services where they are",
     "nothing would be started or stopped",
-    "the cluster acts again",
+    "the cluster manages its resources again",
 ];
 
 const DISKLESS_SBD: &str = "sbd runs without disks, and releases the watchdog only when Corosync stops";
@@ -118,42 +118,42 @@ fn next(seen: &Seen) -> Next {
             ),
         ),
         Manager::Pacemaker if !seen.maintenance => {
-            next(2, "'systole adopt --assess' lists what would behave differently.\nType on one node: pcs property set maintenance-mode=true".to_owned())
+            next(2, "'systole adopt --assess' lists what would behave differently.\nRun on one node: pcs property set maintenance-mode=true".to_owned())
         }
         Manager::Systole if !seen.pacemaker.is_empty() => refuse(
             3,
             format!(
-                "Pacemaker still runs on {pacemaker}, beside Systole here: they do not know each other and would fight. \
-                 Type there at once: systemctl stop pacemaker"
+                "Pacemaker still runs on {pacemaker}, beside Systole here: both would manage the same resources. \
+                 Run there immediately: systemctl stop pacemaker"
             ),
         ),
         _ if !seen.pacemaker.is_empty() => next(
             3,
             format!(
-                "With maintenance mode on, type on each of {pacemaker}: systemctl stop pacemaker\nLeave Corosync running. Start nothing yet."
+                "With maintenance mode on, run on each of {pacemaker}: systemctl stop pacemaker\nLeave Corosync running. Start nothing yet."
             ),
         ),
-        Manager::Pacemaker => next(3, "Type on each node: systemctl stop pacemaker".to_owned()),
+        Manager::Pacemaker => next(3, "Run on each node: systemctl stop pacemaker".to_owned()),
         Manager::Stopped { installed: false } => {
-            next(4, format!("Type on each node: {}", install_command()))
+            next(4, format!("Run on each node: {}", install_command()))
         }
         Manager::Stopped { installed: true } => next(
             5,
-            "When Systole is installed on all nodes, type on each: systemctl start pacemaker".to_owned(),
+            "When Systole is installed on all nodes, run on each: systemctl start pacemaker".to_owned(),
         ),
         Manager::Systole if !seen.troubles.is_empty() => {
-            next(5, format!("Not all is there yet:{}", list(&seen.troubles)))
+            next(5, format!("Not ready yet:{}", list(&seen.troubles)))
         }
         Manager::Systole if seen.maintenance && !seen.planned.is_empty() => refuse(
             6,
             format!(
-                "Without maintenance mode the cluster would do this:{}\n'systole why RESOURCE' says why. If it is right, type: pcs \
-                 property set maintenance-mode=false",
+                "Without maintenance mode the cluster would do this:{}\n'systole why RESOURCE' says why. If it \
+                 is right, run: pcs property set maintenance-mode=false",
                 list(&seen.planned)
             ),
         ),
         Manager::Systole if seen.maintenance => {
-            next(7, "Type on one node: pcs property set maintenance-mode=false".to_owned())
+            next(7, "Run on one node: pcs property set maintenance-mode=false".to_owned())
         }
         Manager::Systole => next(8, "This cluster runs on Systole.".to_owned()),
     }

@@ -20,10 +20,10 @@ use commands::place::{NODES, Place};
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Examples:\n  systole demo             start three nodes and watch them\n  systole demo --script    the same unattended, with failures; exit 0 if all is survived\n  systole demo kill node1  (another terminal) SIGKILL to a node's daemon\n  systole demo start node1 and bring it back\n  systole demo cut node2   cut it off: the others fence it; 'heal', then 'start' bring it back\n  systole demo stop        end everything, wherever it was started"
+    after_help = "Examples:\n  systole demo             start three nodes and watch them\n  systole demo --script    the same unattended, with failures; exit 0 if the website survives\n  systole demo kill node1  (another terminal) SIGKILL to a node's daemon\n  systole demo start node1 and bring it back\n  systole demo cut node2   cut it off: the others fence it; 'heal', then 'start' bring it back\n  systole demo stop        stop everything, wherever it was started"
 )]
 pub struct Arguments {
-    /// Run unattended: break things one after the other and check that the website survives
+    /// Run unattended: inject failures one after the other and check that the website survives
     #[arg(long)]
     script: bool,
     /// Directory of the demonstration (default: systole-demo-UID in the temporary directory)
@@ -35,7 +35,7 @@ pub struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// End a node's daemon with SIGKILL, as a crash would
+    /// Kill a node's daemon with SIGKILL, as a crash would
     #[command(after_help = "Examples:\n  systole demo kill node2")]
     Kill { node: String },
     /// Start a node that is down
@@ -47,7 +47,7 @@ enum Command {
     /// Connect a node that was cut off; if it was fenced meanwhile, 'start' brings it back
     #[command(after_help = "Examples:\n  systole demo heal node2")]
     Heal { node: String },
-    /// End all nodes and everything that they started
+    /// Stop all nodes and everything that they started
     #[command(after_help = "Examples:\n  systole demo stop")]
     Stop,
 }
@@ -72,7 +72,7 @@ pub fn run(arguments: Arguments) -> ExitCode {
         Some(Command::Stop) => {
             place.mark_stopped();
             place.stop_all();
-            Ok(said("all nodes are ended"))
+            Ok(said("all nodes are stopped"))
         }
         None => unattended_or_shown(&place, arguments.script),
     };
@@ -86,7 +86,7 @@ pub fn run(arguments: Arguments) -> ExitCode {
 }
 
 fn unattended_or_shown(place: &Place, script: bool) -> Result<ExitCode, Problem> {
-    signals::note().map_err(|error| Problem::new(1, format!("signals cannot be waited for: {error}")))?;
+    signals::note().map_err(|error| Problem::new(1, format!("cannot handle signals: {error}")))?;
     if script { script::run(place) } else { screen::run(place) }
 }
 
@@ -194,7 +194,7 @@ fn wait(limit: Duration, what: &str, mut condition: impl FnMut() -> bool) -> Res
         }
         std::thread::sleep(Duration::from_millis(5));
     }
-    Err(Problem::new(1, format!("waited {} s in vain for: {what}", limit.as_secs())))
+    Err(Problem::new(1, format!("timed out after {} s waiting for: {what}", limit.as_secs())))
 }
 
 /// A loopback address that no other demonstration holds, and a port of it that nobody uses.

@@ -25,7 +25,7 @@ pub fn run(place: &Place) -> Result<ExitCode, Problem> {
     drop(visitor);
     drop(demo);
     println!(
-        "the demonstration and everything that it started has ended; its logs are in {}",
+        "the demonstration and everything that it started has stopped; its logs are in {}",
         place.directory().display()
     );
     Ok(ExitCode::SUCCESS)

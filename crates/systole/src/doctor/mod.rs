@@ -20,10 +20,10 @@ pub use catalog::FINDINGS;
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole doctor                 everything, the gravest first\n  systole doctor --except 34     without one finding, by its number\n  systole doctor --json | jq '.[].command'\n\nEnds with 0 if nothing is wrong, 1 for warnings, 2 if a service is down or in danger, 3 if the cluster cannot be asked:\nwhat monitoring systems expect of a check."
+    after_help = "Examples:\n  systole doctor                 all findings, the most severe first\n  systole doctor --except 34     skip a finding by its number\n  systole doctor --json | jq '.[].command'\n\nExits with 0 if nothing is wrong, 1 for warnings, 2 if a service is down or in danger, 3 if the cluster is unreachable,\nas monitoring systems expect of a check."
 )]
 pub struct Arguments {
-    /// Leave out findings with this number (may be given several times)
+    /// Skip findings with this number (may be repeated)
     #[arg(long, value_name = "NUMBER")]
     except: Vec<u32>,
     #[command(flatten)]
@@ -90,7 +90,7 @@ pub fn run(arguments: &Arguments) -> ExitCode {
 fn verdict(found: &[Finding]) -> String {
     let count = |severity| found.iter().filter(|it| it.severity == severity).count();
     match (count(Severity::Critical), count(Severity::Warning)) {
-        (0, 0) => "Nothing is wrong.".to_owned(),
+        (0, 0) => "No problems found.".to_owned(),
         (critical, 1) => format!("{critical} critical, 1 warning"),
         (critical, warnings) => format!("{critical} critical, {warnings} warnings"),
     }
@@ -161,7 +161,7 @@ fn mixed_versions(status: &api::Status) -> Option<Finding> {
         number: 14,
         severity: Severity::Warning,
         what: format!("the nodes have different versions: feature sets {versions:?}"),
-        why: "the cluster does only what the oldest one can, and a restarted old node may be refused"
+        why: "the cluster uses only the features of the oldest one, and a restarted old node may be refused"
             .to_owned(),
         command: "upgrade the older nodes (docs/upgrading.md)".to_owned(),
         risk: Risk::Interrupts,
@@ -208,7 +208,7 @@ fn mistakes(configuration: &Configuration) -> Vec<Finding> {
         number: 41,
         severity: Severity::Warning,
         what,
-        why: "the cluster leaves out what it does not understand".to_owned(),
+        why: "the cluster ignores invalid configuration".to_owned(),
         command: "crm_verify -LVV".to_owned(),
         risk: Risk::Safe,
     };

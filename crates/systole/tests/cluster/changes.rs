@@ -34,7 +34,7 @@ fn a_change_is_tried_made_remembered_and_taken_back() {
     says(&run(&host, "pcs property set batch-limit=7"), 0, "");
     says(&run(&host, "systole diff 1"), 0, "cluster options: batch-limit=7");
     says(&run(&host, "systole undo 2 --dry-run"), 0, "[A: target-role removed (was Stopped)]");
-    says(&run(&host, "systole undo 2"), 0, "Taken back: change 2");
+    says(&run(&host, "systole undo 2"), 0, "Undone: change 2");
     let after = host.cib();
     assert!(after.contains("batch-limit") && !after.contains("target-role"), "{after}");
     says(&run(&host, "pcs property set batch-limit=8"), 0, "");
@@ -197,7 +197,7 @@ fn a_dry_run_leaves_a_live_cluster_as_it_is() {
         "pcs resource --full debug-stop A",
     ] {
         let answer = run(&host, &format!("{line} --dry-run"));
-        assert!(answer.code != 0 && answer.err.contains("cannot be tried"), "{line}: {answer:?}");
+        assert!(answer.code != 0 && answer.err.contains("does not support --dry-run"), "{line}: {answer:?}");
     }
 }
 

@@ -42,7 +42,7 @@ const LINES: &[(&str, i32, &str, &str)] = &[
     ("-r node2 -i 1", 64, "", "one or more --device"),
     ("-r node2 -v ours", 70, "", "Can't register topology level 0 for node2: "),
     ("-r node2 -i 10 -v ours", 70, "", "use --index with 1 to 9"),
-    ("-r node2 -i x -v ours", 64, "", "'x' is no level (1 to 9)"),
+    ("-r node2 -i x -v ours", 64, "", "'x' is not a valid level (1 to 9)"),
     ("-r =1 -i 1 -v ours", 70, "", "use NAME, @PATTERN or ATTRIBUTE=VALUE"),
     ("-d node2 -i 12", 70, "", "Can't unregister topology level 12 for node2: "),
     ("-L", 0, "ours\n1 fence device found\n", ""),
@@ -87,7 +87,7 @@ fn only_root_registers_and_sees_what_may_be_secret() {
     let host = Host::start(CONFIGURATION);
     assert_eq!(host.run("stonith_admin -R extra -a fence_none -o passwd=topsecret").code, 0);
     let refused = host.run("CIB_user=alice stonith_admin -R other -a fence_none");
-    assert!(refused.code == 4 && refused.err.contains("by root only"), "{refused:?}");
+    assert!(refused.code == 4 && refused.err.contains("only root or the cluster user"), "{refused:?}");
     assert!(status_as(&host, "root").contains("topsecret"));
     let seen = status_as(&host, "alice");
     assert!(seen.contains("extra") && !seen.contains("topsecret"), "{seen}");

@@ -23,7 +23,7 @@ fn an_agents_values_survive_apply_and_undo() {
 #[test]
 fn a_deleted_resource_comes_back_enabled() {
     let host = Host::start(&CONFIGURATION.replace("stop-all-resources", "symmetric-cluster"));
-    says(&run(&host, "pcs status wait && pcs resource delete A && systole undo 2"), 0, "Taken back");
+    says(&run(&host, "pcs status wait && pcs resource delete A && systole undo 2"), 0, "Undone");
     assert!(host.cib().contains("<primitive id=\"A\"") && !host.cib().contains("target-role"));
     let events = run(&host, "systole events --resource A --since '1h ago'").out;
     assert!(events.contains("stop A on node1") && !events.contains("members:"), "{events}");
@@ -41,6 +41,6 @@ fn a_large_change_is_listed_and_undone() {
     let constraint = |number| format!("location {}{number} A 1: node1\n", "l".repeat(300));
     host.tools.write("many", &(0..300).map(constraint).collect::<String>());
     says(&run(&host, "systole apply many && systole history"), 0, "and 292 more");
-    says(&run(&host, "systole undo 2"), 0, "Taken back");
+    says(&run(&host, "systole undo 2"), 0, "Undone");
     assert!(!host.cib().contains("rsc_location"));
 }

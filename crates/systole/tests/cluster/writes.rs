@@ -47,13 +47,13 @@ const BY_CIBADMIN: &[Refused] = &[
     (
         "cibadmin -C -o resources -X '<primitve id=\"Z\"/>'",
         78,
-        &["line 1, column 1: element primitve cannot stand in resources; did you mean 'primitive'?"],
+        &["line 1, column 1: element primitve is not allowed in resources; did you mean 'primitive'?"],
     ),
     (
         "cibadmin -M -x unknown.xml",
         78,
         &[
-            "line 3, column 5: element blah cannot stand in resources",
+            "line 3, column 5: element blah is not allowed in resources",
             "line 4, column 5: group needs an element primitive",
         ],
     ),
@@ -95,7 +95,7 @@ const BY_CIBADMIN: &[Refused] = &[
         "cibadmin -C -o constraints -X '<rsc_location id=\"l\" rsc=\"A\" node=\"node1\" score=\"12x\"/>'",
         78,
         &[
-            "line 1, column 1: rsc_location has score='12x', which should be a whole number, INFINITY or -INFINITY",
+            "line 1, column 1: rsc_location has score='12x', which should be an integer, INFINITY or -INFINITY",
         ],
     ),
     (
@@ -153,7 +153,7 @@ const BY_PCS: &[Refused] = &[
     (
         "sed 's/<resources>/<resources><blah\\/>/' now.xml >x.xml; pcs cluster cib-push x.xml",
         1,
-        &["element blah cannot stand in resources"],
+        &["element blah is not allowed in resources"],
     ),
     (
         "sed 's/first=\"A\"/first=\"NOPE\"/' now.xml >x.xml; pcs cluster cib-push x.xml",
@@ -163,7 +163,7 @@ const BY_PCS: &[Refused] = &[
     (
         "sed 's/<cib /<cab /; s/<.cib>/<\\/cab>/' now.xml >x.xml; pcs cluster cib-push x.xml",
         1,
-        &["x.xml is no CIB", "'cab'"],
+        &["x.xml is not a CIB", "'cab'"],
     ),
     ("pcs cluster cib-push now.xml scope=nosuch", 1, &["invalid CIB scope 'nosuch'"]),
     ("pcs resource create D", 1, &["Usage: pcs resource create"]),

@@ -271,7 +271,7 @@ fn what_is_asked_for_in_vain_is_told() {
         outcome.warnings,
         [
             "Constraint 'away' is for node 'n7', which is not known (a wrong number, or a node that was removed or has yet to join) (line 1)",
-            "rsc_location has score='2000000'; scores end at 1000000, which is INFINITY (line 1)"
+            "rsc_location has score='2000000'; the maximum score is 1000000, which is INFINITY (line 1)"
         ]
     );
     assert_eq!(

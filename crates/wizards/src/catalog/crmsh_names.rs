@@ -92,7 +92,7 @@ pub(super) const OCFS2: Wizard = Wizard {
         ID,
         usual("locking", Kind::Id, "dlm-clone", "clone that runs DLM"),
         required("device", Kind::Text, "shared block device"),
-        required("directory", Kind::Path, "where it is mounted"),
+        required("directory", Kind::Path, "mount point"),
         optional("options", Kind::Text, "mount options"),
     ],
     example: &[("id", "data"), ("device", "/dev/sdb1"), ("directory", "/srv/data")],

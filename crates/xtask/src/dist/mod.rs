@@ -19,7 +19,7 @@ const PACKAGES: [Package; 7] = [
     Package {
         name: "systole",
         stands_in_for: None,
-        summary: "high-availability cluster resource manager, in the place of Pacemaker",
+        summary: "high-availability cluster resource manager that replaces Pacemaker",
         control: "Depends: corosync (>= 3), pacemaker-common (>= 2.1), dbus, libc6 (>= @LIBC@)\n\
             Recommends: libgnutls30 | libgnutls30t64, pacemaker-resource-agents, resource-agents, fence-agents\n\
             Provides: pacemaker (= 2.1.5), pacemaker-cli-utils (= 2.1.5)\n\
@@ -43,7 +43,7 @@ const PACKAGES: [Package; 7] = [
     Package {
         name: "systole-pcs",
         stands_in_for: None,
-        summary: "the command pcs of Systole, in the place of the package pcs",
+        summary: "Systole's pcs command, which replaces the pcs package",
         control: "Depends: systole | systole-remote\nProvides: pcs (= 0.11.5)\n\
             Conflicts: pcs (<< 1:0)\nReplaces: pcs (<< 1:0)\n",
         scripts: Some("packaging/debian/pcs"),

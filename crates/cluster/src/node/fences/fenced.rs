@@ -225,10 +225,10 @@ impl Node {
         let target = &record.target;
         let text = match record.devices.join(", ") {
             by if by.is_empty() => format!(
-                "{target} was confirmed to be off, and yet it runs: what was started elsewhere meanwhile may have run twice. Look at the host itself before the next 'pcs stonith confirm {target}'"
+                "{target} was confirmed to be off, but is still running: resources recovered elsewhere may have run twice. Check the host itself before the next 'pcs stonith confirm {target}'"
             ),
             devices => format!(
-                "{target} was announced as fenced by {devices}, and yet it runs: unless that device cuts off storage or network instead of power, it must not be trusted; test it with 'systole fence test {target}'"
+                "{target} was reported as fenced by {devices}, but is still running: unless that device cuts off storage or network instead of power, it must not be trusted; test it with 'systole fence test {target}'"
             ),
         };
         if from != self.config.id {
@@ -353,7 +353,7 @@ impl Node {
         let Some((_, target)) = known else {
             return self.reply(id, Reply::Refused(unknown_node(target)), out);
         };
-        self.notice(Severity::Warning, format!("a human confirmed that {target} is down"), out);
+        self.notice(Severity::Warning, format!("an administrator confirmed that {target} is down"), out);
         let request = FenceRequest {
             target,
             action: FenceAction::Off,

@@ -12,10 +12,10 @@ journey('signing in: refusals tell only what is safe', async () => {
   const refusal = async (user, password) => `${await screen.signIn(user, password)} ${await screen.find('alert').textContent()}`;
   assert.match(await refusal('carol'), /^401 .*haclient/);
   for (const [user, password] of [['alice', 'wrong'], ['carol', 'wrong'], ['unknown', 'wrong'], ['root', PASSWORD]]) {
-    assert.equal(await refusal(user, password), '401 name or password is wrong');
+    assert.equal(await refusal(user, password), '401 wrong user name or password');
   }
   await screen.check('sign-in');
-  await until('a pause is imposed', async () => /^429 .*next try in \d+ s/.test(await refusal('alice', 'wrong')));
+  await until('a pause is imposed', async () => /^429 .*try again in \d+ s/.test(await refusal('alice', 'wrong')));
   assert.doesNotMatch(await screen.page.content(), /shop|node1/);
   await until('the pause ends', async () => (await screen.signIn('alice')) === 200);
   await screen.press('Sign out alice');

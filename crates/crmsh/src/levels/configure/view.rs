@@ -178,7 +178,8 @@ fn through(program: &str, text: &str) -> Result<String, Trouble> {
     if !output.status.success() {
         return Err(Trouble::new(format!("'{program}' failed ({}); nothing is changed", output.status)));
     }
-    String::from_utf8(output.stdout).map_err(|_| Trouble::new(format!("'{program}' gave no UTF-8 text")))
+    String::from_utf8(output.stdout)
+        .map_err(|_| Trouble::new(format!("the output of '{program}' is not UTF-8")))
 }
 
 pub fn run_editor(shell: &Shell, file: &std::path::Path) -> Done {
@@ -209,7 +210,7 @@ pub fn edit(shell: &mut Shell, given: &Given<'_>) -> Done {
                 Ok(()) => return Ok(()),
                 Err(trouble) => shell.say.error(trouble.message),
             }
-            if shell.settings.force() || !shell.ask("Edit again (no: forget these changes)") {
+            if shell.settings.force() || !shell.ask("Edit again (no: discard these changes)") {
                 return Err(Trouble::told());
             }
         }

@@ -101,5 +101,5 @@ fn moment(word: &str, now: DateTime) -> Result<i64, Trouble> {
     }
     let date = DateTime::parse(&word.replace(' ', "T"), &Surroundings { now });
     date.map(|date| date.timestamp())
-        .map_err(|_| Trouble::new(format!("'{word}' is no time such as -2H or 2026-12-24T10:00")))
+        .map_err(|_| Trouble::new(format!("'{word}' is not a time such as -2H or 2026-12-24T10:00")))
 }

@@ -12,7 +12,7 @@ use crate::node::Node;
 use crate::ring::RingTimes;
 
 /// DLM would fence a host that is left out by mistake.
-pub(super) const HAS_DLM: &str = "the ring is not hurried in a cluster with DLM";
+pub(super) const HAS_DLM: &str = "Corosync's timeout is not shortened in a cluster with DLM";
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Hurry {
@@ -45,7 +45,7 @@ impl Node {
         // a host that is left out by mistake loses quorum, and its watchdog would not wait
         let has_watchdog =
             self.config.have_watchdog || options.have_watchdog || options.fencing_watchdog_timeout != 0;
-        has_watchdog.then_some("the ring is not hurried where hosts have watchdogs")
+        has_watchdog.then_some("Corosync's timeout is not shortened where hosts have watchdogs")
     }
 
     /// Only if all silent hosts are off, and only by their first asker: two nodes that hurry at the same moment would
