@@ -115,7 +115,11 @@ fn await_guest(model: &mut Model<'_>, node: NodeId) {
     if unknown == Some(guest) {
         order(model, Side::task(guest, Task::Monitor), Side::task(connection, Task::Stop), properties, cause);
     }
-    for top in model.top.clone() {
+    // a bundle's addresses do not wait for the start of the bundle
+    let replicas =
+        model.top.iter().filter_map(|top| model.resources[*top].bundle()).flat_map(|it| &it.replicas);
+    let candidates: Vec<_> = model.top.iter().copied().chain(replicas.filter_map(|it| it.ip)).collect();
+    for top in candidates {
         if top == model.top_of(guest)
             || cannot_be_behind_a_connection(model, top, node)
             || !may_be_discovered(model, top, node)
