@@ -118,10 +118,7 @@ pub fn add_remote(
             tell_of_address(name, known.unwrap_or(name), told);
         }
         check_new_id(configuration, name, "node name", told);
-        if configuration.by_id(name).is_none()
-            && (configuration.has_remote_address(name, None)
-                || options.file.is_none() && configuration.has_node(name))
-        {
+        if configuration.by_id(name).is_none() && configuration.has_remote_address(name, None) {
             told.object(format!("'{name}' already exists"));
         }
         told.passed()?;

@@ -104,3 +104,20 @@ fn status_as(host: &Host, user: &str) -> String {
     socket.read_to_string(&mut answer).unwrap();
     answer
 }
+
+#[test]
+fn a_device_without_its_agent_counts_as_no_device() {
+    let host = Host::start(CONFIGURATION);
+    let found = host.run("stonith_admin -F node2 -t 2");
+    assert_eq!(found.code, 105, "{found:?}");
+}
+
+#[test]
+fn a_failure_after_the_timeout_is_a_timeout() {
+    let host = Host::start(CONFIGURATION);
+    host.tools.write("fence_slow", "#!/bin/sh\ngrep -q action=off && sleep 1.1\nexit 1\n");
+    let found = host.run("install -D fence_slow agents/sbin/fence_slow && \
+         stonith_admin -R slow -a fence_slow -o pcmk_host_list=node3 -o pcmk_off_timeout=30 -o pcmk_off_retries=1 && \
+         stonith_admin -F node3 -t 1");
+    assert_eq!(found.code, 124, "{found:?}");
+}

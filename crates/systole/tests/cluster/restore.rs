@@ -15,6 +15,7 @@ fn with_master(schema: &str) -> String {
 #[test]
 fn a_checkpoint_from_before_a_schema_upgrade_is_converted() {
     let host = Host::start(CONFIGURATION);
+    says(&run(&host, "cibadmin --upgrade --force"), 0, "");
     host.tools.write("node/cib/cib-77.raw", &with_master("pacemaker-3.9"));
     says(&run(&host, "pcs config checkpoint restore 77 && pcs resource config"), 0, "promotable=true");
 }
