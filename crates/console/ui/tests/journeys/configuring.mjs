@@ -11,7 +11,7 @@ journey('from an empty cluster to a running address', async () => {
   await screen.check('empty');
   await screen.find('link', /^1\. Fencing/).click();
   await screen.fill({ Agent: 'stonith:fence_systole_demo', Name: 'power' });
-  await screen.page.getByText(/more settings/).click();
+  await screen.card('Parameters').getByText(/more settings/).click();
   await screen.fill({ directory: cluster.folder, node1: 'node1', node2: 'node2', node3: 'node3' });
   await screen.check();
   await screen.press('Preview');
@@ -150,7 +150,7 @@ journey('forms for resources: template, copy, parameters, operations, group, clo
   await screen.press('Unclone…');
   assert.doesNotMatch(await accept(setup), /clone web-clone/);
   await screen.go('resource/web');
-  await screen.press('Delete…');
+  await screen.press('Delete…', screen.card('Definition'));
   await screen.sees(/order-web-cache removed/);
   assert.doesNotMatch(await accept(setup), /primitive web /);
 });

@@ -38,6 +38,9 @@ quickJourney('in the list: create stopped, rename, start, restart a member, move
   await screen.check('list-actions');
   await screen.press('Restart…');
   assert.equal(await operations(setup), 'stop web, start web');
+  // the page may still show a moment of the restart
+  await screen.page.reload();
+  await screen.press('More actions for web');
   await screen.form('Move…', {});
   await screen.sees('Move site away from node2');
   assert.equal(await operations(setup), 'stop web, stop disk, start disk, start web');
