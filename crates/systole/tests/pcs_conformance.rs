@@ -1,7 +1,6 @@
 //! Plays the command lines of `../shared/conformance/pcs` with the runner that comes with them. It compares exit code, CIB and
 //! both outputs with the recorded answers of Debian's pcs; its option `--show REGEX` prints both sides.
 
-use std::path::Path;
 use std::process::Command;
 
 test_data::needs_shared!(
@@ -12,8 +11,9 @@ test_data::needs_shared!(
         let output = Command::new("python3")
             .arg("-B")
             .arg(test_data::shared("conformance/pcs/run_cases.py"))
-            .args(["--failing", "--bin", "systole pcs"])
-            .current_dir(Path::new(env!("CARGO_BIN_EXE_systole")).parent().unwrap())
+            // the answers were recorded without a corosync.conf; with another socket, `pcs config` ignores the host's
+            .args(["--failing", "--bin"])
+            .arg(format!("/usr/bin/env SYSTOLE_SOCKET=/nonexistent {} pcs", env!("CARGO_BIN_EXE_systole")))
             .output()
             .expect("python3 is installed");
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));

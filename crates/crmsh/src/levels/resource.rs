@@ -315,13 +315,14 @@ fn setting(shell: &mut Shell, given: &Given<'_>, kind: &[&str]) -> Done {
         ("delete", None) => {
             let answer =
                 own::ask("crm_resource", &[&options[..], &["--delete-parameter", words[2]]].concat());
+            print!("{}", answer.stdout);
             // as with Pacemaker 2.1, it is no error that the value is not set
             if answer.code == commands::exit::NO_SUCH
                 && change::Configuration::new(Session::open(None)?.cib()?).resource(words[0]).is_some()
             {
                 return Ok(());
             }
-            print!("{}", answer.stdout);
+
             eprint!("{}", answer.stderr);
             return changed(shell, answer.code);
         }
