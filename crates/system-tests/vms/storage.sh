@@ -22,7 +22,7 @@ pcs() {
 }
 
 add_fence_device() {
-    pcs property set interlock=enforce load-threshold=2000% stonith-timeout=180s
+    pcs property set load-threshold=2000% stonith-timeout=180s
     pcs stonith create power fence_vms pcmk_host_list='node1 node2' "$@" op start timeout=601s monitor interval=1h timeout=601s
 }
 
@@ -76,4 +76,15 @@ install_Pacemaker() {
     dpkg -r pcs pacemaker{,-cli-utils,-remote} systole-pcs systole
     dpkg -i /var/cache/apt/archives/pacemaker{,-cli-utils}_*.deb
     sync
+}
+
+# Run once, before the first boot.
+prepare() {
+    ln -sf tests/storage.sh functions.sh
+    # Corosync can spin while it forms a membership. At real-time priority on the only CPU, that starves the network.
+    install -D -m 644 /dev/stdin /etc/systemd/system/corosync.service.d/tests.conf <<'END'
+[Service]
+Nice=-5
+ExecStartPost=chrt --all-tasks --other --pid 0 $MAINPID
+END
 }
