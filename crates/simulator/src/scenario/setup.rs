@@ -97,7 +97,7 @@ impl Setup {
                 return Ok(false);
             }
             word if super::line::is_event(word) => {
-                let message = format!("'{word}' must come before 'start', which starts the cluster");
+                let message = format!("'{word}' must come after 'start', which starts the cluster");
                 return Err(Fault::new(keyword.place, message));
             }
             _ => {

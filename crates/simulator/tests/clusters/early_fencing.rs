@@ -140,7 +140,7 @@ fn a_switch_that_was_wrong_is_not_believed_until_it_is_proven_again() {
         world.start(name);
         world.run_ring(3000);
     }
-    assert!(world.node("node3").status().problems[0].starts_with("fence said that node1 is off"));
+    assert!(world.node("node3").status().problems[0].starts_with("fence reported that node1 is off"));
     let prove = |world: &mut World, device: &str| {
         let xml =
             format!("<nvpair id='proof1' value='2027-02-02T00:00:00Z {}'/>", proof(world, "node1", device));

@@ -34,4 +34,5 @@ pub const FINDINGS: &[(u32, &[Severity], &str)] = &[
     (36, &[Warning], "The promoted role has no monitor."),
     (41, &[Warning], "The configuration has an invalid value or a probable typo."),
     (60, &[Warning], "An outage of the only sbd disk would reset this host."),
+    (61, &[Warning], "A reboot does not wait long enough for resources to move."),
 ];

@@ -21,7 +21,7 @@ fn a_replay_shows_what_the_node_did_as_far_as_its_recording_is_whole() {
     replayed(events.lines().find(|line| line.contains("seventeen")).unwrap());
     says(&run(&host, "systole replay --cib"), 0, "value=\"seventeen\"");
     says(&run(&host, "systole replay --until '2 days ago'"), 66, "no event was recorded");
-    says(&run(&host, "systole replay --since noon"), 64, "write 03:10");
+    says(&run(&host, "systole replay --since noon"), 64, "expected 03:10");
 
     let file = host.tools.path("node/recordings/000001.jsonl.gz");
     assert_eq!(fs::metadata(&file).unwrap().permissions().mode() & 0o777, 0o600);

@@ -151,6 +151,8 @@ fn no_route_answers_with_a_hidden_value() {
         assert_eq!(json_of(&report)["code"], "permission-denied", "{user}");
     }
     assert!(of_root.contains("id-ref"), "no warning quotes a value");
+    // a reader may only try an upgrade that changes nothing
+    assert_eq!(host.run("cibadmin --upgrade --force").code, 0);
     let dry_run =
         ask(&host.socket(), "reader", "/v1/cib", &json!({ "operation": "upgrade", "dry_run": true }));
     assert!(dry_run.contains("readable"), "{dry_run}");
