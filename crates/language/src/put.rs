@@ -52,6 +52,7 @@ pub fn put_all(
     existing: Existing,
 ) -> Result<Vec<Note>, Fault> {
     if roles::schema(document) >= Some((4, 0)) {
+        objects.iter_mut().try_for_each(removed_forms::drop_bare_names)?;
         objects = objects.into_iter().flat_map(removed_forms::convert).collect();
     }
     let mut index = Index::of(document);
