@@ -400,10 +400,14 @@ mod tests {
                 interval: 0,
                 spare_group: false,
             };
-            let records = Arc::new(Records::open(directory.path()));
-            let (_cancel, cancelled) = oneshot::channel();
-            let outcome = runtime.block_on(run_agent(&Agents::default(), operation, &records, cancelled));
-            assert_eq!((outcome.status, outcome.exit_code), (Status::Error, 6));
+            let (results, mut received) = mpsc::channel(1);
+            let input = runtime.block_on(async {
+                AgentRuns::new(Arc::default(), results, Records::open(directory.path()))
+                    .run(operation, Instant::now());
+                received.recv().await
+            });
+            let Some(Input::OperationDone(outcome)) = input else { panic!("{input:?}") };
+            assert_eq!((outcome.status, outcome.exit_code), (ExecutionStatus::Error, ExitCode(6)));
             assert!(!outcome.exit_reason.is_empty());
         }
     }
