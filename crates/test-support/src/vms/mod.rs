@@ -28,9 +28,10 @@ const NETWORKS: [&str; 3] = ["admin", "ring", "data"];
 const DISK_BYTES: u64 = 512 << 20;
 const BOOT_TIMEOUT: Duration = Duration::from_secs(600);
 
-/// Most of these switch off work that is slow under emulation.
+/// Most of these switch off work that is slow under emulation. Do not add `tsc=reliable`: a kernel that boots under load can
+/// calibrate the TSC wrongly, and must then fall back to another clock.
 const KERNEL_OPTIONS: &str = "console=ttyS0 quiet net.ifnames=0 mitigations=off norandmaps no_timer_check cryptomgr.notests \
-    acpi=noirq tsc=reliable nowatchdog init_on_alloc=0 lsm=capability audit=0 cgroup_disable=memory";
+    acpi=noirq nowatchdog init_on_alloc=0 lsm=capability audit=0 cgroup_disable=memory";
 
 /// Commands share one connection, because a login takes seconds.
 const SSH_OPTIONS: &str = "BatchMode=yes StrictHostKeyChecking=no UserKnownHostsFile=/dev/null LogLevel=error \
