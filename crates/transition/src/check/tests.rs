@@ -114,8 +114,8 @@ fn what_would_never_run_is_cut_and_the_rest_goes_on() {
     assert_eq!(
         told(&cuts),
         [
-            "Left out of the plan: b_start_0 waits for 9, which is not going to happen; with that wait c_start_0",
-            "Left out of the plan: actions wait for each other: e_start_0 -> d_start_0; with that wait g_start_0",
+            "Left out of the plan: b_start_0 waits for 9, which is not going to happen; this also delays c_start_0",
+            "Left out of the plan: actions wait for each other: e_start_0 -> d_start_0; this also delays g_start_0",
         ]
     );
     assert_eq!(cuts[0].ids, [2, 3]);
@@ -166,9 +166,9 @@ fn what_breaks_an_invariant_goes_with_its_followers() {
     assert_eq!(
         told(&cuts),
         [
-            "Left out of the plan: x_start_0 is planned on off, which is offline; with that wait y_start_0",
+            "Left out of the plan: x_start_0 is planned on off, which is offline; this also delays y_start_0",
             "Left out of the plan: a_start_0 does not wait until the copy on n1 is stopped or the node is fenced",
-            "Left out of the plan: ip_stop_0 does not wait for the stop of app, which still needs it; with that wait ip_start_0",
+            "Left out of the plan: ip_stop_0 does not wait for the stop of app, which still needs it; this also delays ip_start_0",
         ]
     );
     assert_eq!(left(&broken), [6]);
