@@ -31,7 +31,7 @@ pub fn built_with(root: &Path, profile: &str) -> Result<PathBuf, String> {
     match given() {
         Some(given) if given.is_file() => Ok(given),
         Some(given) => Err(format!("SYSTOLE_TEST_BINARY: {} is not a file", given.display())),
-        None if profile == "tested" => Ok(build_tested(root)?.join("systole")),
+        None if profile == "tested" => Ok(build_tested(root, "seeds")?.join("systole")),
         None => Ok(build(root, profile, &["--bin", "systole"])?.join("systole")),
     }
 }
@@ -41,14 +41,14 @@ pub fn given() -> Option<PathBuf> {
     std::env::var_os("SYSTOLE_TEST_BINARY").map(|path| crate::workspace_root().join(path))
 }
 
-/// Builds the runner of seeds, always with assertions and overflow checks, and says where it is.
-pub fn seeds(root: &Path) -> Result<PathBuf, String> {
-    Ok(build_tested(root)?.join("examples/seeds"))
+/// Builds an example such as `seeds`, always with assertions and overflow checks, and says where it is.
+pub fn example(root: &Path, name: &str) -> Result<PathBuf, String> {
+    Ok(build_tested(root, name)?.join("examples").join(name))
 }
 
-/// Always both, because an example brings the features of the tests.
-fn build_tested(root: &Path) -> Result<PathBuf, String> {
-    build(root, "tested", &[&TESTED_PACKAGES[..], &["--example", "seeds", "--bin", "systole"]].concat())
+/// The program and an example, which brings the features of the tests.
+fn build_tested(root: &Path, example: &str) -> Result<PathBuf, String> {
+    build(root, "tested", &[&TESTED_PACKAGES[..], &["--example", example, "--bin", "systole"]].concat())
 }
 
 /// The cargo that runs this process, in the workspace.

@@ -176,7 +176,7 @@ impl Tally {
 
 /// Runs seeds up to `last`, or until the time is over; building the runner does not count.
 fn soak(root: &Path, tally: &mut Tally, last: u64, time: Duration) -> Result<()> {
-    let runner = program::seeds(root).map_err(Error::other)?;
+    let runner = program::example(root, "seeds").map_err(Error::other)?;
     let end = Instant::now() + time;
     while Instant::now() < end && tally.next < last {
         run_seeds(&runner, tally, last, end.saturating_duration_since(Instant::now()))?;
@@ -193,7 +193,7 @@ fn in_background(runner: &Path) -> Command {
 
 /// Whether the runner ends well with these arguments.
 pub fn play(root: &Path, arguments: &str) -> Result<bool> {
-    Ok(in_background(&program::seeds(root).map_err(Error::other)?)
+    Ok(in_background(&program::example(root, "seeds").map_err(Error::other)?)
         .args(arguments.split(' '))
         .status()?
         .success())

@@ -200,10 +200,7 @@ pub fn bad_peer(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
 
 /// The program that is a bad peer. The unit tests have built it already.
 fn peer() -> io::Result<PathBuf> {
-    let root = test_support::workspace_root();
-    let mut build = program::cargo(&root, &["build", "--workspace", "--example", "peer"]);
-    program::succeed(&mut build).map_err(io::Error::other)?;
-    Ok(program::target(&root).join("debug/examples/peer"))
+    program::example(&test_support::workspace_root(), "peer").map_err(io::Error::other)
 }
 
 /// Runs a bad peer on node3 while `play` runs.
