@@ -113,7 +113,14 @@ fn a_node_that_was_down_has_the_events_of_that_time() {
     cluster.wait_for_members(2, 2);
     cluster.start_node(1);
     cluster.wait_for_members(1, 3);
-    three_nodes::wait("the missed events", || cluster.run("events").contains("missed events received"));
+    // which survivor sends it depends on when they joined
+    let loss = "lost: node1; quorum [recorded by node";
+    three_nodes::wait("the missed events", || {
+        cluster
+            .run("events")
+            .split_once(loss)
+            .is_some_and(|(_, later)| later.contains("missed events received"))
+    });
     let events = cluster.run("events --node node1");
-    assert_eq!(events.matches("lost: node1; quorum [recorded by node2]").count(), 1, "{events}");
+    assert_eq!(events.matches(loss).count(), 1, "{events}");
 }
