@@ -32,7 +32,13 @@ impl Watchers {
             lock(&self.monitors).remove(&operation.resource);
         }
         let list = operation.changes_state().then(|| self.process_list(&operation.resource))?;
-        if operation.is_watched() && operation.action != Op::Stop && follows_processes(run) {
+        // a list that began later would lack the processes of the start, and keep the watcher from searching for them
+        let is_tracked = match operation.action {
+            Op::Start | Op::MigrateFrom => true,
+            Op::Stop => false,
+            _ => list.exists(),
+        };
+        if operation.is_watched() && is_tracked && follows_processes(run) {
             return Some(list);
         }
         // usually there is none

@@ -18,7 +18,8 @@ const SERVICE: &str = r#"while [ -e pid ]; do
 done"#;
 
 const AGENT: &str = r#"#!/bin/sh
-[ "$1" = meta-data ] && exec echo '<resource-agent name="daemon"><parameters/><actions/></resource-agent>'
+[ "$1" = meta-data ] && exec echo '<resource-agent name="daemon"><parameters><parameter name="level"/></parameters>
+    <actions><action name="reload" timeout="20s"/></actions></resource-agent>'
 cd "${0%/agents/*}"
 echo "$1" >>calls
 case $1 in
@@ -84,4 +85,14 @@ fn a_running_service_is_found_and_an_agents_signal_is_reported() {
     host.tools.write("signal", "");
     host.tools.write("crash", "");
     wait("the failed start", || host.cib().contains("interrupted by Terminated signal").then_some(()));
+}
+
+#[test]
+fn a_running_service_is_found_after_a_reload() {
+    let host = start("level=1");
+    host.tools.write("calls", "");
+    run(&host, "pcs resource update app level=2 meta fast-detection=true --force --wait=60");
+    watched_process(&host, "");
+    let calls = read(&host.tools.path("calls"));
+    assert!(calls.contains("reload") && !calls.contains("start"), "{calls}");
 }
