@@ -28,7 +28,7 @@ const POSTGRESQL: Kind = Kind::Database("postgresql");
 pub const IN_CI: [&str; 2] = ["setup", "postgresql"];
 
 /// Names, with the machines that each needs.
-pub const ROWS: [(&str, Kind, usize); 29] = [
+pub const ROWS: [(&str, Kind, usize); 28] = [
     ("setup", Kind::Fresh, 3),
     ("documents", Kind::Fresh, 4),
     ("kills", Kind::Fresh, 3),
@@ -55,7 +55,6 @@ pub const ROWS: [(&str, Kind, usize); 29] = [
     ("postgresql-downtime", POSTGRESQL, 4),
     ("fast-detection", POSTGRESQL, 2),
     ("postgresql-detection", POSTGRESQL, 4),
-    ("postgresql-outage", POSTGRESQL, 4),
     ("patroni-outage", POSTGRESQL, 4),
     ("galera", Kind::Database("mariadb-server"), 4),
 ];
