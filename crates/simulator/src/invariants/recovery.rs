@@ -3,10 +3,10 @@
 use cib::config::{Operation, ResourceKind};
 use cib::status::{MemberState, PeerState};
 use cib::{Cib, base_name};
-use cluster::{Node, Planner, SchedulerPlanner};
+use cluster::{FenceState, Node, Planner, SchedulerPlanner};
 use transition::Work;
 
-use super::copies::{is_service, pairs, primitives};
+use super::copies::{Policy, is_service, pairs, primitives};
 use super::{fixed_point, is_at_fixed_point, replicas_agree};
 use crate::world::World;
 
@@ -19,6 +19,16 @@ pub fn waits_for_fencing(world: &World) -> bool {
     quorate_node(world).is_some_and(|node| {
         fixed_point::has_given_up(node, &SchedulerPlanner.plan(&node.cib(), world.now(0).local()))
     })
+}
+
+/// A node with quorum, and the remote nodes that it has failed to fence and for which no device is configured.
+pub fn remotes_without_device(world: &World) -> Option<(String, Vec<String>)> {
+    let node = quorate_node(world).filter(|_| waits_for_fencing(world))?;
+    let (status, mut policy) = (node.status(), Policy::default());
+    policy.add(&node.cib(), world.now(0));
+    let has_failed =
+        |name: &String| status.fencing.iter().any(|it| it.target == *name && it.state == FenceState::Failed);
+    Some((status.node.to_string(), policy.without_device.into_iter().filter(has_failed).collect()))
 }
 
 /// Whether the interlock waits for a remote node whose connection is unmanaged: only an administrator can end that.

@@ -29,6 +29,9 @@ impl Player {
         if outcome.is_err() && recovery::waits_for_unmanaged_remote(&self.world) {
             outcome = self.manage_everything(place).and_then(|()| self.check_recovery());
         }
+        if outcome.is_err() && self.fence_remotes_by_hand() {
+            outcome = self.check_recovery();
+        }
         self.world.stay_off.clear();
         // an injected bug may keep services down; only safety is checked then
         if let Err(problem) = outcome
@@ -54,6 +57,18 @@ impl Player {
             Ok(())
         });
         changed.map_err(|fault| fault.to_string())
+    }
+
+    /// What the manual tells an administrator to do for remote nodes without a fence device. False if none waits for that.
+    fn fence_remotes_by_hand(&mut self) -> bool {
+        let Some((contact, targets)) = recovery::remotes_without_device(&self.world) else { return false };
+        for target in &targets {
+            self.say(self.world.time, &format!("{target} is switched off by hand"));
+            self.world.power_off_remote(target);
+            self.world.request(&contact, Request::ConfirmFenced { target: target.clone() });
+            self.run(1000);
+        }
+        !targets.is_empty()
     }
 
     fn check_recovery(&mut self) -> Result<(), String> {

@@ -10,8 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use cluster::{Event, EventKind};
 
 use crate::world::World;
-use policy::Policy;
-pub(crate) use policy::{is_service, pairs, primitives};
+pub(crate) use policy::{Policy, is_service, pairs, primitives};
 use waiver::{Waiver, Witnesses};
 
 /// How each violation of this invariant begins.
