@@ -116,6 +116,45 @@ pub fn idle(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     ])
 }
 
+/// No monitor is due while this measures, so polling would stand out.
+pub fn idle_with_fast_detection(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
+    let host = cluster.bystander()?;
+    let standby = |value| {
+        let mut others = cluster.names().into_iter().filter(|it| *it != host);
+        others.try_for_each(|other| cluster.ask(&["crm_standby", "-N", &other, "-v", value]).map(drop))
+    };
+    standby("on")?;
+    let measure = |is_watched: bool| {
+        let services: String = names(100).iter().map(|name| sleeper(name, is_watched)).collect();
+        cluster.replace("resources", &services)?;
+        cluster.ask(&["crm_resource", "--wait", "--timeout=600s"])?;
+        let sign = if is_watched { "watched=\"process " } else { "interval=\"3600000\"" };
+        wait("100 services", || {
+            cluster.ask(&["cibadmin", "-Q"]).is_ok_and(|it| it.matches(sign).count() == 100)
+        })?;
+        // until the history and the events are stored
+        sleep(IDLE);
+        let [manager, _] = rest(cluster)?;
+        cluster.replace("resources", "")?;
+        cluster.ask(&["crm_resource", "--wait", "--timeout=600s"]).map(|_| manager)
+    };
+    let (plain, watched) = (measure(false)?, measure(true)?);
+    standby("off")?;
+    Ok(vec![
+        ("idle with 100 processes: processor of the manager (% of a core)", plain.processor),
+        ("idle with 100 watched processes: processor of the manager (% of a core)", watched.processor),
+    ])
+}
+
+fn sleeper(name: &str, is_watched: bool) -> String {
+    format!(
+        "<primitive id='{name}' class='ocf' provider='heartbeat' type='anything'><instance_attributes id='{name}-i'>\
+         <nvpair id='{name}-b' name='binfile' value='/bin/sleep'/><nvpair id='{name}-o' name='cmdline_options' value='1h'/>\
+         </instance_attributes><meta_attributes id='{name}-a'><nvpair id='{name}-f' name='fast-detection' value='{is_watched}'/>\
+         </meta_attributes><operations><op id='{name}-m' name='monitor' interval='1h'/></operations></primitive>"
+    )
+}
+
 pub fn idle_with_early_fencing(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     crate::lab::early::prepare(cluster)?;
     let [manager, corosync] = rest(cluster)?;

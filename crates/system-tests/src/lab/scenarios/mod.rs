@@ -49,13 +49,14 @@ impl Scenario {
 /// What was measured, and how much. What is not in seconds says its unit in brackets at the end.
 pub type Figure = (&'static str, f64);
 
-pub const ALL: [Scenario; 52] = [
+pub const ALL: [Scenario; 53] = [
     three("cold-start", true, cold_start),
     three("fail", true, failed_resource),
     three("standby", true, standby),
     three("hundred", false, load::hundred),
     three("thousand", false, load::thousand),
     three("idle", false, load::idle),
+    three("idle-watched", false, load::idle_with_fast_detection),
     three("slow-stop", true, load::slow_stop),
     three("minute-stop", false, load::minute_stop),
     three("website", true, services::website),
