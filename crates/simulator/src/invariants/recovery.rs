@@ -28,7 +28,7 @@ pub fn remotes_without_device(world: &World) -> Option<(String, Vec<String>)> {
     policy.add(&node.cib(), world.now(0));
     let has_failed =
         |name: &String| status.fencing.iter().any(|it| it.target == *name && it.state == FenceState::Failed);
-    Some((status.node.to_string(), policy.without_device.into_iter().filter(has_failed).collect()))
+    Some((status.name.to_string(), policy.without_device.into_iter().filter(has_failed).collect()))
 }
 
 /// Whether the interlock waits for a remote node whose connection is unmanaged: only an administrator can end that.
