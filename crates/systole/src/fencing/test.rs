@@ -141,7 +141,7 @@ fn prove(session: &mut Session, node: &str, action: &str) -> Result<ExitCode, Pr
         begun.elapsed().as_secs_f64()
     );
     let proof = observer.keep_proof(session, VANISHES_WITHIN)?;
-    println!("Test passed: {node} was fenced by {}.", proof.how);
+    println!("Test passed: {node} was fenced ({}).", proof.how);
     Ok(ExitCode::SUCCESS)
 }
 

@@ -283,6 +283,8 @@ fn outlook(
         .iter()
         .filter(|node| node.name != chosen.name && is_usable(node) && !taken.contains(&node.name));
     match others.max_by_key(|node| (node.score, Some(node.name.as_str()) == instead)) {
+        // its score there is from before something else took that node
+        Some(_) if instead.is_none() => without,
         Some(next) if chosen.score < Score::INFINITY => {
             let margin = chosen.score.value().saturating_sub(next.score.value());
             format!(

@@ -1,5 +1,6 @@
 //! The scheduler's reasons for scores, actions and orderings in words.
 
+use cib::value::Score;
 use scheduler::model::{ActionId, Cause as Reason, Model, NodeId, Origin, ResourceId};
 
 use super::run::unavailable;
@@ -25,6 +26,7 @@ pub fn cause(model: &Model, cause: Reason) -> String {
                 Some(_) => {
                     format!("colocation {} of {dependent} with {primary}{}", it.id, line(model, it.source))
                 }
+                None if it.score < Score::INFINITY => format!("{dependent} prefers to be with {primary}"),
                 None => format!("{dependent} must be with {primary}"),
             }
         }

@@ -122,6 +122,17 @@ fn scores_for_a_promotion_have_a_sum_of_their_own_and_no_instance_joins_another(
 }
 
 #[test]
+fn no_container_of_a_bundle_is_said_to_join_another() {
+    let bundle = format!(
+        "<bundle id='B'><podman image='i' replicas='2'/><network control-port='3121'/>{}</bundle>",
+        cluster::A
+    );
+    let text = view::why::text(&Case { resources: bundle, ..Case::default() }.why("B").unwrap());
+    assert!(text.contains("B-0 prefers to be with B-podman-0"), "{text}");
+    assert!(!text.lines().any(|it| it.contains("would move to") && it.contains("no other node")), "{text}");
+}
+
+#[test]
 fn of_equal_nodes_one_is_named() {
     let each = |text: &str| ["1", "2", "3"].map(|id| text.replace('#', id)).concat();
     let text = format!(
