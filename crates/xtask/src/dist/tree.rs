@@ -195,6 +195,8 @@ impl Tree {
         self.link("pacemaker.service", "lib/systemd/system/systole.service")?;
         let sbd = self.read("packaging/sbd.conf")?;
         self.write("lib/systemd/system/sbd.service.d/systole.conf", &sbd, 0o644)?;
+        let sbd = self.read("packaging/sbd-remote.conf")?;
+        self.write("lib/systemd/system/sbd_remote.service.d/systole.conf", &sbd, 0o644)?;
         self.write("usr/share/systole/replace-daemon", &self.read("packaging/replace-daemon")?, 0o755)?;
         self.host_service()
     }
