@@ -9,7 +9,7 @@ use super::devices::Devices;
 use super::walk::{Offers, Verdict, Walk};
 use super::{FenceOrder, FenceRecord, Offer, WATCHDOG_DEVICE};
 use crate::Incarnation;
-use crate::membership::NodeId;
+use crate::membership::{NodeId, View};
 use crate::operation::{ExecutionStatus, FenceAction};
 use crate::request::{FenceRequest, RequestId};
 
@@ -331,10 +331,11 @@ impl FenceOperation {
 
     /// Follows the target while its watchdog is waited for (rule 4.59.8). `has_restarted`: it has joined as a new incarnation.
     /// If its host never left the membership, only the daemon has restarted.
-    pub fn watch_target(&mut self, is_present: bool, has_quorum: bool, has_restarted: bool) {
+    pub fn watch_target(&mut self, target: NodeId, view: &View, has_restarted: bool) {
         let Some(awaited) = &mut self.awaiting else { return };
-        awaited.was_absent |= !is_present;
-        awaited.may_have_recovered |= awaited.was_absent && (is_present || !has_quorum);
+        awaited.was_absent |= !view.hosts.contains(&target);
+        // Corosync alone feeds no watchdog, and a daemon connects to it before it feeds one
+        awaited.may_have_recovered |= awaited.was_absent && (view.members.contains(&target) || !view.quorate);
         if has_restarted {
             awaited.may_have_recovered = !awaited.was_absent;
         }

@@ -377,3 +377,20 @@ fn rule_4_59_5_the_watchdog_is_waited_for_if_nobody_has_a_device_or_the_topology
     scenario.watchdog = None;
     assert_eq!(scenario.walk().1, "4 watchdog fencing does not apply to it");
 }
+
+#[test]
+fn rule_4_59_8_only_a_daemon_that_returns_fails_the_wait_for_a_watchdog() {
+    let scenario = Scenario { watchdog: Some(10_000), ..Scenario::new("", "reboot", &[]) };
+    let is_fenced_after = |views: &[(u32, u32)]| {
+        let mut operation = scenario.operation();
+        assert!(matches!(operation.next(&scenario.context(0)), Next::Watchdog(_)));
+        for &(hosts, members) in views {
+            let [hosts, members] = [hosts, members].map(|count| (1..=count).map(NodeId).collect());
+            let view = crate::membership::View { hosts, members, quorate: true, ..Default::default() };
+            operation.watch_target(NodeId(3), &view, false);
+        }
+        matches!(operation.expire(&scenario.context(u64::MAX)), Some(Verdict::Done))
+    };
+    assert!(is_fenced_after(&[(2, 2), (3, 2)]));
+    assert!(!is_fenced_after(&[(2, 2), (3, 2), (3, 3), (3, 2)]));
+}

@@ -145,7 +145,7 @@ impl Owned {
             operation.has_lost_target = scene.unfences_absent_node(&operation.record, history);
             if let AnyNode::Cluster(target) = scene.node(&operation.record.target) {
                 let has_restarted = !scene.is_about_latest_run(&operation.record);
-                operation.watch_target(scene.view.hosts.contains(&target), scene.view.quorate, has_restarted);
+                operation.watch_target(target, scene.view, has_restarted);
             }
             if operation.deadline <= now {
                 let failure = (ExecutionStatus::TimedOut, "it took too long".to_owned());
