@@ -4,7 +4,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{AgentRun, Op};
+use crate::AgentRun;
 
 pub(crate) const PARAMETER: &str = "CRM_meta_fast_detection";
 
@@ -39,6 +39,6 @@ impl AgentRun {
     /// Whether it may end or replace the service's processes.
     #[must_use]
     pub fn changes_state(&self) -> bool {
-        self.interval == 0 && !matches!(self.action, Op::Monitor | Op::Notify)
+        self.action.changes_state(self.interval)
     }
 }

@@ -88,7 +88,7 @@ impl Job {
     }
 
     pub(super) fn changes_state(&self) -> bool {
-        self.interval == 0 && !matches!(self.operation, Op::Monitor | Op::Notify)
+        self.operation.changes_state(self.interval)
     }
 
     /// Whether it is the same recurring operation with the same parameters: what runs for one is good for both.

@@ -48,7 +48,7 @@ impl Entry {
     /// Whether the operation does something to the resource.
     #[must_use]
     pub fn changes_state(&self) -> bool {
-        self.interval == 0 && !matches!(self.operation, Op::Monitor | Op::Notify)
+        self.operation.changes_state(self.interval)
     }
 
     /// Orders the results of a resource. What the DC says on behalf of a node has no number, and is the latest.

@@ -84,6 +84,11 @@ names! {
 }
 
 impl Op {
+    /// Whether it does something to the resource, when it runs at this interval.
+    pub(crate) fn changes_state(&self, interval: u64) -> bool {
+        interval == 0 && !matches!(self, Op::Monitor | Op::Notify)
+    }
+
     /// The operation of an action in a transition graph.
     #[must_use]
     pub fn of(action: &transition::Head) -> Op {
