@@ -753,10 +753,12 @@ impl Node {
         out: &mut Outbox,
     ) {
         let own = (self.replica.version(), digest.as_ref().map(|_| self.replica.digest()));
+        let is_current = own == (version, digest);
         if let Some(dc) = self.dc.as_mut().filter(|_| from == self.config.id) {
-            dc.compare(own.clone());
+            let others = self.members.ids().filter(|id| *id != from).count();
+            dc.compare(own.clone(), if is_current { 0 } else { others });
         }
-        if own == (version, digest) {
+        if is_current {
             if !self.idle.is_idle() {
                 // a comparison while idle is no news
                 self.event(EventKind::Settled, None, Vec::new(), out);
@@ -777,7 +779,7 @@ impl Node {
     }
 
     fn on_differs(&mut self, from: NodeId, version: Version, digest: Option<String>, out: &mut Outbox) {
-        if self.dc.as_ref().is_some_and(|dc| dc.differs(&(version, digest))) {
+        if self.dc.as_mut().is_some_and(|dc| dc.differs(&(version, digest))) {
             let reason = format!("the CIB of {} differs from the DC's", self.name_of(from));
             self.send(Body::Rejoin { reason }, out);
         }

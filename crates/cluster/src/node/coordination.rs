@@ -56,6 +56,9 @@ pub struct Dc {
     low_priority_since: Option<u64>,
     /// The replica when the last announcement that the cluster is idle was delivered.
     checked: Option<(Version, Option<String>)>,
+    /// The pending replies to announcements that a change has overtaken. They can arrive after the next announcement.
+    #[serde(default)]
+    expected: Vec<(Version, Option<String>)>,
     /// The replica for which that was announced.
     announced: Option<Version>,
     /// When all members last compared their replicas by digest.
@@ -151,14 +154,17 @@ impl Dc {
         self.hold_until.is_none() && self.delay_until.is_none()
     }
 
-    /// An announcement that the cluster is idle was delivered; what this node's replica was then.
-    pub fn compare(&mut self, replica: (Version, Option<String>)) {
+    /// An announcement that the cluster is idle was delivered; what this node's replica was then, and how many members with
+    /// the same replica will reply.
+    pub fn compare(&mut self, replica: (Version, Option<String>), replies: usize) {
+        self.expected.extend(std::iter::repeat_n(replica.clone(), replies));
         self.checked = Some(replica);
     }
 
-    /// Whether a member has another replica than this node had at the last announcement.
-    pub fn differs(&self, replica: &(Version, Option<String>)) -> bool {
-        self.checked.as_ref().is_some_and(|checked| checked != replica)
+    /// Whether a member has another replica than this node had at the same announcement.
+    pub fn differs(&mut self, replica: &(Version, Option<String>)) -> bool {
+        let expected = self.expected.iter().position(|it| it == replica).map(|at| self.expected.remove(at));
+        expected.is_none() && self.checked.as_ref().is_some_and(|checked| checked != replica)
     }
 
     pub fn check(&self) {
@@ -761,4 +767,18 @@ fn fences(planned: &Planned, target: &str) -> bool {
             && action.node.as_ref().is_some_and(|node| NodeName::same(target, &node.name))
     };
     planned.graph.actions().any(is_meant)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_late_reply_is_compared_with_its_own_announcement() {
+        let replica = |digest: Option<&str>| (Version::default(), digest.map(str::to_owned));
+        let mut dc = Dc::default();
+        dc.compare(replica(Some("same")), 1);
+        dc.compare(replica(None), 0);
+        assert_eq!(["other", "same", "same"].map(|it| dc.differs(&replica(Some(it)))), [true, false, true]);
+    }
 }
