@@ -375,7 +375,10 @@ fn words(kind: &EventKind) -> String {
             text
         }
         EventKind::Joined { dc, members, cib_version, cib_from } => {
-            format!("{} agree: DC is {dc}, configuration {cib_version} of {cib_from}", list(members))
+            format!(
+                "join of {} complete: DC is {dc}, configuration {cib_version} from {cib_from}",
+                list(members)
+            )
         }
         EventKind::JoinRefused { reason } => format!("refused by the cluster: {reason}"),
         EventKind::CibChanged { version, configuration, asker } => {
