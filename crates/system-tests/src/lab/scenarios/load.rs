@@ -127,7 +127,7 @@ pub fn idle_with_fast_detection(cluster: &mut Cluster) -> io::Result<Vec<Figure>
     let measure = |is_watched: bool| {
         let services: String = names(100).iter().map(|name| sleeper(name, is_watched)).collect();
         cluster.replace("resources", &services)?;
-        cluster.ask(&["crm_resource", "--wait", "--timeout=600s"])?;
+        cluster.settle()?;
         let sign = if is_watched { "watched=\"process " } else { "interval=\"3600000\"" };
         wait("100 services", || {
             cluster.ask(&["cibadmin", "-Q"]).is_ok_and(|it| it.matches(sign).count() == 100)
@@ -136,7 +136,7 @@ pub fn idle_with_fast_detection(cluster: &mut Cluster) -> io::Result<Vec<Figure>
         sleep(IDLE);
         let [manager, _] = rest(cluster)?;
         cluster.replace("resources", "")?;
-        cluster.ask(&["crm_resource", "--wait", "--timeout=600s"]).map(|_| manager)
+        cluster.settle().map(|()| manager)
     };
     let (plain, watched) = (measure(false)?, measure(true)?);
     standby("off")?;
