@@ -43,32 +43,36 @@ impl Patchset {
         }
     }
 
-    /// The comparison of `crm_diff` (rule 5c.7.7): `None` if there is no difference. The order of attributes
-    /// makes none, and without versions the version attributes make none.
+    /// `None` if there is no difference. The order of attributes makes none, and without versions the version attributes
+    /// make none.
     pub fn compare(source: &Document, target: &Document, options: Options) -> Option<Patchset> {
-        let mut changes = diff::diff(source, target, AttributeOrder::Ignored);
+        Patchset::of(diff::diff(source, target, AttributeOrder::Ignored), source, target, options)
+    }
+
+    /// The comparison of `crm_diff` (rule 5c.7.7). With a digest, the order of attributes makes no difference.
+    pub fn classic(source: &Document, target: &Document, options: Options) -> Option<Patchset> {
+        let order = if options.digest { AttributeOrder::Ignored } else { AttributeOrder::Matters };
+        Patchset::of(diff::classic::diff(source, target, order), source, target, options)
+    }
+
+    fn of(
+        mut changes: Vec<Change>,
+        source: &Document,
+        target: &Document,
+        options: Options,
+    ) -> Option<Patchset> {
         if !options.versions {
             changes.retain_mut(|change| !is_only_version(change));
         }
         if changes.is_empty() {
             return None;
         }
-        let mut patch = Patchset {
+        Some(Patchset {
             source: options.versions.then(|| Version::of(source)),
             target: options.versions.then(|| Version::of(target)),
-            digest: None,
+            digest: options.digest.then(|| digest::versioned(target)),
             changes,
-        };
-        patch.digest = options.digest.then(|| patch.digest_of_result(source, target));
-        Some(patch)
-    }
-
-    /// Digest of what the patch set makes. Where only the order of attributes differs it makes another text
-    /// than `target`, and whoever applies it compares with what he gets.
-    fn digest_of_result(&self, source: &Document, target: &Document) -> String {
-        let mut result = source.clone();
-        let missing = diff::apply(&mut result, &self.changes);
-        digest::versioned(if missing.is_empty() { &result } else { target })
+        })
     }
 
     // ---- XML form
@@ -350,8 +354,25 @@ impl Patchset {
     /// change of the root says so. The document is unchanged after a refusal.
     pub fn apply(&self, document: &Document) -> Result<Document, Refusal> {
         let mut result = document.clone();
-        apply_changes(self, &mut result, None)?;
+        apply_changes(&self.normalized(document), &mut result, None)?;
         Ok(result)
+    }
+
+    fn normalized(&self, document: &Document) -> Patchset {
+        Patchset { changes: diff::normalize(document, &self.changes), digest: self.digest.clone(), ..*self }
+    }
+}
+
+/// Rewrites the patch sets of a user's request so that nodes of every release place its comments alike (rule 5c.7.3). A
+/// malformed one is left to be refused when it is applied.
+pub fn normalize(cib: &Document, request: &mut crate::Edit) {
+    for step in request.steps_mut() {
+        if let crate::Edit::Patch { xml } = step
+            && xml.contains("/comment")
+            && let Some(patch) = Document::parse(xml).ok().and_then(|it| Patchset::parse(&it).ok())
+        {
+            *xml = patch.normalized(cib).to_document().to_string();
+        }
     }
 }
 

@@ -439,6 +439,7 @@ impl Replica {
         if let Some(user) = &reader {
             cib::acl::confine(document, &mut edit, user).map_err(refusal)?;
         }
+        cib::patchset::normalize(document, &mut edit);
         cib::unmask::request(document, edit, reader.as_ref()).map_err(refusal)
     }
 

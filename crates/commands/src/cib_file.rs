@@ -84,7 +84,8 @@ fn apply_and_warn(
     // what a file needs is known to whoever loads it
     let origin = Origin { restricted: restricted(), in_file: true, ..Origin::default() };
     let typos_before = typos(document.document(), clock::now());
-    let edit = Edit::of(change.clone()).ok_or_else(|| Problem::new(64, "the request has no XML"))?;
+    let mut edit = Edit::of(change.clone()).ok_or_else(|| Problem::new(64, "the request has no XML"))?;
+    cib::patchset::normalize(document.document(), &mut edit);
     let edit =
         cib::unmask::request(document.document(), edit, origin.restricted.as_ref()).map_err(refused)?;
     let applied = document.apply(&edit, &origin).map_err(refused)?;

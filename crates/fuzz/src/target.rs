@@ -77,6 +77,7 @@ fn feed_xml(input: &[u8]) -> Features {
     for order in [AttributeOrder::Ignored, AttributeOrder::Matters] {
         let changes = xml::diff::diff(&empty, &document, order);
         xml::diff::apply(&mut empty.clone(), &changes);
+        xml::diff::classic::diff(&document, &empty, order);
     }
     expressions(&document);
     document.descendants(document.root()).map(|id| document.name(id).to_owned()).collect()

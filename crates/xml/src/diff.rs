@@ -7,13 +7,17 @@
 //! match by content. The two roots must have the same name.
 
 mod apply;
+pub mod classic;
+mod comments;
 mod path;
+mod remaining;
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use crate::document::{Document, NodeId, NodeKind};
 pub use apply::apply;
+pub use comments::normalize;
 pub use path::{Finder, find, find_all, path_of};
 
 /// One step of a patch. Positions count sibling elements and comments from 0.
@@ -65,6 +69,7 @@ pub fn diff(source: &Document, target: &Document, order: AttributeOrder) -> Vec<
     let mut differ = Differ { source, target, order, deletions: Vec::new(), changes: Vec::new() };
     differ.element(source.root(), target.root());
     let mut changes = differ.deletions;
+    comments::delete_first(&mut changes);
     changes.append(&mut differ.changes);
     changes
 }
