@@ -582,6 +582,9 @@ pub struct AttributeChange {
     /// Change `name` as utilization attribute.
     #[serde(default)]
     pub utilization: bool,
+    /// Accept a node that is not known yet. Its value stays out of the CIB while the node is unknown.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub allow_unknown_node: bool,
 }
 
 /// One attribute value: an element of the answer of `GET /v1/attributes`.

@@ -161,8 +161,8 @@ impl Attributes {
     /// Forgets everything of a node, without writing (the caller deletes the CIB's copy).
     pub fn forget_node(&mut self, node: &str) {
         for state in self.table.values_mut() {
-            state.values.remove(node);
-            state.written.remove(node);
+            state.values.retain(|name, _| !NodeName::same(name, node));
+            state.written.retain(|name, _| !NodeName::same(name, node));
         }
     }
 
@@ -191,16 +191,18 @@ impl Attributes {
     }
 
     /// What must change in the CIB so that it has the attribute's values: written values with their text
-    /// for `node_state`, and XPaths to delete. `id` gives a node's id by its name.
-    pub fn flush(&mut self, name: &str, id: &dyn Fn(&str) -> String) -> Flush {
+    /// for `node_state`, and XPaths to delete. `id` gives a node's id by its name; the values of unknown nodes wait.
+    pub fn flush(&mut self, name: &str, id: &dyn Fn(&str) -> Option<String>) -> Flush {
         let Some(state) = self.table.get_mut(name) else { return Flush::default() };
         let mut flush = Flush::default();
         if state.private {
             return flush;
         }
         for (node, value) in &state.values {
-            if state.written.get(node) != Some(value) {
-                flush.modify.push(written(name, value, node, &id(node), state));
+            if state.written.get(node) != Some(value)
+                && let Some(id) = id(node)
+            {
+                flush.modify.push(written(name, value, node, &id, state));
                 flush.changes.push(change(name, node, Some(value.clone())));
                 state.written.insert(node.clone(), value.clone());
             }
@@ -209,7 +211,7 @@ impl Attributes {
             state.written.keys().filter(|node| !state.values.contains_key(*node)).cloned().collect();
         for node in gone {
             state.written.remove(&node);
-            flush.delete.push(path(name, &id(&node), state));
+            flush.delete.push(path(name, id(&node).as_deref().unwrap_or(&node), state));
             flush.changes.push(change(name, &node, None));
         }
         if state.values.is_empty() && state.written.is_empty() {
@@ -219,7 +221,7 @@ impl Attributes {
     }
 
     /// The same for all attributes, as if the CIB had none of them.
-    pub fn flush_all(&mut self, id: &dyn Fn(&str) -> String) -> Flush {
+    pub fn flush_all(&mut self, id: &dyn Fn(&str) -> Option<String>) -> Flush {
         let mut all = Flush::default();
         for state in self.table.values_mut() {
             state.written.clear();
@@ -299,8 +301,8 @@ fn expand(text: &str, old: Option<&str>) -> String {
 mod tests {
     use super::*;
 
-    fn id(name: &str) -> String {
-        name.trim_start_matches("node").to_owned()
+    fn id(name: &str) -> Option<String> {
+        name.strip_prefix("node").map(str::to_owned)
     }
 
     #[test]

@@ -240,6 +240,9 @@ pub struct AttributeUpdate {
     pub set_id: Option<String>,
     /// Write as a utilization attribute.
     pub utilization: bool,
+    /// Keep the value even if the node is not known yet (rule 4.27.2).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub allow_unknown_node: bool,
 }
 
 impl AttributeUpdate {
@@ -255,6 +258,7 @@ impl AttributeUpdate {
             private: false,
             set_id: None,
             utilization: false,
+            allow_unknown_node: false,
         }
     }
 

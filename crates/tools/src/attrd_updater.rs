@@ -92,6 +92,7 @@ fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
         set: given.value("set").map(str::to_owned),
         private: given.has("private"),
         utilization: given.has("utilization"),
+        allow_unknown_node: true,
     };
     let what = value.map_or_else(|| name.to_owned(), |value| format!("{name}={value}"));
     client

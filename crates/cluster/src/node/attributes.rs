@@ -38,13 +38,13 @@ impl NodeAttributes {
     }
 
     /// What must change in the CIB so that it has the attribute's values ([`Attributes::flush`]).
-    pub fn flush(&mut self, name: &str, id: &dyn Fn(&str) -> String) -> Flush {
+    pub fn flush(&mut self, name: &str, id: &dyn Fn(&str) -> Option<String>) -> Flush {
         self.write_at.remove(name);
         self.table.flush(name, id)
     }
 
     /// The same for all attributes, as if the CIB had none of them.
-    pub fn flush_all(&mut self, id: &dyn Fn(&str) -> String) -> Flush {
+    pub fn flush_all(&mut self, id: &dyn Fn(&str) -> Option<String>) -> Flush {
         self.write_at.clear();
         self.table.flush_all(id)
     }

@@ -40,6 +40,9 @@ use crate::request::{
     AttributeAction, AttributeUpdate, CibChange, Client, Edit, Phase, Refusal, RefusalCode, Reply,
 };
 
+/// The protocol level from which members keep the attributes of unknown nodes, in memory only (rule 4.27.2).
+const UNKNOWN_NODES_LEVEL: u16 = 3;
+
 impl Node {
     /// Does what a message says. It was sent in this view and round.
     pub(super) fn deliver(&mut self, from: NodeId, body: Body, out: &mut Outbox) {
@@ -222,7 +225,9 @@ impl Node {
         let mut reply = Reply::Done;
         for update in updates {
             let node = update.node.clone().unwrap_or_default();
-            let Some(node) = self.attribute_node(&node) else {
+            let is_kept =
+                update.allow_unknown_node && !node.is_empty() && self.level() >= UNKNOWN_NODES_LEVEL;
+            let Some(node) = self.attribute_node(&node).or_else(|| is_kept.then(|| node.clone())) else {
                 reply = refused(RefusalCode::NotFound, format!("unknown node {node}"));
                 continue;
             };
@@ -306,7 +311,10 @@ impl Node {
                 let id = id_in_status(&change.node, &self.members, &[], &self.replica);
                 let (name, node) = (change.name.as_str(), change.node.as_str());
                 let value = change.value.as_deref();
-                self.alert(&Occasion::Attribute { name, node, id: &id, value }, out);
+                self.alert(
+                    &Occasion::Attribute { name, node, id: id.as_deref().unwrap_or(node), value },
+                    out,
+                );
             }
         }
         if names.iter().any(|name| self.may_matter(name)) {
@@ -817,9 +825,15 @@ pub(super) fn refused(code: RefusalCode, message: String) -> Reply {
     Reply::Refused(Refusal { code, message })
 }
 
-/// The id under which the status has a node. Who is no cluster node is a remote one, whose id is its name.
-pub(super) fn id_in_status(name: &str, members: &Members, states: &[NodeState], replica: &Replica) -> String {
+/// The id under which the status has a node; that of a remote node is its name. Older releases take an unknown node for one.
+pub(super) fn id_in_status(
+    name: &str,
+    members: &Members,
+    states: &[NodeState],
+    replica: &Replica,
+) -> Option<String> {
     let is_named = |state: &&NodeState| NodeName::same(name, state.uname.as_deref().unwrap_or(&state.id));
     let known = || states.iter().find(is_named).map(|state| &*state.id).or_else(|| replica.node_id(name));
-    members.id(name).map_or_else(|| known().unwrap_or(name).to_owned(), |id| id.to_string())
+    let unknown = (members.level() < UNKNOWN_NODES_LEVEL).then_some(name);
+    members.id(name).map(|id| id.to_string()).or_else(|| known().or(unknown).map(str::to_owned))
 }

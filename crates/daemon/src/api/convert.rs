@@ -28,7 +28,8 @@ pub(super) fn cib_change(change: api::CibChange) -> Result<cluster::CibChange, P
 
 /// What a change of an attribute means for the node. Refused if the CIB could not hold it as it is.
 pub(super) fn attribute(change: api::AttributeChange) -> Result<AttributeUpdate, Problem> {
-    for text in [Some(&change.name), change.value.as_ref(), change.set.as_ref()].into_iter().flatten() {
+    let node = change.node.as_ref().filter(|_| change.allow_unknown_node);
+    for text in [Some(&change.name), change.value.as_ref(), change.set.as_ref(), node].into_iter().flatten() {
         if let Some(character) = text.chars().find(|character| !xml::is_xml_char(*character)) {
             let character = character.escape_default();
             let text = format!(
@@ -52,6 +53,7 @@ pub(super) fn attribute(change: api::AttributeChange) -> Result<AttributeUpdate,
         private: change.private,
         set_id: change.set,
         utilization: change.utilization,
+        allow_unknown_node: change.allow_unknown_node,
     })
 }
 

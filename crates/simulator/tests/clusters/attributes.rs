@@ -297,3 +297,22 @@ fn only_attributes_that_mean_something_make_a_plan() {
         assert_ne!(plans(name), 0, "{name}");
     }
 }
+
+/// Rule 4.27.2.
+#[test]
+fn a_value_of_an_unknown_node_is_kept_but_not_written() {
+    let mut world = configured(45, &dummies(&[], ""));
+    let early = AttributeUpdate::set("later", "load", "3");
+    update(&mut world, "node1", early.clone());
+    assert_eq!(value(&mut world, "node1", "load", "later"), None);
+    update(&mut world, "node1", AttributeUpdate { allow_unknown_node: true, ..early });
+    assert!(!world.node("node1").cib_text().contains("later"));
+    world.kill("node3");
+    world.run(2000);
+    world.start("node3");
+    settled(&mut world, 60_000);
+    for node in ["node1", "node3"] {
+        assert_eq!(value(&mut world, node, "load", "later").as_deref(), Some("3"));
+        assert!(!world.node(node).cib_text().contains("later"));
+    }
+}

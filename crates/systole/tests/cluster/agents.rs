@@ -64,6 +64,11 @@ const LINES: &[(&str, i32, &str)] = &[
     ("attrd_updater -Q -n a", 0, "name=\"a\" host=\"node1\" value=\"2\"\n"),
     ("eval $(attrd_updater --query -n a -N node1) && echo $value", 0, "2\n"),
     ("attrd_updater -n a -B 3 -d 1s && attrd_updater -Q -n a", 0, "name=\"a\" host=\"node1\" value=\"3\"\n"),
+    (
+        "attrd_updater -n load -U 3 -N later && attrd_updater -n load -N later && attrd_updater -n load -D -N later",
+        0,
+        "name=\"load\" host=\"later\" value=\"3\"\n",
+    ),
     ("attrd_updater -D -n a -N node1 && attrd_updater -D -n a", 0, ""),
     ("attrd_updater -Q -n a -N node1 || echo absent", 0, "absent\n"),
     (

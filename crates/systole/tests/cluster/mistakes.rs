@@ -112,7 +112,7 @@ const MISTAKES: &[(&str, i32, &str)] = &[
     ("crm_attribute -n a -N nodeX -G", 105, "nodeX"),
     ("crm_standby -N nodeX -v on", 105, "nodeX"),
     ("crm_failcount -G -r A -N nodeX", 105, "nodeX"),
-    ("attrd_updater -n a -U 1 -N nodeX", 105, "unknown node nodeX"),
+    ("crm_attribute -l reboot -n a -v 1 -N nodeX", 105, "nodeX"),
     ("crm_node --name-for-id=99", 105, "Node 99 is not known"),
     ("crmadmin -S nodeX", 102, "crmadmin -N lists the nodes"),
     ("stonith_admin -F nodeX", 105, "no device can fence it"),
