@@ -3,6 +3,7 @@
 
 use std::fs;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::io::Write as _;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -108,7 +109,8 @@ fn with_system_tests<'a>(
     resume(&program::target(root).join("full-tests.txt"), || fingerprint(root), parts)
 }
 
-/// Runs the parts that `file` does not list under this fingerprint, and adds those that pass without a skip.
+/// Runs the parts that `file` does not list under this fingerprint, and adds those that pass without a skip. Runs at
+/// the same time share the file.
 fn resume(
     file: &Path,
     fingerprint: impl Fn() -> Result<u64, String>,
@@ -116,12 +118,16 @@ fn resume(
 ) -> Result<Report, String> {
     let sources = fingerprint()?;
     let header = format!("sources {sources:016x}\n");
-    let mut state = fs::read_to_string(file).ok().filter(|text| text.starts_with(&header)).unwrap_or(header);
+    let failed = |error: std::io::Error| format!("{}: {error}", file.display());
+    let state = || fs::read_to_string(file).ok().filter(|text| text.starts_with(&header));
+    if state().is_none() {
+        fs::write(file, &header).map_err(failed)?;
+    }
     let (mut total, mut earlier, count, begun) = (Report::default(), 0, parts.len(), Instant::now());
     for (number, Part { name, run }) in (1..).zip(parts) {
         let passed =
             |line: &str| line.strip_prefix(&name)?.strip_prefix(": ")?.strip_suffix(" passed")?.parse().ok();
-        if let Some(passed) = state.lines().find_map(passed) {
+        if let Some(passed) = state().unwrap_or_default().lines().find_map(passed) {
             println!("==== [{number}/{count}] {name}: passed earlier");
             total.pass(passed);
             earlier += passed;
@@ -140,9 +146,9 @@ fn resume(
             total.fail(format!("the sources changed during {name}; start the run again"), 1);
             break;
         }
-        if is_done {
-            state += &format!("{name}: {passed} passed\n");
-            fs::write(file, &state).map_err(|error| format!("{}: {error}", file.display()))?;
+        if is_done && state().is_some() {
+            let mut list = fs::File::options().append(true).open(file).map_err(failed)?;
+            list.write_all(format!("{name}: {passed} passed\n").as_bytes()).map_err(failed)?;
         }
     }
     if earlier > 0 {
@@ -210,6 +216,17 @@ mod tests {
             assert_eq!(run(&["edits", "later"]), (vec!["edits"], 2, 1));
         }
         assert_eq!(run(&["passes"]), (vec!["passes"], 2, 0));
+    }
+
+    #[test]
+    fn a_pass_in_a_concurrent_run_counts() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let other =
+            |_: &mut Report| _ = resume(file.path(), || Ok(1), vec![part("b", |it| it.pass(1))]).unwrap();
+        let report =
+            resume(file.path(), || Ok(1), vec![part("a", other), part("b", |it| it.fail("ran twice", 1))])
+                .unwrap();
+        assert_eq!((report.passed, report.failed), (1, 0));
     }
 
     #[test]
