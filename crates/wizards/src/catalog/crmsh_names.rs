@@ -11,7 +11,8 @@ pub(super) const DATABASE: Wizard = Wizard {
     other_names: &[],
     category: Category::Database,
     title: "MySQL or MariaDB on one node",
-    about: "One database server without replication. Its data must be on storage that moves with it.",
+    about: "One database server without replication. Its data must be on storage that moves with it. \
+            On Debian, the agent needs the directory /var/log/mysql, owned by mysql.",
     parameters: &[
         ID,
         optional("config", Kind::Path, "configuration file"),

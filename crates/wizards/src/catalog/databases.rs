@@ -79,7 +79,8 @@ pub(super) const MARIADB: Wizard = Wizard {
     category: Category::Database,
     title: "MariaDB with replication",
     about: "MariaDB on several nodes: a writable primary, replicas, and an address on the primary. GTID replication and \
-            the replication user must be set up.",
+            the replication user must be set up. \
+            On Debian, the agent needs the directory /var/log/mysql, owned by mysql.",
     parameters: &[
         ID,
         required("node_list", Kind::Names, "names of the nodes"),
