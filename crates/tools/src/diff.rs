@@ -109,13 +109,12 @@ fn compare(original: &Document, new: &Document, given: &Given, out: &mut Output)
 
 /// Versions must fit only where whole CIBs are meant.
 fn apply(original: &Document, patch: &Document, versions: bool, out: &mut Output) -> Result<u8, Problem> {
-    let refused = |refusal: cib::refusal::Refusal| {
+    let refused = |mut refusal: cib::refusal::Refusal| {
         // whatever is wrong with the result, the patch does not fit
-        let code = match refusal.code {
-            RefusalCode::DigestMismatch => RefusalCode::PatchFailed,
-            code => code,
-        };
-        Problem::refused(code, refusal.to_string()).context("Could not apply patch")
+        if refusal.code == RefusalCode::DigestMismatch {
+            refusal.code = RefusalCode::PatchFailed;
+        }
+        Problem::refused(refusal.code, refusal.to_string()).context("Could not apply patch")
     };
     let mut patch = Patchset::parse(patch).map_err(refused)?;
     if !versions {
