@@ -13,7 +13,7 @@ const CONFIGURATION: &str = r#"<configuration>
 /// Its workers come and go. It exits or replaces itself on request, and ends with the test's directory.
 const SERVICE: &str = r#"while [ -e pid ]; do
     [ -e crash ] && rm crash pid && exit
-    if [ -e replace ]; then rm replace; sh service & echo $! >pid; exit; fi
+    if [ -e replace ]; then rm replace; sh service "$1" & echo $! >pid; exit; fi
     sleep 0.1
 done"#;
 
@@ -23,12 +23,13 @@ const AGENT: &str = r#"#!/bin/sh
 cd "${0%/agents/*}"
 echo "$1" >>calls
 case $1 in
-start) [ -e signal ] && kill -TERM $$; : >pid; $OCF_RESKEY_launcher sh service >/dev/null 2>&1 & echo $! >pid ;;
+start) [ -e signal ] && kill -TERM $$; : >pid; $OCF_RESKEY_launcher sh service "$PWD" >/dev/null 2>&1 & echo $! >pid ;;
 stop) rm -f pid ;;
 monitor) [ -e pid ] || exit 7 ;;
 esac"#;
 
-fn start(settings: &str) -> Host {
+/// Each test needs its own `id`: processes are recognised by resource and node, on the whole machine.
+fn start(id: &str, settings: &str) -> Host {
     let host = Host::start(CONFIGURATION);
     let agent = "agents/ocf/resource.d/test/daemon";
     fs::create_dir_all(host.tools.path(agent).parent().unwrap()).unwrap();
@@ -38,7 +39,7 @@ fn start(settings: &str) -> Host {
     run(
         &host,
         &format!(
-            "pcs resource create app ocf:test:daemon {settings} op monitor interval=1h --force --wait=60"
+            "pcs resource create {id} ocf:test:daemon {settings} op monitor interval=1h --force --wait=60"
         ),
     );
     host
@@ -62,7 +63,7 @@ fn watched_process(host: &Host, other_than: &str) -> String {
 
 #[test]
 fn a_daemon_without_session_and_environment_is_followed() {
-    let host = start("launcher='setsid env -i' meta fast-detection=true");
+    let host = start("app", "launcher='setsid env -i' meta fast-detection=true");
     let first = watched_process(&host, "");
     assert!(run(&host, "why app").contains(&format!("fast detection watches process {first} ")));
     host.tools.write("calls", "");
@@ -78,8 +79,8 @@ fn a_daemon_without_session_and_environment_is_followed() {
 
 #[test]
 fn a_running_service_is_found_and_an_agents_signal_is_reported() {
-    let host = start("");
-    assert!(!run(&host, "why app").contains("fast detection"));
+    let host = start("running", "");
+    assert!(!run(&host, "why running").contains("fast detection"));
     run(&host, "pcs resource defaults update fast-detection=true");
     watched_process(&host, "");
     host.tools.write("signal", "");
@@ -89,9 +90,9 @@ fn a_running_service_is_found_and_an_agents_signal_is_reported() {
 
 #[test]
 fn a_running_service_is_found_after_a_reload() {
-    let host = start("level=1");
+    let host = start("reloaded", "level=1");
     host.tools.write("calls", "");
-    run(&host, "pcs resource update app level=2 meta fast-detection=true --force --wait=60");
+    run(&host, "pcs resource update reloaded level=2 meta fast-detection=true --force --wait=60");
     watched_process(&host, "");
     let calls = read(&host.tools.path("calls"));
     assert!(calls.contains("reload") && !calls.contains("start"), "{calls}");
