@@ -527,9 +527,11 @@ proptest! {
             prop_assert_eq!(&sorted(&result), &sorted(&b));
         }
         if let Some(patch) = Patchset::classic(&a, &b, options) {
- prop_assert!(printed(&patch).apply(&a).is_ok());
-}
-for document in [&a, &b] { prop_assert_eq!(Patchset::classic(document, document, options), None); prop_assert_eq!(Patchset::compare(document, document, options), None);
+            prop_assert!(printed(&patch).apply(&a).is_ok());
+        }
+        for document in [&a, &b] {
+            prop_assert_eq!(Patchset::classic(document, document, options), None);
+            prop_assert_eq!(Patchset::compare(document, document, options), None);
         }
     }
 

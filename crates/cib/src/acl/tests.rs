@@ -269,3 +269,22 @@ fn what_is_hidden_cannot_be_replaced() {
     let replace = Edit::Replace { scope: Some("resources".into()), xpath: None, xml };
     assert_eq!(change(&mut cib, &replace), Err(RefusalCode::Denied));
 }
+
+/// Normalizing copies the moved comment into the request.
+#[test]
+fn moving_a_comment_needs_write_permission_and_does_not_reveal_it() {
+    let moved = |kind| {
+        let mut cib = cib(&(permission("write", "//resources") + &permission(kind, "//nodes")));
+        let xml = r#"<nodes><node id="1" uname="n1"/><!--secret--></nodes>"#.into();
+        let replace = Edit::Replace { scope: Some("nodes".into()), xpath: None, xml };
+        cib.apply(&replace, &Origin::default()).expect("by root");
+        let change = r#"<change operation="move" path="/cib/configuration/nodes/comment" position="0"/>"#;
+        let mut patch = Edit::Patch { xml: format!(r#"<diff format="2">{change}</diff>"#) };
+        crate::patchset::normalize(cib.document(), &mut patch);
+        let refusal = cib.apply(&patch, &Origin { restricted: Some(alice()), ..Origin::default() }).err();
+        assert!(!format!("{refusal:?}").contains("secret"), "{refusal:?}");
+        (refusal.map(|it| it.code), cib.document().to_string().contains("<nodes><!--secret-->"))
+    };
+    let denied = (Some(RefusalCode::Denied), false);
+    assert_eq!(["deny", "read", "write"].map(moved), [denied, denied, (None, true)]);
+}
