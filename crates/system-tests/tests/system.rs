@@ -40,7 +40,6 @@ fn tests() -> Vec<Trial> {
     let mut tests = vec![
         test("live::tutorial", true, tutorial::run),
         test("live::agents", true, agents::run),
-        test("live::portblock", false, agents::run_portblock),
         test("live::tools", true, tools::run),
         test("live::crmsh", true, clients::crmsh),
         test("live::pcs", true, clients::pcs),

@@ -84,11 +84,12 @@ pub fn tree(kind: Kind) -> io::Result<PathBuf> {
 
 fn stock(kind: Kind, tree: &Path) -> io::Result<()> {
     let wanted = match kind {
-        Kind::Fresh | Kind::Debian13 => format!("{STORE}{NEIGHBOURS}\n"),
+        Kind::Fresh => format!("{STORE}{NEIGHBOURS}\n"),
+        Kind::Debian13 => format!("{STORE}{NEIGHBOURS}\niptables\n"),
         Kind::Pacemaker => format!("{STORE}{NEIGHBOURS}\n{CLIENTS}"),
         // the rest was copied with the fresh tree
         Kind::Database("postgresql") => "resource-agents-paf iptables\nnginx logrotate\npatroni etcd-server python3-etcd iputils-arping sudo\n".to_owned(),
-Kind::Database(_) => "resource-agents-paf iptables\n".to_owned(),
+        Kind::Database(_) => "resource-agents-paf iptables\n".to_owned(),
     };
     let list = tree.join("var/cache/apt/store");
     if fs::read_to_string(&list).is_ok_and(|there| there == wanted) {

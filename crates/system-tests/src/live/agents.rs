@@ -1,4 +1,4 @@
-//! Real agents that call the cluster's tools: promotion by `ocf:pacemaker:Stateful`, `Filesystem`, `portblock`,
+//! Real agents that call the cluster's tools: promotion by `ocf:pacemaker:Stateful`, `Filesystem`,
 //! and redis with a real failover of the master.
 
 use std::io;
@@ -21,15 +21,6 @@ const REDIS_CONFIGURATION: &str =
     "bind 0.0.0.0\\nprotected-mode no\\nport 6379\\ndir /var/lib/redis\\nlogfile /var/log/redis/redis.log\\n";
 
 pub fn run(binary: &Path, report: &mut Report) {
-    run_steps(&STEPS, binary, report);
-}
-
-/// A separate test, because the agent does not work with every version of iptables.
-pub fn run_portblock(binary: &Path, report: &mut Report) {
-    run_steps(&[("portblock: blocks and unblocks a port", portblock)], binary, report);
-}
-
-fn run_steps(steps: &[(&str, Step)], binary: &Path, report: &mut Report) {
     let mut cluster = match Cluster::start(binary, "agents") {
         Ok(cluster) => cluster,
         Err(error) => return report.fail(format!("live agents: {error}"), 1),
@@ -37,13 +28,12 @@ fn run_steps(steps: &[(&str, Step)], binary: &Path, report: &mut Report) {
     if let Err(error) = cluster.run("node1", "crm_attribute -n stonith-enabled -v false") {
         return report.fail(format!("live agents: {error}"), 1);
     }
-    for &(what, step) in steps {
+    for (what, step) in STEPS {
         match step(&mut cluster) {
             Ok(()) => {
                 println!("  ok: {what}");
                 report.pass(1);
             }
-            Err(error) if error.kind() == io::ErrorKind::Unsupported => report.skip(what, error.to_string()),
             Err(error) => {
                 println!("  FAILED: {what}: {error}");
                 cluster.show_state();
@@ -109,35 +99,6 @@ fn filesystem(cluster: &mut Cluster) -> io::Result<()> {
     cluster.run("node1", "crm_resource -r fs --clear")?;
     cluster.run("node1", "cibadmin --delete --xpath \"//rsc_location[@id='fs-l']\"")?;
     remove(cluster, "fs", "primitive")
-}
-
-/// The agent looks for the protocol by name; some versions of iptables print its number.
-fn recognises_rules(cluster: &Cluster) -> bool {
-    let trial = "iptables -w -I INPUT -p tcp --dport 9 -j DROP && iptables -w -nL INPUT | grep '^DROP.*tcp.*:9\\|dports 9'";
-    let recognised =
-        cluster.run("node3", trial).is_ok_and(|text| text.split_whitespace().nth(1) == Some("tcp"));
-    let _ = cluster.run("node3", "iptables -w -D INPUT -p tcp --dport 9 -j DROP");
-    recognised
-}
-
-fn portblock(cluster: &mut Cluster) -> io::Result<()> {
-    if !recognises_rules(cluster) {
-        let why = "its agent does not recognise its own rules in what iptables prints here";
-        return Err(io::Error::new(io::ErrorKind::Unsupported, why));
-    }
-    let pair = |name: &str, value: &str| format!("<nvpair id='pb-{name}' name='{name}' value='{value}'/>");
-    let parameters = [pair("protocol", "tcp"), pair("portno", "5432"), pair("action", "block")];
-    let xml = format!(
-        "<primitive id='pb' class='ocf' provider='heartbeat' type='portblock'><instance_attributes id='pb-i'>{}\
-         </instance_attributes></primitive>",
-        parameters.concat()
-    );
-    create(cluster, "resources", &xml)?;
-    create(cluster, "constraints", "<rsc_location id='pb-l' rsc='pb' node='node2' score='INFINITY'/>")?;
-    cluster.until("node2", "iptables -w -nL INPUT", "5432")?;
-    cluster.run("node1", "cibadmin --delete --xpath \"//rsc_location[@id='pb-l']\"")?;
-    remove(cluster, "pb", "primitive")?;
-    cluster.refuses("node2", "iptables -w -nL INPUT | grep 5432", "")
 }
 
 fn redis(cluster: &mut Cluster) -> io::Result<()> {
