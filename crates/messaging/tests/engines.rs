@@ -25,7 +25,8 @@ fn member_process(node: String) {
         None => Choice::Corosync,
     };
     let (engine, mut events) = messaging::open(Some(choice)).unwrap_or_else(|error| panic!("{error}"));
-    std::thread::spawn(move || {
+    let (local, mut is_closed) = (engine.local().id, false);
+    let sender = std::thread::spawn(move || {
         for line in std::io::stdin().lines() {
             let line = line.unwrap();
             let words: Vec<&str> = line.split(' ').collect();
@@ -54,6 +55,10 @@ fn member_process(node: String) {
                 writeln!(out, "@view {} {members} {} {hosts}", view.id.0, view.quorate).unwrap();
             }
             Event::Message { from, payload } => {
+                if from == local && payload == b"stop receiving" {
+                    events.close();
+                    is_closed = true;
+                }
                 writeln!(out, "@message {from} {}", summary(&payload)).unwrap();
             }
             Event::Unreadable { from, problem } => writeln!(out, "@unreadable {from} {problem}").unwrap(),
@@ -65,6 +70,9 @@ fn member_process(node: String) {
             Event::Lost { reason } => writeln!(out, "@lost {reason}").unwrap(),
         }
         out.flush().unwrap();
+    }
+    if is_closed {
+        sender.join().unwrap();
     }
 }
 
@@ -322,6 +330,7 @@ macro_rules! named {
 
 const ON_EVERY_ENGINE: &[(&str, fn(&World))] = named![
     all_members_see_one_order,
+    a_member_that_no_longer_receives_can_still_send,
     death_of_any_process_stops_nobody_else,
     a_border_divides_and_heals,
     a_process_that_is_stopped_and_goes_on_keeps_the_order,
@@ -508,6 +517,18 @@ fn a_change_of_members_does_not_tear_a_large_message(world: &World) {
         assert_eq!(order, expected);
     }
     check_virtual_synchrony(&members[..2].iter().map(|member| &member.seen).collect::<Vec<_>>());
+}
+
+/// A daemon that exits stops receiving before its last messages are sent.
+fn a_member_that_no_longer_receives_can_still_send(world: &World) {
+    let mut members = world.three();
+    members[2].send("stop receiving");
+    members[2].until_message("stop receiving");
+    // each of these comes back to the sender
+    for text in ["first", "second", "third"] {
+        members[2].send(text);
+        members[0].until_message(text);
+    }
 }
 
 fn an_orderly_leave_of_corosync_keeps_the_last_words() {

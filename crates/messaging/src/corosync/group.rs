@@ -223,14 +223,14 @@ impl Member {
             for quorum in self.board.take_news() {
                 self.views.quorum(quorum);
             }
-            self.tell_view()?;
+            self.tell_view();
             // the first view needs the group, which comes by dispatching; later ones may need only quorum
             let blocked = self.views.knows_ring() && !self.views.is_settled() && !self.views.awaits_ring();
             if blocked || !self.dispatch()? {
                 return Ok(());
             }
             while let Some(heard) = HEARD.with_borrow_mut(VecDeque::pop_front) {
-                self.take(heard)?;
+                self.take(heard);
             }
         }
     }
@@ -249,11 +249,11 @@ impl Member {
         }
     }
 
-    fn take(&mut self, heard: Heard) -> Result<(), End> {
+    fn take(&mut self, heard: Heard) {
         match heard {
             Heard::Ring(ring) => {
                 if self.views.is_near_miss(&ring) {
-                    self.tell(Event::Ring(cluster::ring::RingEvent::NearMiss))?;
+                    self.tell(Event::Ring(cluster::ring::RingEvent::NearMiss));
                 }
                 self.views.ring(ring);
             }
@@ -262,15 +262,14 @@ impl Member {
                 self.assembly.void();
                 self.current.group_changed();
             }
-            Heard::Message { from, bytes } => self.take_message(from, &bytes)?,
+            Heard::Message { from, bytes } => self.take_message(from, &bytes),
         }
-        Ok(())
     }
 
-    fn take_message(&mut self, from: Process, bytes: &[u8]) -> Result<(), End> {
+    fn take_message(&mut self, from: Process, bytes: &[u8]) {
         // of one who has gone, or of another partition just before it becomes part of this one
         if !self.views.contains(from) {
-            return Ok(());
+            return;
         }
         let own = from == self.process;
         match self.assembly.take(from, bytes) {
@@ -278,28 +277,27 @@ impl Member {
                 if own {
                     self.current.came_back(number);
                 }
-                self.tell(Event::Message { from: cluster::NodeId(from.0), payload })?;
+                self.tell(Event::Message { from: cluster::NodeId(from.0), payload });
             }
             Ok(Piece::Part { number, first: true }) if own => self.current.began(number),
             Ok(_) => {}
             Err(problem) => {
                 let problem = format!("{problem} (process {})", from.1);
-                self.tell(Event::Unreadable { from: cluster::NodeId(from.0), problem })?;
+                self.tell(Event::Unreadable { from: cluster::NodeId(from.0), problem });
             }
         }
-        Ok(())
     }
 
-    fn tell_view(&mut self) -> Result<(), End> {
-        match self.views.take_news() {
-            Some(view) => self.tell(Event::View(view)),
-            None => Ok(()),
+    fn tell_view(&mut self) {
+        if let Some(view) = self.views.take_news() {
+            self.tell(Event::View(view));
         }
     }
 
-    /// Waits for the node if it is behind; this is no silence of Corosync.
-    fn tell(&self, event: Event) -> Result<(), End> {
-        self.events.blocking_send(event).map_err(|_| End::Left)
+    /// Waits for the node if it is behind; this is no silence of Corosync. A node that exits receives nothing more, but its
+    /// queued messages must still be sent.
+    fn tell(&self, event: Event) {
+        let _ = self.events.blocking_send(event);
     }
 
     /// Hands over as much as Corosync takes. Gives whether there is nothing left to hand over now.
