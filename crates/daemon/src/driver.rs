@@ -157,8 +157,8 @@ impl Driver {
             std::thread::yield_now();
             inputs.extend(first);
             self.gather(&mut inputs, sources);
-            if let Some(reason) = self.pacemaker.refusal(&inputs) {
-                return Ending::Left { code: 100, reason };
+            if let Some(ending) = self.pacemaker.refusal(&inputs) {
+                return ending;
             }
             if !inputs.is_empty()
                 && let Some(ending) = self.step(&mut inputs)

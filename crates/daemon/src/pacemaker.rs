@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::{Command as Process, Stdio};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use ::api::Severity;
 use cluster::{ExecutionStatus, ExitCode, FenceRun, Input, NodeId, OperationResult, View};
@@ -12,7 +12,7 @@ use messaging::Engine;
 use tokio::sync::{mpsc, watch};
 use tokio::task::spawn_blocking;
 
-use crate::driver::Command;
+use crate::driver::{Command, Ending};
 use crate::journal::Journal;
 
 /// Process groups of Pacemaker's daemons.
@@ -21,20 +21,56 @@ const GROUPS: [&str; 5] = ["pacemakerd", "crmd", "cib", "attrd", "stonith-ng"];
 /// Pause between checks while a host has no Systole daemon. A Pacemaker that starts waits 20 s (`dc-deadtime`) before it acts.
 const INTERVAL: Duration = Duration::from_secs(2);
 
+/// How long a busy Corosync gets to answer, and the pause before it is asked again.
+const TIMEOUT: Duration = Duration::from_secs(30);
+const RETRY: Duration = Duration::from_millis(200);
+
+/// One of Corosync's tools gave no result.
+#[derive(Debug, thiserror::Error)]
+pub enum ToolError {
+    #[error("cannot run {0}: check that it is installed and in PATH")]
+    Missing(String),
+    #[error("{0} timed out after {seconds} s: see 'systemctl status corosync'", seconds = TIMEOUT.as_secs())]
+    TimedOut(String),
+    #[error("{0} failed ({1}): is Corosync running?")]
+    Failed(String, String),
+}
+
 /// Ids of the nodes in this host's membership on which Pacemaker runs.
-///
-/// # Errors
-/// Corosync does not answer within two seconds.
-pub fn nodes() -> Result<BTreeSet<u32>, String> {
+pub fn nodes() -> Result<BTreeSet<u32>, ToolError> {
     corosync(&["corosync-cpgtool", "-d", "|"]).map(|listed| members_of(&listed))
 }
 
-fn corosync(words: &[&str]) -> Result<String, String> {
-    let output = Process::new("timeout").arg("2").args(words).stdin(Stdio::null()).output();
-    let output = output.map_err(|error| format!("{}: {error}", words[0]))?;
-    match output.status.success() {
-        true => Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
-        false => Err(format!("{} failed ({}): is Corosync running?", words[0], output.status)),
+/// The same for a starting node, which must not take a failed query for "none".
+fn nodes_at_startup() -> Result<BTreeSet<u32>, ToolError> {
+    let deadline = Instant::now() + TIMEOUT;
+    loop {
+        match nodes() {
+            Err(ToolError::Failed(..)) if Instant::now() < deadline => std::thread::sleep(RETRY),
+            // waiting would keep the node down for ever
+            Err(error @ ToolError::Missing(_)) => {
+                tracing::warn!("Pacemaker on other hosts is not detected: {error}");
+                return Ok(BTreeSet::new());
+            }
+            result => return result,
+        }
+    }
+}
+
+fn corosync(words: &[&str]) -> Result<String, ToolError> {
+    let tool = || words[0].to_owned();
+    let output =
+        Process::new("timeout").arg(TIMEOUT.as_secs().to_string()).args(words).stdin(Stdio::null()).output();
+    let output = output.map_err(|error| match error.kind() {
+        std::io::ErrorKind::NotFound => ToolError::Missing("timeout".to_owned()),
+        _ => ToolError::Failed(tool(), error.to_string()),
+    })?;
+    // the exit codes of timeout(1)
+    match output.status.code() {
+        Some(0) => Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
+        Some(124) => Err(ToolError::TimedOut(tool())),
+        Some(126 | 127) => Err(ToolError::Missing(tool())),
+        _ => Err(ToolError::Failed(tool(), output.status.to_string())),
     }
 }
 
@@ -136,19 +172,26 @@ impl Guard {
     }
 
     /// Why the node must end without seeing these inputs: it would act at once on the quorum of a Pacemaker cluster.
-    pub fn refusal(&self, inputs: &[Input]) -> Option<String> {
+    pub fn refusal(&self, inputs: &[Input]) -> Option<Ending> {
         inputs.iter().find_map(|input| match input {
             Input::View(view) if self.engine.infrastructure() == "corosync" => self.check(view),
             _ => None,
         })
     }
 
-    fn check(&self, view: &View) -> Option<String> {
+    fn check(&self, view: &View) -> Option<Ending> {
         let is_established = self.view.borrow().is_some();
         if !is_established && has_other_hosts(view) {
-            let found = nodes().unwrap_or_default();
+            let found = match nodes_at_startup() {
+                Ok(found) => found,
+                Err(error) => {
+                    let reason = format!("cannot tell whether Pacemaker runs on another host: {error}");
+                    // the supervisor starts the daemon again
+                    return Some(Ending::Left { code: 1, reason });
+                }
+            };
             if !found.is_empty() && !stays(view.members.len(), found.len(), false) {
-                return Some(reason_to_leave(&*self.engine, &found));
+                return Some(Ending::Left { code: 100, reason: reason_to_leave(&*self.engine, &found) });
             }
             found.into_iter().for_each(|id| drop(self.evicted.add(&*self.engine, id)));
         }
@@ -171,8 +214,8 @@ impl Watch {
     async fn run(self, mut views: watch::Receiver<Option<View>>) {
         while views.wait_for(|view| view.as_ref().is_some_and(has_other_hosts)).await.is_ok() {
             tokio::time::sleep(INTERVAL).await;
-            let Some(view) = views.borrow().clone().filter(has_other_hosts) else { continue };
             let Ok(Ok(mut found)) = spawn_blocking(nodes).await else { continue };
+            let Some(view) = views.borrow().clone().filter(has_other_hosts) else { continue };
             found.retain(|id| !view.members.contains(&NodeId(*id)));
             if !stays(view.members.len(), found.len(), true) {
                 self.journal.daemon(Severity::Error, reason_to_leave(&*self.engine, &found));
@@ -197,7 +240,7 @@ impl Watch {
             nodes()?.intersection(&found).try_for_each(stop)
         };
         if let Ok(Err(error)) = spawn_blocking(stop).await {
-            tracing::warn!(error, "Corosync was not stopped under Pacemaker; trying again");
+            tracing::warn!(%error, "Corosync was not stopped under Pacemaker; trying again");
         }
     }
 }

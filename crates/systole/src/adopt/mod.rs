@@ -245,7 +245,7 @@ fn end_maintenance(configuration: &mut Configuration) {
 /// Nodes with a member of one of Pacemaker's process groups, as Corosync lists them.
 fn pacemaker_nodes() -> Result<BTreeSet<String>, String> {
     let members = host::Places::system().read_corosync_conf().map_err(|error| error.to_string())?.members();
-    let ids = daemon::pacemaker::nodes()?;
+    let ids = daemon::pacemaker::nodes().map_err(|error| error.to_string())?;
     Ok(members.into_iter().filter(|member| ids.contains(&member.id)).map(|member| member.name).collect())
 }
 
