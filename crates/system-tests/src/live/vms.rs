@@ -92,8 +92,11 @@ fn hold(vms: &Vms, writes: &Writes) -> io::Result<()> {
     Ok(())
 }
 
+/// `LIVE_PADDING` moves the stacks of all commands, to get around a bug in QEMU (see CONTRIBUTING.md).
 fn shell(vms: &Vms, host: &str, line: &str) -> io::Result<Command> {
-    Ok(vms.get(host)?.command(&format!("[ ! -e functions.sh ] || . ./functions.sh\n{line}")))
+    let padding = std::env::var_os("LIVE_PADDING").map(|_| format!("export PADDING={}\n", "x".repeat(1000)));
+    let script = format!("{}[ ! -e functions.sh ] || . ./functions.sh\n{line}", padding.unwrap_or_default());
+    Ok(vms.get(host)?.command(&script))
 }
 
 fn run_on(vms: &Vms, host: &str, command: &str) -> io::Result<Output> {
