@@ -4,7 +4,7 @@ use std::process::{Command, Stdio};
 use std::sync::{Mutex, PoisonError};
 
 /// Debian packages that the real parts come from.
-const PACKAGES: [&str; 15] = [
+const PACKAGES: [&str; 16] = [
     "resource-agents",
     "apache2",
     "iproute2",
@@ -20,6 +20,7 @@ const PACKAGES: [&str; 15] = [
     "pcs",
     "redis-server",
     "kmod",
+    "iptables",
 ];
 
 /// Debian packages of the reference stack, for who plays on it as well.
