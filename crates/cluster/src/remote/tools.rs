@@ -265,7 +265,6 @@ fn read_attributes(root: Element<'_>, node: &str) -> Wish {
             dampening,
             private: number::<u8>(root, "attr_is_private").is_some_and(|flag| flag != 0),
             set_id: given("attr_set"),
-            allow_unknown_node: true,
             action,
             ..AttributeUpdate::set(host.as_deref().unwrap_or(node), &name, "")
         };
@@ -525,10 +524,7 @@ mod tests {
     fn attributes_are_those_of_the_remote_node_unless_another_is_named() {
         let wish = |text: &str| read(Server::Attributes, text, "s", "far");
         let set = wish(r#"<a t="attrd" task="update" attr_name="x" attr_value="1"/>"#);
-        let update = |update| {
-            let update = AttributeUpdate { allow_unknown_node: true, ..update };
-            Wish::Ask(Request::UpdateAttribute(update), Form::Acknowledgement)
-        };
+        let update = |update| Wish::Ask(Request::UpdateAttribute(update), Form::Acknowledgement);
         assert_eq!(set, update(AttributeUpdate::set("far", "x", "1")));
         let delete = wish(r#"<a t="attrd" task="update" attr_name="x" attr_host="node1"/>"#);
         assert_eq!(delete, update(AttributeUpdate::delete("node1", "x")));
