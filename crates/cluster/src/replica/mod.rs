@@ -3,34 +3,30 @@
 //! Every change is made by an operation in total order, with the same result on every node. The rest of
 //! the crate gives text in and gets text or typed values out.
 
+mod clients;
+mod names;
+
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use cib::acl::{Mode, Rights};
-use cib::config::{NodeKind, Resource, ResourceKind};
 use cib::iso8601::DateTime;
 use cib::live::HistoryChange;
 use cib::options::ClusterOptions;
 use cib::rule::RuleInput;
-use cib::text::Text;
 use cib::{CibDocument, Origin};
 use serde::{Deserialize, Serialize};
 
-use crate::NodeName;
+use self::names::Names;
 use crate::alerts::Alerts;
 use crate::fencing::devices::Devices;
 use crate::history::History;
 use crate::join::{FEATURE_SET, Schema, schema_number};
 use crate::membership::AnyNode;
 use crate::planner::InputEdits;
-use crate::request::{AttributeValue, CibChange, CibQuery, Client, Edit, Refusal, RefusalCode, Request};
-use crate::rights::{Part, Right};
+use crate::request::Edit;
 
 pub use cib::Version;
-
-/// Bytes. A longer one would count in the memory of a quiet node.
-const LONGEST_KEPT_ANSWER: usize = 1 << 20;
 
 /// The replica.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -69,16 +65,6 @@ pub struct Replica {
 struct Settings {
     options: ClusterOptions,
     values: Vec<(String, String)>,
-}
-
-/// What the configuration names, whatever the time is.
-#[derive(Clone, Debug)]
-struct Names {
-    /// Id, name and whether it is a cluster node, of each node of the configuration.
-    nodes: Vec<(String, NodeName, bool)>,
-    /// The executor's names of each resource that is no primitive, and of those in it.
-    executor_ids: BTreeMap<String, Vec<String>>,
-    primitives: BTreeSet<String>,
 }
 
 /// What a client's change came to.
@@ -376,129 +362,6 @@ impl Replica {
         states.map(of_state).collect()
     }
 
-    /// Applies a client's change. A dry run changes nothing and answers with the document that would be.
-    /// `feature_set`: what all members have, so that all decide alike.
-    pub fn change(
-        &mut self,
-        change: &CibChange,
-        client: &Client,
-        node: &str,
-        at: i64,
-        feature_set: &str,
-    ) -> Result<Changed, Refusal> {
-        let origin = Origin {
-            node: node.to_owned(),
-            client: client.program.clone(),
-            user: client.user.clone(),
-            restricted: self.restriction(client),
-            at,
-            feature_set: feature_set.to_owned(),
-            in_file: false,
-        };
-        let reader = self.partial_reader(client);
-        if change.dry_run {
-            let mut copy = self.shown().clone();
-            copy.apply(&change.operation, &origin).map_err(|it| self.refusal_for(reader.as_ref(), it))?;
-            let would_be = match &reader {
-                None => copy.to_file(),
-                Some(user) => cib::acl::readable_result(self.document.document(), copy.document(), user)
-                    .map_err(refusal)?
-                    .to_pretty(),
-            };
-            return Ok(Changed { would_be: Some(would_be), ..Changed::default() });
-        }
-        let applied = self.shown_mut().apply(&change.operation, &origin);
-        let mut applied = applied.map_err(|it| self.refusal_for(reader.as_ref(), it))?;
-        self.forget_after(&applied);
-        if let Some(user) = &reader {
-            let is_hidden = cib::acl::hidden_paths(self.document.document(), user);
-            applied.warnings.retain(|warning| !is_hidden(&warning.path));
-        }
-        let warnings = applied.warnings.iter().map(ToString::to_string).collect();
-        Ok(Changed { would_be: None, warnings, root: applied.touched.root })
-    }
-
-    /// Schema errors quote values, also those of elements that the change did not touch.
-    fn refusal_for(&self, reader: Option<&cib::acl::User>, mut refused: cib::Refusal) -> Refusal {
-        if let Some(user) = reader.filter(|_| refused.code == RefusalCode::Schema && !refused.path.is_empty())
-        {
-            refused.details.clear();
-            if cib::acl::hidden_paths(self.document.document(), user)(&refused.path) {
-                refused = cib::Refusal::new(
-                    refused.code,
-                    "an element that this user may not read would be invalid",
-                );
-            }
-        }
-        refusal(refused)
-    }
-
-    /// A client's edit as it is broadcast: without masks, and without tests of values that the client may not read.
-    pub fn resolve(&self, mut edit: Edit, client: &Client) -> Result<Edit, Refusal> {
-        let (document, reader) = (self.shown().document(), self.partial_reader(client));
-        if let Some(user) = &reader {
-            cib::acl::confine(document, &mut edit, user).map_err(refusal)?;
-        }
-        cib::patchset::normalize(document, &mut edit);
-        cib::unmask::request(document, edit, reader.as_ref()).map_err(refusal)
-    }
-
-    /// Names and values that are probably mistakes, in the part of the configuration that the client may read.
-    #[must_use]
-    pub fn typos(&self, client: &Client, now: DateTime) -> cib::verify::Typos {
-        let Some(user) = self.partial_reader(client) else {
-            return cib::verify::typos(self.configured(), now);
-        };
-        let readable = cib::acl::readable(self.document.document(), &user);
-        readable.map(|it| cib::verify::typos(&cib::Cib::without_status(&it), now)).unwrap_or_default()
-    }
-
-    /// Removes the transient attributes that access control hides from the client, except the `exempt` ones.
-    pub fn hide_attributes(
-        &self,
-        client: &Client,
-        values: &mut Vec<AttributeValue>,
-        exempt: impl Fn(&str) -> bool,
-    ) {
-        let Some(user) = self.partial_reader(client) else { return };
-        let document = self.shown().document();
-        let (rights, nodes) = (Rights::of(document, &user), self.all_nodes());
-        let is_hidden = cib::acl::hidden_paths(document, &user);
-        let is_readable = |AttributeValue { name, node, value }: &AttributeValue| {
-            let state = node_state_path(self.node_id(node).unwrap_or(node));
-            let xpath = format!("{state}/transient_attributes/*/nvpair[@name={}]", xml::xpath::literal(name));
-            match xml::xpath::select(document, &xpath).unwrap_or_default().first() {
-                Some(pair) => !is_hidden(&xml::diff::path_of(document, *pair)),
-                // private, or not written yet
-                None => {
-                    let part = Part::Attribute { node: Some(node), name, value: Some(value) };
-                    rights.as_ref().is_some_and(|rights| part.is_open(rights, Mode::Readable, &nodes))
-                }
-            }
-        };
-        values.retain(|it| exempt(&it.name) || is_readable(it));
-    }
-
-    /// Answers a query.
-    pub fn query(&self, query: &CibQuery, client: &Client) -> Result<String, Refusal> {
-        let query = cib::Query {
-            scope: query.scope.clone(),
-            xpath: query.xpath.clone(),
-            paths_only: query.paths_only,
-            no_children: query.no_children,
-            restricted: self.restriction(client),
-        };
-        let is_whole = query == cib::Query::default();
-        if let Some(text) = self.whole.get().filter(|_| is_whole) {
-            return Ok(text.clone());
-        }
-        let text = self.shown().query(&query).map_err(refusal)?;
-        if is_whole && text.len() <= LONGEST_KEPT_ANSWER {
-            self.whole.get_or_init(|| text.clone());
-        }
-        Ok(text)
-    }
-
     /// The edit that removes the temporary constraints of moves, if there are any.
     #[must_use]
     pub fn end_of_moves(&self) -> Option<Edit> {
@@ -557,95 +420,6 @@ impl Replica {
         known
     }
 
-    /// Ids and names of the cluster nodes in the configuration.
-    #[must_use]
-    pub fn cluster_nodes(&self) -> Vec<(String, NodeName)> {
-        let nodes = &self.names().nodes;
-        nodes
-            .iter()
-            .filter(|(_, _, member)| *member)
-            .map(|(id, name, _)| (id.clone(), name.clone()))
-            .collect()
-    }
-
-    /// Ids and names of all nodes in the configuration, remote ones that only a resource makes included.
-    #[must_use]
-    pub fn all_nodes(&self) -> Vec<(String, NodeName)> {
-        self.names().nodes.iter().map(|(id, name, _)| (id.clone(), name.clone())).collect()
-    }
-
-    /// The id and the configured spelling of one of those, by its name.
-    #[must_use]
-    pub fn node_named(&self, name: &str) -> Option<(String, NodeName)> {
-        let (id, known, _) = self.names().nodes.iter().find(|(_, known, _)| known == name)?;
-        Some((id.clone(), known.clone()))
-    }
-
-    /// The id of one of those, by its name.
-    #[must_use]
-    pub fn node_id(&self, name: &str) -> Option<&str> {
-        let mut nodes = self.names().nodes.iter();
-        nodes.find(|(_, known, _)| known == name).map(|(id, _, _)| id.as_str())
-    }
-
-    /// Whether the node is configured as a remote one.
-    #[must_use]
-    pub fn is_remote(&self, id: &str) -> bool {
-        self.names().nodes.iter().any(|(known, _, member)| known == id && !member)
-    }
-
-    /// The executor's names of all primitives in a resource (itself, or what a collective contains).
-    #[must_use]
-    pub fn executor_ids(&self, id: &str) -> Vec<String> {
-        self.names().executor_ids.get(id).cloned().unwrap_or_else(|| vec![id.to_owned()])
-    }
-
-    /// Whether the executor's name is that of a primitive, or of an instance of one, that the configuration has.
-    #[must_use]
-    pub fn is_configured(&self, name: &str) -> bool {
-        self.names().primitives.contains(cib::base_name(name))
-    }
-
-    /// Refuses a request that takes more than this client may (table: [`crate::rights`]).
-    pub fn permit(&self, client: &Client, request: &Request) -> Result<(), Refusal> {
-        let denied = |message: &str| Refusal { code: RefusalCode::Denied, message: message.to_owned() };
-        let parts = match request.right() {
-            Right::Root if client.restricted => {
-                return Err(denied("only root or the cluster user may do this"));
-            }
-            Right::WholeCib if self.partial_reader(client).is_some() => {
-                return Err(denied("this needs permission to read and change the CIB as a whole"));
-            }
-            Right::WholeCib => vec![Part::Root],
-            Right::Write(parts) => parts,
-            Right::Member | Right::Cib | Right::Root => return Ok(()),
-        };
-        let rights = self.restriction(client).and_then(|user| Rights::of(self.document.document(), &user));
-        let Some(rights) = rights else { return Ok(()) };
-        let nodes = self.all_nodes();
-        match parts.iter().find(|part| !part.is_open(&rights, Mode::Writable, &nodes)) {
-            None => Ok(()),
-            Some(part) => Err(denied(&format!("access control does not let this user change {part}"))),
-        }
-    }
-
-    /// The client's user, if access control hides any part of the CIB from it.
-    fn partial_reader(&self, client: &Client) -> Option<cib::acl::User> {
-        self.restriction(client)
-            .filter(|user| Rights::of(self.document.document(), user).is_some_and(|it| !it.reads_all()))
-    }
-
-    fn restriction(&self, client: &Client) -> Option<cib::acl::User> {
-        // whether there are ACLs at all is not for rules with dates
-        let enabled =
-            || self.configured().cluster_options(&RuleInput::at(DateTime::EPOCH)).options.enable_acl;
-        let is_restricted = client.restricted && enabled();
-        is_restricted.then(|| cib::acl::User {
-            name: client.user.clone().unwrap_or_default(),
-            groups: client.groups.clone(),
-        })
-    }
-
     fn settings(&self, now: DateTime) -> &Settings {
         self.settings.get_or_init(|| {
             let typed = self.configured();
@@ -653,26 +427,6 @@ impl Replica {
             let values =
                 effective.values.iter().map(|(name, value)| (name.to_string(), value.text.to_string()));
             Settings { values: values.collect(), options: effective.options }
-        })
-    }
-
-    fn names(&self) -> &Names {
-        self.names.get_or_init(|| {
-            let typed = self.configured();
-            let entries = typed.configuration.nodes.iter().map(|node| {
-                let name = node.uname.as_deref().unwrap_or(&node.id).into();
-                (node.id.to_string(), name, node.kind == NodeKind::Member)
-            });
-            let mut nodes: Vec<(String, NodeName, bool)> = entries.collect();
-            for name in typed.configuration.resources.iter().flat_map(remote_nodes) {
-                if !nodes.iter().any(|(_, known, _)| *known == name) {
-                    nodes.push((name.clone(), name.into(), false));
-                }
-            }
-            let mut executor_ids = BTreeMap::new();
-            let resources = typed.configuration.resources.iter();
-            let primitives = resources.flat_map(|one| note_executor_ids(one, &mut executor_ids)).collect();
-            Names { nodes, executor_ids, primitives }
         })
     }
 
@@ -735,57 +489,6 @@ fn from_disk(text: &str) -> Result<CibDocument, String> {
     document.remove_attribute(root, "dc-uuid");
     document.set_attribute(root, "num_updates", "0");
     CibDocument::from_document(document).map_err(|refusal| refusal.to_string())
-}
-
-/// Names of the remote, guest and bundle nodes that a resource makes (rule 4.70.1).
-fn remote_nodes(resource: &Resource) -> Vec<String> {
-    match &resource.kind {
-        ResourceKind::Primitive(primitive) => {
-            let is = |text: &Option<Text>, word: &str| {
-                text.as_deref().is_some_and(|text| text.eq_ignore_ascii_case(word))
-            };
-            let is_connection = is(&primitive.class, "ocf")
-                && is(&primitive.provider, "pacemaker")
-                && is(&primitive.agent_type, "remote");
-            let pairs = resource.meta.iter().flat_map(|block| &block.pairs);
-            let guest = pairs.rev().find(|pair| *pair.name == *"remote-node").map(|pair| &*pair.value);
-            let name = if is_connection { Some(&*resource.id) } else { guest };
-            name.map(str::to_owned).into_iter().collect()
-        }
-        ResourceKind::Group(members) => members.iter().flat_map(remote_nodes).collect(),
-        ResourceKind::Bundle(bundle) if bundle.primitive.is_some() => {
-            let replicas = bundle
-                .container
-                .as_ref()
-                .map_or(0, |container| container.replicas.min(scheduler::state::MOST_REPLICAS));
-            (0..replicas).map(|number| format!("{}-{number}", resource.id)).collect()
-        }
-        _ => Vec::new(),
-    }
-}
-
-/// Notes the names for the resource and all in it; gives those of the resource.
-fn note_executor_ids(resource: &Resource, ids: &mut BTreeMap<String, Vec<String>>) -> Vec<String> {
-    let inner: Vec<&Resource> = match &resource.kind {
-        ResourceKind::Primitive(_) | ResourceKind::Clone(None) => return vec![resource.id.to_string()],
-        ResourceKind::Group(members) => members.iter().collect(),
-        ResourceKind::Clone(Some(inner)) => vec![inner],
-        ResourceKind::Bundle(bundle) => bundle.primitive.iter().collect(),
-    };
-    let primitives: Vec<String> = inner.into_iter().flat_map(|one| note_executor_ids(one, ids)).collect();
-    let own = std::iter::once(resource.id.to_string());
-    ids.insert(resource.id.to_string(), own.chain(primitives.iter().cloned()).collect());
-    primitives
-}
-
-/// A document's refusal in the words of this crate.
-fn refusal(refusal: cib::Refusal) -> Refusal {
-    let mut message = refusal.to_string();
-    for detail in &refusal.details {
-        message.push('\n');
-        message.push_str(detail);
-    }
-    Refusal { code: refusal.code, message }
 }
 
 /// The path of a node's state.
