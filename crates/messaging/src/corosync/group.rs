@@ -132,20 +132,6 @@ fn group_name() -> CpgName {
     name
 }
 
-/// Why a member's thread ended.
-pub(super) enum End {
-    /// We left, or nobody listens any more.
-    Left,
-    /// Corosync is gone.
-    Gone(Code),
-}
-
-impl From<Code> for End {
-    fn from(code: Code) -> End {
-        End::Gone(code)
-    }
-}
-
 /// A member of the group.
 pub(super) struct Member {
     connection: Connection,
@@ -186,21 +172,18 @@ impl Member {
         }
     }
 
-    /// Runs until the node leaves or Corosync is gone.
-    pub fn run(mut self) -> End {
+    /// Runs until the node leaves. An error means that Corosync is gone.
+    pub fn run(mut self) -> Result<(), Code> {
         loop {
-            match self.turn() {
-                Ok(()) if self.waker.is_closed() => {
-                    self.leave();
-                    return End::Left;
-                }
-                Ok(()) => {}
-                Err(end) => return end,
+            self.turn()?;
+            if self.waker.is_closed() {
+                self.leave();
+                return Ok(());
             }
         }
     }
 
-    fn turn(&mut self) -> Result<(), End> {
+    fn turn(&mut self) -> Result<(), Code> {
         self.take_all()?;
         let limit = if self.send()? {
             self.pause = BACK_OFF.0;
@@ -218,7 +201,7 @@ impl Member {
 
     /// Takes everything that has been delivered, as far as it may be passed on. Corosync does not wake us
     /// again for what we leave.
-    fn take_all(&mut self) -> Result<(), End> {
+    fn take_all(&mut self) -> Result<(), Code> {
         loop {
             for quorum in self.board.take_news() {
                 self.views.quorum(quorum);
@@ -236,7 +219,7 @@ impl Member {
     }
 
     /// Gives whether there was anything.
-    fn dispatch(&mut self) -> Result<bool, End> {
+    fn dispatch(&mut self) -> Result<bool, Code> {
         let connection = &self.connection;
         let code = self.calls.during(|| {
             // SAFETY: the handle is open
@@ -245,7 +228,7 @@ impl Member {
         match code.result() {
             Ok(()) => Ok(HEARD.with_borrow(|heard| !heard.is_empty())),
             Err(code) if code.is_passing() => Ok(false),
-            Err(code) => Err(End::Gone(code)),
+            Err(code) => Err(code),
         }
     }
 
@@ -301,7 +284,7 @@ impl Member {
     }
 
     /// Hands over as much as Corosync takes. Gives whether there is nothing left to hand over now.
-    fn send(&mut self) -> Result<bool, End> {
+    fn send(&mut self) -> Result<bool, Code> {
         while let Some(next) = self.current.next(&self.outgoing) {
             let head = head(next.number, next.index, next.count);
             let body = piece(next.payload, next.index);
@@ -317,21 +300,21 @@ impl Member {
             match code.result() {
                 Ok(()) => self.current.handed_over(),
                 Err(code) if code.is_passing() => return Ok(false),
-                Err(code) => return Err(End::Gone(code)),
+                Err(code) => return Err(code),
             }
         }
         Ok(true)
     }
 
     /// A call that Corosync has to answer, so that its silence is noticed although nobody sends.
-    fn show_life(&self) -> Result<(), End> {
+    fn show_life(&self) -> Result<(), Code> {
         let (connection, mut local) = (&self.connection, 0);
         let code = self.calls.during(|| {
             // SAFETY: the handle is open and the pointer lives through the call
             unsafe { (connection.cpg.local_get)(connection.handle, &mut local) }
         });
         match code.result() {
-            Err(code) if !code.is_passing() => Err(End::Gone(code)),
+            Err(code) if !code.is_passing() => Err(code),
             _ => Ok(()),
         }
     }

@@ -43,7 +43,7 @@ pub use ffi::MissingLibrary;
 use self::calls::{Calls, Waker, Watched};
 use self::configuration::Configuration;
 use self::ffi::Code;
-use self::group::{End, Member};
+use self::group::Member;
 use self::outgoing::Outgoing;
 use self::quorum::{Board, Refused};
 use crate::{Engine, Event, MAX_MESSAGE, QuorumDetails, SendError};
@@ -324,7 +324,7 @@ fn listen(
     let (inner, out) = (shared.clone(), events.clone());
     spawn("corosync-quorum", move || {
         let end = quorum.run(&inner.board, &inner.calls[1], &inner.wakers[1], &inner.wakers[0]);
-        conclude(&inner, &out, end.map_or(End::Left, End::Gone));
+        conclude(&inner, &out, end.map_or(Ok(()), Err));
     })?;
     let inner = shared.clone();
     spawn("corosync-cfg", move || cfg.run(&inner.calls[2], &inner.wakers[2]))?;
@@ -365,10 +365,10 @@ fn watch_ring(shared: &Arc<Shared>, ring: ring::RingWatch, events: &mpsc::Sender
 }
 
 /// Tells the end of Corosync once, if it is one.
-fn conclude(shared: &Shared, events: &mpsc::Sender<Event>, end: End) {
+fn conclude(shared: &Shared, events: &mpsc::Sender<Event>, end: Result<(), Code>) {
     let closed = shared.wakers[0].is_closed();
     shared.close();
-    if let End::Gone(code) = end
+    if let Err(code) = end
         && !closed
     {
         tell_lost(shared, events, format!("Corosync has exited: {code}"));
