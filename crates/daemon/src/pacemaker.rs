@@ -21,8 +21,13 @@ const GROUPS: [&str; 5] = ["pacemakerd", "crmd", "cib", "attrd", "stonith-ng"];
 /// Pause between checks while a host has no Systole daemon. A Pacemaker that starts waits 20 s (`dc-deadtime`) before it acts.
 const INTERVAL: Duration = Duration::from_secs(2);
 
-/// How long a busy Corosync gets to answer, and the pause before it is asked again.
-const TIMEOUT: Duration = Duration::from_secs(30);
+/// How long a busy Corosync gets to answer.
+const TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The same while the node is blocked. The supervisor may kill a daemon that is blocked for five seconds.
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(4);
+
+/// Pause before a failed query is repeated.
 const RETRY: Duration = Duration::from_millis(200);
 
 /// One of Corosync's tools gave no result.
@@ -30,22 +35,24 @@ const RETRY: Duration = Duration::from_millis(200);
 pub enum ToolError {
     #[error("cannot run {0}: check that it is installed and in PATH")]
     Missing(String),
-    #[error("{0} timed out after {seconds} s: see 'systemctl status corosync'", seconds = TIMEOUT.as_secs())]
+    #[error("{0} timed out: see 'systemctl status corosync'")]
     TimedOut(String),
     #[error("{0} failed ({1}): is Corosync running?")]
     Failed(String, String),
 }
 
 /// Ids of the nodes in this host's membership on which Pacemaker runs.
-pub fn nodes() -> Result<BTreeSet<u32>, ToolError> {
-    corosync(&["corosync-cpgtool", "-d", "|"]).map(|listed| members_of(&listed))
+pub fn nodes(timeout: Duration) -> Result<BTreeSet<u32>, ToolError> {
+    corosync(&["corosync-cpgtool", "-d", "|"], timeout).map(|listed| members_of(&listed))
 }
 
-/// The same for a starting node, which must not take a failed query for "none".
+/// The same for a starting node, which must not take a failed query for "none". This blocks the node, and the watchdog
+/// is not fed meanwhile: resources of an earlier daemon may still run here without quorum.
 fn nodes_at_startup() -> Result<BTreeSet<u32>, ToolError> {
-    let deadline = Instant::now() + TIMEOUT;
+    tracing::info!("asking Corosync whether Pacemaker runs on another host");
+    let deadline = Instant::now() + STARTUP_TIMEOUT;
     loop {
-        match nodes() {
+        match nodes(deadline.saturating_duration_since(Instant::now()).max(RETRY)) {
             Err(ToolError::Failed(..)) if Instant::now() < deadline => std::thread::sleep(RETRY),
             // waiting would keep the node down for ever
             Err(error @ ToolError::Missing(_)) => {
@@ -57,10 +64,13 @@ fn nodes_at_startup() -> Result<BTreeSet<u32>, ToolError> {
     }
 }
 
-fn corosync(words: &[&str]) -> Result<String, ToolError> {
+fn corosync(words: &[&str], timeout: Duration) -> Result<String, ToolError> {
     let tool = || words[0].to_owned();
-    let output =
-        Process::new("timeout").arg(TIMEOUT.as_secs().to_string()).args(words).stdin(Stdio::null()).output();
+    let output = Process::new("timeout")
+        .arg(timeout.as_secs_f64().to_string())
+        .args(words)
+        .stdin(Stdio::null())
+        .output();
     let output = output.map_err(|error| match error.kind() {
         std::io::ErrorKind::NotFound => ToolError::Missing("timeout".to_owned()),
         _ => ToolError::Failed(tool(), error.to_string()),
@@ -214,7 +224,7 @@ impl Watch {
     async fn run(self, mut views: watch::Receiver<Option<View>>) {
         while views.wait_for(|view| view.as_ref().is_some_and(has_other_hosts)).await.is_ok() {
             tokio::time::sleep(INTERVAL).await;
-            let Ok(Ok(mut found)) = spawn_blocking(nodes).await else { continue };
+            let Ok(Ok(mut found)) = spawn_blocking(|| nodes(TIMEOUT)).await else { continue };
             let Some(view) = views.borrow().clone().filter(has_other_hosts) else { continue };
             found.retain(|id| !view.members.contains(&NodeId(*id)));
             if !stays(view.members.len(), found.len(), true) {
@@ -236,8 +246,8 @@ impl Watch {
         // time for the other nodes to see it too, so that the status names it everywhere
         tokio::time::sleep(INTERVAL * 2).await;
         let stop = move || {
-            let stop = |id: &u32| corosync(&["corosync-cfgtool", "-k", &id.to_string()]).map(drop);
-            nodes()?.intersection(&found).try_for_each(stop)
+            let stop = |id: &u32| corosync(&["corosync-cfgtool", "-k", &id.to_string()], TIMEOUT).map(drop);
+            nodes(TIMEOUT)?.intersection(&found).try_for_each(stop)
         };
         if let Ok(Err(error)) = spawn_blocking(stop).await {
             tracing::warn!(%error, "Corosync was not stopped under Pacemaker; trying again");

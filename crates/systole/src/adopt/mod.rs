@@ -6,7 +6,9 @@ mod plans;
 mod surroundings;
 
 use std::collections::BTreeSet;
+use std::io::IsTerminal as _;
 use std::process::{Command, ExitCode};
+use std::time::Duration;
 
 use change::Configuration;
 use cib::rule::RuleInput;
@@ -69,6 +71,8 @@ const STEPS: [&str; 7] = [
     "the cluster manages its resources again",
 ];
 
+const COROSYNC_TIMEOUT: Duration = Duration::from_secs(30);
+
 const DISKLESS_SBD: &str = "sbd runs without disks, and releases the watchdog only when Corosync stops";
 const WATCHDOG_WITH_DISKS: &str = "stonith-watchdog-timeout is set, but sbd with disks does not reset a node that loses quorum: \
     make sure that there is a fence_sbd device, then run 'pcs property set stonith-watchdog-timeout=0'";
@@ -76,6 +80,9 @@ const WATCHDOG_WITH_DISKS: &str = "stonith-watchdog-timeout is set, but sbd with
 pub fn run(arguments: &Arguments) -> ExitCode {
     if arguments.assess {
         return assess::run();
+    }
+    if std::io::stderr().is_terminal() {
+        eprintln!("Asking Corosync and the cluster manager for their state...");
     }
     match look() {
         Ok(seen) => tell(&next(&seen)),
@@ -245,7 +252,7 @@ fn end_maintenance(configuration: &mut Configuration) {
 /// Nodes with a member of one of Pacemaker's process groups, as Corosync lists them.
 fn pacemaker_nodes() -> Result<BTreeSet<String>, String> {
     let members = host::Places::system().read_corosync_conf().map_err(|error| error.to_string())?.members();
-    let ids = daemon::pacemaker::nodes().map_err(|error| error.to_string())?;
+    let ids = daemon::pacemaker::nodes(COROSYNC_TIMEOUT).map_err(|error| error.to_string())?;
     Ok(members.into_iter().filter(|member| ids.contains(&member.id)).map(|member| member.name).collect())
 }
 
