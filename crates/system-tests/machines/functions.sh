@@ -104,3 +104,6 @@ recovered() {
     crm_resource --wait --timeout=60s
     watching "$1"
 }
+
+# post ROUTE JSON: a request to this node's API
+post() { curl -sS --fail-with-body --unix-socket /run/systole/api.sock "http://localhost/v1/$1" --json "$2"; }
