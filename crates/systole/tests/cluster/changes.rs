@@ -57,7 +57,9 @@ fn who_waits_is_told_whether_it_came_about() {
 fn the_journal_names_the_tool_by_whatever_name_it_was_called() {
     let host = Host::start(CONFIGURATION);
     says(&run(&host, "systole crm_attribute -N node1 -n x -v 1 -l reboot"), 0, "");
-    says(&run(&host, "systole events"), 0, "x=1 on node1, by root with crm_attribute on node1");
+    let user = run(&host, "id -un").out;
+    let event = format!("x=1 on node1, by {} with crm_attribute on node1", user.trim());
+    says(&run(&host, "systole events"), 0, &event);
 }
 
 #[test]
