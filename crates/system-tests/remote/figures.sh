@@ -1,5 +1,7 @@
 # Functions of figures.txt.
-: "${REMOTES:=200}"
+
+# on two cores, Pacemaker does not start the services of 200 remote nodes within a command's timeout
+if [ "$PEER" = systole ]; then : "${REMOTES:=200}"; else : "${REMOTES:=20}"; fi
 
 start_many() {
   for number in $(seq "$REMOTES"); do
