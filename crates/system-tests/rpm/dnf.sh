@@ -39,6 +39,8 @@ host() {
     cp "${programs[@]}" "$root/usr/bin"
     # apt-get needs libgcc and libm, as Systole does
     ldd "${programs[@]}" /usr/bin/apt-get | grep -oP '\s\K/\S+' | sort -u | xargs -I{} install -D {} "$root{}"
+    # the parts of glibc that only a portable build links to
+    ldconfig -p | grep -oP '=> \K\S+/lib(dl|pthread)\.so\.\d$' | xargs -I{} install -D {} "$root{}"
     printf 'root:x:0:0::/:\nhacluster:x:189:189::/:\n' >"$root/etc/passwd"
     printf 'root:x:0:\nhaclient:x:189:\n' >"$root/etc/group"
     dnf install base "$2" pcs sbd
