@@ -10,6 +10,7 @@ const SYSTEMD: &str = "org.freedesktop.systemd1";
 const ROOT: &str = "/org/freedesktop/systemd1";
 const MANAGER: &str = "org.freedesktop.systemd1.Manager";
 const UNIT: &str = "org.freedesktop.systemd1.Unit";
+const SERVICE: &str = "org.freedesktop.systemd1.Service";
 const JOB: &str = "org.freedesktop.systemd1.Job";
 const PROPERTIES: &str = "org.freedesktop.DBus.Properties";
 
@@ -181,6 +182,15 @@ impl Bus {
         let body = message.body();
         let value: Variant<'_> = body.deserialize()?;
         Ok(bool::try_from(&value)?)
+    }
+
+    /// How the main process of a service last ended, as `waitid` reports it: the code (0 if it has not), and the status or signal.
+    pub(super) async fn main_exit(&self, path: &str) -> Result<(i32, i32), BusError> {
+        let number = async |property: &str| -> Result<i32, BusError> {
+            let message = self.call(path, PROPERTIES, "Get", &(SERVICE, property)).await?;
+            Ok(i32::try_from(&message.body().deserialize::<Variant<'_>>()?)?)
+        };
+        Ok((number("ExecMainCode").await?, number("ExecMainStatus").await?))
     }
 
     /// Object of the job that a unit has; `/` if none.

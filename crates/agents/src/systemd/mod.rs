@@ -37,6 +37,9 @@ const RECONNECT: Duration = Duration::from_secs(1);
 /// Time for a last look at a unit whose operation has failed, and for taking back its job.
 const LAST_LOOK: Duration = Duration::from_secs(1);
 
+/// Pacemaker 2 checks a starting unit at this interval, or at a tenth of the timeout if that is shorter.
+const START_CHECK_INTERVAL: Duration = Duration::from_secs(2);
+
 /// Time limit for what tools ask.
 const QUESTION: Duration = Duration::from_secs(10);
 
@@ -139,7 +142,7 @@ impl Systemd {
         let limit = if task == Task::Monitor { timeout } else { timeout.saturating_add(SLACK) };
         let (began, waiting) = (Instant::now(), Waiting::default());
         let mut outcome = tokio::select! {
-            outcome = self.perform(&unit, task, &waiting) => outcome,
+            outcome = self.perform(&unit, task, timeout, &waiting) => outcome,
             () = tokio::time::sleep(limit) => self.late(&unit, action, timeout).await,
             Ok(()) = wait_for(&mut cancelled) => {
                 take_back(&waiting).await;
@@ -215,10 +218,10 @@ impl Systemd {
         }
     }
 
-    async fn perform(&self, unit: &Unit, task: Task, waiting: &Waiting) -> Outcome {
+    async fn perform(&self, unit: &Unit, task: Task, timeout: Duration, waiting: &Waiting) -> Outcome {
         let done = match task {
             Task::Monitor => self.monitor(unit).await,
-            Task::Job(verb) => self.change(unit, verb, waiting).await,
+            Task::Job(verb) => self.change(unit, verb, timeout, waiting).await,
         };
         done.unwrap_or_else(|error| refused(unit, task, error))
     }
@@ -235,7 +238,14 @@ impl Systemd {
     }
 
     /// Has a job done and waits for its end (rule 4.6.4).
-    async fn change(&self, unit: &Unit, verb: Verb, waiting: &Waiting) -> Result<Outcome, BusError> {
+    async fn change(
+        &self,
+        unit: &Unit,
+        verb: Verb,
+        timeout: Duration,
+        waiting: &Waiting,
+    ) -> Result<Outcome, BusError> {
+        let began = Instant::now();
         let bus = self.bus().await?;
         let path = bus.load(unit.name()).await?;
         let state = bus.state(&path).await?;
@@ -251,35 +261,58 @@ impl Systemd {
         }
         let signals = bus.signals();
         let job = bus.queue(verb.word(), unit.name()).await?;
+        let queued = Instant::now();
         // a stop that was begun is better than one taken back
         if verb != Verb::Stop {
             *lock(waiting) = Some((bus.clone(), job.clone()));
         }
-        match self.end_of(&job, unit, bus, signals).await? {
-            JobEnd::Removed(result) if result == DONE && matches!(verb, Verb::Start | Verb::Restart) => {
-                self.after_start(unit).await
-            }
-            JobEnd::Removed(result) if result == DONE && verb == Verb::Stop => self.after_stop(unit).await,
-            end => Ok(job_outcome(unit, verb, end)),
+        let end = self.end_of(&job, unit, bus, signals).await?;
+        let is_stopped = verb == Verb::Stop && matches!(&end, JobEnd::Removed(result) if result == DONE);
+        let mut outcome = job_outcome(unit, verb, end);
+        if is_stopped {
+            return self.after_stop(unit).await;
         }
+        if !matches!(verb, Verb::Start | Verb::Restart) {
+            return Ok(outcome);
+        }
+        if outcome.exit_code == exit_code::OK {
+            let left = timeout.saturating_sub(began.elapsed());
+            return self.after_start(unit, settling_time(queued.elapsed(), timeout).min(left)).await;
+        }
+        // after other results, such as a failed dependency, the exit status is that of an earlier run
+        if outcome.exit_reason.ends_with("'failed'") {
+            outcome.exit_reason.extend(self.exit_of(unit).await.map(|how| format!(": it {how}")));
+        }
+        Ok(outcome)
     }
 
-    /// A start is done as well when a condition of the unit kept it from starting, or when the unit has ended since:
-    /// what counts is what it is now.
-    async fn after_start(&self, unit: &Unit) -> Result<Outcome, BusError> {
-        let found = self.monitor(unit).await?;
+    /// A start job is also done if a condition kept the unit from starting, and for most services as soon as their process
+    /// exists. So the start has succeeded only if the unit is active now, and a service still is after `settling`.
+    async fn after_start(&self, unit: &Unit, settling: Duration) -> Result<Outcome, BusError> {
+        let mut found = self.monitor(unit).await?;
+        let was_active = found.exit_code == exit_code::OK;
+        if was_active && unit.is_service() {
+            let _ = tokio::time::timeout(settling, self.until_down(unit)).await;
+            self.regained().await;
+            found = self.monitor(unit).await?;
+        }
         if found.exit_code != exit_code::NOT_RUNNING {
             return Ok(found);
         }
-        let bus = self.bus().await?;
-        let path = bus.load(unit.name()).await?;
-        let why = match bus.conditions_are_met(&path).await? {
-            true => "it has ended by itself",
-            false => "systemd did not start it, since a condition in its unit file is not met",
+        let (bus, name) = (self.bus().await?, unit.name());
+        let why = match self.exit_of(unit).await {
+            // systemd forgets both the conditions and the exit status of a unit that has ended well
+            how if was_active || bus.conditions_are_met(&bus.load(name).await?).await? => {
+                format!("{} right after its start", how.as_deref().unwrap_or("ended by itself"))
+            }
+            _ => "was not started, since a condition in its unit file is not met".to_owned(),
         };
-        let (name, state) = (unit.name(), found.exit_reason);
-        let reason = format!("{name} is {state} after its start: {why} (see 'systemctl status {name}')");
+        let reason = format!("{name} {why} (see 'systemctl status {name}')");
         Ok(Outcome::plain(Status::Done, exit_code::ERROR, reason))
+    }
+
+    async fn exit_of(&self, unit: &Unit) -> Option<String> {
+        exit_of(&*self.bus().await.ok()?, unit).await
     }
 
     /// A stop is done as well when something has started the unit again at once, as a socket does that somebody uses.
@@ -343,7 +376,10 @@ async fn settled(bus: &Bus, unit: &Unit) -> Result<Outcome, BusError> {
     loop {
         let path = bus.load(unit.name()).await?;
         let state = bus.state(&path).await?;
-        if let Some(outcome) = meaning(unit, &state) {
+        if let Some(mut outcome) = meaning(unit, &state) {
+            if state.active == "failed" && outcome.exit_code == exit_code::NOT_RUNNING {
+                outcome.exit_reason.extend(exit_of(bus, unit).await.map(|how| format!(": it {how}")));
+            }
             return Ok(outcome);
         }
         match &watch {
@@ -351,6 +387,25 @@ async fn settled(bus: &Bus, unit: &Unit) -> Result<Outcome, BusError> {
             None => watch = Some(bus.watch(&path).await?),
             Some(_) => signals.change_of(&path).await?,
         }
+    }
+}
+
+/// How long a service is watched after a start job that took `elapsed`: until Pacemaker's next check (rule 4.6.4).
+fn settling_time(elapsed: Duration, timeout: Duration) -> Duration {
+    let interval = START_CHECK_INTERVAL.min(timeout / 10);
+    let into_interval = elapsed.as_nanos().checked_rem(interval.as_nanos()).unwrap_or(0);
+    interval - Duration::from_nanos(u64::try_from(into_interval).unwrap_or(0))
+}
+
+/// How the main process of a service has ended, such as "exited with status 3", if systemd still knows.
+async fn exit_of(bus: &Bus, unit: &Unit) -> Option<String> {
+    if !unit.is_service() {
+        return None;
+    }
+    match bus.main_exit(&bus.load(unit.name()).await.ok()?).await.ok()? {
+        (libc::CLD_EXITED, status) => Some(format!("exited with status {status}")),
+        (libc::CLD_KILLED | libc::CLD_DUMPED, signal) => Some(format!("was killed by signal {signal}")),
+        _ => None,
     }
 }
 

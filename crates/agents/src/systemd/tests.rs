@@ -136,6 +136,8 @@ impl Fake {
             "ActiveState" => Variant::from(unit.active),
             // a unit that was not started: of all that are asked for it
             "ConditionResult" => Variant::from(unit.active != "inactive"),
+            "ExecMainCode" => Variant::from(if unit.active == "failed" { libc::CLD_EXITED } else { 0 }),
+            "ExecMainStatus" => Variant::from(3),
             "Job" => Variant::from((0u32, ObjectPath::try_from("/").unwrap())),
             _ => Variant::from(format!("About {name}")),
         }
@@ -228,7 +230,7 @@ fn a_start_ends_with_its_job_and_a_stop_takes_the_drop_in_away() {
         assert!(!drop_in.exists() && !drop_in.parent().unwrap().exists());
         let outcome = systemd.run("web", "monitor", LONG, None).await;
         assert_eq!((short(&outcome), &*outcome.exit_reason), ((Status::Done, 7), "inactive"));
-        let calls: Vec<String> = fake.calls().into_iter().filter(|call| call != "AddMatch").collect();
+        let calls: Vec<String> = fake.calls().into_iter().filter(|call| !call.ends_with("Match")).collect();
         let expected = [
             "Subscribe",
             "Reload",
@@ -267,13 +269,55 @@ fn jobs_that_fail_say_how() {
 #[test]
 fn a_start_that_leaves_the_unit_inactive_has_failed() {
     scenario(|fake, systemd, _| async move {
-        for (state, why) in [("inactive", "a condition in its unit file"), ("failed", "ended by itself")] {
+        for (state, why) in [("inactive", "a condition in its unit file"), ("failed", "exited with status 3")]
+        {
             fake.unit("x.service", "loaded", "inactive", Script::Ends("done", state));
             let outcome = systemd.run("x", "start", LONG, None).await;
             assert_eq!(short(&outcome), (Status::Done, 1));
             assert!(outcome.exit_reason.contains(why), "{outcome:?}");
         }
     });
+}
+
+#[test]
+fn a_service_that_ends_right_after_its_start_has_failed_to_start() {
+    scenario(|fake, systemd, _| async move {
+        for (state, why) in [("failed", "exited with status 3"), ("inactive", "ended by itself")] {
+            fake.unit("x.service", "loaded", "inactive", Script::Ends("done", "active"));
+            let begun = fake.calls().len();
+            let ends = async {
+                // the watch is set once the unit was found active
+                while !fake.calls()[begun..]
+                    .iter()
+                    .skip_while(|it| !it.starts_with("StartUnit"))
+                    .any(|it| it == "AddMatch")
+                {
+                    tokio::time::sleep(Duration::from_millis(1)).await;
+                }
+                fake.change("x.service", state).await;
+            };
+            let ends = tokio::time::timeout(LONG, ends);
+            let (outcome, _) = tokio::join!(systemd.run("x", "start", LONG, None), ends);
+            assert_eq!(short(&outcome), (Status::Done, 1));
+            assert!(outcome.exit_reason.starts_with(&format!("x.service {why} right after")), "{outcome:?}");
+        }
+        fake.set("x.service", "failed");
+        assert_eq!(
+            systemd.run("x", "monitor", LONG, None).await.exit_reason,
+            "failed: it exited with status 3"
+        );
+    });
+}
+
+#[test]
+fn a_start_ends_when_pacemaker_would_check_the_unit() {
+    let wait = |elapsed, timeout| {
+        settling_time(Duration::from_millis(elapsed), Duration::from_secs(timeout)).as_millis()
+    };
+    assert_eq!(
+        [wait(10, 100), wait(1900, 100), wait(2500, 100), wait(10, 5), wait(10, 0)],
+        [1990, 100, 1500, 490, 0]
+    );
 }
 
 #[test]

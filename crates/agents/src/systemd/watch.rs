@@ -1,4 +1,4 @@
-//! Waits for a unit to fail or stop, for `fast-detection`.
+//! Waits for a unit to fail or stop, for `fast-detection` and after a start.
 
 use tokio::sync::Semaphore;
 
@@ -16,9 +16,14 @@ impl Systemd {
         let (unit, _rule) = (Unit::of(kind)?, MATCH_RULES.try_acquire().ok()?);
         self.monitor(&unit).await.ok().filter(|it| it.exit_code == exit_code::OK)?;
         on_active();
+        Some(self.until_down(&unit).await)
+    }
+
+    /// Returns the unit's state once it is not active.
+    pub(super) async fn until_down(&self, unit: &Unit) -> String {
         loop {
-            match down(&*self.regained().await, &unit).await {
-                Ok(state) => return Some(state),
+            match down(&*self.regained().await, unit).await {
+                Ok(state) => return state,
                 // no event: a monitor would fail while the bus or systemd restarts
                 Err(_) => tokio::time::sleep(RECONNECT).await,
             }

@@ -16,7 +16,7 @@ use test_support::report::Report;
 const PATIENCE: Duration = Duration::from_secs(90);
 
 /// Units of the container: name and content.
-const UNITS: [(&str, &str); 12] = [
+const UNITS: [(&str, &str); 13] = [
     // the manager requires it; here it has the bus of one machine
     ("corosync.service", "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n"),
     (
@@ -33,6 +33,7 @@ const UNITS: [(&str, &str); 12] = [
     ),
     ("once.service", "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n"),
     ("failing.service", "[Service]\nType=oneshot\nExecStart=/bin/false\n"),
+    ("quick.service", "[Service]\nExecStart=/bin/sh -c 'sleep 1; exit 3'\n"),
     ("unmet.service", "[Unit]\nConditionPathExists=/nowhere\n[Service]\nExecStart=/bin/sleep infinity\n"),
     ("stuck.service", "[Service]\nType=notify\nTimeoutStartSec=infinity\nExecStart=/bin/sleep infinity\n"),
     ("reloading.service", "[Service]\nExecStart=/bin/sleep infinity\nExecReload=/bin/sleep 3\n"),
@@ -304,6 +305,7 @@ impl Machine {
     fn failures(&mut self) -> io::Result<()> {
         for (name, options) in [
             ("failing", ""),
+            ("quick", ""),
             ("unmet", ""),
             ("masked", ""),
             ("missing", "--force"),
@@ -313,7 +315,8 @@ impl Machine {
         }
         self.settle()?;
         for (name, operation, code, status, reason) in [
-            ("failing", "start", "1", "4", "'failed'"),
+            ("failing", "start", "1", "4", "'failed': it exited with status 1"),
+            ("quick", "start", "1", "0", "quick.service exited with status 3 right after its start"),
             ("unmet", "start", "1", "0", "a condition in its unit file is not met"),
             ("masked", "start", "5", "7", "masked"),
             ("missing", "monitor", "5", "7", "systemd unit missing not found"),
