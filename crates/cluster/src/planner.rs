@@ -186,7 +186,8 @@ const ASSUMED_CALL: i64 = 2_000_000_000;
 
 /// Adds the expected result, unless it says nothing about where the resource is active.
 fn assume(operation: &InFlight, resource: &str, confirmed: &mut Option<ResourceHistory>) {
-    if operation.entry.operation == Op::Monitor || !operation.entry.operation.is_recorded() {
+    let name = &operation.entry.operation;
+    if *name == Op::Monitor || name.is_reload() || !name.is_recorded() {
         return;
     }
     let mut entry = operation.entry.clone();

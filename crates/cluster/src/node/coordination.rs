@@ -10,6 +10,7 @@ use transition::Series;
 use super::Node;
 use super::joining::modify;
 use super::notifying::Notifying;
+use super::pending::{Pending, has_same_definition};
 use super::runner::{Command, LOW_PRIORITY_WAIT, Resolution, Runner, Steps, Surroundings};
 use super::trigger::Trigger;
 use crate::NodeName;
@@ -407,7 +408,7 @@ impl Node {
         }
         let adopted = self.operations_wanted(&planned);
         if let Some(dc) = &mut self.dc {
-            let pending = self.history.in_flight.keys().cloned().collect();
+            let pending = Pending::of(&self.history, &planned.graph);
             dc.runner = Some(Runner::new(transition, &planned, because, adopted, pending, earlier));
         }
     }
@@ -452,6 +453,13 @@ impl Node {
             let operation = self.history.in_flight.get(&key)?;
             let resource = (key.node.clone(), key.resource.clone());
             let is_another = match Op::of(action) {
+                // the agent learns of other actions from it, so it stands only for the same news at the same point
+                Op::Notify => {
+                    let mut sent =
+                        self.dc.iter().flat_map(Dc::runners).filter_map(|it| it.awaited_action(&key));
+                    !sent.any(|it| (&it.attributes, &it.numbered) == (&action.attributes, &action.numbered))
+                        || !real_inputs(&triggers, action).is_empty()
+                }
                 // it is to come after a stop, its own or that of what it needs
                 Op::Start => stopped.contains(&resource) || comes_after_restart(&triggers, action),
                 Op::Promote => stopped.contains(&resource),
@@ -465,9 +473,10 @@ impl Node {
             if Op::of(action) == Op::Stop {
                 return Some((key, action.id));
             }
-            let wanted = super::runner::order(action, 0, &self.config.incarnation).pending_entry(0);
-            let is_same =
-                wanted.digests.all == operation.digest && wanted.migration == operation.entry.migration;
+            let wanted = super::runner::order(action, 0, &self.config.incarnation);
+            let Entry { migration, expected, .. } = wanted.pending_entry(0);
+            let is_same = has_same_definition(&wanted, operation)
+                && (&migration, expected) == (&operation.entry.migration, operation.entry.expected);
             is_same.then_some((key, action.id))
         };
         planned.graph.actions().filter_map(same).collect()
@@ -737,19 +746,26 @@ impl Node {
 /// What each action of a plan waits for, by its number.
 type Triggers<'a> = BTreeMap<u32, &'a [Arc<transition::Head>]>;
 
-/// Whether something else is restarted, or demoted and promoted, before the action: a start that is under way has
-/// to end before that.
-fn comes_after_restart(triggers: &Triggers<'_>, action: &transition::Action) -> bool {
+/// The actions other than pseudo-actions that this one waits for, directly or not.
+fn real_inputs<'a>(triggers: &Triggers<'a>, action: &transition::Action) -> Vec<&'a transition::Head> {
     let (mut seen, mut next) = (BTreeSet::from([action.id]), vec![action.id]);
-    let mut operations = BTreeSet::new();
+    let mut inputs = Vec::new();
     while let Some(id) = next.pop() {
         for first in triggers.get(&id).into_iter().copied().flatten().filter(|first| seen.insert(first.id)) {
             next.push(first.id);
             if !first.is_pseudo() {
-                operations.insert(OperationKey::from(&*first.key));
+                inputs.push(&**first);
             }
         }
     }
+    inputs
+}
+
+/// Whether something else is restarted, or demoted and promoted, before the action: a start that is under way has
+/// to end before that.
+fn comes_after_restart(triggers: &Triggers<'_>, action: &transition::Action) -> bool {
+    let operations: BTreeSet<OperationKey> =
+        real_inputs(triggers, action).iter().map(|first| OperationKey::from(&*first.key)).collect();
     let ends = |begin: Op, end: Op| {
         operations
             .iter()

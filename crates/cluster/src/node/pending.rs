@@ -6,30 +6,72 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use scheduler::Dependencies;
-use transition::{Action, Walker, Work};
+use transition::{Action, Graph, Walker, Work};
 
-use super::runner::is_anonymous;
-use crate::history::InFlightKey;
-use crate::{AnyNode, Op};
+use super::runner::{Resolution, is_anonymous, order};
+use crate::executor::Job;
+use crate::history::{History, InFlight, InFlightKey, digests};
+use crate::planner::in_flight_key;
+use crate::{AnyNode, Incarnation, Op};
+
+/// An operation without a result.
+pub struct Pending {
+    key: InFlightKey,
+    /// It applies another definition than the plan has. Only its result tells whether a reload or a restart has to follow.
+    is_outdated: bool,
+}
+
+impl Pending {
+    pub fn of(history: &History, graph: &Graph) -> Vec<Pending> {
+        let mut outdated = BTreeSet::new();
+        for action in graph.actions().filter(|action| action.interval() == 0) {
+            let Some(planned) = in_flight_key(action) else { continue };
+            for (key, operation) in history.pending(&planned.node, &planned.resource) {
+                if operation.entry.changes_state()
+                    && operation.entry.operation != Op::Stop
+                    && !has_same_definition(&order(action, 0, &Incarnation::default()), operation)
+                {
+                    outdated.insert(key);
+                }
+            }
+        }
+        let pending = |(key, operation): (&InFlightKey, &InFlight)| Pending {
+            key: key.clone(),
+            is_outdated: outdated.contains(key) || operation.entry.operation.is_reload(),
+        };
+        history.in_flight.iter().map(pending).collect()
+    }
+}
+
+/// Whether the job has the agent and the parameters that the operation was ordered with.
+pub fn has_same_definition(job: &Job, operation: &InFlight) -> bool {
+    job.agent == operation.agent && digests(&job.parameters, job.interval, None).all == operation.digest
+}
 
 /// The assumed operations, each with the actions that wait for it.
 #[derive(Clone, Debug)]
-pub struct Assumed(BTreeMap<InFlightKey, Vec<u32>>);
+pub struct Assumed(BTreeMap<InFlightKey, Waiting>);
+
+#[derive(Clone, Debug)]
+struct Waiting {
+    actions: Vec<u32>,
+    is_outdated: bool,
+}
 
 impl Assumed {
     pub fn new(
-        pending: Vec<InFlightKey>,
+        pending: Vec<Pending>,
         adopted: &BTreeMap<InFlightKey, u32>,
         dependencies: &Dependencies,
         walker: &mut Walker,
     ) -> Assumed {
         let running: BTreeSet<u32> = adopted.values().copied().collect();
         let mut all = BTreeMap::new();
-        for key in pending.into_iter().filter(|key| !adopted.contains_key(key)) {
-            let mut waiting = followers(&key, walker, dependencies);
-            waiting.retain(|id| !running.contains(id));
-            waiting.iter().for_each(|id| walker.add_input(*id));
-            all.insert(key, waiting);
+        for one in pending.into_iter().filter(|one| !adopted.contains_key(&one.key)) {
+            let mut actions = followers(&one, walker, dependencies);
+            actions.retain(|id| !running.contains(id));
+            actions.iter().for_each(|id| walker.add_input(*id));
+            all.insert(one.key, Waiting { actions, is_outdated: one.is_outdated });
         }
         Assumed(all)
     }
@@ -42,16 +84,20 @@ impl Assumed {
         self.0.is_empty()
     }
 
-    /// The operation has ended. False if it was not assumed.
-    pub fn finish(&mut self, key: &InFlightKey, walker: &mut Walker) -> bool {
-        let Some(waiting) = self.0.remove(key) else { return false };
-        waiting.into_iter().for_each(|id| walker.confirm_input(id));
-        true
+    /// The operation has ended. The plan cannot account for the result of an outdated one.
+    pub fn finish(&mut self, key: &InFlightKey, walker: &mut Walker) -> Resolution {
+        let Some(waiting) = self.0.remove(key) else { return Resolution::Unknown };
+        waiting.actions.into_iter().for_each(|id| walker.confirm_input(id));
+        if waiting.is_outdated { Resolution::Unknown } else { Resolution::PlannedAround }
     }
 }
 
 /// The actions that rely on the operation's result.
-fn followers(key: &InFlightKey, walker: &Walker, dependencies: &Dependencies) -> Vec<u32> {
+fn followers(
+    Pending { key, is_outdated }: &Pending,
+    walker: &Walker,
+    dependencies: &Dependencies,
+) -> Vec<u32> {
     if key.recurs() {
         return followers_of_first_monitor(key, walker);
     }
@@ -70,7 +116,8 @@ fn followers(key: &InFlightKey, walker: &Walker, dependencies: &Dependencies) ->
         let is_same = || resource == key.resource && (!is_anonymous(action) || is_there());
         match action.work() {
             Work::Operation => {
-                is_same() || ordered.contains(&Op::of(action)) && dependents.contains(resource)
+                let is_ordered = *is_outdated || ordered.contains(&Op::of(action));
+                is_same() || is_ordered && dependents.contains(resource)
             }
             Work::Forget => is_same(),
             // nobody would learn the result

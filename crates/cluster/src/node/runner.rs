@@ -11,7 +11,7 @@ use transition::{Action, Graph, Limits, Outcome, Progress, Walker, Work as Kind}
 use super::legacy::OpenMigrations;
 use super::members::{Member, Members};
 use super::outgoing::BATCH_DELAY;
-use super::pending::Assumed;
+use super::pending::{Assumed, Pending};
 use super::remotes::VACATED;
 use super::repeats::Repeats;
 use crate::executor::Job;
@@ -144,7 +144,7 @@ impl Runner {
         planned: &Planned,
         because: Vec<String>,
         adopted: Vec<(InFlightKey, u32)>,
-        planned_around: Vec<InFlightKey>,
+        pending: Vec<Pending>,
         earlier: Earlier,
     ) -> Runner {
         let notice = PlanNotice {
@@ -159,7 +159,7 @@ impl Runner {
         let mut walker = Walker::new(planned.graph.clone()).services_first();
         Runner {
             id,
-            planned_around: Assumed::new(planned_around, &adopted, &planned.dependencies, &mut walker),
+            planned_around: Assumed::new(pending, &adopted, &planned.dependencies, &mut walker),
             walker,
             notice,
             awaited: adopted,
@@ -213,10 +213,7 @@ impl Runner {
             self.finish(action, success);
             return Resolution::Awaited;
         }
-        if self.planned_around.finish(key, &mut self.walker) {
-            return Resolution::PlannedAround;
-        }
-        Resolution::Unknown
+        self.planned_around.finish(key, &mut self.walker)
     }
 
     /// Whether the result ends a migration that an earlier plan began. This one has no stop on the target, though it may
@@ -240,6 +237,11 @@ impl Runner {
 
     pub fn awaits(&self, key: &InFlightKey) -> bool {
         self.awaited.contains_key(key)
+    }
+
+    /// The action that this plan dispatched or adopted for a pending operation.
+    pub fn awaited_action(&self, key: &InFlightKey) -> Option<&Action> {
+        self.walker.action(*self.awaited.get(key)?)
     }
 
     /// A recurring operation was ended.

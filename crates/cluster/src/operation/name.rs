@@ -89,6 +89,10 @@ impl Op {
         interval == 0 && !matches!(self, Op::Monitor | Op::Notify)
     }
 
+    pub(crate) fn is_reload(&self) -> bool {
+        matches!(self, Op::Reload | Op::ReloadAgent)
+    }
+
     /// The operation of an action in a transition graph.
     #[must_use]
     pub fn of(action: &transition::Head) -> Op {

@@ -14,6 +14,9 @@ use crate::invariants;
 /// The agent of a simulated storage switch: it has no reboot, its `on` is automatic, and hosts keep their power.
 const STORAGE_SWITCH: &str = "fence_simulated_fabric";
 
+/// A resource agent that reloads its parameter `soft`, and needs a restart for `hard`.
+const RELOADABLE: &str = "Reloadable";
+
 /// An agent that runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Process {
@@ -404,11 +407,18 @@ pub(super) fn metadata(agent: &AgentName) -> AgentMetadata {
         (true, "fence_list") => &["on", "off", "reboot", "list", "status", "monitor", "metadata"],
         (true, STORAGE_SWITCH) => &["on", "off", "monitor", "metadata"],
         (true, _) => &["on", "off", "reboot", "monitor", "metadata"],
+        (false, RELOADABLE) => &["start", "stop", "monitor", "reload-agent"],
         (false, _) => &["start", "stop", "monitor"],
     };
+    let reloads = agent.agent_type == RELOADABLE;
+    let parameter = |name: &str| cluster::AgentParameter {
+        name: name.to_owned(),
+        reloadable: name == "soft",
+        ..Default::default()
+    };
     AgentMetadata {
-        ocf_version: Some("1.0".to_owned()),
+        ocf_version: Some(if reloads { "1.1" } else { "1.0" }.to_owned()),
         actions: names.iter().map(|name| action(name)).collect(),
-        parameters: Vec::new(),
+        parameters: if reloads { vec![parameter("soft"), parameter("hard")] } else { Vec::new() },
     }
 }

@@ -19,6 +19,7 @@ mod lifecycle;
 mod limits;
 mod lost_nodes;
 mod node_states;
+mod pending;
 mod policies;
 mod previews;
 mod random;
