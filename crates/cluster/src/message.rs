@@ -10,7 +10,7 @@ use crate::history::{Entry, InFlightKey};
 use crate::join::Hello;
 use crate::load::Load;
 use crate::membership::{AnyNode, NodeId, ViewId};
-use crate::operation::{AgentName, ExecutionStatus, OperationKey};
+use crate::operation::{AgentName, ExecutionStatus, Op, OperationKey};
 use crate::replica::Version;
 use crate::request::{AttributeUpdate, Client, Edit, FenceRequest, Request, RequestId};
 
@@ -221,6 +221,24 @@ pub struct ResultMessage {
     /// From level 3 on: what made the monitor run early.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub alarm: Option<crate::watch::Alarm>,
+}
+
+impl ResultMessage {
+    /// Whether a failure is recorded in the node's attributes (rules 4.30.1, 4.30.2).
+    pub(crate) fn is_counted(&self) -> bool {
+        let entry = &self.entry;
+        let is_uncounted = entry.is_probe()
+            || entry.status == ExecutionStatus::Refused
+            // what failed is the connection
+            || entry.status == ExecutionStatus::NotConnected && matches!(self.node, AnyNode::Remote(_))
+            || matches!(entry.operation, Op::MigrateTo | Op::MigrateFrom | Op::Notify)
+            || entry.operation.is_reload();
+        !is_uncounted
+    }
+
+    pub(crate) fn raises_fail_count(&self) -> bool {
+        self.is_counted() && self.on_fail.as_deref() != Some("ignore")
+    }
 }
 
 /// Whose history is forgotten.

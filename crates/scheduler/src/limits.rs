@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::iso8601::Clock;
-use cib::value::Role;
+use cib::value::{Role, Score};
 
 use crate::actions::probe::is_probed_on;
-use crate::model::{Model, NodeId, PlanOptions, ResourceId};
+use crate::model::{Model, NodeId, PlanOptions, Resource, ResourceId};
 use crate::{constraints, placement, state};
 
 #[derive(Clone, Debug, Default)]
@@ -19,6 +19,8 @@ pub struct Limits {
     pub nodes: BTreeMap<String, NodeFacts>,
     /// The managed resources with `fast-detection`. They are listed here so that each node reads its configuration only once.
     pub watched: Arc<BTreeSet<String>>,
+    /// The resources that a `migration-threshold` moves away from a node where they keep failing.
+    pub with_threshold: BTreeSet<String>,
     /// Epoch seconds at which a rule may change these values.
     pub valid_until: Option<i64>,
 }
@@ -58,7 +60,12 @@ impl Limits {
         placement::apply_node_criteria(&mut model);
         let watched = model.resources.values().filter(|it| it.fast_detection && it.managed);
         let watched = Arc::new(watched.map(|it| it.printable_id().to_string()).collect());
-        let mut limits = Limits { watched, valid_until: model.recheck_by, ..Limits::default() };
+        let has_threshold =
+            |it: &&Resource| Score::ZERO < it.migration_threshold && it.migration_threshold < Score::INFINITY;
+        let with_threshold = model.resources.values().filter(has_threshold);
+        let with_threshold = with_threshold.map(|it| it.printable_id().to_string()).collect();
+        let mut limits =
+            Limits { watched, with_threshold, valid_until: model.recheck_by, ..Limits::default() };
         for (index, node) in model.node_order.iter().enumerate() {
             limits.nodes.insert(model.nodes[*node].id.to_string(), node_facts(&model, *node, index));
         }

@@ -617,12 +617,8 @@ impl Node {
     ) {
         let failed = result.entry.is_failure();
         let node = self.name_of_any(&result.node);
-        if was_in_flight && !known && self.repeats.count(key, &result.entry, self.now.monotonic) {
-            if self.interlock.refusals().iter().any(|it| it.resource == key.resource) {
-                self.repeats.mute(key);
-            } else {
-                self.notice(Severity::Warning, self.repeats.problem(key, &node), out);
-            }
+        if !known {
+            self.count_repeat(key, result, was_in_flight, out);
         }
         let (operation, resource, node) =
             (result.entry.operation.clone(), result.resource.clone(), node.into());
@@ -674,15 +670,7 @@ impl Node {
     /// Counts a failure where it counts (rules 4.30.1, 4.30.2).
     fn count_failure(&mut self, result: &ResultMessage, out: &mut Outbox) {
         let entry = &result.entry;
-        let uncounted = entry.is_probe()
-            || entry.status == ExecutionStatus::Refused
-            // what failed is the connection
-            || entry.status == ExecutionStatus::NotConnected && matches!(result.node, AnyNode::Remote(_))
-            || matches!(
-                entry.operation,
-                Op::MigrateTo | Op::MigrateFrom | Op::Notify | Op::Reload | Op::ReloadAgent
-            );
-        if uncounted {
+        if !result.is_counted() {
             return;
         }
         let fatal = match entry.operation {
@@ -693,7 +681,7 @@ impl Node {
         let node = self.name_of_any(&result.node);
         let suffix = format!("{}#{}_{}", result.resource, entry.operation, entry.interval);
         let mut updates = Vec::new();
-        if result.on_fail.as_deref() != Some("ignore") {
+        if result.raises_fail_count() {
             let value = if fatal { "INFINITY" } else { "value++" };
             updates.push(AttributeUpdate::set(&node, &format!("fail-count-{suffix}"), value));
         }

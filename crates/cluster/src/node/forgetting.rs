@@ -79,7 +79,9 @@ impl Node {
             self.trigger(Trigger::RemoteRemoved, None);
         }
         // a plan forgets what is no longer configured
-        self.repeats.forget(all.iter().map(|what| what.resource.as_deref()).collect());
+        let members: Option<Vec<Vec<String>>> =
+            all.iter().map(|what| what.resource.as_deref().map(|id| self.replica.executor_ids(id))).collect();
+        self.repeats.forget(members.as_ref().map(|ids| ids.iter().flatten().map(String::as_str).collect()));
         all.iter().for_each(|what| self.on_forgotten_as_dc(from, what));
     }
 

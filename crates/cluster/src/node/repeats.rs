@@ -1,5 +1,5 @@
-//! Operations that come again and again. What fails is not repeated without a pause, and neither is what changes
-//! nothing; the pauses grow. Everything else goes on meanwhile.
+//! Backoff (rule 4.33.6). It delays an operation that has just failed on that node, and the start of a resource that keeps
+//! failing there. Other operations that repeat without effect are only reported.
 //!
 //! Every node sees all results in the same order and counts alike, so that a new DC knows and each can tell.
 
@@ -7,20 +7,26 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use super::Node;
+use crate::event::Severity;
 use crate::history::{Entry, InFlightKey};
-use crate::{ExecutionStatus, Op};
+use crate::message::ResultMessage;
+use crate::{ExecutionStatus, Op, OperationKey, Outbox};
 
 /// So often in a row something is repeated without a pause if it does not fail: people change their minds.
 const FREE: u32 = 10;
 
 /// The first pause and the longest, in milliseconds.
 const FIRST_PAUSE: u64 = 250;
-const LONGEST_PAUSE: u64 = 300_000;
+const LONGEST_PAUSE: u64 = 10_000;
 
 /// What comes again later than this after its pause, in milliseconds, is in no row.
 const IN_A_ROW: u64 = 5_000;
 
-/// Pauses from this on are reported, in milliseconds.
+/// Milliseconds for which a row is remembered: the next operation counts from when it began, and may take this long.
+const KEPT: u64 = 300_000;
+
+/// Rows are reported from this step of the backoff on, in milliseconds.
 const WORTH_TELLING: u64 = 2_000;
 
 /// One-time operations by how often they ended in a row.
@@ -36,14 +42,20 @@ pub(super) struct Repeats {
 struct Repeat {
     times: u32,
     failed: bool,
+    /// A start succeeded, and the resource has failed on that node since.
+    crashed: bool,
+    /// The same held for the start before.
+    had_crashed: bool,
+    /// The last failure counts towards a `migration-threshold`, which will end the loop.
+    is_limited: bool,
     /// When the last one ended.
     ended: u64,
     told: bool,
 }
 
 impl Repeat {
-    /// How long after its end it is not begun again, in milliseconds.
-    fn pause(&self) -> u64 {
+    /// The step of the backoff that this row has reached, in milliseconds.
+    fn step(&self) -> u64 {
         let free = if self.failed { 0 } else { FREE };
         match self.times.saturating_sub(free) {
             0 => 0,
@@ -51,14 +63,19 @@ impl Repeat {
         }
     }
 
+    /// How long after its end it is not begun again, in milliseconds.
+    fn pause(&self) -> u64 {
+        if (self.failed || self.crashed) && !self.is_limited { self.step() } else { 0 }
+    }
+
     fn is_in_a_row(&self, begun: u64) -> bool {
-        begun <= self.ended + self.pause() + IN_A_ROW
+        begun <= self.ended + self.step() + IN_A_ROW
     }
 }
 
 impl Repeats {
     /// Counts an operation that has just ended. True if people should hear of it now.
-    pub fn count(&mut self, key: &InFlightKey, entry: &Entry, now: u64) -> bool {
+    fn count(&mut self, key: &InFlightKey, entry: &Entry, is_limited: bool, now: u64) -> bool {
         // instances are told of each other all the time
         if entry.operation == Op::Notify {
             return false;
@@ -68,7 +85,7 @@ impl Repeats {
             return false;
         }
         if now >= self.swept + IN_A_ROW {
-            self.known.retain(|_, repeat| repeat.is_in_a_row(now.saturating_sub(LONGEST_PAUSE)));
+            self.known.retain(|_, repeat| repeat.is_in_a_row(now.saturating_sub(KEPT)));
             self.swept = now;
         }
         let begun = now.saturating_sub(entry.executed + entry.queued);
@@ -77,14 +94,25 @@ impl Repeats {
         if repeat.failed != failed || !repeat.is_in_a_row(begun) {
             *repeat = Repeat::default();
         }
-        *repeat = Repeat { times: repeat.times + 1, failed, ended: now, told: repeat.told };
-        let news = !repeat.told && repeat.pause() >= WORTH_TELLING;
+        let is_limited = if failed { is_limited } else { repeat.is_limited };
+        let (times, had_crashed) = (repeat.times + 1, repeat.crashed);
+        *repeat =
+            Repeat { times, failed, crashed: false, had_crashed, is_limited, ended: now, told: repeat.told };
+        let news = !repeat.told && !is_limited && repeat.step() >= WORTH_TELLING;
         repeat.told |= news;
         news
     }
 
+    /// An operation has failed, so the resource's next start on that node may be part of a crash loop.
+    fn note_failure(&mut self, key: &InFlightKey, is_limited: bool) {
+        let start = InFlightKey { key: OperationKey::new(&key.resource, &Op::Start, 0), ..key.clone() };
+        if let Some(repeat) = self.known.get_mut(&start).filter(|repeat| !repeat.failed) {
+            (repeat.crashed, repeat.is_limited) = (true, is_limited);
+        }
+    }
+
     /// Keeps the backoff, but leaves the report to somebody else.
-    pub fn mute(&mut self, key: &InFlightKey) {
+    fn mute(&mut self, key: &InFlightKey) {
         self.known.entry(key.clone()).and_modify(|repeat| repeat.told = false);
     }
 
@@ -94,9 +122,11 @@ impl Repeats {
         until.filter(|until| *until > now)
     }
 
-    /// An administrator cleaned up: they may be tried at once. Nothing stands for all.
+    /// An administrator cleaned up: they and their instances may be tried at once. Nothing stands for all.
     pub fn forget(&mut self, resources: Option<BTreeSet<&str>>) {
-        self.known.retain(|key, _| resources.as_ref().is_some_and(|all| !all.contains(&*key.resource)));
+        let is_kept =
+            |all: &BTreeSet<&str>, name: &str| !all.contains(name) && !all.contains(cib::base_name(name));
+        self.known.retain(|key, _| resources.as_ref().is_some_and(|all| is_kept(all, &key.resource)));
     }
 
     /// What is repeated all the time, in words. `name`: of a node.
@@ -105,23 +135,51 @@ impl Repeats {
         let known = self.known.iter().filter(|(_, repeat)| current(repeat));
         known.map(|(key, repeat)| in_words(key, repeat, &name(key))).collect()
     }
+}
 
-    /// The same of one operation.
-    pub fn problem(&self, key: &InFlightKey, node: &str) -> String {
-        self.known.get(key).map_or_else(String::new, |repeat| in_words(key, repeat, node))
+fn in_words(InFlightKey { resource, key, .. }: &InFlightKey, repeat: &Repeat, node: &str) -> String {
+    let (times, seconds) = (repeat.times, repeat.step().div_ceil(1000));
+    let why = format!("'systole why {resource}' shows why it is scheduled");
+    if repeat.failed {
+        format!(
+            "{key} on {node} failed {times} times in a row: retrying with backoff, now {seconds} s; {why}"
+        )
+    } else if repeat.had_crashed {
+        format!(
+            "{resource} on {node} failed after its start {times} times in a row: retrying with backoff, now {seconds} s. It \
+             will never move by itself, because no migration-threshold applies; 'pcs resource ban {resource} {node}' moves it"
+        )
+    } else {
+        format!("{key} on {node} was repeated without lasting effect {times} times in a row; {why}")
     }
 }
 
-fn in_words(key: &InFlightKey, repeat: &Repeat, node: &str) -> String {
-    let what = if repeat.failed { "failed" } else { "was repeated without lasting effect" };
-    format!(
-        "{} on {node} {what} {} times in a row: retrying with backoff, now {} s; 'systole why {}' shows why it \
-         is scheduled",
-        key.key,
-        repeat.times,
-        repeat.pause().div_ceil(1000),
-        key.resource
-    )
+impl Node {
+    /// Takes a new result. `is_first`: it ends a pending operation.
+    pub(super) fn count_repeat(
+        &mut self,
+        key: &InFlightKey,
+        result: &ResultMessage,
+        is_first: bool,
+        out: &mut Outbox,
+    ) {
+        let entry = &result.entry;
+        let is_limited = entry.is_failure()
+            && result.raises_fail_count()
+            && self.configured_limits().with_threshold.contains(&key.resource);
+        if entry.is_failure() && !entry.has_found() && entry.operation != Op::Start {
+            self.repeats.note_failure(key, is_limited);
+        }
+        if !is_first || !self.repeats.count(key, entry, is_limited, self.now.monotonic) {
+            return;
+        }
+        if self.interlock.refusals().iter().any(|it| it.resource == key.resource) {
+            self.repeats.mute(key);
+        } else if let Some(repeat) = self.repeats.known.get(key) {
+            let text = in_words(key, repeat, &self.name_of_any(&key.node));
+            self.notice(Severity::Warning, text, out);
+        }
+    }
 }
 
 #[cfg(test)]
@@ -129,10 +187,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pauses_grow_at_once_after_failures_and_late_otherwise() {
-        let pause = |times, failed| Repeat { times, failed, ..Repeat::default() }.pause();
+    fn pauses_grow_at_once_after_failures_and_late_in_a_crash_loop() {
+        let pause =
+            |times, failed: bool| Repeat { times, failed, crashed: !failed, ..Repeat::default() }.pause();
         assert_eq!([pause(1, true), pause(2, true), pause(3, true)], [250, 500, 1000]);
         assert_eq!([pause(10, false), pause(11, false), pause(12, false)], [0, 250, 500]);
-        assert_eq!(pause(1000, true), LONGEST_PAUSE);
+        assert_eq!(pause(1000, true), 10_000);
+    }
+
+    #[test]
+    fn there_is_no_pause_without_a_failure_or_with_a_threshold() {
+        assert_eq!(Repeat { times: 1000, ..Repeat::default() }.pause(), 0);
+        assert_eq!(Repeat { times: 1000, failed: true, is_limited: true, ..Repeat::default() }.pause(), 0);
     }
 }

@@ -103,6 +103,11 @@ impl Node {
         Some((gate, policy))
     }
 
+    /// Also while a member is of a release without the interlock.
+    pub(super) fn configured_limits(&self) -> &Limits {
+        self.interlock.limits.get_or_init(|| Limits::read(self.replica.configured(), self.now.local().into()))
+    }
+
     pub(super) fn limits(&mut self) -> Option<&Limits> {
         self.gate().map(|(_, policy)| policy.limits)
     }
