@@ -166,7 +166,7 @@ impl Node {
         let feature_set = dc.map_or(FEATURE_SET, Member::feature_set).to_owned();
         let was = (!change.dry_run).then(|| self.replica.configuration());
         let outcome = self.replica.change(change, client, &origin, at, &feature_set);
-        let reply = match outcome {
+        let mut reply = match outcome {
             Ok(changed) if change.dry_run => Reply::Xml(changed.would_be.unwrap_or_default()),
             Ok(changed) => {
                 let mut warnings = changed.warnings;
@@ -203,8 +203,34 @@ impl Node {
             // the part of the CIB that the cluster maintains was replaced (rule 4.23.9): a join round restores it
             self.notice(Severity::Info, "node states were replaced: all members join again".to_owned(), out);
             self.join_again(out);
+        } else if self.replica.version() != before {
+            self.restore_members(&mut reply, asked_here, out);
         }
         reply
+    }
+
+    /// A change has removed or renamed the entry of a member, whose resources would then be started again elsewhere. The DC
+    /// plans nothing before a join round has restored it (rule 4.24.8).
+    fn restore_members(&mut self, reply: &mut Reply, asked_here: bool, out: &mut Outbox) {
+        if !asked_here && !self.is_dc() {
+            return;
+        }
+        let nodes = self.replica.cluster_nodes();
+        let is_missing = |id: &NodeId| {
+            let (name, id) = (self.name_of(*id), id.to_string());
+            !nodes.iter().any(|it| it.0 == id && it.1 == name) || !self.replica.has(&node_state_path(&id))
+        };
+        let missing: Vec<String> = self.members.ids().filter(is_missing).map(|id| self.name_of(id)).collect();
+        if missing.is_empty() {
+            return;
+        }
+        let reason = restored_members(&missing);
+        if let Reply::Changed { warnings, .. } = reply {
+            warnings.push(reason.clone());
+        }
+        if self.is_dc() {
+            self.send(Body::Rejoin { reason }, out);
+        }
     }
 
     fn remember_change(&mut self, before: &Document, client: &Client, node: &str, at: i64, out: &mut Outbox) {
@@ -801,6 +827,13 @@ impl Node {
 
 pub(super) fn in_flight_key(node: &AnyNode, order: &Job) -> InFlightKey {
     InFlightKey { node: node.clone(), resource: order.resource.clone(), key: order.key.clone() }
+}
+
+fn restored_members(names: &[String]) -> String {
+    format!(
+        "the entry of a running node cannot be removed, and is created again: {}. Stop the cluster there first",
+        names.join(", ")
+    )
 }
 
 /// Whether a client's change writes over what the cluster itself maintains.

@@ -81,3 +81,28 @@ fn an_upgraded_node_without_quorum_does_not_raise_the_epoch() {
     world.run(5000);
     assert_eq!((world.node("node1").level(), epoch(&world)), (cluster::Levels::OWN.newest, before));
 }
+
+/// Rule 4.24.8.
+#[test]
+fn a_member_whose_entry_is_removed_keeps_its_resources() {
+    let delete = |xpath: &str| cluster::Edit::DeleteXpath { xpath: xpath.to_owned(), all: true };
+    let by_id = |xml: &str| cluster::Edit::Delete { scope: None, xml: xml.to_owned() };
+    for edit in [
+        delete("//node[@uname='node1']"),
+        delete("//nodes/*"),
+        by_id("<node id='1'/>"),
+        by_id("<node_state id='1'/>"),
+        super::modify("<nodes><node id='1' uname='other'/></nodes>"),
+    ] {
+        let mut world = super::demo_cluster(77);
+        let request = super::change(&mut world, "node2", edit);
+        world.run(1000);
+        super::settled(&mut world, 60_000);
+        let reply = &world.replies[&request];
+        let warns = |warnings: &[String]| warnings.iter().any(|it| it.contains("cannot be removed"));
+        assert!(matches!(reply, cluster::Reply::Changed { warnings, .. } if warns(warnings)), "{reply:?}");
+        assert_eq!(world.node("node3").cib().configuration.nodes.len(), 3);
+        super::active(&world, "WEB", &["node1"]);
+        assert_eq!(super::handed_out(&world, "node2", "stop WEB node1"), 0);
+    }
+}

@@ -41,8 +41,13 @@ pub fn delete(shell: &mut Shell, given: &Given<'_>) -> Done {
             shell.say.error(format!("resource {id} is running, can't delete it"));
             return Err(Trouble::told());
         }
+        // a node's name may also be the id of a resource, which is meant then
+        let is_meant = |object: &Listed, word: &str| {
+            let is_taken = || objects.iter().any(|other| other.name.is_none() && other.id == word);
+            object.is_named(word) && (object.name.is_none() || !is_taken())
+        };
         let chosen: Vec<&Listed> =
-            objects.iter().filter(|object| ids.iter().any(|id| object.is_named(id))).collect();
+            objects.iter().filter(|it| ids.iter().any(|id| is_meant(it, id))).collect();
         work.delete(&chosen, shell)
     })
 }
