@@ -397,6 +397,9 @@ pub struct Fencing {
     /// Its devices were reconfigured since it was requested.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub devices_changed: bool,
+    /// The target was online when the fencing was requested.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub target_was_online: bool,
     /// Why the cluster fenced the node; absent if a client asked for it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cause: Option<String>,

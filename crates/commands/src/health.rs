@@ -52,7 +52,9 @@ pub fn facts(configuration: &Configuration, cib: &Cib, live: Option<&api::Status
                 && node.ways.iter().all(|it| it.devices == [WATCHDOG_DEVICE])
                 && configuration.node_names().contains(&node.node)
         };
+        let distrusted = Vec::from_iter(devices.distrusted(&node.node));
         let trouble = match node.ways.is_empty() {
+            true if !distrusted.is_empty() => Some(FenceTrouble::Distrusted { devices: distrusted }),
             true => Some(FenceTrouble::Impossible { reason: node.missing.join("; ") }),
             false if is_never_reset() => Some(FenceTrouble::Impossible { reason: NEVER_RESET.to_owned() }),
             false => failures(history, &node.node).or_else(|| {

@@ -119,7 +119,7 @@ impl Driver {
         let ending = self.work(&mut sources).await;
         if let Some(watchdog) = self.watchdog.take() {
             match ending {
-                Ending::Left { code: 0, .. } => watchdog.disarm(),
+                Ending::Left { code: 0, .. } if self.node.may_disarm_watchdog() => watchdog.disarm(),
                 Ending::Left { .. } if self.node.is_untouched() => watchdog.disarm_unless_taken_over(),
                 // what runs here is not looked after any more: the device fires
                 _ => {}

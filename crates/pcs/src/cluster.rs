@@ -26,6 +26,18 @@ pub fn start_demo(demo: &Place, options: &Options, nodes: &[&str]) -> Result<Exi
     Ok(ExitCode::SUCCESS)
 }
 
+/// Warns of nodes that rely on their watchdog and are about to stop with unmanaged resources running (rule 4.59.9).
+pub fn warn_of_disarmed_watchdogs(options: &Options, names: &[&str]) -> Result<()> {
+    let mut session = Session::open(None)?;
+    let (here, document) = (session.client()?.status().map_err(Problem::from)?.node, session.cib()?);
+    let is_named =
+        |name: &str| options.flag("--all") || names.contains(&name) || names.is_empty() && name == here;
+    for warning in commands::fencing::disarming_warnings(&document, is_named) {
+        eprintln!("Warning: {warning}");
+    }
+    Ok(())
+}
+
 /// `cluster stop [--all | N…]` where no systemd looks after the daemons: resources are stopped in order, then the daemon ends.
 pub fn stop(session: &mut Session, options: &Options, nodes: &[&str]) -> Result<ExitCode> {
     let client = session.client()?;

@@ -11,12 +11,12 @@ use std::process::Command;
 
 use three_nodes::{Cluster, PROGRAM, wait};
 
-/// Its reboot is done by the test, which then removes the file `rebooting`.
+/// Its reboot is done by the test, which then removes the file `rebooting`. While the file `lying` exists, it does nothing.
 const AGENT: &str = r#"#!/bin/sh
 file=$(dirname "$0")/rebooting
 case "$* $(cat)" in
 *metadata*) echo '<resource-agent name="fence_slow"><parameters/><actions><action name="reboot"/></actions></resource-agent>' ;;
-*action=reboot*) touch "$file"; while [ -e "$file" ]; do sleep 0.05; done ;;
+*action=reboot*) [ -e "$(dirname "$0")/lying" ] && exit; touch "$file"; while [ -e "$file" ]; do sleep 0.05; done ;;
 esac
 "#;
 
@@ -63,4 +63,49 @@ fn a_node_that_is_back_before_its_agent_returns_is_proven_until_its_outlet_chang
     assert!(cluster.run("fence status").contains("not tested since its devices were changed"));
     cluster.run("pcs stonith update pdu pcmk_host_map=node1:8;node2:9;node3:3");
     assert!(is_proven(&cluster), "the stored result holds for the outlet that was tested");
+}
+
+/// Exit code and all output.
+fn outcome(cluster: &Cluster, arguments: &str) -> (Option<i32>, String) {
+    let output = cluster.command(arguments).output().unwrap();
+    (output.status.code(), String::from_utf8([output.stdout, output.stderr].concat()).unwrap())
+}
+
+#[track_caller]
+fn fails_with(cluster: &Cluster, arguments: &str, expected: &str) {
+    let (code, text) = outcome(cluster, arguments);
+    assert!(code != Some(0) && text.contains(expected), "{arguments}: {code:?}: {text}");
+}
+
+#[test]
+fn a_device_that_failed_its_test_is_skipped_until_it_passes_one() {
+    let directory = tempfile::tempdir().unwrap();
+    let mut cluster = cluster(directory.path());
+    let (lying, rebooting) =
+        (directory.path().join("agents/sbin/lying"), directory.path().join("agents/sbin/rebooting"));
+    fs::write(&lying, "").unwrap();
+    fails_with(&cluster, "fence test node3 --yes", "The cluster does not use pdu for node3 until");
+    fails_with(
+        &cluster,
+        "status --exit-code",
+        "node3 cannot be fenced: pdu reported success while it kept running",
+    );
+    fails_with(&cluster, "doctor", "correct the address or plug of pdu");
+    cluster.wait_for_members(1, 2);
+    fails_with(&cluster, "fence test node2", "WARNING: without node2 the cluster loses quorum");
+
+    drop(cluster);
+    cluster = Cluster::start(directory.path());
+    fails_with(&cluster, "pcs stonith fence node3", "pdu reported success while node3 kept running");
+    cluster.run("fence test node3 --status-only");
+    fails_with(&cluster, "fence status", "node3: CANNOT BE FENCED");
+    assert!(!outcome(&cluster, "fence test node2").1.contains("WARNING"));
+
+    fs::remove_file(lying).unwrap();
+    let mut test = cluster.command("fence test node3 --yes").spawn().unwrap();
+    wait("the fence agent", || rebooting.exists());
+    cluster.kill_node(3);
+    cluster.wait_for_members(1, 2);
+    fs::remove_file(rebooting).unwrap();
+    assert!(test.wait().unwrap().success() && is_proven(&cluster));
 }

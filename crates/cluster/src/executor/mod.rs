@@ -464,7 +464,7 @@ impl Executor {
     /// Whether there never was an operation of any resource, nor one left behind by an earlier run.
     #[must_use]
     pub fn is_untouched(&self) -> bool {
-        self.resources.is_empty()
+        self.resources.is_empty() && self.started.resources().is_empty()
     }
 
     /// How many recurring operations are scheduled.

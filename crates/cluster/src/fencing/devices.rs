@@ -12,6 +12,7 @@ use cib::value::{HealthScores, Score};
 use serde::{Deserialize, Serialize};
 
 use super::device::{Device, HostCheck};
+use super::distrust::DISTRUSTED;
 use super::{WATCHDOG_AGENT, WATCHDOG_DEVICE};
 
 /// What is configured for fencing.
@@ -57,6 +58,7 @@ impl Devices {
             let banned = banned_nodes(&names, cib, &nodes, input);
             let device = Device::new(&id, &agent, parameters, banned, unfences);
             warnings.extend(device.warnings.iter().cloned());
+            warnings.extend(shared_bmc(&device, &devices));
             devices.push(device);
         }
         let levels = (configuration.fencing_levels.iter())
@@ -97,6 +99,13 @@ impl Devices {
     pub(super) fn node_attribute(&self, node: &str, name: &str) -> Option<&str> {
         let all = self.node_attributes.get(&node.into())?;
         all.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
+    }
+
+    /// The same devices as a fencing test sees them: none is distrusted.
+    #[must_use]
+    pub fn for_test(mut self) -> Devices {
+        self.node_attributes.values_mut().for_each(|all| all.retain(|(name, _)| name != DISTRUSTED));
+        self
     }
 
     /// The device with this id.
@@ -225,6 +234,19 @@ fn node_values(cib: &cib::Cib, input: &RuleInput<'_>) -> Vec<(String, Values)> {
         (node.uname.as_deref().unwrap_or(&node.id).to_owned(), values)
     };
     cib.configuration.nodes.iter().map(of_node).collect()
+}
+
+/// The warning for a device that has the BMC of an earlier one, and is meant for another node.
+fn shared_bmc(device: &Device, earlier: &[Device]) -> Option<String> {
+    let (address, [host]) = (device.bmc_address()?, &device.hosts[..]) else { return None };
+    let is_twin = |it: &&Device| {
+        matches!(&it.hosts[..], [other] if other != host) && it.bmc_address().as_ref() == Some(&address)
+    };
+    let twin = earlier.iter().find(is_twin)?;
+    Some(format!(
+        "{} for {host} and {} for {} have the same BMC address, {}: one of them would reset the wrong host",
+        device.id, twin.id, twin.hosts[0], address[0]
+    ))
 }
 
 /// Why a device that has to do with the watchdog is not used (rule 4.59.4).

@@ -125,3 +125,24 @@ fn rule_4_59_4_the_watchdog_device_has_one_name_and_one_agent() {
         assert!(bad.warnings()[0].contains(word), "{:?}", bad.warnings());
     }
 }
+
+#[test]
+fn two_nodes_cannot_have_the_same_bmc() {
+    let warnings = |agent: &str, second_address: &str| {
+        let device = |node: &str, ip: &str| {
+            format!(
+                "<primitive id='f-{node}' class='stonith' type='{agent}'><instance_attributes id='i-{node}'>\
+                 <nvpair id='h-{node}' name='pcmk_host_list' value='{node}'/><nvpair id='a-{node}' name='ip' value='{ip}'/>\
+                 </instance_attributes></primitive>"
+            )
+        };
+        read(&(device("node1", "bmc1") + &device("node2", second_address)), "<constraints/>", "")
+            .warnings()
+            .join("")
+    };
+    assert!(
+        warnings("fence_ipmilan", "bmc1")
+            .starts_with("f-node2 for node2 and f-node1 for node1 have the same BMC")
+    );
+    assert_eq!([warnings("fence_ipmilan", "bmc2"), warnings("fence_vmware_rest", "bmc1")], ["", ""]);
+}

@@ -265,6 +265,7 @@ mod tests {
             target_incarnation: None,
             survived: false,
             devices_changed: false,
+            target_was_online: false,
             cause: None,
         }
     }

@@ -1,4 +1,4 @@
-//! How well-known fence agents work. Forecasts use this; fencing itself does not.
+//! How well-known fence agents work.
 
 use super::device::Device;
 
@@ -31,6 +31,31 @@ impl Device {
             _ if self.unfences => Method::Storage,
             _ => Method::Power,
         }
+    }
+
+    /// Whether its success claims that the host has stopped. Switch ports and heuristics leave it running.
+    #[must_use]
+    pub fn stops_host(&self) -> bool {
+        let kind = self.agent.strip_prefix("fence_").unwrap_or_default();
+        let is_switch_port = matches!(kind, "aws_vpc_net" | "brocade" | "cisco_mds" | "ifmib" | "sanbox2");
+        self.method() != Method::Storage
+            && !is_switch_port
+            && !kind.starts_with("heuristics_")
+            && !self.is_watchdog()
+    }
+
+    /// Where it reaches its BMC, if it is for one: a BMC controls one host, whatever the agent is told of the target.
+    pub(super) fn bmc_address(&self) -> Option<Vec<&str>> {
+        let kind = self.agent.strip_prefix("fence_")?;
+        let is_bmc = ["amt", "drac", "idrac", "ilo", "imm", "ipmilan", "redfish"]
+            .iter()
+            .any(|it| kind.starts_with(it));
+        let is_chassis = matches!(kind, "drac5" | "ilo_moonshot");
+        let value = |name: &str| self.parameters.get(name).map(String::as_str);
+        let address = value("ip").or(value("ipaddr")).filter(|_| is_bmc && !is_chassis)?;
+        let details =
+            ["ipport", "target", "systems_uri", "plug", "port"].map(|name| value(name).unwrap_or_default());
+        Some([&[address][..], &details].concat())
     }
 
     /// Milliseconds that the agent itself waits before it acts: its parameter `delay`.

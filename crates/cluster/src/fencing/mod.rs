@@ -9,6 +9,7 @@
 
 pub mod device;
 pub mod devices;
+pub mod distrust;
 pub mod executor;
 pub mod history;
 pub mod inquiry;
@@ -85,6 +86,9 @@ pub struct FenceRecord {
     /// that by itself.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub devices_changed: bool,
+    /// The target was online when this was requested, so it would have been heard if it had kept running. Only reports use it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub target_was_online: bool,
     /// Only if the DC asked for it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cause: Option<loops::FenceCause>,

@@ -1,7 +1,7 @@
 //! How each node could be fenced, as far as the configuration tells, and what is missing.
 
-use super::WATCHDOG_DEVICE;
 use super::devices::Devices;
+use super::{WATCHDOG_DEVICE, distrust};
 use crate::NodeName;
 
 /// How one node could be fenced.
@@ -129,6 +129,9 @@ fn problem(devices: &Devices, id: &str, node: &str, nodes: &[String], by_watchdo
     };
     if !device.may_fence(node) {
         return Some(format!("its topology names {id}, which does not list it"));
+    }
+    if devices.distrusted(node).contains(id) {
+        return Some(distrust::explanation(node, id));
     }
     let mut others = nodes.iter().filter(|other| !NodeName::same(node, other)).peekable();
     if others.peek().is_some() && !others.any(|other| device.usable_by(other)) {

@@ -6,8 +6,9 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::devices::Devices;
+use super::distrust::{TEST_CLIENT, explanation};
 use super::walk::{Offers, Verdict, Walk};
-use super::{FenceOrder, FenceRecord, Offer, WATCHDOG_DEVICE};
+use super::{FenceOrder, FenceRecord, Offer, WATCHDOG_DEVICE, watchdog};
 use crate::Incarnation;
 use crate::membership::{NodeId, View};
 use crate::operation::{ExecutionStatus, FenceAction};
@@ -42,7 +43,14 @@ pub struct FenceOperation {
     pub deadline: u64,
     /// It is the cluster's unfencing of a node that is not there any more: no further device is switched on.
     pub has_lost_target: bool,
+    /// The target is known to have left cleanly, which disarms its watchdog.
+    pub is_disarmed: bool,
+    /// Without the levels that need a skipped device.
     topology: Vec<Vec<String>>,
+    /// Every level needs a skipped device.
+    has_no_level_left: bool,
+    /// See [`Devices::skipped`].
+    skipped: BTreeSet<String>,
     /// Members that were asked for their devices.
     asked: Vec<NodeId>,
     offers: Offers,
@@ -101,8 +109,16 @@ impl FenceOperation {
         context: &Context<'_>,
     ) -> FenceOperation {
         let gather_until = context.now + 6 * request.timeout / 5;
+        let mut skipped = context.devices.skipped(&request.target, &request.client);
+        skipped.retain(|_| request.takes_down());
+        let mut topology = context.devices.topology(&request.target);
+        let has_levels = !topology.is_empty();
+        topology.retain(|level| level.iter().all(|device| !skipped.contains(device)));
         FenceOperation {
-            topology: context.devices.topology(&request.target),
+            has_no_level_left: has_levels && topology.is_empty(),
+            topology,
+            skipped,
+            is_disarmed: false,
             asked: context.members.to_vec(),
             offers: Offers::about(target),
             gather_until,
@@ -145,7 +161,8 @@ impl FenceOperation {
     }
 
     /// Takes a member's answer (rule 4.51.2).
-    pub fn offer(&mut self, node: NodeId, devices: Vec<Offer>, complete: bool) {
+    pub fn offer(&mut self, node: NodeId, mut devices: Vec<Offer>, complete: bool) {
+        devices.retain(|offer| !self.skipped.contains(&offer.device));
         self.offers.take(node, devices, complete);
     }
 
@@ -156,6 +173,9 @@ impl FenceOperation {
         }
         if self.has_lost_target {
             return Next::Failed(ExecutionStatus::Cancelled, "the node is not in the cluster".to_owned());
+        }
+        if self.has_no_level_left {
+            return Next::Failed(ExecutionStatus::NoFenceDevice, self.why_skipped());
         }
         if self.walk.is_none() {
             if !self.is_ready(context) {
@@ -256,6 +276,7 @@ impl FenceOperation {
         let (status, reason) = self.last_failure.clone().unwrap_or_else(|| {
             let missing = self.missing_devices();
             let reason = match self.topology.is_empty() {
+                true if !self.skipped.is_empty() && self.request.client != TEST_CLIENT => self.why_skipped(),
                 true if missing.is_empty() => "no device can fence it".to_owned(),
                 true => format!("no node can use {missing}: check its agent and location constraints"),
                 false => format!("no node can use all devices of a level: nobody offers {missing}"),
@@ -263,6 +284,10 @@ impl FenceOperation {
             (ExecutionStatus::NoFenceDevice, reason)
         });
         Next::Failed(status, reason)
+    }
+
+    fn why_skipped(&self) -> String {
+        explanation(&self.request.target, &Vec::from_iter(self.skipped.iter().cloned()).join(" and "))
     }
 
     fn missing_devices(&self) -> String {
@@ -275,9 +300,11 @@ impl FenceOperation {
     fn wait_for_watchdog(&mut self, context: &Context<'_>) -> Next {
         self.attempts += 1;
         let device = WATCHDOG_DEVICE.to_owned();
-        let Some(wait) = context.watchdog else {
-            let reason = "watchdog fencing does not apply to it".to_owned();
-            self.last_failure = Some((ExecutionStatus::Error, reason));
+        let Some(wait) = context.watchdog.filter(|_| !self.is_disarmed) else {
+            self.last_failure = Some(match context.watchdog {
+                Some(_) => (ExecutionStatus::NoFenceDevice, watchdog::disarmed(&self.request.target)),
+                None => (ExecutionStatus::Error, "watchdog fencing does not apply to it".to_owned()),
+            });
             if let Some(walk) = &mut self.walk {
                 walk.result(false, false, &self.offers);
             }
@@ -345,11 +372,15 @@ impl FenceOperation {
     /// has fired.
     pub fn expire(&mut self, context: &Context<'_>) -> Option<Verdict> {
         let awaited = self.awaiting.as_ref()?;
-        let is_over = awaited.until <= context.now;
+        let is_over = self.end_of(awaited) <= context.now;
         let attempt = awaited.attempt;
         match awaited.executor {
             None if is_over && awaited.may_have_recovered => {
                 let reason = "the node may have regained quorum before its watchdog fired";
+                self.result(attempt, false, ExecutionStatus::Error, reason)
+            }
+            None if is_over && self.may_be_unarmed(awaited) => {
+                let reason = "Corosync runs there without the daemon, so no watchdog resets it: start the cluster there";
                 self.result(attempt, false, ExecutionStatus::Error, reason)
             }
             None if is_over => self.result(attempt, true, ExecutionStatus::Done, ""),
@@ -364,11 +395,22 @@ impl FenceOperation {
         }
     }
 
+    /// Whether a watchdog is waited for on a host that stays in the membership, and whose daemon was never seen.
+    fn may_be_unarmed(&self, awaited: &Awaited) -> bool {
+        let was_seen = self.record.target_incarnation.is_some();
+        awaited.executor.is_none() && !was_seen && !awaited.was_absent && !awaited.may_have_recovered
+    }
+
+    /// Corosync may need longer than the watchdog to notice a reset.
+    fn end_of(&self, awaited: &Awaited) -> u64 {
+        awaited.until + if self.may_be_unarmed(awaited) { self.request.timeout } else { 0 }
+    }
+
     /// When something has to be given up or begun.
     #[must_use]
     pub fn next_deadline(&self) -> u64 {
         let gathering = (self.walk.is_none() && self.after.is_empty()).then_some(self.gather_until);
-        let awaited = self.awaiting.as_ref().map(|awaited| awaited.until);
+        let awaited = self.awaiting.as_ref().map(|awaited| self.end_of(awaited));
         [Some(self.deadline), gathering, awaited].into_iter().flatten().min().unwrap_or(self.deadline)
     }
 

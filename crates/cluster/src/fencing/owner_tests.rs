@@ -83,6 +83,7 @@ impl<'a> Scenario<'a> {
             target_incarnation: None,
             survived: false,
             devices_changed: false,
+            target_was_online: false,
             cause: None,
         };
         let request = FenceRequest {
@@ -140,6 +141,7 @@ impl<'a> Scenario<'a> {
                 }
                 Next::Watchdog(_) => {
                     uses.push("watchdog".to_owned());
+                    operation.watch_target(NodeId(3), &crate::membership::View::default(), false);
                     match operation.expire(&self.context(u64::MAX)) {
                         Some(Verdict::Done) => return (uses, "done".to_owned()),
                         Some(Verdict::GoOn) => {}
@@ -392,5 +394,9 @@ fn rule_4_59_8_only_a_daemon_that_returns_fails_the_wait_for_a_watchdog() {
         matches!(operation.expire(&scenario.context(u64::MAX)), Some(Verdict::Done))
     };
     assert!(is_fenced_after(&[(2, 2), (3, 2)]));
+    assert!(
+        !is_fenced_after(&[(3, 2)]),
+        "a host without a known daemon that never left the membership was not reset"
+    );
     assert!(!is_fenced_after(&[(2, 2), (3, 2), (3, 3), (3, 2)]));
 }

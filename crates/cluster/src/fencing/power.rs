@@ -18,7 +18,8 @@ pub const PROVEN: &str = "fence-proven";
 pub const DIGEST_MARK: &str = " digest=";
 
 /// The devices that a value of [`PROVEN`] names.
-fn tested_devices(proof: &str) -> Vec<String> {
+#[must_use]
+pub fn tested_devices(proof: &str) -> Vec<String> {
     proof.split(' ').nth(3).unwrap_or_default().split('+').map(str::to_owned).collect()
 }
 
@@ -107,6 +108,9 @@ impl PowerLevel {
         }
         let proof = all.node_attribute(target, PROVEN).unwrap_or_default();
         let tested = tested_devices(proof);
+        if let Some(id) = all.distrusted(target).into_iter().find(|id| tested.contains(id)) {
+            return Err(super::distrust::explanation(target, &id));
+        }
         // all of them: one of two power supplies proves nothing
         let is_tested = |level: &Vec<Device>| {
             BTreeSet::from_iter(level.iter().map(|device| &device.id)) == BTreeSet::from_iter(&tested)

@@ -10,6 +10,10 @@
 /// Shortest bound that can be kept: a hardware watchdog counts whole seconds, and one of them is the daemon's.
 pub const SHORTEST_BOUND: u64 = 2_000;
 
+/// The warning for a node that leaves cleanly while its resources keep running.
+pub const LEFT_RUNNING: &str = "This disarms the watchdog. If all other nodes restart meanwhile, they assume that it has fired and \
+    start those resources again: start the cluster on this node first";
+
 /// What a bound means, all in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {
@@ -71,6 +75,15 @@ pub fn wait(property: i64, bound: Option<u64>) -> Option<u64> {
 #[must_use]
 pub fn with_quorum_delay(wait: u64, bound: Option<u64>, delay: u64) -> u64 {
     wait.max(bound.unwrap_or(wait).min(wait).saturating_add(delay))
+}
+
+/// Why a node that left cleanly cannot be fenced by waiting, and what to do (rule 4.59.9).
+#[must_use]
+pub fn disarmed(node: &str) -> String {
+    format!(
+        "{node} left the cluster cleanly, which disarmed its watchdog: start the cluster there, or switch the host off and \
+         run 'pcs stonith confirm {node}'"
+    )
 }
 
 /// Why this host must not take part in watchdog fencing as configured (rule 4.59.3). `problem`: why nothing here resets a

@@ -216,7 +216,12 @@ impl Node {
     }
 
     /// The change that sets or deletes an attribute in `nodes`.
-    fn permanent_attribute(&self, node: &str, name: &str, value: Option<&str>) -> Result<Edit, Refusal> {
+    pub(super) fn permanent_attribute(
+        &self,
+        node: &str,
+        name: &str,
+        value: Option<&str>,
+    ) -> Result<Edit, Refusal> {
         let nodes = self.replica.all_nodes();
         let known = nodes.iter().find(|(id, known)| known == node || id == node);
         let Some((id, uname)) = known else { return Err(unknown_node(node)) };

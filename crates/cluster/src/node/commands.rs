@@ -387,6 +387,7 @@ impl Node {
             if matches!(item.task, Task::Shutdown) {
                 self.note_leaving(&item.node);
                 self.note_departure(&item.node);
+                self.note_disarming(item.executor);
             }
             if !self.admit(&item, out) {
                 continue;
@@ -511,7 +512,10 @@ impl Node {
     fn leave_as_planned(&mut self, out: &mut Outbox) {
         let active = self.executor.leave(out);
         if !active.is_empty() {
-            let text = format!("leaving with resources that stay active: {}", active.join(", "));
+            let mut text = format!("leaving with resources that stay active: {}", active.join(", "));
+            if self.own_watchdog_wait().is_some() {
+                text = format!("{text}. {}", crate::fencing::watchdog::LEFT_RUNNING);
+            }
             self.notice(Severity::Warning, text, out);
         }
         self.end(0, "shut down as planned", out);

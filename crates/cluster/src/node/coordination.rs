@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use cib::options::NoQuorumPolicy;
 use serde::{Deserialize, Serialize};
 use transition::Series;
 
@@ -70,6 +71,8 @@ pub struct Dc {
     moves_ended: Option<Version>,
     /// The last removal of expired maintenance was sent for this configuration; if it fails, it is not repeated.
     maintenance_ended: Option<Version>,
+    /// The same for storing that a fence device is distrusted.
+    distrust_stored: Option<Version>,
 }
 
 impl Dc {
@@ -224,6 +227,7 @@ impl Node {
         if !self.is_joined() || self.dc.is_none() {
             return;
         }
+        self.store_distrust(out);
         self.check_coordination_deadlines(out);
         self.continue_notifying(out);
         if self.owes_notifications() {
@@ -537,6 +541,18 @@ impl Node {
         dc.maintenance_ended = version;
         self.send(Body::Change { operation, at }, out);
         true
+    }
+
+    /// Stores a false success of a fence device, so that no plan is made before. It waits until this partition may fence.
+    fn store_distrust(&mut self, out: &mut Outbox) {
+        let Some(operation) = self.distrust_change() else { return };
+        let may_fence = self.view.quorate || self.options().no_quorum_policy == NoQuorumPolicy::Ignore;
+        let version = Some(Version { num_updates: 0, ..self.replica.version() });
+        let Some(dc) = self.dc.as_mut().filter(|dc| may_fence && dc.distrust_stored != version) else {
+            return;
+        };
+        dc.distrust_stored = version;
+        self.send(Body::Change { operation, at: self.now.epoch() }, out);
     }
 
     /// Announces that there is nothing more to do, once for each state of the CIB.

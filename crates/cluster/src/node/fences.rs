@@ -7,6 +7,7 @@ mod loops;
 mod own_devices;
 mod owned;
 mod scene;
+mod survivors;
 
 use std::collections::BTreeMap;
 
@@ -17,6 +18,7 @@ use super::commands::refused;
 use crate::Incarnation;
 use crate::event::{Asker, EventKind, Severity};
 use crate::fencing::devices::Devices;
+use crate::fencing::distrust::FalseSuccess;
 use crate::fencing::executor::switched_on;
 use crate::fencing::owner::Waiting;
 use crate::fencing::{
@@ -31,7 +33,7 @@ use crate::request::{FenceRequest, RefusalCode, Reply, RequestId};
 use early::Early;
 use own_devices::OwnDevices;
 use owned::{Owned, Step};
-use scene::{Host, Scene};
+use scene::{Departed, Host, Scene};
 
 /// Why a fencing operation was taken back.
 const NOT_WANTED: &str = "it is not wanted any more";
@@ -53,6 +55,9 @@ pub(super) struct Fencing {
     /// When this DC last planned a fencing that repeated the one before, in epoch milliseconds.
     #[serde(default)]
     repetitions: BTreeMap<crate::NodeName, i64>,
+    /// Until the DC has stored them in the configuration.
+    false_successes: Vec<FalseSuccess>,
+    departed: Departed,
 }
 
 impl Fencing {
@@ -66,6 +71,8 @@ impl Fencing {
             count: 0,
             starts: BTreeMap::new(),
             repetitions: BTreeMap::new(),
+            false_successes: Vec::new(),
+            departed: Departed::new(),
         }
     }
 
@@ -84,6 +91,7 @@ impl Fencing {
         let outcome = change(&mut self.devices);
         self.history.note_reconfiguration(&old, self.devices.all());
         self.early.outdate();
+        self.false_successes.retain(|it| it.attribute(self.devices.all()).is_some());
         outcome
     }
 
@@ -153,6 +161,7 @@ impl Fencing {
             target_incarnation: scene.latest_run(&request.target),
             survived: false,
             devices_changed: false,
+            target_was_online: scene.is_online(&request.target),
             cause: None,
         }
     }
@@ -184,7 +193,8 @@ impl Fencing {
     ) -> Vec<Step> {
         let timeout = request.timeout;
         if record.owner == scene.config.incarnation {
-            self.owned.begin(record.clone(), request, &scene, self.devices.all());
+            let has_left = scene.has_left_cleanly(&record.target, &self.departed, &self.history);
+            self.owned.begin(record.clone(), request, has_left, &scene, self.devices.all());
             self.owned.queue(record, &self.history);
         }
         let offers = self.devices.offer(record, timeout, &mut host, out);
@@ -511,6 +521,29 @@ impl Node {
         self.take_steps(steps, out);
     }
 
+    /// A member is ordered to leave, which disarms its watchdog.
+    pub(super) fn note_disarming(&mut self, member: NodeId) {
+        if member == self.config.id {
+            self.leaving.note_order();
+        }
+        if let Some(run) = self.members.run(member) {
+            self.fencing.departed.insert(self.name_of(member).into(), run.clone());
+        }
+    }
+
+    /// After how many milliseconds the others take this host for down, if watchdog fencing applies to it.
+    pub(super) fn own_watchdog_wait(&self) -> Option<u64> {
+        watchdog::wait(self.options().fencing_watchdog_timeout, self.config.watchdog_bound)
+            .filter(|_| self.fencing.devices().watchdog_applies_to(&self.config.name))
+    }
+
+    /// For a node that has ended with code 0. If the others were not told, they wait for the watchdog and then recover its
+    /// resources, so it has to fire (rule 4.59.9).
+    #[must_use]
+    pub fn may_disarm_watchdog(&self) -> bool {
+        self.leaving.is_ordered() || self.own_watchdog_wait().is_none() || !self.fresh && self.is_untouched()
+    }
+
     /// Says once what is wrong with the configuration of fencing; a host that would live longer than others
     /// believe leaves (rule 4.59.3).
     pub(super) fn check_fencing_configuration(&mut self, out: &mut Outbox) {
@@ -524,12 +557,7 @@ impl Node {
         for text in warnings.iter().filter(|_| is_dc) {
             self.notice(Severity::Warning, format!("fencing: {text}"), out);
         }
-        let property = self.options().fencing_watchdog_timeout;
-        let wait = watchdog::wait(property, self.config.watchdog_bound);
-        let Some(wait) = wait.filter(|_| self.fencing.devices().watchdog_applies_to(&self.config.name))
-        else {
-            return;
-        };
+        let Some(wait) = self.own_watchdog_wait() else { return };
         let problem = self.config.watchdog_problem.as_deref();
         if let Err(problem) = watchdog::check(wait, problem, self.config.watchdog_bound) {
             self.notice(Severity::Error, problem.clone(), out);

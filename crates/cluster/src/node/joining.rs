@@ -765,6 +765,13 @@ pub(super) fn modify_status(node_state: String) -> Edit {
     modify_scope("status", format!("<status>{node_state}</status>"))
 }
 
+/// Makes an absent node unclean.
+pub(super) fn expect_member(id: &str, name: &str) -> Edit {
+    let mut state = Fragment::new();
+    state.open("node_state").attribute("id", id).attribute("uname", name).attribute("expected", "member");
+    modify_status(state.finish())
+}
+
 pub(super) fn delete(xpath: String) -> Edit {
     Edit::DeleteXpath { xpath, all: true }
 }

@@ -8,6 +8,8 @@ pub(super) struct Leaving {
     since: Option<i64>,
     /// When it leaves with resources running, if they are not stopped before.
     escalate_at: Option<u64>,
+    /// The DC has told it to leave, so all members know.
+    is_ordered: bool,
 }
 
 impl Leaving {
@@ -15,9 +17,17 @@ impl Leaving {
     pub fn begin(&mut self, at: i64, escalate_at: u64) -> bool {
         let is_new = self.since.is_none();
         if is_new {
-            *self = Leaving { since: Some(at), escalate_at: Some(escalate_at) };
+            *self = Leaving { since: Some(at), escalate_at: Some(escalate_at), is_ordered: false };
         }
         is_new
+    }
+
+    pub fn note_order(&mut self) {
+        self.is_ordered = true;
+    }
+
+    pub fn is_ordered(&self) -> bool {
+        self.is_ordered
     }
 
     pub fn since(&self) -> Option<i64> {

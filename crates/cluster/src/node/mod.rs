@@ -400,10 +400,7 @@ impl Node {
     /// to it and its partition lost quorum (rule 4.60.3).
     #[must_use]
     pub fn is_healthy(&self) -> bool {
-        let property = self.options().fencing_watchdog_timeout;
-        let applies = crate::fencing::watchdog::wait(property, self.config.watchdog_bound).is_some()
-            && self.fencing.devices().watchdog_applies_to(&self.config.name);
-        !applies || self.view.quorate || !self.quorum.had()
+        self.own_watchdog_wait().is_none() || self.view.quorate || !self.quorum.had()
     }
 
     /// Whether this run of the node has had nothing to do with any resource of its host.

@@ -429,6 +429,7 @@ fn fence_record(entry: Element<'_>) -> FenceRecord {
         target_incarnation: None,
         survived: false,
         devices_changed: false,
+        target_was_online: false,
         cause: None,
     }
 }

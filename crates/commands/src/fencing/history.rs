@@ -145,6 +145,7 @@ mod tests {
             merged: false,
             survived: false,
             devices_changed: false,
+            target_was_online: true,
             cause: None,
             at: at_ms / 1000,
             at_ms,

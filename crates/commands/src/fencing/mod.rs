@@ -15,6 +15,7 @@ use client::Client;
 use cluster::fencing::device::{Device, HostCheck, parse_hosts};
 use cluster::fencing::devices::Devices;
 use cluster::fencing::inquiry::agent_run;
+use cluster::fencing::watchdog::LEFT_RUNNING;
 use cluster::{AgentMetadata, OperationId, RegisteredDevice};
 
 use crate::local_agents::LocalAgents;
@@ -41,6 +42,30 @@ pub fn fence_now(client: &mut Client, node: &str, action: &str, asked_by: &str) 
         client: asked_by.to_owned(),
     };
     client.operate(&operation).map(drop)
+}
+
+/// For each node that is about to stop, relies on its watchdog and leaves unmanaged resources running: the warning.
+pub fn disarming_warnings(document: &xml::Document, is_stopping: impl Fn(&str) -> bool) -> Vec<String> {
+    let cib = cib::Cib::from_document(document).0;
+    let model = scheduler::state::build(&cib, crate::clock::now().into(), Default::default());
+    if model.options.fencing_watchdog_timeout == 0 {
+        return Vec::new();
+    }
+    let devices = Fences::of_cib(&cib).devices;
+    let nodes =
+        model.nodes.values().filter(|it| it.online && !it.is_pacemaker_remote() && is_stopping(&it.name));
+    let warning = |node: &scheduler::model::Node| {
+        let left = node
+            .running
+            .iter()
+            .map(|id| &model.resources[*id])
+            .filter(|it| !it.managed && !it.is_fence_device);
+        let left: Vec<String> = left.map(|it| it.printable_id().to_string()).collect();
+        (!left.is_empty()).then(|| {
+            format!("{} stops while {} keeps running there. {LEFT_RUNNING}", node.name, left.join(", "))
+        })
+    };
+    nodes.filter(|it| devices.watchdog_applies_to(&it.name)).filter_map(warning).collect()
 }
 
 /// The fence devices of a CIB, and the agents of this host.

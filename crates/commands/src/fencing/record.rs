@@ -5,8 +5,9 @@ use api::Fencing;
 use change::{Change, Configuration};
 use cluster::fencing::WATCHDOG_DEVICE;
 use cluster::fencing::devices::Devices;
+use cluster::fencing::distrust::{DISTRUSTED, FalseSuccess, attribute_after_test};
 pub use cluster::fencing::power::PROVEN;
-use cluster::fencing::power::{DIGEST_MARK, EARLY_CLIENT, is_current};
+use cluster::fencing::power::{DIGEST_MARK, EARLY_CLIENT, is_current, tested_devices};
 
 use crate::{Problem, Session};
 
@@ -30,11 +31,12 @@ impl Proof {
     }
 
     /// An operation after which the node was not heard again, whoever asked for it. A watchdog that was waited for,
-    /// a human's word, or a host that was off already, prove nothing.
+    /// a human's word, or a node that was absent already, prove nothing.
     fn of(one: &Fencing) -> Option<Proof> {
         let by_device = one.devices.iter().any(|device| device != WATCHDOG_DEVICE);
         let took_down = one.state == "done" && one.action != "on" && !one.merged && !one.survived;
-        (took_down && by_device && one.client != EARLY_CLIENT).then(|| Proof::by(one))
+        (took_down && by_device && one.target_was_online && one.client != EARLY_CLIENT)
+            .then(|| Proof::by(one))
     }
 
     fn by(one: &Fencing) -> Proof {
@@ -54,6 +56,8 @@ impl Proof {
 pub enum Unproven {
     Never,
     DevicesChanged,
+    /// A device reported success while the node kept running.
+    Failed,
 }
 
 /// The newest proof that a node goes down by its devices as they are configured now. One that was written down counts only
@@ -65,8 +69,12 @@ pub fn proven(
     history: &[Fencing],
 ) -> Result<Proof, Unproven> {
     let own = || history.iter().filter(|one| one.target.eq_ignore_ascii_case(node));
-    let was_a_lie = |proof: &Proof| own().any(|one| one.survived && one.at == proof.at);
-    let written = read(configuration, node, PROVEN).filter(|proof| !was_a_lie(proof)).map(|proof| {
+    let distrusted = devices.distrusted(node);
+    let is_trusted = |ids: &[String]| ids.iter().all(|id| !distrusted.contains(id));
+    let stands = |proof: &Proof| {
+        is_trusted(&tested_devices(&proof.to_value())) && !own().any(|one| one.survived && one.at == proof.at)
+    };
+    let written = read(configuration, node, PROVEN).filter(stands).map(|proof| {
         let holds = is_current(&proof.to_value(), node, devices) != Some(false);
         let how = match proof.how.rsplit_once(DIGEST_MARK) {
             Some((how, _)) => how.to_owned(),
@@ -74,9 +82,11 @@ pub fn proven(
         };
         (holds, Proof { how, ..proof })
     });
-    let remembered = own().filter_map(|one| Some((!one.devices_changed, Proof::of(one)?)));
+    let remembered = own().filter(|one| is_trusted(&one.devices));
+    let remembered = remembered.filter_map(|one| Some((!one.devices_changed, Proof::of(one)?)));
     match remembered.chain(written).max_by_key(|(holds, proof)| (*holds, proof.at)) {
         Some((true, proof)) => Ok(proof),
+        _ if !distrusted.is_empty() => Err(Unproven::Failed),
         Some((false, _)) => Err(Unproven::DevicesChanged),
         None => Err(Unproven::Never),
     }
@@ -91,8 +101,23 @@ pub(super) fn keep(
 ) -> Result<Proof, Problem> {
     let proof = Proof::by(operation);
     let how = format!("{}{DIGEST_MARK}{}", proof.how, devices.digest(node, &operation.devices));
-    write(session, node, PROVEN, &Proof { at: proof.at, how })?;
+    let mut values = vec![(PROVEN.to_owned(), Proof { at: proof.at, how }.to_value())];
+    let lifted = attribute_after_test(node, &operation.devices, devices);
+    values.extend(lifted.map(|value| (DISTRUSTED.to_owned(), value)));
+    set(session, node, values)?;
     Ok(proof)
+}
+
+/// Writes down that the node kept running after this operation. The cluster does that itself if it hears the node's daemon.
+pub(super) fn distrust(
+    session: &mut Session,
+    node: &str,
+    operation: &Fencing,
+    devices: &Devices,
+) -> Result<(), Problem> {
+    let used = operation.devices.iter().filter_map(|id| devices.get(id));
+    let value = FalseSuccess::of(node, operation.at, used, devices).and_then(|it| it.attribute(devices));
+    value.map_or(Ok(()), |value| set(session, node, vec![(DISTRUSTED.to_owned(), value)]))
 }
 
 /// What is written down about a node.
@@ -107,7 +132,10 @@ pub fn read(configuration: &Configuration, node: &str, name: &str) -> Option<Pro
 
 /// Writes it down.
 pub fn write(session: &mut Session, node: &str, name: &str, proof: &Proof) -> Result<(), Problem> {
-    let values = vec![(name.to_owned(), proof.to_value())];
+    set(session, node, vec![(name.to_owned(), proof.to_value())])
+}
+
+fn set(session: &mut Session, node: &str, values: Vec<(String, String)>) -> Result<(), Problem> {
     let change = Change::SetNodeAttributes { node: node.to_owned(), values };
     session.edit("systole", |configuration: &mut Configuration| {
         change::apply(configuration, &change, false).map(drop).map_err(Problem::from)
@@ -129,7 +157,7 @@ mod tests {
     fn event(action: &str, at: i64) -> Fencing {
         serde_json::from_value(serde_json::json!({
             "id": "1", "target": "node2", "action": action, "client": "pcs", "origin": "node1", "executor": "node1",
-            "devices": ["pdu"], "state": "done", "at": at
+            "devices": ["pdu"], "state": "done", "at": at, "target_was_online": true
         }))
         .unwrap()
     }
@@ -153,7 +181,8 @@ mod tests {
         let confirmed = Fencing { devices: Vec::new(), ..event("off", 9) };
         let survived = Fencing { survived: true, ..event("off", 9) };
         let outdated = Fencing { devices_changed: true, ..event("off", 9) };
-        assert_eq!(told(&[event("on", 9), waited, confirmed, survived, outdated]), written);
+        let absent = Fencing { target_was_online: false, ..event("off", 9) };
+        assert_eq!(told(&[event("on", 9), waited, confirmed, survived, outdated, absent]), written);
         assert_eq!(told(&[Fencing { survived: true, ..event("off", 5) }]), None);
     }
 }

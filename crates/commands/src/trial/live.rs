@@ -21,7 +21,8 @@ pub fn quorum_device_timeout(conf: &change::corosync::Section) -> u64 {
     configured.map_or(cluster::ring::DEFAULT_QUORUM_DEVICE_TIMEOUT, u64::from)
 }
 
-fn spare(status: &Status) -> Spare {
+/// How many nodes the cluster can lose without losing quorum.
+pub fn spare(status: &Status) -> Spare {
     let members = status.members.iter().filter(|it| it.member).count();
     let Some(quorum) = &status.quorum else {
         // the embedded bus goes by the majority

@@ -14,7 +14,7 @@ use view::preview::{Preview, Trial};
 
 use crate::{Problem, clock, copies, exit, files};
 
-pub use live::{inform, quorum_device_timeout};
+pub use live::{inform, quorum_device_timeout, spare};
 pub use stand_in::Copy;
 
 /// What a trial came to.

@@ -21,7 +21,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::Operation;
-use commands::fencing::observer::Observer;
+use commands::fencing::observer::{Observer, VANISHES_WITHIN};
 use commands::{Problem, Session};
 
 pub use definition::Definition;
@@ -42,9 +42,6 @@ pub const OUTDATED: u8 = 103;
 
 /// Longest wait for a move or for fencing.
 pub const LONGEST_JOB: Duration = Duration::from_secs(3600);
-
-/// How long a fenced host may stay in the membership.
-const VANISHES_WITHIN: Duration = Duration::from_secs(60);
 
 fn refusal(text: impl Into<String>) -> Problem {
     Problem::new(1, text)
@@ -161,13 +158,13 @@ fn operate(scene: &Scene, wishes: &[Wish], target: &mut dyn Target) -> Result<()
 
 /// The part of a wish that is not a change of the configuration.
 fn operation(scene: &Scene, wish: &Wish) -> Option<Operation> {
-    let fence = |node, action: &str| Operation::Fence {
+    let fence = |node, action: &str, client: &str| Operation::Fence {
         node,
         action: action.to_owned(),
         timeout_ms: None,
         delay_ms: None,
         tolerance_s: 0,
-        client: CLIENT.to_owned(),
+        client: client.to_owned(),
     };
     Some(match wish.clone() {
         Wish::ForgetFailures { resource, node } => {
@@ -177,8 +174,8 @@ fn operation(scene: &Scene, wish: &Wish) -> Option<Operation> {
         Wish::Standby { node, on: false } if has_transient_standby(scene, &node) => {
             Operation::Standby { node: Some(node), on: false, until_restart: true }
         }
-        Wish::Fence { node, off } => fence(node, if off { "off" } else { "reboot" }),
-        Wish::TestFencing { node } => fence(node, "reboot"),
+        Wish::Fence { node, off } => fence(node, if off { "off" } else { "reboot" }, CLIENT),
+        Wish::TestFencing { node } => fence(node, "reboot", cluster::fencing::distrust::TEST_CLIENT),
         Wish::ConfirmFenced { node } => Operation::ConfirmFenced { node },
         Wish::Ticket { ticket, granted } => {
             Operation::Ticket { ticket, granted: Some(granted), standby: None }

@@ -248,6 +248,7 @@ pub(super) fn fencing(record: cluster::FenceRecord) -> api::Fencing {
         phase: phase.to_owned(),
         merged: record.merged_into.is_some(),
         survived: record.survived,
+        target_was_online: record.target_was_online,
         devices_changed: record.devices_changed,
         cause: record.cause.as_ref().map(ToString::to_string),
         status: record.status,

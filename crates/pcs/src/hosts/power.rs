@@ -81,6 +81,8 @@ pub fn stop(options: &Options, names: &[&str]) -> Result<ExitCode> {
     if options.flag("--dry-run") {
         return show(options, names, &parts.iter().map(|(job, _)| *job).collect::<Vec<_>>());
     }
+    // without a local daemon there is only the warning in the node's log
+    let _ = crate::cluster::warn_of_disarmed_watchdogs(options, names);
     if Place::of_environment().is_some() || runs_by_hand() {
         return crate::cluster::stop(&mut Session::open(None)?, options, names);
     }

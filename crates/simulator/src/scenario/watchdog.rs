@@ -17,7 +17,7 @@ impl Watchdogs {
         let mut expired = Vec::new();
         for host in world.hosts.values() {
             let was_reset = self.0.get(&host.id).is_some_and(|(_, fed)| host.off_at >= Some(*fed));
-            if was_reset || matches!(host.ended, Some((0, _))) {
+            if was_reset || host.is_disarmed {
                 self.0.remove(&host.id);
             }
             if let Some(node) = &host.node {

@@ -39,6 +39,8 @@ pub struct Host {
     pub(super) inbox: Vec<(u64, u32, Input)>,
     /// How the daemon ended, if it did so by itself.
     pub ended: Option<(i32, String)>,
+    /// It disarmed the watchdog then.
+    pub is_disarmed: bool,
     /// When power comes back by itself, and when the daemon is started then.
     pub returns_at: Option<u64>,
     /// When the membership notices that it is gone.
@@ -79,6 +81,7 @@ impl Host {
             processes: Vec::new(),
             inbox: Vec::new(),
             ended: None,
+            is_disarmed: false,
             returns_at: None,
             lost_at: None,
             off_at: None,
@@ -146,7 +149,7 @@ impl World {
             return;
         }
         host.runs += 1;
-        host.ended = None;
+        (host.ended, host.is_disarmed) = (None, false);
         host.known_active.clear();
         host.without_quorum_since = None;
         host.has_view = false;

@@ -471,7 +471,7 @@ impl World {
 
     fn take_end(&mut self, id: NodeId, code: i32, reason: String) {
         let Some(host) = self.hosts.get_mut(&id) else { return };
-        host.node = None;
+        host.is_disarmed = host.node.take().is_some_and(|node| code == 0 && node.may_disarm_watchdog());
         host.inbox.clear();
         host.ended = Some((code, reason.clone()));
         let name = host.name.clone();

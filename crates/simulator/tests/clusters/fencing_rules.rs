@@ -131,7 +131,7 @@ fn rule_4_58_2_a_node_that_is_announced_as_fenced_and_lives_leaves_and_its_devic
     world.run(1000);
     let records = history(&world, "node2");
     assert!(records.last().is_some_and(|record| record.survived), "{records:?}");
-    assert!(world.timeline_text().contains("was reported as fenced by fence, but is still running"));
+    assert!(world.timeline_text().contains("fence reported success while node3 kept running"));
 }
 
 #[test]

@@ -7,6 +7,7 @@ mod attributes;
 mod clones;
 mod copies;
 mod deaths;
+mod distrust;
 mod early_fencing;
 mod fencing_aftermath;
 mod fencing_rules;

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use change::Configuration;
 use cib::Cib;
 use cluster::fencing::device::HostCheck;
+use cluster::fencing::distrust::explanation;
 use commands::fencing::record::Unproven;
 use commands::fencing::{Fences, waivers};
 use view::health::Health;
@@ -52,7 +53,7 @@ pub(super) fn findings(
     if health
         .problems
         .iter()
-        .any(|it| matches!(it.cause, Cause::Fencing { trouble: FenceTrouble::Impossible { .. }, .. }))
+        .any(|it| matches!(&it.cause, Cause::Fencing { trouble, .. } if trouble.is_impossible()))
     {
         return found;
     }
@@ -61,7 +62,11 @@ pub(super) fn findings(
     if gaps.is_empty() {
         let history = live.map_or(&[][..], |status| &status.fencing);
         let nodes = configuration.node_names().into_iter();
-        found.extend(nodes.filter_map(|node| Some(untested(&node, overview.proven(&node, history).err()?))));
+        found.extend(nodes.filter_map(|node| {
+            let distrusted = overview.distrusted(&node);
+            let failed = (!distrusted.is_empty()).then_some(Unproven::Failed);
+            Some(untested(&node, failed.or_else(|| overview.proven(&node, history).err())?, &distrusted))
+        }));
     }
     found.extend(gaps.into_iter().map(|what| Finding {
         number: IMPOSSIBLE,
@@ -74,12 +79,13 @@ pub(super) fn findings(
     found
 }
 
-fn untested(node: &str, reason: Unproven) -> Finding {
+fn untested(node: &str, reason: Unproven, distrusted: &[String]) -> Finding {
     Finding {
         number: 12,
         severity: Severity::Warning,
         what: match reason {
             Unproven::Never => format!("fencing of {node} has never been tested"),
+            Unproven::Failed => explanation(node, &distrusted.join(" and ")),
             Unproven::DevicesChanged => {
                 format!("fencing of {node} has not been tested since its devices were changed")
             }

@@ -2,7 +2,7 @@
 
 use view::health::{self, Health};
 use view::status::monitor::FailCount;
-use view::why::{Cause, Complaint, FenceTrouble, Risk};
+use view::why::{Cause, Complaint, Risk};
 
 use super::{Finding, Severity};
 
@@ -42,7 +42,7 @@ fn problem(it: &health::Finding, blocked: Option<&health::Finding>) -> Finding {
     }
     let why = blocked.map_or_else(|| "the cluster has less redundancy".to_owned(), |it| no_failover(it).why);
     let (number, severity) = match &it.cause {
-        Cause::Fencing { trouble: FenceTrouble::Impossible { .. }, .. } => {
+        Cause::Fencing { trouble, .. } if trouble.is_impossible() => {
             (super::fencing::IMPOSSIBLE, Severity::Critical)
         }
         Cause::Fencing { .. } | Cause::FencingLoop { .. } | Cause::Unsupported { .. } => {

@@ -62,9 +62,20 @@ impl<'a> Overview<'a> {
         gaps(&self.fences.devices, &self.nodes, self.watchdog, self.has_watchdog)
     }
 
-    /// Whether the latest attempt to fence some node failed.
+    /// What is wrong with single devices.
+    pub fn device_warnings(&self) -> &[String] {
+        self.fences.devices.warnings()
+    }
+
+    /// The devices that are skipped for a node after a false success.
+    pub fn distrusted(&self, node: &str) -> Vec<String> {
+        self.fences.devices.distrusted(node).into_iter().collect()
+    }
+
+    /// Whether the latest attempt to fence some node failed, or a device is distrusted.
     pub fn has_failed(&self, history: &[Fencing]) -> bool {
-        self.nodes.iter().any(|node| commands::health::failures(history, node).is_some())
+        let has_failed = |node: &String| commands::health::failures(history, node).is_some();
+        self.nodes.iter().any(|node| has_failed(node) || !self.distrusted(node).is_empty())
     }
 
     /// The newest proof that the node can be fenced.
@@ -80,7 +91,8 @@ impl<'a> Overview<'a> {
                 levels.iter().map(|ids| self.fences.devices.digest(&one.node, ids)).collect();
             let proven = self.proven(&one.node, history).ok().map(|proof| proof.at);
             serde_json::json!({
-                "node": one.node, "levels": levels, "digests": digests, "proven": proven, "missing": one.missing
+                "node": one.node, "levels": levels, "digests": digests, "proven": proven, "missing": one.missing,
+                "distrusted": self.distrusted(&one.node)
             })
         };
         let nodes: Vec<_> =
@@ -157,6 +169,7 @@ fn proofs(overview: &Overview<'_>, one: &NodeOutlook, history: &[Fencing]) -> St
         (Err(Unproven::DevicesChanged), _) => {
             format!("not tested since its devices were changed: 'systole fence test {}'", one.node)
         }
+        (Err(Unproven::Failed), _) => "its last test or fencing FAILED".to_owned(),
         (Err(Unproven::Never), Some(checked)) => {
             format!("never tested; its devices answered at {}", text(checked))
         }

@@ -2,16 +2,14 @@
 
 use std::io::Write;
 use std::process::ExitCode;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
+use cluster::fencing::distrust::{TEST_CLIENT, explanation};
 use cluster::fencing::outlook::{Way, outlook};
 use commands::fencing::Fences;
-use commands::fencing::observer::Observer;
+use commands::fencing::observer::{Observer, VANISHES_WITHIN};
 use commands::fencing::record::{self, CHECKED, Proof};
 use commands::{Problem, Session};
-
-/// How long a host may stay in the membership after its power is said to be off.
-const VANISHES_WITHIN: Duration = Duration::from_secs(60);
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -49,13 +47,35 @@ pub(super) fn run(arguments: &Arguments) -> Result<ExitCode, Problem> {
     }
     if commands::copies::are_used() {
         Observer::begin(&mut session, &node)?;
-        commands::fencing::fence_now(session.client()?, &node, &arguments.action, "systole fence test")?;
+        commands::fencing::fence_now(session.client()?, &node, &arguments.action, TEST_CLIENT)?;
         return Ok(ExitCode::SUCCESS);
     }
+    warn(&session.client()?.status()?, &fences, &node);
     if !arguments.yes && !asked(&node, &arguments.action)? {
         return Err(Problem::new(1, "not confirmed: nothing was done"));
     }
     prove(&mut session, &node, &arguments.action)
+}
+
+/// Says what this test risks besides the node itself.
+fn warn(status: &api::Status, fences: &Fences, node: &str) {
+    let is_member = status.members.iter().any(|one| one.member && one.name.eq_ignore_ascii_case(node));
+    let spare = commands::trial::spare(status);
+    if is_member && status.quorate && (spare.nodes == 0 || spare.uncertain_from == Some(1)) {
+        let offline: Vec<&str> =
+            status.members.iter().filter(|one| !one.member).map(|one| &*one.name).collect();
+        let advice = match offline.is_empty() {
+            true => String::new(),
+            false => format!(" Wait until {} has joined again.", offline.join(" and ")),
+        };
+        let verb = if spare.uncertain_from == Some(1) { "may lose" } else { "loses" };
+        eprintln!(
+            "WARNING: without {node} the cluster {verb} quorum, which by default stops all services.{advice}"
+        );
+    }
+    for id in fences.devices.distrusted(node) {
+        eprintln!("WARNING: this uses {id} again, which has reported success while {node} kept running.");
+    }
 }
 
 fn asked(node: &str, action: &str) -> Result<bool, Problem> {
@@ -80,7 +100,7 @@ fn ways(
 ) -> Result<Vec<Way>, Problem> {
     let now = cib::rule::RuleInput::at(commands::clock::now());
     let options = cib::Cib::from_document(document).0.cluster_options(&now).options;
-    let all = outlook(&fences.devices, nodes, options.fencing_watchdog_timeout != 0);
+    let all = outlook(&fences.devices.clone().for_test(), nodes, options.fencing_watchdog_timeout != 0);
     let (ways, missing) = all
         .into_iter()
         .find(|one| one.node == node)
@@ -111,6 +131,9 @@ fn check(session: &mut Session, fences: &Fences, ways: &[Way], node: &str) -> Re
     let how = format!("{} answered on {here}", good.join(", "));
     record::write(session, node, CHECKED, &Proof { at: now(), how })?;
     println!("{node} can be fenced according to its devices; only a full test confirms it.");
+    for id in fences.devices.distrusted(node) {
+        println!("WARNING: {}", explanation(node, &id));
+    }
     Ok(ExitCode::SUCCESS)
 }
 
@@ -135,13 +158,14 @@ fn prove(session: &mut Session, node: &str, action: &str) -> Result<ExitCode, Pr
     let observer = Observer::begin(session, node)?;
     let client = session.client()?;
     let begun = Instant::now();
-    commands::fencing::fence_now(client, node, action, "systole fence test")?;
+    commands::fencing::fence_now(client, node, action, TEST_CLIENT)?;
     println!(
         "The devices report that {node} is down, after {:.1} s. Verifying …",
         begun.elapsed().as_secs_f64()
     );
     let proof = observer.keep_proof(session, VANISHES_WITHIN)?;
     println!("Test passed: {node} was fenced ({}).", proof.how);
+    println!("Wait until {node} has joined again before you test another node.");
     Ok(ExitCode::SUCCESS)
 }
 

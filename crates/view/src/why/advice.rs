@@ -43,9 +43,13 @@ impl Cause {
             return Risk::DataLoss;
         }
         match (self, self.remedy()) {
-            (Cause::Fencing { trouble: FenceTrouble::Failed { .. }, .. } | Cause::FencingLoop { .. }, _) => {
-                Risk::Interrupts
-            }
+            (
+                Cause::Fencing {
+                    trouble: FenceTrouble::Failed { .. } | FenceTrouble::Distrusted { .. }, ..
+                }
+                | Cause::FencingLoop { .. },
+                _,
+            ) => Risk::Interrupts,
             (
                 Cause::StopAll | Cause::NoQuorum { .. } | Cause::Node { state: NodeTrouble::Joining, .. },
                 _,
@@ -152,6 +156,11 @@ fn repair_fencing(node: &str, trouble: &FenceTrouble) -> String {
         FenceTrouble::Impossible { .. } => {
             format!("add or enable a fence device for {node}; 'systole fence status' shows what is missing")
         }
+        FenceTrouble::Distrusted { devices } => format!(
+            "correct the address or plug of {} with 'pcs stonith update', or repair the device. Then start the cluster on \
+             {node} and run 'systole fence test {node}', which resets the node",
+            list(devices)
+        ),
         FenceTrouble::Failed { .. } => {
             format!("fix the fence device, then run 'systole fence test {node}', which resets the node")
         }

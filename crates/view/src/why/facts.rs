@@ -45,6 +45,10 @@ pub enum FenceTrouble {
     Impossible {
         reason: String,
     },
+    /// Every way to fence it needs one of these devices, which reported success while it kept running.
+    Distrusted {
+        devices: Vec<String>,
+    },
     /// The latest attempts failed.
     Failed {
         times: usize,
@@ -52,6 +56,13 @@ pub enum FenceTrouble {
     },
     /// Only the devices know whether they cover the node, and they have not been tested.
     Unverified,
+}
+
+impl FenceTrouble {
+    /// Whether no device would even be tried.
+    pub fn is_impossible(&self) -> bool {
+        matches!(self, FenceTrouble::Impossible { .. } | FenceTrouble::Distrusted { .. })
+    }
 }
 
 /// A node was fenced repeatedly for one reason, each time soon after it joined.

@@ -118,6 +118,9 @@ fn cause(it: &Cause) -> String {
 fn fencing(node: &str, trouble: &FenceTrouble, needed: bool) -> String {
     let text = match trouble {
         FenceTrouble::Impossible { reason } => format!("{node} cannot be fenced: {reason}"),
+        FenceTrouble::Distrusted { devices } => {
+            format!("{node} cannot be fenced: {} reported success while it kept running", list(devices))
+        }
         FenceTrouble::Failed { times: 1, reason } => format!("fencing of {node} failed: {reason}"),
         FenceTrouble::Failed { times, reason } => format!("fencing of {node} failed {times} times: {reason}"),
         FenceTrouble::Unverified => {
@@ -315,7 +318,9 @@ fn short(it: &Cause) -> String {
         Cause::Full { setting, value, .. } => format!("{setting}={value}"),
         Cause::Starting { .. } => "starting".to_owned(),
         Cause::Fencing { node, trouble, .. } => match trouble {
-            FenceTrouble::Impossible { .. } => format!("{node} cannot be fenced"),
+            FenceTrouble::Impossible { .. } | FenceTrouble::Distrusted { .. } => {
+                format!("{node} cannot be fenced")
+            }
             FenceTrouble::Failed { .. } => format!("fencing of {node} failed"),
             FenceTrouble::Unverified => format!("fencing of {node} is untested"),
         },

@@ -186,6 +186,7 @@ impl Node {
             self.event(EventKind::FenceHistoryChanged { how }, None, Vec::new(), out);
         }
         self.fencing.history.end_round();
+        self.find_survivors(hellos, out);
         self.note_starts(decision.members.iter().filter_map(|id| hellos.get(id)));
         let runs: Vec<&Incarnation> =
             decision.members.iter().filter_map(|id| hellos.get(id)).map(|hello| &hello.incarnation).collect();
@@ -216,24 +217,6 @@ impl Node {
     pub(in crate::node) fn forget_devices_of(&mut self, operation: &str) {
         let (fencing, (_, mut host)) = self.fencing_parts();
         fencing.devices.forget(operation, &mut host);
-    }
-
-    /// A node that was announced as fenced is heard: its device lies, or cuts off something else than power.
-    pub(in crate::node) fn on_fence_survived(&mut self, from: NodeId, operation: &str, out: &mut Outbox) {
-        let Some(record) = self.fencing.history.get(operation).cloned() else { return };
-        self.fencing.history.take(&FenceRecord { survived: true, ..record.clone() });
-        let target = &record.target;
-        let text = match record.devices.join(", ") {
-            by if by.is_empty() => format!(
-                "{target} was confirmed to be off, but is still running: resources recovered elsewhere may have run twice. Check the host itself before the next 'pcs stonith confirm {target}'"
-            ),
-            devices => format!(
-                "{target} was reported as fenced by {devices}, but is still running: unless that device cuts off storage or network instead of power, it must not be trusted; test it with 'systole fence test {target}'"
-            ),
-        };
-        if from != self.config.id {
-            self.notice(Severity::Error, text, out);
-        }
     }
 
     /// The state of a node that is certainly down (rule 4.57.1), also of one that was never seen (rule 4.57.4) or is

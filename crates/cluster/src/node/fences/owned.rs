@@ -39,6 +39,7 @@ impl Owned {
         &mut self,
         record: FenceRecord,
         request: FenceRequest,
+        has_left_cleanly: bool,
         scene: &Scene<'_>,
         devices: &Devices,
     ) {
@@ -47,7 +48,9 @@ impl Owned {
         let watchdog = scene.watchdog_wait(&request.target, devices);
         let context = Context { devices, members: &members, watchdog, now: scene.now.monotonic };
         let id = record.id.clone();
-        self.operations.insert(id, FenceOperation::new(record, request, target, &context));
+        let mut operation = FenceOperation::new(record, request, target, &context);
+        operation.is_disarmed = has_left_cleanly;
+        self.operations.insert(id, operation);
     }
 
     /// Lets a new operation wait for those that could undo it, or that it could undo.

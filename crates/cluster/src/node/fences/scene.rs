@@ -1,6 +1,6 @@
 //! What fencing has to know of the rest of its node, as of this step.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::config::Config;
 use crate::executor::Executor;
@@ -12,6 +12,9 @@ use crate::node::members::Members;
 use crate::replica::Replica;
 use crate::time::Now;
 use crate::{Incarnation, NodeName};
+
+/// The last run of each node that has left cleanly.
+pub(super) type Departed = BTreeMap<NodeName, Incarnation>;
 
 /// The node among the others.
 pub(in crate::node) struct Scene<'a> {
@@ -69,10 +72,24 @@ impl Scene<'_> {
         self.members.latest_run(&self.node(target)).cloned()
     }
 
+    /// Whether it is a member, or a connected remote node.
+    pub fn is_online(&self, target: &str) -> bool {
+        self.members.id(target).is_some() || self.history.is_connected(target)
+    }
+
     /// Whether the target has come back since a device was ordered, and is away once more.
     pub fn is_gone_again(&self, record: &FenceRecord) -> bool {
-        let is_there = self.members.id(&record.target).is_some() || self.history.is_connected(&record.target);
-        !is_there && !self.is_about_latest_run(record)
+        !self.is_online(&record.target) && !self.is_about_latest_run(record)
+    }
+
+    /// Whether a cluster node has left on the DC's order, and was not fenced since. `departed`: the runs that this node saw
+    /// leave; the interlock marks a node as unclean again if it needs a proof from it.
+    pub(super) fn has_left_cleanly(&self, target: &str, departed: &Departed, history: &FenceHistory) -> bool {
+        let cib = self.replica.states();
+        let state = cib.status.node(&self.node(target).to_string());
+        let has_left = state.is_some_and(|state| state.expected.as_deref() == Some("down"))
+            || departed.get(&target.into()).is_some_and(|run| self.latest_run(target).as_ref() == Some(run));
+        has_left && !history.records().iter().any(|one| one.target == target && self.proves_end(one))
     }
 
     /// Whether nobody has come back under the target's name since a device was ordered. All members know the same latest

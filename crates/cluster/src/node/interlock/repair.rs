@@ -7,10 +7,9 @@ use interlock::{Gate, Host, Policy, Role};
 use super::policy::Configured;
 use super::{any_node, host};
 use crate::node::Node;
-use crate::node::joining::modify_status;
+use crate::node::joining::expect_member;
 use crate::node::trigger::Trigger;
 use crate::planner::Probes;
-use crate::text::Fragment;
 use crate::{AnyNode, Body, Op, Outbox};
 
 /// Whether the gate knows less of the resource on this host than the history does, so that no plan would probe or stop it
@@ -110,16 +109,7 @@ impl Node {
             let is_unclean =
                 self.remote_state(&id).is_some_and(|state| state.expected.as_deref() == Some("member"));
             if !is_unclean && (was_fenced || !is_claimed) {
-                let mut state = Fragment::new();
-                state
-                    .open("node_state")
-                    .attribute("id", id)
-                    .attribute("uname", name)
-                    .attribute("expected", "member");
-                self.send(
-                    Body::Change { operation: modify_status(state.finish()), at: self.now.epoch() },
-                    out,
-                );
+                self.send(Body::Change { operation: expect_member(&id, &name), at: self.now.epoch() }, out);
             }
         }
     }
