@@ -15,7 +15,7 @@ use tokio::net::unix::pipe;
 use tokio::sync::oneshot;
 
 use crate::spawn;
-pub use crate::spawn::Environment;
+pub use crate::spawn::{Environment, raise_file_limit};
 
 /// Most bytes kept of each output; the rest is read and dropped (rule 4.2.1).
 pub const MAX_OUTPUT: usize = 10 << 20;
@@ -157,12 +157,11 @@ fn spawn(spec: &Spec) -> io::Result<(Child, Capture, Capture)> {
         None => null()?,
     };
     let files = [stdin, stdout_end.as_fd(), stderr_end.as_fd()];
-    let pid = match spec.identity {
-        None => spawn::spawn(&spec.program, &spec.arguments, &spec.environment, files)?,
-        Some(identity) => {
-            spawn::spawn_as(identity, &spec.program, &spec.arguments, &spec.environment, files)?
-        }
-    };
+    let pid =
+        spawn::or_with_shell(&spec.program, &spec.arguments, |program, arguments| match spec.identity {
+            None => spawn::spawn(program, arguments, &spec.environment, files),
+            Some(identity) => spawn::spawn_as(identity, program, arguments, &spec.environment, files),
+        })?;
     let child = Child::new(pid, !spec.spare_group)?;
     give_ordinary_priority(pid);
     if let (Some((_, writer)), Some(bytes)) = (input, &spec.input) {

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use md5::{Digest, Md5};
+use rustix::fs::Mode;
 
 use crate::plugin;
 use crate::process::{self, Control, End, Ended, Spec, signal_text};
@@ -19,6 +20,9 @@ pub const REASON_PREFIX: &str = "ocf-exit-reason:";
 
 /// Marks parameters in an agent's environment.
 const PARAMETER_PREFIX: &str = "OCF_RESKEY_";
+
+/// Pacemaker's: other users cannot read an agent's files, such as a trace with its passwords (rule 4.2.1).
+const UMASK: Mode = Mode::from_bits_truncate(0o026);
 
 /// Longest pause between two attempts of a nagios plugin's start (rule 4.9.3).
 const NAGIOS_PAUSE: Duration = Duration::from_secs(2);
@@ -261,6 +265,7 @@ impl Agents {
         let mut environment = Environment::inherited();
         self.environment.iter().for_each(|(name, value)| environment.set(name, value));
         environment.set("LC_ALL", "C");
+        environment.umask = Some(UMASK);
         Spec { program, arguments, environment, input: None, timeout, spare_group, identity: None }
     }
 

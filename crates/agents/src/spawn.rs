@@ -1,19 +1,43 @@
 //! Starts a child process. A monitor runs for milliseconds and thousands of times an hour, so what is done for
-//! each start is kept small: the environment is one piece of memory, and the C library's `posix_spawn` copies
-//! nothing of the daemon.
+//! each start is kept small: the environment is one piece of memory, and the child shares the daemon's memory until it
+//! executes its program. `posix_spawn` works like that too, but cannot set a umask or a limit.
 
-use std::ffi::{CStr, CString, OsString, c_char};
+use std::ffi::{CString, OsString, c_char, c_int, c_void};
 use std::io;
 use std::mem::MaybeUninit;
-use std::os::fd::{AsRawFd, BorrowedFd};
+use std::os::fd::{AsRawFd, BorrowedFd, RawFd};
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::OnceLock;
+use std::sync::atomic::{AtomicI32, Ordering};
+
+use rustix::fs::Mode;
+use rustix::process::{Pid, Resource, Rlimit, WaitOptions};
 
 /// What no child gets: by it the service manager talks with the daemon alone (rule 4.2.1).
 const WITHHELD: &[u8] = b"NOTIFY_SOCKET";
+
+/// Size of a child's stack until it executes its program.
+const STACK_BYTES: usize = 64 << 10;
+
+/// The daemon's limit of open files before it raised it.
+static ORIGINAL_FILE_LIMIT: OnceLock<Rlimit> = OnceLock::new();
+
+/// Raises this process's limit of open files as far as a daemon needs. Children keep the original limit (rule 4.2.1):
+/// services inherit it from their agents, and those that use `select` break above 1,024.
+pub fn raise_file_limit() {
+    const WANTED: u64 = 65_536;
+    let original = *ORIGINAL_FILE_LIMIT.get_or_init(|| rustix::process::getrlimit(Resource::Nofile));
+    let raised = |limit: Option<u64>| limit.map(|limit| limit.max(WANTED));
+    let wanted = Rlimit { current: raised(original.current), maximum: raised(original.maximum) };
+    if rustix::process::setrlimit(Resource::Nofile, wanted).is_err() {
+        // raising the hard limit needs a privilege; raising the soft limit up to it cannot fail
+        let _ =
+            rustix::process::setrlimit(Resource::Nofile, Rlimit { current: original.maximum, ..original });
+    }
+}
 
 /// The environment of a child.
 #[derive(Debug, Clone, Default)]
@@ -21,6 +45,8 @@ pub struct Environment {
     /// `NAME=value` with a NUL byte, one after the other.
     text: Vec<u8>,
     entries: Vec<Entry>,
+    /// The child's umask, if it is not the daemon's.
+    pub(crate) umask: Option<Mode>,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -90,9 +116,9 @@ impl Environment {
         })
     }
 
-    fn pointers(&self) -> Vec<*mut c_char> {
-        let pointers = self.entries.iter().map(|entry| self.text[entry.start..].as_ptr().cast_mut().cast());
-        pointers.chain([std::ptr::null_mut()]).collect()
+    fn pointers(&self) -> Vec<*const c_char> {
+        let pointers = self.entries.iter().map(|entry| self.text[entry.start..].as_ptr().cast());
+        pointers.chain([std::ptr::null()]).collect()
     }
 }
 
@@ -104,101 +130,126 @@ pub fn spawn(
     environment: &Environment,
     files: [BorrowedFd<'_>; 3],
 ) -> io::Result<u32> {
-    let program = CString::new(program.as_os_str().as_bytes())?;
-    let arguments =
-        arguments.iter().map(|text| CString::new(text.as_bytes())).collect::<Result<Vec<CString>, _>>()?;
-    let whole = std::iter::once(&program).chain(&arguments).map(|text| text.as_ptr().cast_mut());
-    let whole: Vec<*mut c_char> = whole.chain([std::ptr::null_mut()]).collect();
-    start(&program, &whole, &environment.pointers(), files)
+    let program_text = program.as_os_str().as_bytes();
+    let words = std::iter::once(program_text).chain(arguments.iter().map(|text| text.as_bytes()));
+    let words = words.map(CString::new).collect::<Result<Vec<CString>, _>>()?;
+    let words: Vec<*const c_char> =
+        words.iter().map(|text| text.as_ptr()).chain([std::ptr::null()]).collect();
+    let launch = Launch {
+        words: &words,
+        variables: &environment.pointers(),
+        files: files.map(|file| file.as_raw_fd()),
+        limits: Limits::of(environment),
+        error: AtomicI32::new(0),
+    };
+    launch.start()
 }
 
-fn start(
-    program: &CStr,
-    arguments: &[*mut c_char],
-    environment: &[*mut c_char],
-    files: [BorrowedFd<'_>; 3],
+/// Runs `start` on the program or, if that is a script without `#!`, on the shell, as `execvp` does (rule 4.2.2).
+pub fn or_with_shell(
+    program: &Path,
+    arguments: &[OsString],
+    start: impl Fn(&Path, &[OsString]) -> io::Result<u32>,
 ) -> io::Result<u32> {
-    let (mut attributes, mut actions) = (Attributes::new()?, Actions::new()?);
-    attributes.lead_group_with_default_signals()?;
-    for (file, number) in files.into_iter().zip(0..) {
-        actions.duplicate(file, number)?;
+    // the shell would report success for a file that was truncated, even for a fence agent
+    let has_content = || program.metadata().is_ok_and(|file| file.len() > 0);
+    match start(program, arguments) {
+        Err(error) if error.raw_os_error() == Some(libc::ENOEXEC) && has_content() => {
+            start(Path::new("/bin/sh"), &[&[program.into()], arguments].concat())
+        }
+        started => started,
     }
-    let mut pid = 0;
-    // SAFETY: the texts end with NUL, the lists with a null pointer, both objects are initialised, and all of
-    // them live until the call returns
-    check(unsafe {
-        libc::posix_spawn(
-            &mut pid,
-            program.as_ptr(),
-            &actions.0,
-            &attributes.0,
-            arguments.as_ptr(),
-            environment.as_ptr(),
-        )
-    })?;
-    u32::try_from(pid).map_err(io::Error::other)
 }
 
-/// These functions return the number of their error.
-fn check(number: i32) -> io::Result<()> {
-    if number == 0 { Ok(()) } else { Err(io::Error::from_raw_os_error(number)) }
+/// The limits that a child does not inherit from the daemon.
+#[derive(Clone, Copy)]
+struct Limits {
+    umask: Option<Mode>,
+    open_files: Option<Rlimit>,
 }
 
-struct Attributes(libc::posix_spawnattr_t);
-
-impl Attributes {
-    fn new() -> io::Result<Attributes> {
-        let mut attributes = MaybeUninit::uninit();
-        // SAFETY: the place is ours; after success it is initialised
-        check(unsafe { libc::posix_spawnattr_init(attributes.as_mut_ptr()) })?;
-        Ok(Attributes(unsafe { attributes.assume_init() }))
+impl Limits {
+    fn of(environment: &Environment) -> Limits {
+        Limits { umask: environment.umask, open_files: ORIGINAL_FILE_LIMIT.get().copied() }
     }
 
-    fn lead_group_with_default_signals(&mut self) -> io::Result<()> {
-        let flags = libc::POSIX_SPAWN_SETPGROUP | libc::POSIX_SPAWN_SETSIGDEF | libc::POSIX_SPAWN_SETSIGMASK;
-        let mut set = MaybeUninit::uninit();
-        // SAFETY: the attributes are initialised, and so is the set by the first call, which cannot fail; the
-        // numbers are those of the C library, so the flags fit
-        unsafe {
-            libc::sigemptyset(set.as_mut_ptr());
-            let mut set = set.assume_init();
-            check(libc::posix_spawnattr_setsigmask(&mut self.0, &set))?;
-            // Rust programs ignore SIGPIPE, and `nohup` has more ignored: a shell could not even trap those
-            libc::sigfillset(&mut set);
-            check(libc::posix_spawnattr_setsigdefault(&mut self.0, &set))?;
-            check(libc::posix_spawnattr_setpgroup(&mut self.0, 0))?;
-            check(libc::posix_spawnattr_setflags(&mut self.0, flags as libc::c_short))
+    /// Runs in the child, and makes only system calls.
+    fn apply(self) {
+        if let Some(mask) = self.umask {
+            rustix::process::umask(mask);
+        }
+        if let Some(limit) = self.open_files {
+            // it fails only if the daemon's hard limit was lowered from outside, and the agent must run then too
+            let _ = rustix::process::setrlimit(Resource::Nofile, limit);
         }
     }
 }
 
-impl Drop for Attributes {
-    fn drop(&mut self) {
-        // SAFETY: initialised, and not used any more
-        unsafe { libc::posix_spawnattr_destroy(&mut self.0) };
-    }
+/// All that a child needs, prepared by the parent: the child must not allocate, lock or panic.
+struct Launch<'a> {
+    /// The program and its arguments. Both lists end with a null pointer.
+    words: &'a [*const c_char],
+    variables: &'a [*const c_char],
+    files: [RawFd; 3],
+    limits: Limits,
+    /// The child's `errno`, if it could not execute the program.
+    error: AtomicI32,
 }
 
-struct Actions(libc::posix_spawn_file_actions_t);
-
-impl Actions {
-    fn new() -> io::Result<Actions> {
-        let mut actions = MaybeUninit::uninit();
-        // SAFETY: the place is ours; after success it is initialised
-        check(unsafe { libc::posix_spawn_file_actions_init(actions.as_mut_ptr()) })?;
-        Ok(Actions(unsafe { actions.assume_init() }))
+impl Launch<'_> {
+    fn start(&self) -> io::Result<u32> {
+        extern "C" fn child(launch: *mut c_void) -> c_int {
+            // SAFETY: it is the argument given to `clone`, and its thread is suspended
+            let launch = unsafe { &*launch.cast::<Launch<'_>>() };
+            launch.execute();
+            launch
+                .error
+                .store(io::Error::last_os_error().raw_os_error().unwrap_or(libc::EIO), Ordering::SeqCst);
+            127
+        }
+        // the type aligns the stack to 16 bytes
+        let mut stack = Box::<[u128]>::new_uninit_slice(STACK_BYTES / size_of::<u128>());
+        let (top, launch) = (stack.as_mut_ptr_range().end.cast(), std::ptr::from_ref(self).cast_mut().cast());
+        let (mut all, mut before) = (MaybeUninit::uninit(), MaybeUninit::uninit());
+        // SAFETY: each signal set is filled before it is read. CLONE_VFORK suspends this thread for as long as the child
+        // uses the stack and `self`, and the mask keeps the daemon's signal handlers from running in the child.
+        let pid = unsafe {
+            libc::sigfillset(all.as_mut_ptr());
+            libc::pthread_sigmask(libc::SIG_SETMASK, all.as_ptr(), before.as_mut_ptr());
+            let pid = libc::clone(child, top, libc::CLONE_VM | libc::CLONE_VFORK | libc::SIGCHLD, launch);
+            let pid = u32::try_from(pid).map_err(|_| io::Error::last_os_error());
+            libc::pthread_sigmask(libc::SIG_SETMASK, before.as_ptr(), std::ptr::null_mut());
+            pid
+        }?;
+        match self.error.load(Ordering::SeqCst) {
+            0 => Ok(pid),
+            number => {
+                // it is exiting already
+                let _ = rustix::process::waitpid(Pid::from_raw(pid as i32), WaitOptions::empty());
+                Err(io::Error::from_raw_os_error(number))
+            }
+        }
     }
 
-    fn duplicate(&mut self, file: BorrowedFd<'_>, number: i32) -> io::Result<()> {
-        // SAFETY: initialised; the file is open until the child has been started
-        check(unsafe { libc::posix_spawn_file_actions_adddup2(&mut self.0, file.as_raw_fd(), number) })
-    }
-}
-
-impl Drop for Actions {
-    fn drop(&mut self) {
-        // SAFETY: initialised, and not used any more
-        unsafe { libc::posix_spawn_file_actions_destroy(&mut self.0) };
+    /// Runs in the child. Returns only after a failure, with `errno` set.
+    fn execute(&self) {
+        let mut none = MaybeUninit::uninit();
+        // SAFETY: these calls are async-signal-safe; the texts end with NUL and the lists with a null pointer
+        unsafe {
+            // Rust programs ignore SIGPIPE, and `nohup` has more ignored: a shell could not even trap those
+            for signal in 1..=libc::SIGRTMAX() {
+                libc::signal(signal, libc::SIG_DFL);
+            }
+            let redirected =
+                self.files.into_iter().zip(0..).all(|(file, number)| libc::dup2(file, number) >= 0);
+            if !redirected || libc::setpgid(0, 0) != 0 {
+                return;
+            }
+            self.limits.apply();
+            libc::sigemptyset(none.as_mut_ptr());
+            libc::sigprocmask(libc::SIG_SETMASK, none.as_ptr(), std::ptr::null_mut());
+            libc::execve(*self.words.as_ptr(), self.words.as_ptr(), self.variables.as_ptr());
+        }
     }
 }
 
@@ -211,7 +262,13 @@ pub fn spawn_as(
     files: [BorrowedFd<'_>; 3],
 ) -> io::Result<u32> {
     let [input, output, error] = files.map(|file| file.try_clone_to_owned().map(Stdio::from));
-    let child = Command::new(program)
+    let (mut command, limits) = (Command::new(program), Limits::of(environment));
+    let apply = move || {
+        limits.apply();
+        Ok(())
+    };
+    // SAFETY: the closure makes only system calls
+    let child = unsafe { command.pre_exec(apply) }
         .args(arguments)
         .env_clear()
         .envs(environment.variables())

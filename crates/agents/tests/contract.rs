@@ -156,11 +156,55 @@ fn rule_4_2_2_the_command_line_is_the_path_and_the_action() {
 }
 
 #[test]
+fn rule_4_2_2_a_script_without_an_interpreter_line_runs_with_the_shell() {
+    let host = Host::new();
+    for (name, outcome) in run_every_kind(&host, "\n#!/bin/sh\necho \"$0\"\n", None) {
+        assert_eq!((outcome.exit_code, outcome.stdout), (0, format!("{}\n", host.path(name).display())));
+    }
+    host.file("ocf/x/it", "echo \"<resource-agent name='$1'/>\"", 0o755);
+    let metadata = block_on(host.agents.metadata_text(&"ocf:x:it".parse().unwrap())).unwrap();
+    assert!(metadata.contains("name='meta-data'"), "{metadata}");
+    for (name, outcome) in run_every_kind(&host, "", None) {
+        assert_eq!(outcome.status, Status::NotInstalled, "an empty {name}");
+    }
+}
+
+/// Runs the same file as an agent of each kind; the alert agent with this identity.
+fn run_every_kind(host: &Host, text: &str, identity: Option<(u32, u32)>) -> [(&'static str, Outcome); 5] {
+    let run = |name, run: &dyn Fn() -> Outcome| {
+        host.file(name, text, 0o755);
+        (name, run())
+    };
+    let alert = || block_on(host.agents.alert(host.path("alert"), &[], Duration::from_secs(60), identity));
+    [
+        run("ocf/x/it", &|| host.run("ocf:x:it", "start", &[])),
+        run("init.d/it", &|| host.run("lsb:it", "start", &[])),
+        run("plugins/it", &|| host.run("nagios:it", "start", &[])),
+        run("sbin/fence_it", &|| host.fence("fence_it", &[("action", "off")])),
+        run("alert", &alert),
+    ]
+}
+
+#[test]
+fn rule_4_2_1_agents_get_pacemakers_umask_and_the_original_limit_of_open_files() {
+    use rustix::process::{Resource, Rlimit, getegid, geteuid, getrlimit, setrlimit};
+    setrlimit(Resource::Nofile, Rlimit { current: Some(1000), ..getrlimit(Resource::Nofile) }).unwrap();
+    agents::process::raise_file_limit();
+    assert!(getrlimit(Resource::Nofile).current > Some(1000));
+    let host = Host::new();
+    for identity in [None, Some((geteuid().as_raw(), getegid().as_raw()))] {
+        for (name, outcome) in run_every_kind(&host, "umask; ulimit -n\n", identity) {
+            assert_eq!(outcome.stdout, "0026\n1000\n", "{name}: {outcome:?}");
+        }
+    }
+}
+
+#[test]
 fn rule_4_2_3_what_cannot_be_run_has_a_code_of_its_own() {
     let host = Host::new();
     fs::create_dir_all(host.path("ocf/x/directory")).unwrap();
     fs::create_dir_all(host.path("init.d/directory")).unwrap();
-    host.file("ocf/x/text", "no program", 0o755);
+    host.file("ocf/x/empty", "", 0o755);
     host.file("ocf/x/interpreter", "#!/no/such/thing\n", 0o755);
     host.file("ocf/x/forbidden", "#!/bin/sh\n", 0o644);
     host.file("init.d/forbidden", "#!/bin/sh\n", 0o644);
@@ -170,7 +214,7 @@ fn rule_4_2_3_what_cannot_be_run_has_a_code_of_its_own() {
     for (agent, action, expected) in [
         ("ocf:x:nothing", "start", not_installed),
         ("ocf:x:directory", "start", not_installed),
-        ("ocf:x:text", "start", not_installed),
+        ("ocf:x:empty", "start", not_installed),
         ("ocf:x:interpreter", "start", not_installed),
         ("ocf:x:forbidden", "start", (Status::Error, 4)),
         ("lsb:nothing", "monitor", not_installed),
