@@ -26,17 +26,34 @@ pub struct OneRun {
 
 impl Default for LocalAgents {
     fn default() -> LocalAgents {
+        LocalAgents::with_output(0, false)
+    }
+}
+
+impl LocalAgents {
+    /// Agents get the variables that Pacemaker's `crm_resource` sets: `verbosity` 1 turns on their debug messages, and 2
+    /// a trace (rule 5a.5.11).
+    pub fn with_output(verbosity: usize, is_xml: bool) -> LocalAgents {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().ok();
-        let mut environment = BTreeMap::new();
+        let trace_file = std::env::var("OCF_TRACE_FILE");
+        let variables = [
+            ("HA_debug", if verbosity > 0 { "1" } else { "0" }),
+            ("HA_logfacility", "none"),
+            ("PCMK_logfacility", "none"),
+            ("PCMK_service", "crm_resource"),
+            ("OCF_OUTPUT_FORMAT", if is_xml { "xml" } else { "text" }),
+            ("OCF_TRACE_FILE", trace_file.as_deref().unwrap_or("/dev/stderr")),
+        ];
+        let variables = variables.into_iter().chain((verbosity > 1).then_some(("OCF_TRACE_RA", "1")));
+        let mut environment: BTreeMap<String, String> =
+            variables.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
         if let Ok(binary) = platform::program::path() {
             environment.insert("SYSTOLE_BINARY".to_owned(), binary.to_string_lossy().into_owned());
         }
         let installed = Agents { search: SearchPath::installed(), environment, systemd: Systemd::default() };
         LocalAgents { installed, all: OnceCell::new(), runtime }
     }
-}
 
-impl LocalAgents {
     fn all(&self) -> &Agents {
         let unpack = || {
             let own = tempfile::tempdir().ok().filter(|own| agents::own::unpack(own.path()).is_ok());
@@ -87,7 +104,13 @@ impl LocalAgents {
 
     /// Runs an agent and tells all about it.
     pub fn run(&self, run: &Run) -> Result<agents::Outcome, String> {
-        Ok(self.effective()?.block_on(self.all().run(run, Control::default())))
+        let mut run = run.clone();
+        let timeout = run.timeout.as_millis().to_string();
+        for (name, value) in [("crm_feature_set", cib::version::FEATURE_SET), ("CRM_meta_timeout", &timeout)]
+        {
+            run.parameters.entry(name.to_owned()).or_insert_with(|| value.to_owned());
+        }
+        Ok(self.effective()?.block_on(self.all().run(&run, Control::default())))
     }
 
     /// Runs a fence agent, outside the cluster's control.
@@ -143,7 +166,7 @@ impl LocalAgents {
             interval: Duration::ZERO,
             spare_group: false,
         };
-        let outcome = self.effective()?.block_on(self.all().run(&run, Control::default()));
+        let outcome = self.run(&run)?;
         let mut text = cluster::ExitCode(outcome.exit_code).text().to_owned();
         if !outcome.exit_reason.is_empty() {
             text = format!("{text} ({})", outcome.exit_reason);

@@ -83,6 +83,9 @@ const COMMON: [Opt; 7] = [
     old_flag('?', "help", "help"),
 ];
 
+/// The tools that Pacemaker builds on `getopt`, which accepts any unambiguous prefix of a long option.
+const ABBREVIATING: [&str; 4] = ["cibadmin", "crm_failcount", "crm_master", "crm_standby"];
+
 /// A command line, understood.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Given {
@@ -95,6 +98,11 @@ pub struct Given {
 impl Given {
     pub fn has(&self, long: &str) -> bool {
         self.options.iter().any(|(name, _)| *name == long)
+    }
+
+    /// How often an option was given.
+    pub fn count(&self, long: &str) -> usize {
+        self.options.iter().filter(|(name, _)| *name == long).count()
     }
 
     /// The last value given.
@@ -153,6 +161,7 @@ fn understand(table: &Table, words: &[String]) -> Result<Given, String> {
                 continue;
             }
             let option = find(table, |option| option.long == name)
+                .or_else(|| abbreviated(table, name))
                 .ok_or_else(|| format!("Unknown option --{name}{}", meant(table, name)))?;
             let value = match (option.takes, attached) {
                 (Takes::Nothing, Some(_)) => return Err(format!("Option --{name} takes no value")),
@@ -225,7 +234,17 @@ fn optional_value(words: &mut std::slice::Iter<'_, String>) -> Option<String> {
 }
 
 fn note(given: &mut Given, option: &'static Opt, value: Option<String>) {
-    given.options.push((if option.means.is_empty() { option.long } else { option.means }, value));
+    given.options.push((meaning(option), value));
+}
+
+fn meaning(option: &Opt) -> &'static str {
+    if option.means.is_empty() { option.long } else { option.means }
+}
+
+fn abbreviated(table: &Table, prefix: &str) -> Option<&'static Opt> {
+    let first =
+        find(table, |it| it.long.starts_with(prefix)).filter(|_| ABBREVIATING.contains(&table.tool))?;
+    find(table, |it| it.long.starts_with(prefix) && meaning(it) != meaning(first)).is_none().then_some(first)
 }
 
 fn find(table: &Table, is: impl Fn(&Opt) -> bool) -> Option<&'static Opt> {

@@ -5,6 +5,7 @@
 
 mod adopt;
 mod agents;
+mod by_hand;
 mod changes;
 mod demo;
 mod fast_detection;

@@ -1,6 +1,5 @@
 //! Agents: what there is, what they say of themselves, and running one here (rules 5a.5.2, 5a.5.11).
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use agents::{Agent, Run};
@@ -11,6 +10,7 @@ use commands::{Problem, exit, usage};
 use view::status::words;
 
 use super::Call;
+use super::settings::Settings;
 
 /// Kinds of agents as the field lists them.
 const ORDER: [&str; 6] = ["ocf", "service", "lsb", "systemd", "nagios", "stonith"];
@@ -141,18 +141,25 @@ pub fn run_here(
             pair.ok_or_else(|| usage(format!("Error parsing '{word}' as a name=value pair")))?;
         overrides.push((name.to_owned(), value.to_owned()));
     }
-    let (agent, resource, mut parameters) = match call {
-        Some(call) => {
-            let id = call.resource()?;
-            let element = primitive(call, id, command, out)?;
-            refuse_second_start(call, id, command, given)?;
-            let id = element.attr("id").unwrap_or(id);
-            let values: BTreeMap<String, String> =
-                super::parameters::values(call, id, "instance_attributes").into_iter().collect();
-            (agent_of(call, id)?, id.to_owned(), values)
-        }
-        None => (named_agent(given)?, "test".to_owned(), BTreeMap::new()),
+    let action = match command {
+        "force-check" => "monitor",
+        "validate" => "validate-all",
+        other => other.trim_start_matches("force-"),
     };
+    let (agent, settings) = match call {
+        Some(call) => {
+            let asked = call.resource()?;
+            let element = primitive(call, asked, command, out)?;
+            refuse_second_start(call, asked, command, given)?;
+            let id = element.attr("id").unwrap_or(asked);
+            (agent_of(call, id)?, Settings::of(call, id, asked, action))
+        }
+        None => (named_agent(given)?, Settings::empty("test")),
+    };
+    let Settings { instance: resource, mut parameters, timeout_ms } = settings;
+    let timeout = given.value("timeout").and_then(cib::value::parse_interval).filter(|timeout| *timeout > 0);
+    let timeout = timeout.unwrap_or(timeout_ms.into());
+    parameters.insert("CRM_meta_timeout".to_owned(), timeout.to_string());
     if agent.class == agents::Class::Stonith && command != "validate" {
         return Err(Problem::new(3, "Manual execution of the stonith standard is unsupported"));
     }
@@ -165,12 +172,6 @@ pub fn run_here(
         }
         parameters.insert("OCF_CHECK_LEVEL".to_owned(), level.to_owned());
     }
-    let action = match command {
-        "force-check" => "monitor",
-        "validate" => "validate-all",
-        other => other.trim_start_matches("force-"),
-    };
-    let timeout = given.value("timeout").and_then(cib::value::parse_interval).unwrap_or(20_000);
     let run = Run {
         agent,
         action: action.to_owned(),
@@ -180,7 +181,9 @@ pub fn run_here(
         interval: Duration::ZERO,
         spare_group: false,
     };
-    let outcome = LocalAgents::default().run(&run).map_err(|error| Problem::new(71, error))?;
+    let outcome = LocalAgents::with_output(given.count("verbose"), out.is_xml)
+        .run(&run)
+        .map_err(|error| Problem::new(71, error))?;
     report(command, &run, call.map(|_| resource.as_str()), &overrides, &outcome, given, out);
     let code = u8::try_from(outcome.exit_code).unwrap_or(1);
     Ok(if outcome.status == agents::Status::Done || code != 0 { code } else { 1 })
@@ -316,7 +319,10 @@ fn report(
     ];
     attributes.extend(reason.map(|reason| ("reason", reason)));
     out.xml.leaf("agent-status", &attributes);
-    if !outcome.stdout.is_empty() || !outcome.stderr.is_empty() {
+    if xml::Document::parse(&outcome.stdout).is_ok() {
+        // the agent has obeyed OCF_OUTPUT_FORMAT
+        out.xml.literal("command", &[], &outcome.stdout);
+    } else if !outcome.stdout.is_empty() || !outcome.stderr.is_empty() {
         out.xml.open("command", &[("code", &code)]);
         for (source, text) in [("stdout", &outcome.stdout), ("stderr", &outcome.stderr)] {
             if !text.is_empty() {

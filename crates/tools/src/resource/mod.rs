@@ -7,6 +7,7 @@ mod digests;
 mod moves;
 mod parameters;
 mod queries;
+mod settings;
 mod why;
 
 use std::process::ExitCode;
@@ -81,6 +82,8 @@ const OPTIONS: &[Opt] = &[
     value('N', "node", "NODE", "The node"),
     flag('f', "force", "Force an operation that would otherwise be refused"),
     flag('Q', "quiet", "Print less output"),
+    old_value('G', "get-property", "get-property"),
+    old_value('S', "set-property", "set-property"),
     old_flag('c', "list-cts", "list-cts"),
     old_value('H', "host-uname", "node"),
     old_flag(NO_SHORT, "master", "promoted"),
@@ -106,7 +109,7 @@ pub const TABLE: Table = Table {
 };
 
 /// The commands; the last one given counts.
-const COMMANDS: [&str; 34] = [
+const COMMANDS: [&str; 36] = [
     "list",
     "list-raw",
     "list-operations",
@@ -126,7 +129,9 @@ const COMMANDS: [&str; 34] = [
     "why",
     "digests",
     "get-parameter",
+    "get-property",
     "set-parameter",
+    "set-property",
     "delete-parameter",
     "move",
     "ban",
@@ -198,7 +203,11 @@ fn verdict_alone(problem: Problem) -> Problem {
 fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
     let local = ["force-check", "validate"];
     let commands: Vec<&'static str> = COMMANDS.into_iter().chain(local).collect();
-    let command = given.last_of(&commands).unwrap_or("list");
+    let command = match given.last_of(&commands).unwrap_or("list") {
+        "get-property" => "get-parameter",
+        "set-property" => "set-parameter",
+        command => command,
+    };
     let takes_words = command.starts_with("force-") || matches!(command, "validate" | "digests");
     if given.has("expired") && command != "clear" {
         return Err(usage("--expired requires --clear or -U"));

@@ -15,7 +15,7 @@ const MULTIPLE: u8 = 109;
 
 /// Which set of a resource is meant; none for attributes of the element itself.
 fn tag(call: &Call<'_>) -> Option<&'static str> {
-    Some(match call.given.last_of(&["meta", "utilization", "element"]) {
+    Some(match call.given.last_of(&["meta", "utilization", "element", "get-property", "set-property"]) {
         Some("meta") => "meta_attributes",
         Some("utilization") => "utilization",
         Some(_) => return None,
@@ -43,7 +43,7 @@ pub fn values(call: &Call<'_>, id: &str, tag: &str) -> Vec<(String, String)> {
 /// Rule 5a.5.2, `-g`.
 pub fn get(call: &Call<'_>, out: &mut Output) -> Result<u8, Problem> {
     let id = call.resource()?;
-    let name = call.given.value("get-parameter").unwrap_or_default();
+    let name = call.given.value("get-parameter").or(call.given.value("get-property")).unwrap_or_default();
     let instance = call.instance(id);
     if active_nodes(call, id).len() > 1 {
         out.error(format!(
@@ -74,7 +74,8 @@ pub fn get(call: &Call<'_>, out: &mut Output) -> Result<u8, Problem> {
 
 pub fn set(call: &mut Call<'_>, out: &mut Output) -> Result<u8, Problem> {
     let id = call.resource()?.to_owned();
-    let name = call.given.value("set-parameter").unwrap_or_default().to_owned();
+    let name =
+        call.given.value("set-parameter").or(call.given.value("set-property")).unwrap_or_default().to_owned();
     let value = call.given.value("parameter-value").filter(|value| !value.is_empty()).map(str::to_owned);
     let value = value.ok_or_else(|| usage("You need to supply a value with the -v option"))?;
     let Some(tag) = tag(call) else {
