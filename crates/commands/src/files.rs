@@ -83,3 +83,8 @@ pub fn refuse_to_drop_plugins(cib: &xml::Document) -> Result<(), Problem> {
     );
     Err(Problem::new(crate::exit::CONFIG, text))
 }
+
+/// Lets all users read the files that this process creates from now on, whatever its umask was.
+pub fn make_new_files_public() {
+    rustix::process::umask(rustix::fs::Mode::from_bits_truncate(0o022));
+}

@@ -21,3 +21,10 @@ pub fn tell(text: impl std::fmt::Display) {
         eprintln!("{text}");
     }
 }
+
+/// Warns a person of arguments that have no effect.
+pub fn ignored(arguments: &[String]) {
+    for argument in arguments.iter().filter(|argument| !argument.is_empty()) {
+        tell(format_args!("warning: ignoring the argument '{argument}'"));
+    }
+}

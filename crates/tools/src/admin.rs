@@ -32,9 +32,7 @@ pub fn run(words: &[String]) -> ExitCode {
 
 fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
     let command = given.last_of(&["status", "pacemakerd", "dc_lookup", "nodes"]);
-    if let Some(word) = given.words.first() {
-        return Err(usage(format!("error: unexpected argument '{word}'")));
-    }
+    commands::hint::ignored(&given.words);
     match command {
         Some("nodes") => nodes(given, out),
         Some("status") => {
@@ -138,7 +136,7 @@ const KINDS: [(&str, &str); 3] = [
 ];
 
 fn nodes(given: &Given, out: &mut Output) -> Result<u8, Problem> {
-    let wanted = given.value("nodes").unwrap_or("all");
+    let wanted = given.value("nodes").filter(|kinds| !kinds.is_empty()).unwrap_or("all");
     let wanted: Vec<&str> = wanted.split(',').collect();
     let known = |word: &&str| *word == "all" || KINDS.iter().any(|(kind, _)| kind == word);
     if let Some(other) = wanted.iter().find(|word| !known(word)) {

@@ -62,7 +62,7 @@ fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
         return Err(usage("Command requires --name or --pattern argument"));
     }
     let name = name.unwrap_or_default();
-    let delay = given.value("delay").map(delay).transpose()?;
+    let delay = given.value("delay").filter(|text| !text.is_empty()).map(delay).transpose()?;
     if command == "update-both" && delay.is_none() {
         return Err(usage("--update-both needs a delay (-d TIME)"));
     }

@@ -41,6 +41,7 @@ pub const TABLE: Table = Table {
         flag('a', "all", "With --list-options: advanced and deprecated ones too"),
         old_flag('Q', "old-quiet", "quiet"),
         old_flag(NO_SHORT, "get-value", "query"),
+        old_flag(NO_SHORT, "delete-attr", "delete"),
         old_value(NO_SHORT, "attr-name", "name"),
         old_value(NO_SHORT, "attr-value", "update"),
         old_value(NO_SHORT, "attr-id", "id"),
@@ -114,9 +115,8 @@ fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
     if command == "list-options" {
         return super::listing::cluster_options(given, out);
     }
-    if let Some(word) = given.words.first() {
-        return Err(usage(format!("non-option ARGV-elements: {word}")));
-    }
+    // SAP HANA's agent passes two empty arguments for the local node
+    commands::hint::ignored(&given.words);
     if given.value("name").is_some() && given.value("pattern").is_some() {
         return Err(usage("Error: --name and --pattern cannot be used at the same time"));
     }
@@ -167,10 +167,9 @@ fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
 
 /// Rule 5a.6.1.
 fn section(given: &Given) -> Result<Section, Problem> {
-    let words = given.value("type").into_iter().chain(given.value("lifetime"));
     let mut section = None;
-    for word in words {
-        section = Some(match word {
+    for (_, word) in given.sequence(&["type", "lifetime"]) {
+        section = Some(match word.to_ascii_lowercase().as_str() {
             "crm_config" => Section::Options,
             "nodes" | "forever" => Section::Nodes,
             "status" | "reboot" => Section::Status,
@@ -195,21 +194,21 @@ fn section(given: &Given) -> Result<Section, Problem> {
     }))
 }
 
-/// The attribute's name; for a promotion score the resource's name without an instance number (rule 5a.6.5).
+/// The attribute's name; a promotion score keeps the instance number, which globally unique clones need (rule 5a.6.5).
 fn name(given: &Given) -> Result<Option<String>, Problem> {
-    if !given.has("promotion") {
+    if given.last_of(&["name", "promotion"]) != Some("promotion") {
         return Ok(given.value("name").map(str::to_owned));
     }
     let resource = given
         .value("promotion")
+        .filter(|resource| !resource.is_empty())
         .map(str::to_owned)
         .or_else(|| std::env::var("OCF_RESOURCE_INSTANCE").ok())
         .filter(|resource| !resource.is_empty())
         .ok_or_else(|| {
             usage("-p/--promotion must be called from an OCF resource agent or with a resource ID specified")
         })?;
-    let base = cib::base_name(&resource);
-    Ok(Some(format!("master-{base}")))
+    Ok(Some(format!("master-{resource}")))
 }
 
 // ---- where it is

@@ -44,6 +44,8 @@ Exit status: 0 done (with or without actions), 1 the transition failed, 64 wrong
     after_help = EXAMPLES
 )]
 pub struct Arguments {
+    #[arg(hide = true)]
+    ignored: Vec<String>,
     /// Calculate the transition and show it
     #[arg(short = 'R', long)]
     run: bool,
@@ -162,6 +164,7 @@ pub fn run(words: &[String]) -> ExitCode {
         Ok(arguments) => arguments,
         Err(code) => return code,
     };
+    commands::hint::ignored(&arguments.ignored);
     let outcome = match (check(&arguments), &arguments.profile) {
         (Err(problem), _) => Err(problem),
         (Ok(()), Some(folder)) => profile(folder, &arguments, words),

@@ -6,8 +6,12 @@ use commands::{Cause, Problem, Session};
 use xml::Document;
 use xml::xpath::literal;
 
-pub use cib::nvpair::clean_id;
 pub use commands::exit::NO_SUCH;
+
+/// An id for the configuration. Pacemaker's schema rejects a colon, as in the promotion score `master-db:0`.
+pub fn clean_id(text: &str) -> String {
+    cib::nvpair::clean_id(&text.replace(':', "."))
+}
 
 /// The node that an agent runs for, as the executor told it.
 pub fn node_of_environment() -> Option<String> {
@@ -33,12 +37,23 @@ pub fn named_node(given: Option<&str>) -> Option<String> {
 /// The node given, else the agent's, else the local one.
 pub fn node_name(session: &mut Session, given: Option<&str>) -> Result<String, Problem> {
     match named_node(given) {
+        Some(name) if given.is_some() => Ok(spelled_as_known(session, &name).unwrap_or(name)),
         Some(name) => Ok(name),
         None if session.is_live() => Ok(session.client()?.status()?.node),
         None => std::fs::read_to_string("/proc/sys/kernel/hostname")
             .map(|name| name.trim().to_owned())
             .map_err(|error| Problem::new(1, format!("cannot determine this host's name: {error}"))),
     }
+}
+
+/// The name of the node that differs from `name` at most in case. Errors are left to the request that follows.
+fn spelled_as_known(session: &mut Session, name: &str) -> Option<String> {
+    let found = select(session, "/cib/configuration/nodes/node|/cib/status/node_state", true).ok()??;
+    let names = elements(&found).into_iter().filter_map(|node| node.attr("uname"));
+    names
+        .filter(|known| known.eq_ignore_ascii_case(name))
+        .max_by_key(|known| *known == name)
+        .map(str::to_owned)
 }
 
 /// A node's id and whether the configuration lists it; by its name, or by its id.

@@ -72,12 +72,14 @@ pub fn run(words: &[String]) -> ExitCode {
 }
 
 fn check(given: &Given, out: &mut Output) -> Result<u8, Problem> {
-    if let Some(word) = given.words.first() {
+    let has_input = given.last_of(&["live-check", "xml-file", "xml-pipe", "xml-text"]).is_some();
+    if let Some(word) = given.words.first().filter(|_| !has_input) {
         return Err(Problem::new(
             exit::USAGE,
             format!("unexpected argument '{word}' (a file is given with -x)"),
         ));
     }
+    commands::hint::ignored(&given.words);
     let mut document = input(given)?;
     if document.name(document.root()) != "cib" {
         out.error("This tool can only check complete configurations (i.e. those starting with <cib>).");

@@ -22,6 +22,8 @@ pub const MASTER: Table = Table {
         flag('q', "quiet", "Show only the value"),
         old_flag('Q', "old-quiet", "quiet"),
         old_value('U', "node-uname", "node"),
+        old_value(NO_SHORT, "uname", "node"),
+        old_flag(NO_SHORT, "delete-attr", "delete"),
         value('i', "id", "ID", "Id of the attribute"),
         old_flag(NO_SHORT, "get-value", "query"),
         old_value(NO_SHORT, "attr-value", "update"),
@@ -43,6 +45,8 @@ pub const STANDBY: Table = Table {
         flag('q', "quiet", "Show only the value"),
         old_flag('Q', "old-quiet", "quiet"),
         old_value('U', "node-uname", "node"),
+        old_value(NO_SHORT, "uname", "node"),
+        old_flag(NO_SHORT, "delete-attr", "delete"),
         value('i', "id", "ID", "Id of the attribute"),
         old_flag(NO_SHORT, "get-value", "query"),
         old_value(NO_SHORT, "attr-value", "update"),
@@ -66,17 +70,28 @@ pub const FAILCOUNT: Table = Table {
         flag('q', "quiet", "Show only the number"),
         old_flag('Q', "old-quiet", "quiet"),
         old_value('U', "node-uname", "node"),
+        old_value(NO_SHORT, "uname", "node"),
+        old_flag(NO_SHORT, "delete-attr", "delete"),
         old_flag(NO_SHORT, "get-value", "query"),
         old_value(NO_SHORT, "resource-id", "resource"),
+        old_value(NO_SHORT, "attr-value", "update"),
+        // ignored
+        old_value('i', "attr-id", "attr-id"),
+        old_value('l', "lifetime", "lifetime"),
     ],
     examples: &["crm_failcount -G -r A -N node1", "crm_failcount -D -r A -N node1"],
 };
+
+/// An option's value. Pacemaker's wrappers are shell scripts, which drop surrounding blanks and treat an empty value as unset.
+fn filled<'g>(given: &'g Given, name: &str) -> Option<&'g str> {
+    given.value(name).map(str::trim).filter(|value| !value.is_empty())
+}
 
 /// Words for `crm_attribute` that are passed on as given.
 fn passed_on(given: &Given) -> Vec<String> {
     let mut words = Vec::new();
     for name in ["node", "id", "output-as", "output-to", "lifetime"] {
-        if let Some(value) = given.value(name) {
+        if let Some(value) = filled(given, name) {
             words.push(format!("--{name}={value}"));
         }
     }
@@ -88,7 +103,7 @@ fn passed_on(given: &Given) -> Vec<String> {
 
 fn command(given: &Given) -> Vec<String> {
     match given.last_of(&["query", "update", "delete"]) {
-        Some("update") => vec![format!("--update={}", given.value("update").unwrap_or_default())],
+        Some("update") => vec![format!("--update={}", filled(given, "update").unwrap_or_default())],
         Some(command) => vec![format!("--{command}")],
         None => vec!["--query".to_owned()],
     }
@@ -99,8 +114,7 @@ pub fn master(words: &[String]) -> ExitCode {
         Ok(given) => given,
         Err(code) => return code,
     };
-    let resource = given
-        .value("resource")
+    let resource = filled(&given, "resource")
         .map(str::to_owned)
         .or_else(|| std::env::var("OCF_RESOURCE_INSTANCE").ok())
         .filter(|resource| !resource.is_empty());
@@ -109,7 +123,7 @@ pub fn master(words: &[String]) -> ExitCode {
         return ExitCode::from(exit::ERROR);
     };
     let mut all = vec![format!("--promotion={resource}")];
-    if !given.has("lifetime") {
+    if filled(&given, "lifetime").is_none() {
         all.push("--lifetime=forever".to_owned());
     }
     all.extend(command(&given));
@@ -133,7 +147,7 @@ pub fn standby(words: &[String]) -> ExitCode {
         all.extend(passed_on(&given));
         all
     };
-    if given.has("lifetime") {
+    if filled(&given, "lifetime").is_some() {
         return attribute::run(&with(&[]));
     }
     match given.last_of(&["query", "update", "delete"]) {
@@ -155,7 +169,7 @@ pub fn standby(words: &[String]) -> ExitCode {
 
 fn is_set_forever(given: &Given) -> Result<bool, Problem> {
     let mut session = Session::open(None)?;
-    let node = xml::xpath::literal(&target::node_name(&mut session, given.value("node"))?);
+    let node = xml::xpath::literal(&target::node_name(&mut session, filled(given, "node"))?);
     let xpath = format!(
         "/cib/configuration/nodes/node[@uname={node} or @id={node}]//instance_attributes//nvpair[@name='standby']"
     );
@@ -169,11 +183,8 @@ pub fn failcount(words: &[String]) -> ExitCode {
 fn count_failures(given: &Given, out: &mut Output) -> Result<u8, Problem> {
     let resource =
         given.value("resource").ok_or_else(|| usage("Must supply a resource name with -r/--resource"))?;
-    let operation = given.value("operation");
-    if given.has("interval") && operation.is_none() {
-        return Err(usage("--interval needs --operation"));
-    }
-    let interval = match given.value("interval") {
+    let operation = filled(given, "operation");
+    let interval = match filled(given, "interval") {
         Some(text) => cib::value::parse_interval(text)
             .ok_or_else(|| usage(format!("Invalid value '{text}' for --interval: a duration is needed")))?,
         None => 0,
@@ -181,6 +192,9 @@ fn count_failures(given: &Given, out: &mut Output) -> Result<u8, Problem> {
     match given.value("update") {
         None => {}
         Some("0") => return forget(given, resource),
+        Some(other) if given.last_of(&["query", "delete"]).is_some() => {
+            eprintln!("crm_failcount: ignoring --update={other}: failures can only be set to 0");
+        }
         Some(other) => {
             return Err(usage(format!(
                 "Invalid value '{other}' for --update: failures can only be set to 0"
@@ -191,7 +205,7 @@ fn count_failures(given: &Given, out: &mut Output) -> Result<u8, Problem> {
         return forget(given, resource);
     }
     let mut session = Session::open(None)?;
-    let node = target::node_name(&mut session, given.value("node"))?;
+    let node = target::node_name(&mut session, filled(given, "node"))?;
     let attribute = match operation {
         Some(operation) => format!("fail-count-{resource}#{operation}_{interval}"),
         None => format!("fail-count-{resource}"),
@@ -230,16 +244,17 @@ fn sum(session: &mut Session, node: &str, attribute: &str, all: bool) -> Result<
 /// The same as a clean-up of the resource there.
 fn forget(given: &Given, resource: &str) -> Result<u8, Problem> {
     let mut session = Session::open(None)?;
-    let node = target::node_name(&mut session, given.value("node"))?;
+    let node = target::node_name(&mut session, filled(given, "node"))?;
     if !session.is_live() {
         eprintln!("Dry run: skipping clean-up of {resource} on {node} due to CIB_file");
         return Ok(0);
     }
-    let interval_ms = given.value("interval").and_then(cib::value::parse_interval);
+    let action = filled(given, "operation");
+    let interval_ms = action.and(filled(given, "interval")).and_then(cib::value::parse_interval);
     let operation = api::Operation::Cleanup {
         resource: Some(resource.to_owned()),
         node: Some(node),
-        action: given.value("operation").map(str::to_owned),
+        action: action.map(str::to_owned),
         interval_ms,
     };
     session.client()?.operate(&operation)?;

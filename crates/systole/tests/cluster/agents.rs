@@ -58,6 +58,35 @@ const LINES: &[(&str, i32, &str)] = &[
     ("crm_master -l reboot -v 15 && crm_master -G --quiet -l reboot", 0, "15\n"),
     ("crm_master -Q -l reboot -v 16 && crm_master -q -l reboot", 0, "16\n"),
     ("crm_master -l reboot -D && crm_master -G -q -l reboot", 105, ""),
+    ("crm_attribute '' '' -v 150 --promotion && crm_attribute -l reboot -n master-sql -G -q", 0, "150\n"),
+    ("crm_attribute -p '' -v 5 && crm_attribute --promotion= -G -q", 0, "5\n"),
+    ("OCF_RESOURCE_INSTANCE= crm_attribute -p '' -v 5", 64, ""),
+    (
+        "OCF_RESOURCE_INSTANCE=us:1 crm_attribute -p -v 6 && crm_attribute -l reboot -n master-us:1 -G -q",
+        0,
+        "6\n",
+    ),
+    ("crm_master -r us:0 -v ' 7' && crm_attribute -l forever -n master-us:0 -G -q", 0, "7\n"),
+    ("cibadmin -Q | grep -c 'id=\"nodes-1-master-us[.]0\"'", 0, "1\n"),
+    // loose forms that Pacemaker's tools accept
+    (
+        "crm_attribute -N NODE1 -t nodes -l Reboot -n k -v 1 && crm_attribute -l forever -t status -n k -G -q",
+        0,
+        "1\n",
+    ),
+    ("crm_attribute -l reboot -n k --delete-attr && crm_attribute -l reboot -n k -G -q", 105, ""),
+    ("crm_master --life reboot --upd 8 '' && crm_master --uname node1 -l reboot -q", 0, "8\n"),
+    ("crm_standby -N '' -v off && crm_standby --uname NODE1 -G", 0, "scope=nodes name=standby value=off\n"),
+    (
+        "crm_failcount -G -q -r vm -l reboot -i x -v 3 -I 10s && crm_failcount -G -q -r vm -n '' -I ''",
+        0,
+        "0\n0\n",
+    ),
+    ("attrd_updater -n k -U 1 -d '' ''", 0, ""),
+    ("crmadmin '' -q -N ''", 0, "node1\n"),
+    ("crm_mon -1 --include '' '' >/dev/null && crm_verify -L '' && crm_simulate -L '' >/dev/null", 0, ""),
+    ("crm_resource -r vm -S description -v x >/dev/null && crm_resource -r vm -G description", 0, "x\n"),
+    ("pcs --version --full | grep -c ' pcmk.resource.config.output-formats '", 0, "1\n"),
     // the attribute manager
     ("attrd_updater -n a -v 1", 0, ""),
     ("attrd_updater -n a -U 2 -d 0 -q", 0, ""),
@@ -133,6 +162,13 @@ fn rule_4_14_1_the_forms_that_agents_use() {
     let last_words: Vec<&str> =
         operations.lines().filter_map(|line| line.split_whitespace().last()).collect();
     assert!(!last_words.is_empty() && last_words.iter().all(|word| *word == "Done"), "{operations}");
+}
+
+#[test]
+fn rule_5a_6_5_a_globally_unique_clone_is_promoted() {
+    let unique = r#"<nvpair id="du" name="globally-unique" value="true"/><nvpair id="dp""#;
+    let host = Host::start(&CONFIGURATION.replace(r#"<nvpair id="dp""#, unique));
+    wait("the promotion", || host.run("crm_resource -r dbs -W").out.contains("Promoted").then_some(()));
 }
 
 #[test]

@@ -135,10 +135,12 @@ fn usage(message: impl Into<String>) -> Problem {
 
 impl<'g> Monitor<'g> {
     fn new(given: &'g Given, words: &'g [String]) -> Result<Monitor<'g>, Problem> {
-        if let Some(word) = given.words.first() {
-            return Err(usage(format!("unexpected argument '{word}' (see --help)")));
-        }
+        commands::hint::ignored(&given.words);
         let format = format(given)?;
+        if format == Format::Html {
+            // a web server must be able to read the page, even if an agent has started crm_mon
+            commands::files::make_new_files_public();
+        }
         let sections = sections(given, format)?;
         let interval = match given.value("interval") {
             None => Duration::from_secs(5),
@@ -331,7 +333,7 @@ fn sections(given: &Given, format: Format) -> Result<Sections, Problem> {
         sections.set_summary(false);
     }
     sections.times &= !given.has("quiet");
-    for (option, list) in given.sequence(&["include", "exclude"]) {
+    for (option, list) in given.sequence(&["include", "exclude"]).filter(|(_, list)| !list.is_empty()) {
         let changed = if option == "include" { sections.include(list) } else { sections.exclude(list) };
         changed.map_err(usage)?;
     }
