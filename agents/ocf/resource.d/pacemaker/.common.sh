@@ -2,8 +2,11 @@
 # Shared by the agents in this folder. Licence: GPL-2.0-or-later. Part of Systole.
 #
 # An agent declares its parameters, sets $marker and defines validate and update; then it calls main.
+# validate runs before every action that uses the parameters, and puts them into the form that the agent needs.
+# Only validate-all rejects a value. Other actions ignore it with a warning: exit code 6 would stop the resource on all nodes.
 # Parameters, attributes and state files have the names that Pacemaker's agents use, so a running resource is found again.
 
+[[ ${OCF_TRACE_RA:-} != 1 ]] || set -x
 export LC_ALL=C
 set -f
 readonly ERR_GENERIC=1 ERR_UNIMPLEMENTED=3 ERR_INSTALLED=5 ERR_CONFIGURED=6 NOT_RUNNING=7
@@ -24,14 +27,35 @@ fail() {
     echo "${OCF_EXIT_REASON_PREFIX:-ocf-exit-reason:}$2" >&2
     exit "$1"
 }
-invalid() { fail $ERR_CONFIGURED "$1"; }
+# invalid REASON: fails only in validate-all
+invalid() {
+    [[ $action != validate-all ]] || fail $ERR_CONFIGURED "$1"
+    echo "warning: $1" >&2
+}
 need_program() { command -v "$1" >/dev/null || fail $ERR_INSTALLED "$1 is not installed"; }
 
-need_integers() {
-    local name
-    for name; do
-        [[ ${param[$name]} =~ ^-?(0|[1-9][0-9]{0,9})$ ]] || invalid "$name must be an integer, not '${param[$name]}'"
-    done
+# integer NAME [FALLBACK]: makes ${param[NAME]} a plain decimal number, or else the fallback
+integer() {
+    if [[ ${param[$1]} =~ ^\ *([+-]?)0*([0-9]{1,10})\ *$ ]]; then
+        param[$1]=$((${BASH_REMATCH[1]}10#${BASH_REMATCH[2]}))
+    else
+        [[ -z ${param[$1]} ]] || invalid "$1 must be an integer, not '${param[$1]}'"
+        param[$1]=${2:-}
+    fi
+}
+
+# duration NAME FALLBACK: replaces ${param[NAME]} if the tools would reject it
+duration() {
+    [[ ${param[$1],,} =~ ^\ *\+?[0-9]+(\.[0-9]*)?\ *((s|m|us|h).*)?$ || ${param[$1]} =~ ^P[0-9YMWDTHS]+$ ]] && return
+    invalid "$1 must be a duration such as 5s, not '${param[$1]}'"
+    param[$1]=$2
+}
+
+# dampening DEFAULT: declares the delay of a health agent under both of its names, and sets ${param[dampening]}
+dampening() {
+    parameter dampening string "$1" 'Delay before a change takes effect' reloadable
+    parameter dampen string '' 'Another name for dampening' reloadable
+    param[dampening]=${OCF_RESKEY_dampening:-${param[dampen]:-$1}}
 }
 
 # parameter NAME TYPE DEFAULT DESCRIPTION [required | reloadable | unique]: sets ${param[NAME]}
@@ -101,7 +125,7 @@ main() {
         validate-all | reload-agent) validate ;;
         start | migrate_from | reload) validate; on_start; update ;;
         monitor) is_running || exit $NOT_RUNNING; validate; update ;;
-        stop | migrate_to) on_stop; rm -f "$marker" || fail $ERR_GENERIC "cannot remove $marker" ;;
+        stop | migrate_to) validate 2>/dev/null; on_stop; rm -f "$marker" || fail $ERR_GENERIC "cannot remove $marker" ;;
     esac
     exit 0
 }

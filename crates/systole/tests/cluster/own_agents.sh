@@ -1,5 +1,5 @@
 #!/bin/bash
-# own_agents.sh FOLDER: tests the agents in FOLDER against a running node. ping, smartctl and sysfs are stand-ins.
+# own_agents.sh FOLDER: tests the agents in FOLDER against a running node. ping, smartctl, DLM and sysfs are stand-ins.
 set -eEu
 trap 'echo "line $LINENO ${BASH_LINENO[*]}: $BASH_COMMAND" >&2' ERR
 agents=$1
@@ -26,8 +26,23 @@ for agent in ping attribute SysInfo HealthCPU HealthIOWait HealthSMART ifspeed C
 done
 
 put ping $'#!/bin/sh\ncase "$*" in *up) ;; *) exit 1 ;; esac'
-run 6 ping start
-run 6 ping start host_list=up multiplier=x
+run 6 ping validate-all
+run 0 ping start use_fping=0; has pingd 0
+run 0 ping validate-all host_list=up multiplier=0100 timeout=5S
+run 0 ping start host_list=up use_fping=0 multiplier=0100 timeout=5S; has pingd 100
+
+# only validate-all rejects a value
+put smartctl $'#!/bin/sh\necho "SMART Health Status: OK"'
+for row in ping:{multiplier,attempts,timeout,failure_score,dampen} SysInfo:{disk_unit,min_disk_free,delay} ifspeed:{weight_base,dampen} \
+    Health{CPU,IOWait}:{red_limit,dampening} HealthSMART:{temp_{warning,lower_limit,upper_limit},dampen}; do
+    values=(host_list=up use_fping=0 iface=a smartctl=smartctl)
+    run 0 "${row%:*}" validate-all "${values[@]}"
+    values+=("${row#*:}=1 x")
+    run 6 "${row%:*}" validate-all "${values[@]}"
+    for action in start monitor stop; do run 0 "${row%:*}" $action "${values[@]}" $again; done
+done
+attrd_updater -n '#health-cpu' -Y -d 0
+
 run 0 ping start 'host_list=up down also-up' use_fping=0 multiplier=100; has pingd 200; test -f ping-pingd
 run 1 ping monitor host_list=down use_fping=0 failure_score=1 timeout=500ms $again; has pingd 0
 run 0 ping stop; has pingd ''
@@ -40,6 +55,8 @@ run 0 attribute stop; has opa-r 0
 
 run 0 SysInfo start min_disk_free=1K; has '#health_disk' green; has arch "$(uname -m)"
 run 0 SysInfo monitor min_disk_free=900 disk_unit=P disks=/usr/bin $again; has '#health_disk' red; has usr_bin_free 0
+
+run 0 SysInfo monitor min_disk_free=10% disk_unit=GB $again; has '#health_disk' green
 
 run 0 HealthCPU start
 run 0 HealthCPU monitor yellow_limit=101 red_limit=0 $again; has '#health-cpu' yellow
@@ -63,12 +80,38 @@ run 0 ifspeed monitor iface=c $again; has ifspeed 0
 
 files=("pidfile=$PWD/mon.pid" "htmlfile=$PWD/mon.html")
 trap 'run 0 ClusterMon stop "${files[@]}"' EXIT
-run 0 ClusterMon start "${files[@]}"
+run 6 ClusterMon validate-all update=soon
+(umask 026; run 0 ClusterMon start "${files[@]}" update=30s)
 timeout 60 sh -c 'until grep -qs node1 mon.html; do sleep 0.1; done'
-run 0 ClusterMon monitor "${files[@]}"
+[ "$(stat -c %a mon.html)" = 644 ]
+run 0 ClusterMon monitor "${files[@]}" update=30s
 run 0 ClusterMon stop "${files[@]}"
 echo $$ >mon.pid
 run 7 ClusterMon monitor "${files[@]}"
+
+# with stand-ins for all that controld changes on a host; the kernel then lacks the module, or the daemon is not found
+mkdir dlm
+for program in dlm_controld modprobe mount mountpoint mkdir stonith_admin; do put dlm/$program '#!/bin/sh'; done
+put dlm/pidof $'#!/bin/sh\ntest -e dlm/runs'
+put dlm/dlm_tool $'#!/bin/sh\ncat "dlm/$1"'
+put dlm/attrd_updater $'#!/bin/sh\necho "$*" >dlm/update'
+(
+    PATH=$PWD/dlm:$PATH
+    crm_attribute -n stonith-enabled -D
+    crm_attribute -n fencing-enabled -v false
+    run 6 controld start
+    for name in allow_fencing_disabled allow_stonith_disabled; do
+        [[ $(env OCF_RESKEY_$name=true "$agents/controld" start 2>&1 || :) =~ 'no dlm module'|'exited right after' ]]
+    done
+    touch dlm/{runs,status,ls}; run 0 controld monitor
+    echo 'new status wait fencing' >dlm/ls; run 1 controld monitor
+    put dlm/stonith_admin $'#!/bin/sh\necho \'<fence_event status="pending"/>\''; run 0 controld monitor
+
+    run 0 HealthIOWait monitor dampening=7s $again; grep -e '--delay 7s' dlm/update
+    run 0 HealthIOWait monitor dampen=8s $again; grep -e '--delay 8s' dlm/update
+)
+
+run 0 Stateful notify envfile=dump notify_delay=0.1; grep '### notify' dump
 
 # state files of Pacemaker's agents
 touch Dummy-r.state; run 0 Dummy monitor
