@@ -67,12 +67,22 @@ impl Patchset {
         if changes.is_empty() {
             return None;
         }
-        Some(Patchset {
+        let mut patch = Patchset {
             source: options.versions.then(|| Version::of(source)),
             target: options.versions.then(|| Version::of(target)),
-            digest: options.digest.then(|| digest::versioned(target)),
+            digest: None,
             changes,
-        })
+        };
+        patch.digest = options.digest.then(|| patch.digest_of_result(source, target));
+        Some(patch)
+    }
+
+    /// The digest that is checked after the patch set is applied. The result may differ from `target` in the order of
+    /// attributes and comments.
+    fn digest_of_result(&self, source: &Document, target: &Document) -> String {
+        let mut result = source.clone();
+        let missing = diff::apply(&mut result, &diff::normalize(source, &self.changes));
+        digest::versioned(if missing.is_empty() { &result } else { target })
     }
 
     // ---- XML form

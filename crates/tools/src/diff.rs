@@ -96,14 +96,6 @@ fn compare(original: &Document, new: &Document, given: &Given, out: &mut Output)
     }
     let options = Options { versions: !given.has("no-version"), digest: given.has("cib") };
     let Some(patch) = Patchset::classic(original, new, options) else { return Ok(0) };
-    if options.digest
-        && commands::hint::is_read()
-        && (Patchset { source: None, ..patch.clone() }).apply(original).is_err()
-    {
-        commands::hint::tell(
-            "This patch will fail its digest check, because attributes or comments changed their order. Omit --cib.",
-        );
-    }
     let text = patch.to_document().to_pretty();
     out.block(&text);
     out.xml.literal("patchset", &[], &text);
