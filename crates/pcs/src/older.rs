@@ -5,6 +5,9 @@ use change::clones::{clone_around, is_promotable};
 
 use crate::words::Options;
 
+/// The words that begin a part of `resource create`.
+pub const KEYWORDS: [&str; 6] = ["op", "meta", "clone", "promotable", "bundle", "group"];
+
 /// The same command as it is typed today; `None`: it is none of the old ones.
 pub fn today(words: &[String]) -> Option<Vec<String>> {
     let typed: Vec<&str> = words.iter().map(String::as_str).collect();
@@ -34,8 +37,13 @@ pub fn today(words: &[String]) -> Option<Vec<String>> {
 }
 
 /// Rewrites `master`, `--master` and `--clone` in the words after `resource create ID AGENT`. Options that follow them
-/// belong to the clone, and with `--master` so do the meta attributes.
-pub fn clone_keywords(words: &[String], options: &Options) -> Vec<String> {
+/// belong to the clone, and with `--master` so do the meta attributes. The flags may also stand in the middle of the
+/// primitive's options, so those stay with it: see [`sort_out`].
+pub fn clone_keywords(
+    words: &[String],
+    options: &Options,
+    is_parameter: &dyn Fn(&str) -> bool,
+) -> Vec<String> {
     let mut new = words.to_vec();
     for (at, word) in new.iter_mut().enumerate() {
         let is_id = at > 0
@@ -47,10 +55,32 @@ pub fn clone_keywords(words: &[String], options: &Options) -> Vec<String> {
     for (flag, keyword) in [("--clone", "clone"), ("--master", "promotable")] {
         if options.flag(flag) {
             let at = options.words_before_clone.checked_sub(4).filter(|at| *at < words.len());
-            new.insert(at.unwrap_or(words.len()), keyword.to_owned());
+            new = sort_out(&new, at.unwrap_or(words.len()), keyword, is_parameter);
         }
     }
     new
+}
+
+/// Inserts the keyword of a flag that stood before the word `at`. Of the words after it, the agent's parameters and the
+/// rest of an operation stay with the primitive.
+fn sort_out(words: &[String], at: usize, keyword: &str, is_parameter: &dyn Fn(&str) -> bool) -> Vec<String> {
+    let is_keyword = |word: &&String| KEYWORDS.contains(&word.as_str());
+    let section = words[..at].iter().rfind(is_keyword).map(String::as_str);
+    let end = at + words[at..].iter().take_while(|word| !is_keyword(word)).count();
+    let (mut parameters, mut kept, mut of_clone) = (Vec::new(), words[..at].to_vec(), Vec::new());
+    for (index, word) in words.iter().enumerate().take(end).skip(at) {
+        let name = word.split_once('=').map(|(name, _)| name);
+        // a word without `=` is an action if an option of an operation follows, and otherwise the clone's id
+        let option = name.or_else(|| Some(words.get(index + 1)?.split_once('=')?.0));
+        let list = match section {
+            Some("op") if option.is_some_and(|it| change::operations::OPTIONS.contains(&it)) => &mut kept,
+            _ if !name.is_some_and(is_parameter) => &mut of_clone,
+            None | Some("meta") => &mut kept,
+            Some(_) => &mut parameters,
+        };
+        list.push(word.clone());
+    }
+    [&parameters[..], &kept, &[keyword.to_owned()], &of_clone, &words[end..]].concat()
 }
 
 /// Replaces `NAME-master`, the id that pcs 0.9 gave to the promotable clone of NAME, unless something has that name.

@@ -5,6 +5,7 @@ use change::creation::{Layout, Parent, Primitive};
 use change::groups::Beside;
 use change::operations::{Defaults, Operation};
 use change::{Change, Configuration};
+use cib::options::RESOURCE_META_ATTRIBUTES;
 
 use super::agent::resolve_agent;
 use super::op::read_several as read_operations;
@@ -22,12 +23,22 @@ pub struct Typed {
 
 impl Typed {
     pub fn read(words: &[String], options: &Options, family: Family) -> Result<Typed> {
+        Typed::read_for_agent(words, options, family, &|_| false)
+    }
+
+    /// `is_parameter` tells the agent's parameters from the clone's options after `--clone` or `--master`.
+    fn read_for_agent(
+        words: &[String],
+        options: &Options,
+        family: Family,
+        is_parameter: &dyn Fn(&str) -> bool,
+    ) -> Result<Typed> {
         let keywords: &[&str] = match family {
-            Family::Resource => &["op", "meta", "clone", "promotable", "bundle", "group"],
+            Family::Resource => &crate::older::KEYWORDS,
             Family::Stonith => &["op", "meta"],
         };
         let words = &if family == Family::Resource {
-            crate::older::clone_keywords(words, options)
+            crate::older::clone_keywords(words, options, is_parameter)
         } else {
             words.to_vec()
         };
@@ -100,7 +111,15 @@ pub fn create(
     family: Family,
 ) -> Result<Told> {
     let [id, agent, rest @ ..] = words else { return Err(Failure::words()) };
-    let typed = Typed::read(rest, options, family)?;
+    let metadata = std::cell::LazyCell::new(|| {
+        catalog.metadata(&resolve_agent(catalog, agent, false, &mut Told::default()).ok()?).ok()
+    });
+    let is_parameter = |name: &str| {
+        let is_declared = metadata.iter().flat_map(|it| &it.parameters).any(|it| it.name == name);
+        // with --force, an agent takes parameters that it does not declare
+        is_declared || options.force && cib::options::find(RESOURCE_META_ATTRIBUTES, name).is_none()
+    };
+    let typed = Typed::read_for_agent(rest, options, family, &is_parameter)?;
     Told::of(|told| {
         refuse_remote(agent, &typed.meta, options.force, told)?;
         make(configuration, catalog, (id, agent), typed, options, family, told)
