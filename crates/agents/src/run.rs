@@ -30,6 +30,14 @@ const NAGIOS_PAUSE: Duration = Duration::from_secs(2);
 /// Number of parameters of a fence run or resource whose secret could not be read.
 type Secrets<'a> = Result<Cow<'a, BTreeMap<String, String>>, ()>;
 
+impl Outcome {
+    /// The texts that explain the result.
+    pub fn messages(&mut self) -> impl Iterator<Item = &mut String> {
+        let has_failed = self.status != Status::Done || self.exit_code != 0;
+        [&mut self.stderr, &mut self.exit_reason].into_iter().chain(has_failed.then_some(&mut self.stdout))
+    }
+}
+
 impl Agents {
     /// Runs a resource agent once.
     pub async fn run(&self, run: &Run, control: Control) -> Outcome {
@@ -48,27 +56,41 @@ impl Agents {
                 "a fence agent is run with a fencing action, not as a resource agent",
             ),
         };
-        self.mask_secrets(outcome, &run.resource, &run.parameters)
+        self.mask_secrets(outcome, &run.agent.kind, &run.resource, &run.parameters, &[])
     }
 
-    /// Agents quote their parameters in error messages, which go to the log, the events and the CIB's status.
-    fn mask_secrets(
+    /// Agents quote their parameters in error messages, which go to the log, the events and the CIB's status. `private`
+    /// names further secret parameters. The standard output of a successful run is an answer, and stays as it is.
+    pub fn mask_secrets(
         &self,
         mut outcome: Outcome,
+        agent: &str,
         resource: &str,
         parameters: &BTreeMap<String, String>,
+        private: &[String],
     ) -> Outcome {
-        if outcome.stderr.is_empty() {
+        if outcome.messages().all(|text| text.is_empty()) {
             return outcome;
         }
-        let secret = |(name, value): (&String, &String)| match value.as_str() {
-            api::STASHED => self.secret(resource, name),
-            _ => api::sounds_secret(name).then(|| value.clone()),
-        };
-        let secrets: Vec<String> = parameters.iter().filter_map(secret).collect();
-        for text in [&mut outcome.stderr, &mut outcome.exit_reason] {
-            *text = api::mask_values(text, secrets.iter().map(String::as_str));
+        let mut secrets = api::SecretValues::default();
+        let (hidden, public): (Vec<_>, Vec<_>) = parameters.iter().partition(|(name, value)| {
+            *value == api::STASHED || api::sounds_secret(name) || private.contains(name)
+        });
+        for (name, value) in hidden {
+            let stashed = (value == api::STASHED).then(|| self.secret(resource, name)).flatten();
+            secrets.add(name, stashed.as_ref().unwrap_or(value));
+            secrets.add_urls(stashed.as_ref().unwrap_or(value));
         }
+        public.iter().for_each(|(_, value)| secrets.add_urls(value));
+        for (name, value) in public {
+            match name.starts_with("CRM_meta_") {
+                true => secrets.allow(value),
+                false => secrets.allow_parameter(name, value),
+            }
+        }
+        let names = parameters.keys().map(String::as_str);
+        names.chain([agent, resource]).for_each(|word| secrets.allow(word));
+        outcome.messages().for_each(|text| *text = secrets.mask(&api::mask_urls(text)));
         outcome
     }
 
@@ -209,7 +231,7 @@ impl Agents {
             Err(refusal) => return refusal,
         };
         let outcome = fence_outcome(outcome(ended, "Fence agent", run.timeout, |code| code));
-        self.mask_secrets(outcome, &run.device, &pairs)
+        self.mask_secrets(outcome, &run.agent, &run.device, &pairs, &[])
     }
 
     /// How a fence agent is run that reads its parameters from standard input; `input` has its secrets filled in.
@@ -250,7 +272,7 @@ impl Agents {
         spec.identity = identity;
         let ended = process::execute(&spec, Control::default()).await;
         let outcome = outcome(ended, "Alert agent", timeout, |code| code);
-        self.mask_secrets(outcome, "", &environment.iter().cloned().collect())
+        self.mask_secrets(outcome, "", "", &environment.iter().cloned().collect(), &[])
     }
 
     /// Common part of every run (rule 4.2.1). `arguments`: the action for agents of classes `ocf` and `lsb`, nothing

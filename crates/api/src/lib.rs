@@ -18,7 +18,9 @@ use serde::{Deserialize, Serialize};
 
 pub use change::{Change, ChangesQuery, Difference, DifferenceKind, Patches, Undo, encoded, plain};
 pub use failover::{Failover, LossForecast, Recovery, Silence};
-pub use secret::{MASKED, STASHED, mask_values, sounds_secret};
+pub use secret::{
+    MASKED, STASHED, SecretValues, is_masked, mask_urls, sounds_secret, stands_for, url_passwords,
+};
 pub use session::{Rights, SESSION_HEADER, Session, SignIn};
 
 /// Path prefix of this version of the interface.

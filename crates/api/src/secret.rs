@@ -1,5 +1,11 @@
 //! Parameters whose values are left out of the history, console pages, reports and logs.
 
+mod urls;
+mod values;
+
+pub use urls::{mask_urls, url_passwords};
+pub use values::SecretValues;
+
 /// Shown in place of a secret. As input it means "keep the stored value".
 pub const MASKED: &str = "******";
 
@@ -14,9 +20,6 @@ const PARTS: [&str; 8] =
 const LAST_WORDS: [&str; 10] =
     ["pass", "pw", "pwd", "token", "community", "cookie", "kg", "psk", "authkey", "credentials"];
 
-/// Shorter values would mask ordinary words.
-const SHORTEST: usize = 4;
-
 /// Whether the value of a parameter of this name is a secret, as far as the name tells.
 pub fn sounds_secret(name: &str) -> bool {
     let name = name.to_lowercase();
@@ -25,13 +28,15 @@ pub fn sounds_secret(name: &str) -> bool {
     PARTS.iter().any(|part| joined.contains(part)) || words.last().is_some_and(|it| LAST_WORDS.contains(it))
 }
 
-/// The text with a mask wherever it has one of these values. Values shorter than four bytes stay.
-pub fn mask_values<'v>(text: &str, values: impl IntoIterator<Item = &'v str>) -> String {
-    let mut found: Vec<&str> =
-        values.into_iter().filter(|value| value.len() >= SHORTEST && text.contains(value)).collect();
-    // a secret that contains another one goes first
-    found.sort_by_key(|value| std::cmp::Reverse(value.len()));
-    found.into_iter().fold(text.to_owned(), |text, value| text.replace(value, MASKED))
+/// Whether a value in input stands for a stored one: it is the mask, or has a URL whose password is.
+pub fn is_masked(value: &str) -> bool {
+    value == MASKED || value.contains(MASKED) && url_passwords(value).any(|at| &value[at] == MASKED)
+}
+
+/// Whether a masked value may stand for this stored one. A masked URL must be unchanged, so that a password is never sent
+/// to another host by accident.
+pub fn stands_for(masked: &str, stored: &str) -> bool {
+    masked == MASKED || mask_urls(stored) == masked
 }
 
 #[cfg(test)]

@@ -7,10 +7,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use xml::{Document, NodeId};
 
-use crate::mask::sounds_secret;
-
-/// What is told of a secret.
-const SECRET: &str = "(secret)";
+use crate::mask::{Mask, SECRET, is_masked, mask_urls, sounds_secret};
 
 /// One difference.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -67,6 +64,15 @@ type Objects = BTreeMap<(String, String), BTreeMap<String, Vec<String>>>;
 
 /// All differences between the configurations of two CIBs: what went, what came, what changed.
 pub fn differences(before: &Document, after: &Document) -> Vec<Difference> {
+    let mut mask = Mask::default();
+    mask.add_recorded_private(before);
+    let mut found = stored_differences(before, after);
+    found.iter_mut().for_each(|it| it.hide_values(|name| mask.is_secret(name)));
+    found
+}
+
+/// The differences as the history stores them. Private parameters are hidden only when it is read.
+pub fn stored_differences(before: &Document, after: &Document) -> Vec<Difference> {
     let (old, new) = (objects(before, after), objects(after, before));
     let only_in = |these: &Objects, others: &Objects, what: What| -> Vec<Difference> {
         let keys = these.keys().filter(|key| !others.contains_key(*key) && !key.1.is_empty());
@@ -180,12 +186,12 @@ fn note(document: &Document, element: NodeId, owner: &(String, String), objects:
 }
 
 impl Difference {
-    /// Hides both values if this is about a setting whose name `is_secret` accepts.
+    /// Hides both values if this is about a setting whose name `is_secret` accepts, and otherwise the passwords in URLs.
     pub fn hide_values(&mut self, is_secret: impl Fn(&str) -> bool) {
-        if let What::Setting { name, before, after } = &mut self.what
-            && is_secret(name)
-        {
-            before.iter_mut().chain(after).for_each(|value| *value = SECRET.to_owned());
+        if let What::Setting { name, before, after } = &mut self.what {
+            for value in before.iter_mut().chain(after) {
+                *value = if is_secret(name) { SECRET.to_owned() } else { mask_urls(value).into_owned() };
+            }
         }
     }
 
@@ -227,7 +233,9 @@ impl fmt::Display for Difference {
             What::Setting { name, before, after } => {
                 let subject = subject(&self.kind, &self.id);
                 match (before, after) {
-                    (Some(before), Some(after)) if before == SECRET && after == SECRET => {
+                    (Some(before), Some(after))
+                        if before == after && (after == SECRET || is_masked(after)) =>
+                    {
                         write!(f, "{subject}: {name}={after} (changed)")
                     }
                     (Some(before), Some(after)) => write!(f, "{subject}: {name}={after} (was {before})"),

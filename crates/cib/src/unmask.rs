@@ -1,20 +1,24 @@
 //! Masks in input (rule 5c.9.4): a value `******` keeps the stored value of the same parameter of the same object, and
 //! is refused if there is none. It never takes a value from another name or object, or one that the user may not read.
+//! A URL with a masked password is treated alike, and must otherwise be unchanged.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use api::url_passwords;
 use xml::{Document, Element};
 
 use crate::acl::{self, User};
-use crate::mask::MASKED;
+use crate::mask::{MASKED, is_masked, mask_urls, stands_for};
 use crate::operation::Prepared;
 use crate::{Edit, Refusal, RefusalCode, Version, difference, edit};
 
-/// The error message for a mask that has no stored value.
+/// The error message for a masked value that has no stored one.
 #[must_use]
-pub fn no_stored_value(name: &str, owner: &str) -> String {
+pub fn no_stored_value(name: &str, owner: &str, value: &str) -> String {
+    let what = if value == MASKED { "is" } else { "has a new or changed URL whose password is" };
     format!(
-        "{name} of {owner} is the mask {MASKED}, and there is no stored value to keep: give the real value"
+        "{name} of {owner} {what} the mask {MASKED}, and there is no stored value to keep: give the real value"
     )
 }
 
@@ -23,14 +27,15 @@ pub fn no_stored_value(name: &str, owner: &str) -> String {
 /// # Errors
 /// A mask has no stored value, or several. `edited` is unchanged then.
 pub fn document(stored: &Document, edited: &mut Document) -> Result<(), Refusal> {
-    let masked: Vec<Element<'_>> = pairs(edited).filter(|pair| value(*pair) == MASKED).collect();
+    let masked: Vec<Place<'_>> = places(edited).filter(|place| is_masked(place.value)).collect();
     if masked.is_empty() {
         return Ok(());
     }
     let stored = Stored::of(stored);
-    let values = masked.into_iter().map(|pair| Ok((pair.id(), stored.value_for(pair)?)));
-    for (pair, value) in values.collect::<Result<Vec<_>, Refusal>>()? {
-        edited.set_attribute(pair, "value", &value);
+    let values =
+        masked.iter().map(|it| Ok((it.element.id(), it.name.to_owned(), stored.value_for(*it, it.value)?)));
+    for (element, name, value) in values.collect::<Result<Vec<_>, Refusal>>()? {
+        edited.set_attribute(element, &name, &value);
     }
     Ok(())
 }
@@ -53,10 +58,15 @@ pub fn request(cib: &Document, mut request: Edit, user: Option<&User>) -> Result
     let numbered =
         result_of(cib, &substitute(&request, |number| format!("{MASKED}{number}{MASKED}"))?, user)?;
     let mut values = BTreeMap::new();
-    for pair in pairs(&numbered) {
-        let number = value(pair).strip_prefix(MASKED).and_then(|rest| rest.strip_suffix(MASKED));
-        if let Some(number) = number.and_then(|number| number.parse::<usize>().ok()) {
-            values.insert(number, xml::escape_attribute(&stored.value_for(pair)?).replace('\'', "&apos;"));
+    let escaped = |value: &str| xml::escape_attribute(value).replace('\'', "&apos;");
+    for place in places(&numbered) {
+        let numbers: Vec<_> = url_passwords(place.value).map(|at| number_of(&place.value[at])).collect();
+        if let Some(number) = number_of(place.value).filter(|_| place.is_pair()) {
+            values.insert(number, escaped(&stored.value_for(place, MASKED)?));
+        } else if numbers.iter().any(Option::is_some) {
+            let value = stored.value_for(place, &mask_urls(place.value))?;
+            let passwords = numbers.into_iter().zip(url_passwords(&value));
+            values.extend(passwords.filter_map(|(number, at)| Some((number?, escaped(&value[at])))));
         }
     }
     if values.values().all(|value| value == MASKED) {
@@ -65,6 +75,11 @@ pub fn request(cib: &Document, mut request: Edit, user: Option<&User>) -> Result
     let resolved =
         substitute(&request, |number| values.remove(&number).unwrap_or_else(|| MASKED.to_owned()))?;
     Ok(Edit::Expecting(Version::of(cib).into(), Box::new(resolved)))
+}
+
+/// The number of a numbered mask.
+fn number_of(text: &str) -> Option<usize> {
+    text.strip_prefix(MASKED)?.strip_suffix(MASKED)?.parse().ok()
 }
 
 /// The XML texts that a request stores.
@@ -81,7 +96,8 @@ fn inputs(request: &mut Edit) -> impl Iterator<Item = &mut String> {
 /// Character references may spell a mask too.
 fn has_mask(xml: &str) -> bool {
     xml.contains(MASKED)
-        || xml.contains("&#") && Document::parse(xml).is_ok_and(|it| pairs(&it).any(|it| value(it) == MASKED))
+        || xml.contains("&#")
+            && Document::parse(xml).is_ok_and(|it| places(&it).any(|it| is_masked(it.value)))
 }
 
 /// Replaces the masks, numbered from 1. It works on the text, so that errors keep the line numbers of the user's file.
@@ -112,12 +128,28 @@ fn result_of(cib: &Document, request: &Edit, user: Option<&User>) -> Result<Docu
     Ok(result)
 }
 
-fn pairs(document: &Document) -> impl Iterator<Item = Element<'_>> {
-    document.root_element().descendants().filter(|it| it.name() == "nvpair" && it.attr("value").is_some())
+/// An attribute that can hold a secret.
+#[derive(Clone, Copy)]
+struct Place<'d> {
+    element: Element<'d>,
+    name: &'d str,
+    value: &'d str,
 }
 
-fn value(pair: Element<'_>) -> &str {
-    pair.attr("value").unwrap_or_default()
+impl Place<'_> {
+    fn is_pair(self) -> bool {
+        self.element.name() == "nvpair" && self.name == "value"
+    }
+}
+
+/// The values of pairs, and other attributes with a password in a URL, such as the recipient of an alert. Exit reasons
+/// are not input: their masks are meant as they are.
+fn places(document: &Document) -> impl Iterator<Item = Place<'_>> {
+    let all = document
+        .root_element()
+        .descendants()
+        .flat_map(|element| element.attributes().map(move |(name, value)| Place { element, name, value }));
+    all.filter(|it| it.is_pair() || it.name != "exit-reason" && url_passwords(it.value).next().is_some())
 }
 
 /// Identifies a parameter without the ids of its pair and set, which the crm language and pcs generate differently.
@@ -131,9 +163,10 @@ struct Parameter {
 }
 
 impl Parameter {
-    fn of(pair: Element<'_>) -> Parameter {
+    fn of(place: Place<'_>) -> Parameter {
+        let pair = place.element;
         let (mut owner, mut tags) = ("", Vec::new());
-        for above in std::iter::successors(pair.parent(), |it| it.parent()) {
+        for above in std::iter::successors(Some(pair), |it| it.parent()) {
             if above.name() == "configuration" {
                 break;
             }
@@ -143,34 +176,40 @@ impl Parameter {
                 break;
             }
         }
-        Parameter { name: pair.attr("name").unwrap_or_default().to_owned(), owner: owner.to_owned(), tags }
+        let name = if place.is_pair() { pair.attr("name").unwrap_or_default() } else { place.name };
+        Parameter { name: name.to_owned(), owner: owner.to_owned(), tags }
     }
 }
 
 /// The pairs of a CIB. A parameter has several if it is in several sets, operations or recipients.
-struct Stored<'d>(BTreeMap<Parameter, Vec<Element<'d>>>);
+struct Stored<'d>(BTreeMap<Parameter, Vec<Place<'d>>>);
 
 impl<'d> Stored<'d> {
     fn of(document: &'d Document) -> Stored<'d> {
-        let mut all: BTreeMap<Parameter, Vec<Element<'d>>> = BTreeMap::new();
-        pairs(document).for_each(|pair| all.entry(Parameter::of(pair)).or_default().push(pair));
+        let mut all: BTreeMap<Parameter, Vec<Place<'d>>> = BTreeMap::new();
+        places(document).for_each(|it| all.entry(Parameter::of(it)).or_default().push(it));
         Stored(all)
     }
 
-    fn value_for(&self, pair: Element<'_>) -> Result<String, Refusal> {
-        let parameter = Parameter::of(pair);
+    /// The stored value for a place whose value is `masked`.
+    fn value_for(&self, place: Place<'_>, masked: &str) -> Result<String, Refusal> {
+        let (pair, parameter) = (place.element, Parameter::of(place));
         let Parameter { name, owner, .. } = &parameter;
         let mut candidates = self.0.get(&parameter).cloned().unwrap_or_default();
+        candidates.retain(|it| stands_for(masked, it.value));
+        if candidates.is_empty() && place.name == "description" {
+            return Ok(masked.to_owned());
+        }
         // content goes before ids: generated ids shift when a set or recipient is removed
         if !narrow(&mut candidates, pair, holder) && !narrow(&mut candidates, pair, holder_id) {
-            return Err(Refusal::new(RefusalCode::MaskedValue, no_stored_value(name, owner)));
+            return Err(Refusal::new(RefusalCode::MaskedValue, no_stored_value(name, owner, masked)));
         }
         for property in [conditions, interval, holder_id, set_id, pair_id] {
             narrow(&mut candidates, pair, property);
         }
         match candidates.split_first() {
-            Some((first, others)) if others.iter().all(|it| value(*it) == value(*first)) => {
-                Ok(value(*first).to_owned())
+            Some((first, others)) if others.iter().all(|it| it.value == first.value) => {
+                Ok(first.value.to_owned())
             }
             _ => Err(Refusal::new(
                 RefusalCode::MaskedValue,
@@ -184,13 +223,15 @@ impl<'d> Stored<'d> {
 
 /// Keeps the candidates that share a property with `pair`. If none does, all stay and the result is false.
 fn narrow(
-    candidates: &mut Vec<Element<'_>>,
+    candidates: &mut Vec<Place<'_>>,
     pair: Element<'_>,
     property: fn(Element<'_>) -> Vec<&str>,
 ) -> bool {
-    let wanted = property(pair);
-    let is_found = candidates.iter().any(|it| property(*it) == wanted);
-    candidates.retain(|it| !is_found || property(*it) == wanted);
+    // a recipient may be a masked URL itself
+    let wanted: Vec<Cow<'_, str>> = property(pair).into_iter().map(mask_urls).collect();
+    let shares = |it: &Place<'_>| property(it.element).into_iter().map(mask_urls).eq(wanted.iter().cloned());
+    let is_found = candidates.iter().any(shares);
+    candidates.retain(|it| !is_found || shares(it));
     is_found
 }
 

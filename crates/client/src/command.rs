@@ -48,7 +48,10 @@ fn told(program: String, words: &[String]) -> String {
             _ if names_secret && value_of(word).is_some() => {
                 format!("{}{SECRET}", value_of(word).unwrap_or_default())
             }
-            _ => without_secret(word).unwrap_or_else(|| shell_word(word)),
+            _ => {
+                let word = api::mask_urls(word);
+                without_secret(&word).unwrap_or_else(|| shell_word(&word))
+            }
         };
         line.push(' ');
         line.push_str(&shown);

@@ -9,7 +9,7 @@ mod secrets;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use cib::difference::{Difference, differences};
+use cib::difference::{Difference, stored_differences};
 use cib::origin::may_be_hook;
 use cib::patchset::{Options, Patchset};
 use serde::{Deserialize, Serialize};
@@ -99,7 +99,7 @@ impl ConfigurationChange {
             command: made.client.command.as_ref().map(|it| secrets::mask_command(it, made)),
             node: made.node.to_owned(),
             version: made.version.clone(),
-            differences: differences(made.before, made.after),
+            differences: stored_differences(made.before, made.after),
             patches: Some(Patches { forward, backward }),
         };
         entry.agent = made.client.agent.clone().or_else(|| entry.probable_hook());

@@ -18,6 +18,11 @@ pub fn replace_private_file<T: AsRef<[u8]> + ?Sized>(path: &Path, text: &T) -> R
     replace(path, text.as_ref(), 0o600)
 }
 
+/// A temporary directory that only its owner can enter, for copies of the CIB and of logs.
+pub fn private_directory() -> std::io::Result<tempfile::TempDir> {
+    tempfile::Builder::new().permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700)).tempdir()
+}
+
 /// `mode` is that of a new file.
 fn replace(path: &Path, text: &[u8], mode: u32) -> Result<(), Problem> {
     crate::copies::refuse_to_write(path)?;

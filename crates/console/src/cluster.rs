@@ -176,7 +176,8 @@ fn read(path: &Path) -> Result<Arc<Picture>, Problem> {
     let mut document = parse(read_file(path)?)?;
     // one that cannot be upgraded is shown as far as it is understood
     let _ = cib::upgrade::upgrade(&mut document);
-    Ok(Arc::new(Picture::new(document, None, Arc::default(), secrets::mask(&[], None))))
+    let mask = secrets::mask(&[&document], None);
+    Ok(Arc::new(Picture::new(document, None, Arc::default(), mask)))
 }
 
 /// The nodes that can be asked, none for a file, and as whom.

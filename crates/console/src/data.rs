@@ -274,7 +274,6 @@ enum ReportSource {
 
 async fn open_report(Extension(account): Visitor, Json(source): Json<ReportSource>) -> Response {
     work(&WRITERS, account, move |account| {
-        // this also learns the private parameters of all agents
         let rights = account.cluster.scene()?.rights;
         if !(rights.read_all && rights.write_all) {
             return Err(Problem::new(
@@ -289,7 +288,7 @@ async fn open_report(Extension(account): Visitor, Json(source): Json<ReportSourc
             ReportSource::Period { from, to } => {
                 let mut client = account.cluster.client()?;
                 client.set_timeout(actions::LONGEST_JOB);
-                client.report(from / 1000, to / 1000, &secrets::patterns(secrets::private_names()))?
+                client.report(from / 1000, to / 1000, &[])?
             }
         };
         Report::open(account, archive)?;
@@ -310,13 +309,7 @@ async fn report_archive(Extension(account): Visitor) -> Response {
 /// The whole CIB without secrets, as a file for `systole console --cib` or `crm_simulate`.
 fn cib(request: &Request<'_>) -> Answer<String> {
     let mut document = request.scene()?.configuration.document.clone();
-    let mut mask = request.account.cluster.mask(&[&document]);
-    mask.configuration(&mut document);
-    for element in Vec::from_iter(document.subtree(document.root())) {
-        if let Some(reason) = document.attribute(element, "exit-reason").map(|reason| mask.text(reason)) {
-            document.set_attribute(element, "exit-reason", &reason);
-        }
-    }
+    commands::export::mask(&mut request.account.cluster.mask(&[&document]), &mut document);
     Ok(document.to_pretty())
 }
 

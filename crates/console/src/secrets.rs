@@ -6,8 +6,9 @@ use std::time::{Duration, Instant};
 
 use change::Configuration;
 use cib::mask::Mask;
+pub use cib::mask::agent_of;
 use client::Client;
-use xml::{Document, Element};
+use xml::Document;
 
 use crate::lock;
 
@@ -17,35 +18,17 @@ const METADATA_AGE: Duration = Duration::from_secs(600);
 /// Private parameters by agent. Metadata is the same for all users.
 static PRIVATE: Mutex<BTreeMap<String, (Instant, Vec<String>)>> = Mutex::new(BTreeMap::new());
 
-/// A mask for the private parameters of all agents in these CIBs; without a node to ask, names alone decide.
+/// A mask for the private parameters of all agents in these CIBs; without a node to ask, only their status tells.
 pub fn mask(documents: &[&Document], client: Option<&mut Client>) -> Mask {
-    let Some(client) = client else { return Mask::default() };
-    let sections =
-        documents.iter().filter_map(|it| it.root_element().child("configuration")?.child("resources"));
-    let agents: BTreeSet<String> = sections.flat_map(Element::descendants).filter_map(agent_of).collect();
-    let described = agents.iter().filter(|agent| agent.starts_with("ocf:") || agent.starts_with("stonith:"));
-    described.for_each(|agent| learn(agent, client));
-    mask_of(private_names())
-}
-
-/// Also those of agents that are no longer used: the history still has their values.
-pub fn private_names() -> BTreeSet<String> {
-    lock(&PRIVATE).values().flat_map(|(_, names)| names.clone()).collect()
-}
-
-/// Regular expressions that match these names.
-pub fn patterns(names: impl IntoIterator<Item = String>) -> Vec<String> {
-    names.into_iter().map(|it| it.to_lowercase().replace(|c: char| !c.is_ascii_alphanumeric(), ".")).collect()
-}
-
-fn mask_of(names: impl IntoIterator<Item = String>) -> Mask {
-    Mask::new(patterns(names).iter().map(String::as_str)).unwrap_or_default()
-}
-
-/// `class:provider:type` of a primitive or template.
-pub fn agent_of(element: Element<'_>) -> Option<String> {
-    let parts = [Some(element.attr("class")?), element.attr("provider"), element.attr("type")];
-    Some(parts.into_iter().flatten().collect::<Vec<_>>().join(":"))
+    let mut mask = Mask::default();
+    documents.iter().for_each(|document| mask.add_recorded_private(document));
+    if let Some(client) = client {
+        let agents: BTreeSet<String> = documents.iter().flat_map(|it| cib::mask::agents(it)).collect();
+        agents.iter().for_each(|agent| learn(agent, client));
+        // also those of agents that are no longer used: old scheduler inputs still have their values
+        mask.add_private(lock(&PRIVATE).values().flat_map(|(_, names)| names.clone()));
+    }
+    mask
 }
 
 fn learn(agent: &str, client: &mut Client) {
@@ -96,7 +79,8 @@ mod tests {
     fn private_parameters_are_hidden_in_the_configuration_and_in_texts() {
         let metadata =
             r#"<a><parameters><parameter name="Pin_1" private="1"/><parameter name="ip"/></parameters></a>"#;
-        let mut mask = mask_of(flagged(metadata, "private"));
+        let mut mask = Mask::default();
+        mask.add_private(flagged(metadata, "private"));
         let cib = r#"<cib><configuration><nvpair name="Pin_1" value="4711"/><nvpair name="passwd" value="hunter2"/>
             <nvpair name="ip" value="192.0.2.1"/></configuration></cib>"#;
         let shown = masked(&Document::parse(cib).unwrap(), &mut mask).document.to_string();

@@ -1,18 +1,17 @@
 //! Carries out what the node wants of agents and remote hosts, beside the node's thread, and hands the results back.
 
+pub(crate) mod metadata;
+
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
-use agents::metadata::Metadata;
 use agents::process::Watched;
 use agents::{Agent, Agents, Control, Outcome, Status};
 use cluster::remote::{LinkId, LinkOrder};
 use cluster::{
-    AgentMetadata, AgentName, AgentRun, ExecutionStatus, ExitCode, FenceRun, Input, Leftover, OperationId,
-    OperationResult,
+    AgentName, AgentRun, ExecutionStatus, ExitCode, FenceRun, Input, Leftover, OperationId, OperationResult,
 };
-use platform::FileMark;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::alerts::Admitted;
@@ -48,7 +47,6 @@ pub(crate) struct AgentRuns {
     agents: Arc<Agents>,
     results: mpsc::Sender<Input>,
     records: Arc<Records>,
-    metadata: Arc<MetadataCache>,
     cancels: Arc<Mutex<BTreeMap<OperationId, oneshot::Sender<()>>>>,
     links: Links,
     watchers: Arc<Watchers>,
@@ -62,7 +60,6 @@ impl AgentRuns {
             links: Links::new(results.clone()),
             results,
             records: Arc::new(records),
-            metadata: Arc::default(),
             cancels: Arc::default(),
         }
     }
@@ -149,6 +146,9 @@ impl AgentRuns {
             };
             let outcome =
                 agents.fence(&run, Control { cancelled: Some(cancelled), ..Control::default() }).await;
+            let agent = Agent { class: agents::Class::Stonith, provider: None, kind: run.agent.clone() };
+            let parameters = run.input.into_iter().filter(|(name, _)| name != "action").collect();
+            let outcome = metadata::mask_private(&agents, &agent, &run.device, &parameters, outcome).await;
             log_failure(&run.agent, "fence", &outcome);
             lock(&cancels).remove(&id);
             let _ = results.send(Input::FenceDone(result(id, outcome, queued))).await;
@@ -156,10 +156,10 @@ impl AgentRuns {
     }
 
     fn fetch_metadata(&self, id: OperationId, agent: AgentName) {
-        let (agents, results, cache) = (self.agents.clone(), self.results.clone(), self.metadata.clone());
+        let (agents, results) = (self.agents.clone(), self.results.clone());
         tokio::spawn(async move {
             let metadata = match agent_of(&agent) {
-                Ok(agent) => cache.get(&agents, &agent).await,
+                Ok(agent) => metadata::get(&agents, &agent, true).await,
                 Err(_) => None,
             };
             let _ = results.send(Input::Metadata { id, metadata }).await;
@@ -197,7 +197,7 @@ fn run_of(operation: &AgentRun) -> Result<agents::Run, agents::NameError> {
 }
 
 async fn run_agent(
-    agents: &Agents,
+    agents: &Arc<Agents>,
     run: &agents::Run,
     record: Record,
     records: &Arc<Records>,
@@ -214,6 +214,7 @@ async fn run_agent(
     if let Some(pid) = pid {
         records.remove(pid);
     }
+    let outcome = metadata::mask_private(agents, &run.agent, &run.resource, &run.parameters, outcome).await;
     log_failure(&run.resource, &run.action, &outcome);
     outcome
 }
@@ -290,77 +291,6 @@ pub(crate) fn milliseconds(duration: Duration) -> u64 {
 fn cut(text: &str, limit: usize) -> String {
     let end = (0..=limit.min(text.len())).rev().find(|end| text.is_char_boundary(*end)).unwrap_or(0);
     text[..end].to_owned()
-}
-
-/// Metadata by agent, valid as long as the agent's file is the same: an upgraded agent is noticed, and a
-/// hundred resources of one type cost one run.
-#[derive(Default)]
-struct MetadataCache(Mutex<BTreeMap<Agent, Arc<tokio::sync::Mutex<Option<Known>>>>>);
-
-/// Metadata and the file that gave them.
-struct Known {
-    mark: Option<FileMark>,
-    metadata: AgentMetadata,
-}
-
-impl MetadataCache {
-    async fn get(&self, agents: &Agents, agent: &Agent) -> Option<AgentMetadata> {
-        let place = lock(&self.0).entry(agent.clone()).or_default().clone();
-        // held while the agent runs, so that others wait for its answer instead of asking again; for each agent
-        // by itself, so that one that hangs holds up no other
-        let mut known = place.lock().await;
-        let mark = mark(agents, agent);
-        if let Some(known) = known.as_ref().filter(|known| mark.is_some() && known.mark == mark) {
-            return Some(known.metadata.clone());
-        }
-        match agents.metadata(agent).await {
-            Ok(metadata) => {
-                let metadata = convert(metadata);
-                *known = Some(Known { mark, metadata: metadata.clone() });
-                Some(metadata)
-            }
-            Err(error) => {
-                tracing::warn!(%agent, %error, "no metadata");
-                None
-            }
-        }
-    }
-}
-
-fn mark(agents: &Agents, agent: &Agent) -> Option<FileMark> {
-    let path = match agent.class {
-        agents::Class::Ocf => {
-            agents.search.ocf_agent(agent.provider.as_deref().unwrap_or_default(), &agent.kind)?
-        }
-        agents::Class::Stonith => agents.search.fence_agent(&agent.kind)?,
-        _ => return None,
-    };
-    FileMark::of(&path)
-}
-
-fn convert(metadata: Metadata) -> AgentMetadata {
-    AgentMetadata {
-        ocf_version: metadata.version,
-        actions: metadata
-            .actions
-            .into_iter()
-            .map(|action| cluster::AgentAction {
-                name: action.name,
-                automatic: action.automatic,
-                on_target: action.on_target,
-            })
-            .collect(),
-        parameters: metadata
-            .parameters
-            .into_iter()
-            .map(|parameter| cluster::AgentParameter {
-                name: parameter.name,
-                reloadable: parameter.reloadable,
-                unique: parameter.unique,
-                private: parameter.private,
-            })
-            .collect(),
-    }
 }
 
 /// Waits for the end of a process that is not our child.

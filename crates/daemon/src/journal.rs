@@ -71,7 +71,7 @@ enum Content {
 }
 
 impl Content {
-    /// An event of the node, without the value of a secret attribute.
+    /// An event of the node, without the value of a secret attribute. Passwords in URLs are masked in its texts.
     fn event(mut kind: EventKind, why: Option<String>) -> Content {
         if let EventKind::AttributeChanged { name, value: Some(value), .. } = &mut kind
             && api::sounds_secret(name)
@@ -86,7 +86,7 @@ impl Content {
     }
 
     fn message(&self) -> String {
-        match self {
+        let text = match self {
             Content::Text(text) => text.clone(),
             Content::Received { from, count } => format!("missed events received from {from}: {count}"),
             Content::PlanInput { transition, file } => {
@@ -94,7 +94,8 @@ impl Content {
             }
             Content::Event { kind, why: Some(why) } => format!("{} ({why})", words(kind)),
             Content::Event { kind, why: None } => words(kind),
-        }
+        };
+        api::mask_urls(&text).into_owned()
     }
 
     fn fields(&self) -> BTreeMap<String, String> {
@@ -108,6 +109,7 @@ impl Content {
         let Content::Event { kind, why } = self else { return BTreeMap::new() };
         let mut fields = fields(kind);
         fields.extend(why.clone().map(|why| ("why".to_owned(), why)));
+        fields.values_mut().for_each(|text| *text = api::mask_urls(text).into_owned());
         fields
     }
 }

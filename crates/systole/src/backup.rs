@@ -127,14 +127,15 @@ fn replace_masks(old: &mut Configuration) {
     const STAND_IN: &str = "value-lost";
     let root = old.configuration();
     for pair in old.descendants(root) {
-        if old.name(pair) == "nvpair" && old.attribute(pair, "value") == MASKED {
+        let value = old.attribute(pair, "value").to_owned();
+        if ["nvpair", "recipient"].contains(&old.name(pair)) && cib::mask::is_masked(&value) {
             let owner = old.document.ancestors(pair).nth(1).unwrap_or(root);
             let owner = old.document.attribute(owner, "id").unwrap_or(old.name(owner));
             eprintln!(
                 "Warning: {} of {owner} is the mask {MASKED} in the backup and is restored as '{STAND_IN}': set the real value",
                 old.attribute(pair, "name")
             );
-            old.document.set_attribute(pair, "value", STAND_IN);
+            old.document.set_attribute(pair, "value", &value.replace(MASKED, STAND_IN));
         }
     }
 }

@@ -158,11 +158,13 @@ impl<'s> Secret<'s> {
     }
 
     fn set(&mut self, value: &str, out: &mut Output) -> Result<(), Problem> {
-        if value == api::MASKED {
+        if api::is_masked(value) {
             let stored = self.configured.clone().filter(|it| it != MARK).or_else(|| self.stored().ok());
-            let missing =
-                || Problem::new(code::CONFIG, cib::unmask::no_stored_value(self.parameter, self.resource));
-            let stored = stored.filter(|it| it != api::MASKED).ok_or_else(missing)?;
+            let missing = || {
+                Problem::new(code::CONFIG, cib::unmask::no_stored_value(self.parameter, self.resource, value))
+            };
+            let stored =
+                stored.filter(|it| !api::is_masked(it) && api::stands_for(value, it)).ok_or_else(missing)?;
             return self.set(&stored, out);
         }
         match self.configured.as_deref() {

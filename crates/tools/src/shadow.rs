@@ -14,7 +14,7 @@ use commands::files::parse;
 use commands::options::{Given, Table, flag, value};
 use commands::output::Output;
 use commands::session::shadow_file;
-use commands::{Problem, Session, replace_file, tool, usage};
+use commands::{Problem, Session, replace_private_file, tool, usage};
 
 pub const MODES: &[(&str, Effect)] = &[("--commit", Effect::ChangesCib), ("-C", Effect::ChangesCib)];
 
@@ -189,7 +189,7 @@ fn begin(command: &'static str, given: &Given, out: &mut Output) -> Result<u8, P
     }
     let text =
         if command == "create-empty" { empty(given, out)? } else { Session::original()?.cib_text()? };
-    replace_file(&path, &text)?;
+    replace_private_file(&path, &text)?;
     activate(name, "A new shadow instance was created. To begin using it", given, out)
 }
 

@@ -354,7 +354,8 @@ fn options(arguments: &Arguments, words: &[String]) -> Options {
 
 fn save(arguments: &Arguments, outcome: &Outcome) -> Result<(), Problem> {
     let put = |path: &str, text: &str| {
-        replace_file(Path::new(path), text).map_err(|problem| Problem::new(exit::IO, problem.message))
+        commands::replace_private_file(Path::new(path), text)
+            .map_err(|problem| Problem::new(exit::IO, problem.message))
     };
     for (path, text) in [(&arguments.save_graph, &outcome.graph), (&arguments.save_dotfile, &outcome.dot)] {
         if let (Some(path), Some(text)) = (path, text) {

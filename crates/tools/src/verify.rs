@@ -7,7 +7,7 @@ use cib::notice::NoticeKind;
 use commands::files::{read_file, well_formed};
 use commands::options::{Given, Table, flag, old_flag, value};
 use commands::output::Output;
-use commands::{Problem, Session, clock, exit, replace_file};
+use commands::{Problem, Session, clock, exit, replace_private_file};
 use scheduler::model::{PlanOptions, Severity};
 
 pub const TABLE: Table = Table {
@@ -91,7 +91,7 @@ fn check(given: &Given, out: &mut Output) -> Result<u8, Problem> {
         document.append_element(document.root(), "status");
     }
     if let Some(path) = given.value("save-xml") {
-        replace_file(std::path::Path::new(path), &document.to_pretty())?;
+        replace_private_file(std::path::Path::new(path), &document.to_pretty())?;
     }
     commands::files::tell_if_unchecked(&document);
     let mut found = findings(&document, clock::now());

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use cib::mask::{STASHED, mask_values, sounds_secret};
+use cib::mask::{Mask, STASHED, sounds_secret};
 use xml::{Document, Element, NodeId};
 
 use super::{ConfigurationChange, Made};
@@ -17,7 +17,10 @@ pub(super) fn mask_command(command: &str, made: &Made<'_>) -> String {
             .filter(|(_, name, value)| command.contains(value) && sounds_secret(name))
             .collect::<BTreeSet<_>>()
     });
-    mask_values(command, before.symmetric_difference(&after).map(|(_, _, value)| *value))
+    let mut mask = Mask::default();
+    before.symmetric_difference(&after).for_each(|(_, name, value)| mask.add_argument(name, value));
+    [made.before, made.after].into_iter().for_each(|document| mask.allow_document(document));
+    mask.known_values(command)
 }
 
 /// A parameter whose value `cibsecret` keeps outside the CIB.
@@ -51,9 +54,10 @@ impl Stashed<'_> {
             difference.hide_values(|name| name == self.name);
         }
         if let Some(command) = &mut change.command {
-            // a command has its arguments in shell quotes
-            let quoted: Vec<String> = removed.iter().map(|value| value.replace('\'', r#"'"'"'"#)).collect();
-            *command = mask_values(command, quoted.iter().map(String::as_str));
+            let mut mask = Mask::default();
+            removed.iter().for_each(|value| mask.add_argument(self.name, value));
+            mask.allow(self.resource);
+            *command = mask.known_values(command);
         }
     }
 

@@ -102,10 +102,12 @@ impl Registry {
                 }
                 let known = self.devices.get(&new.id).or(self.configured.get(&new.id));
                 for (name, value) in
-                    new.parameters.iter_mut().filter(|(_, value)| *value == cib::mask::MASKED)
+                    new.parameters.iter_mut().filter(|(_, value)| cib::mask::is_masked(value))
                 {
                     let stored = known.and_then(|device| device.parameters.get(name));
-                    value.clone_from(stored.ok_or_else(|| cib::unmask::no_stored_value(name, &new.id))?);
+                    let stored = stored.filter(|stored| cib::mask::stands_for(value, stored));
+                    let stored = stored.ok_or_else(|| cib::unmask::no_stored_value(name, &new.id, value))?;
+                    value.clone_from(stored);
                 }
                 let device = new.device();
                 self.devices.insert(new.id, device);

@@ -1,6 +1,6 @@
 //! Requests of clients: where they are asked, and at their places in the order of all.
 
-use cib::mask::{MASKED, sounds_secret};
+use cib::mask::{is_masked, sounds_secret, stands_for};
 
 use super::commands::refused;
 use super::joining::{modify_scope, set_property};
@@ -58,13 +58,17 @@ impl Node {
                 operation: self.replica.resolve(operation, client)?,
                 dry_run,
             })),
-            Request::UpdateAttribute(update) if matches!(&update.action, AttributeAction::Set(it) if it == MASKED) =>
-            {
+            Request::UpdateAttribute(update) => {
+                let masked = match &update.action {
+                    AttributeAction::Set(value) if is_masked(value) => value,
+                    _ => return Ok(Request::UpdateAttribute(update)),
+                };
                 let node = update.node.as_deref().unwrap_or_default();
                 let stored = self.readable_attributes(client, Some(&update.name), Some(node)).pop();
-                let stored = stored.filter(|_| !update.pattern).ok_or_else(|| Refusal {
+                let stored = stored.filter(|it| !update.pattern && stands_for(masked, &it.value));
+                let stored = stored.ok_or_else(|| Refusal {
                     code: RefusalCode::MaskedValue,
-                    message: cib::unmask::no_stored_value(&update.name, node),
+                    message: cib::unmask::no_stored_value(&update.name, node, masked),
                 })?;
                 Ok(Request::UpdateAttribute(AttributeUpdate {
                     action: AttributeAction::Set(stored.value),

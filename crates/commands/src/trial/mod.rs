@@ -36,7 +36,7 @@ static LIVE: OnceLock<Shared> = OnceLock::new();
 /// # Errors
 /// The copies cannot be made, or cannot be read any more.
 pub fn run(command: impl FnOnce() -> ExitCode) -> Result<Tried, Problem> {
-    let directory = tempfile::tempdir().map_err(copies::failed)?;
+    let directory = crate::private_directory().map_err(copies::failed)?;
     copies::use_them(directory.path());
     if let Some(copy) = live_copy()? {
         use_copy(copy);

@@ -85,9 +85,9 @@ impl Copy {
             return Err(cannot("this change of attributes"));
         }
         let node = here(change.node.as_deref())?;
-        if change.value.as_deref() == Some(api::MASKED) {
+        if let Some(masked) = change.value.as_deref().filter(|it| api::is_masked(it)) {
             let mut edited = self.trial.document().clone();
-            view::simulation::set_transient(&mut edited, &node, &change.name, api::MASKED);
+            view::simulation::set_transient(&mut edited, &node, &change.name, masked);
             return cib_file::unmask(self.trial.document(), &mut edited).map(|()| Done::default());
         }
         self.trial.set_transient(&node, &change.name, change.value.as_deref());

@@ -1,7 +1,7 @@
 //! Wishes as commands, for the preview and for the history of the configuration.
 
 use change::{Configuration, Pair};
-use cib::mask::{MASKED, Mask};
+use cib::mask::Mask;
 use client::shell_word;
 
 use super::{Owner, Wish, text};
@@ -43,10 +43,7 @@ fn statements(before: &Configuration, after: &Configuration) -> Vec<String> {
 
 fn command(wish: &Wish, mask: &Mask) -> Option<String> {
     let pairs = |values: &[Pair]| {
-        let pair = |(name, value): &Pair| {
-            let value = if mask.is_secret(name) && !value.is_empty() { MASKED } else { value };
-            shell_word(&format!("{name}={value}"))
-        };
+        let pair = |(name, value): &Pair| shell_word(&format!("{name}={}", mask.value(name, value)));
         values.iter().map(pair).collect::<Vec<_>>().join(" ")
     };
     let only = |resource: &Option<String>, node: &Option<String>| {

@@ -119,8 +119,9 @@ pub fn node(scene: &Scene, name: &str) -> Option<NodePage> {
     let attributes = configured(scene, name, "instance_attributes");
     let is_internal =
         |name: &str| ["#", "fail-count-", "last-failure-"].iter().any(|start| name.starts_with(start));
+    let masked = |(name, value): &Pair| (name.clone(), scene.mask.value(name, value).into_owned());
     let is_shown =
-        |it: &&Pair| !is_internal(&it.0) && !scene.mask.is_secret(&it.0) && !attributes.contains(it);
+        |it: &&Pair| !is_internal(&it.0) && !scene.mask.is_secret(&it.0) && !attributes.contains(&masked(it));
     Some(NodePage {
         row: row(scene, node),
         services: node
@@ -128,7 +129,7 @@ pub fn node(scene: &Scene, name: &str) -> Option<NodePage> {
             .as_ref()
             .map_or_else(|| services(scene, name), |it| vec![("Location", it.to_string())]),
         levels: levels(&scene.shown, name),
-        transient: node.attributes.iter().filter(is_shown).cloned().collect(),
+        transient: node.attributes.iter().filter(is_shown).map(masked).collect(),
         attributes,
         utilization: configured(scene, name, "utilization"),
         used: used(&needs(scene), node),

@@ -22,16 +22,13 @@ pub struct Version {
 }
 
 pub fn version(change: &api::Change, mask: &Mask) -> Version {
-    // commands leave out what sounds secret by themselves, but know nothing of private parameters
-    let is_private = |name: &str| mask.is_secret(name) && !api::sounds_secret(name);
-    let sets_private = change.differences.iter().any(|it| it.setting.as_deref().is_some_and(is_private));
     Version {
         number: change.number,
         at: change.at,
         user: change.user.clone(),
         program: change.program.clone(),
         node: change.node.clone(),
-        command: change.command.as_ref().filter(|_| !sets_private).map(|command| mask.text(command)),
+        command: change.command.as_ref().map(|command| mask.text(command)),
         differences: change.differences.iter().map(|it| crate::secrets::difference(it, mask)).collect(),
     }
 }

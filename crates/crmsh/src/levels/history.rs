@@ -293,7 +293,7 @@ fn show(shell: &mut Shell, given: &Given<'_>) -> Done {
 fn diff(shell: &mut Shell, given: &Given<'_>) -> Done {
     let failed = |error: std::io::Error| Trouble::new(format!("{}: {error}", given.name()));
     let status = given.word(2) == Some("status");
-    let folder = tempfile::tempdir().map_err(failed)?;
+    let folder = commands::private_directory().map_err(failed)?;
     for (name, word) in ["a", "b"].into_iter().zip(given.texts()) {
         std::fs::write(folder.path().join(name), text(shell, word, status)?).map_err(failed)?;
     }

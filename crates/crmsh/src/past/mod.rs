@@ -82,7 +82,7 @@ impl Past {
 }
 
 fn unpack(archive: &Path) -> std::io::Result<tempfile::TempDir> {
-    let folder = tempfile::tempdir()?;
+    let folder = commands::private_directory()?;
     commands::archive::unpack(std::fs::File::open(archive)?, folder.path(), 0)?;
     Ok(folder)
 }

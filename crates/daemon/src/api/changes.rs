@@ -20,7 +20,8 @@ pub(super) async fn changes(
     caller: Caller,
     Asked(query): Asked<ChangesQuery>,
 ) -> Answer<Json<Vec<api::Change>>> {
-    let known = known(&caller, query.after.unwrap_or(0)).await?;
+    let mut known = known(&caller, query.after.unwrap_or(0)).await?;
+    super::secrets::mask_history(&caller, &mut known).await?;
     Ok(Json(known.into_iter().map(|it| told(it, query.patches)).collect()))
 }
 
@@ -103,9 +104,7 @@ fn told(change: ConfigurationChange, with_patches: bool) -> api::Change {
     }
 }
 
-fn difference(mut it: cib::difference::Difference) -> api::Difference {
-    // the release that recorded it may have known fewer names
-    it.hide_values(api::sounds_secret);
+fn difference(it: cib::difference::Difference) -> api::Difference {
     let text = it.to_string();
     let (what, (setting, before, after)) = match it.what {
         What::Added => (DifferenceKind::Added, Default::default()),

@@ -13,6 +13,7 @@ mod peer;
 mod places;
 mod rights;
 mod routes;
+mod secrets;
 mod sessions;
 mod stored;
 

@@ -116,6 +116,50 @@ fn an_export_is_taken_back_unchanged() {
 }
 
 #[test]
+fn a_masked_url_keeps_the_stored_one_or_is_refused() {
+    let host = Host::start(CONFIGURATION);
+    let setup = "pcs resource update A 'fake=ftp://joe:pw-&1@a http://joe:pw-2@b' && pcs alert create id=mail path=/bin/true \
+                 && pcs alert recipient add mail value=ftp://joe:pw-3@c id=hook options password=pw-4 \
+                 && attrd_updater -n url -U ftp://joe:pw-5@d && stonith_admin -R d -a fence_none -o url=ftp://joe:pw-6@e";
+    says(&run(&host, setup), 0, "");
+    let secrets = || {
+        Vec::from_iter(
+            host.cib().split('"').filter(|it| it.contains("pw-") || it.contains("***")).map(str::to_owned),
+        )
+    };
+    let before = secrets();
+    let export = "crm_resource --wait; cibadmin -Q | tee clear.xml | sed 's/pw-[^@\"]*/******/g' >masked.xml";
+    for line in [
+        "cibadmin -R -x masked.xml",
+        "pcs cluster cib-push masked.xml diff-against=clear.xml",
+        "CIB_file=masked.xml systole crm configure save f && systole apply f",
+        "pcs resource update A 'fake=ftp://joe:******@a http://joe:******@b'",
+        "crm_resource -r A -p fake -v 'ftp://joe:******@a http://joe:******@b'",
+        "cibadmin -M -X '<recipient id=\"hook\" value=\"ftp://joe:******@c\"/>'",
+        "attrd_updater -n url -U 'ftp://joe:******@d'",
+        "stonith_admin -R d -a fence_none -o 'url=ftp://joe:******@e'",
+    ] {
+        let answer = run(&host, &format!("{export}; {line}"));
+        assert_eq!((answer.code, &secrets()), (0, &before), "{line}: {answer:#?}");
+    }
+    for line in [
+        "pcs resource update A 'fake=ftp://joe:******@elsewhere http://joe:******@b'",
+        "crm_resource -r A -p state -v 'ftp://joe:******@a'",
+        "CIB_file=clear.xml crm_resource -r A -p fake -v 'ftp://joe:******@a'",
+        "pcs alert recipient add mail 'value=ftp://joe:******@new'",
+        "attrd_updater -n url -U 'ftp://joe:******@elsewhere'",
+        "attrd_updater -n url -U 'ftp://joe:******@elsewhere' --dry-run",
+        "stonith_admin -R d -a fence_none -o 'url=ftp://joe:******@elsewhere'",
+        "cibsecret set A passwd 'ftp://joe:******@a'",
+    ] {
+        refused(&host, line);
+    }
+    assert_eq!(secrets(), before);
+    let status = client::Client::connect(host.socket()).unwrap().status().unwrap();
+    assert_eq!(status.registered[0].parameters["url"], "ftp://joe:pw-6@e");
+}
+
+#[test]
 fn a_mask_follows_its_set_when_generated_ids_shift() {
     let host = host();
     let text = "primitive two ocf:pacemaker:Dummy params passwd=******\nalert mail /bin/true to { b attributes password=****** }";

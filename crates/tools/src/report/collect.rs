@@ -1,11 +1,13 @@
 //! What one node knows: each thing in a file of its own. What cannot be had is said in the notes, not an error.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::SystemTime;
 
 use client::Client;
+use commands::local_agents::LocalAgents;
 use commands::place::node_paths;
 use commands::text_file;
 use commands::{Problem, Session};
@@ -29,13 +31,12 @@ const LONGEST: u64 = 50 << 20;
 const MOST_PLANS: usize = 500;
 
 /// Files of the system that say how it is set up.
-const SETTINGS: [&str; 6] = [
+const SETTINGS: [&str; 5] = [
     "/etc/corosync/corosync.conf",
     "/etc/default/pacemaker",
     "/etc/sysconfig/pacemaker",
     "/etc/default/sbd",
     "/etc/sysconfig/sbd",
-    "/etc/os-release",
 ];
 
 /// Commands whose answers say what the system is like.
@@ -48,6 +49,9 @@ const COMMANDS: [(&str, &[&str]); 6] = [
     ("processes.txt", &["ps", "-eo", "pid,ppid,user,stat,lstart,comm"]),
 ];
 
+/// Kinds of events that quote neither an agent nor a user.
+const OWN_WORDS: [&str; 4] = ["membership", "action", "transition", "settled"];
+
 /// This node's name: the cluster's word, else the host's.
 pub fn local_name() -> String {
     let of_cluster =
@@ -59,28 +63,32 @@ pub fn local_name() -> String {
 struct Collector<'c> {
     folder: &'c Path,
     window: &'c Window,
-    mask: Mask,
+    mask: &'c mut Mask,
+    /// The agents whose private parameters the mask has.
+    agents: BTreeSet<String>,
     notes: Vec<String>,
 }
 
-/// Collects into `folder`; gives notes about what is missing.
+/// Collects into `folder`; gives notes about what is missing. The mask learns the secrets of this node.
 pub fn node(
     folder: &Path,
     window: &Window,
-    mut mask: Mask,
+    mask: &mut Mask,
     logs: &[PathBuf],
     no_search: bool,
 ) -> Result<Vec<String>, Problem> {
     fs::create_dir_all(folder).map_err(|error| Problem::new(73, format!("{}: {error}", folder.display())))?;
-    mask.add_values(Store::of_this_host().values());
-    let mut collector = Collector { folder, window, mask, notes: Vec::new() };
-    // first, because later texts may repeat what these two have to hide
-    let status = collector.status();
-    collector.configuration();
-    if let Some(status) = status {
-        collector.save("node.json", &status);
-    }
+    Store::of_this_host().values().iter().for_each(|(name, value)| mask.add_value(name, value));
+    let mut collector = Collector { folder, window, mask, agents: BTreeSet::new(), notes: Vec::new() };
+    // all secrets are learned first, because any text may quote them
+    let cib = collector.cib();
+    let status = Client::connect(Client::default_socket()).and_then(|mut client| client.status()).ok();
+    status.iter().for_each(|status| collector.learn_devices(status));
     collector.plan_inputs();
+    collector.mask.allow(&format!("{} {}", window.begin_text(), local_name()));
+    cib.into_iter().for_each(|cib| collector.configuration(cib));
+    status.into_iter().for_each(|status| collector.status(status));
+    collector.system();
     collector.events();
     collector.settings();
     if !no_search {
@@ -95,39 +103,68 @@ impl Collector<'_> {
         self.notes.push(format!("{what}: {why}"));
     }
 
-    /// Writes a text, masked.
-    fn save(&mut self, name: &str, text: &str) {
-        let path = self.folder.join(name);
-        if let Err(error) = fs::write(&path, self.mask.text(text)) {
+    fn write(&mut self, name: &str, text: &str) {
+        if let Err(error) = fs::write(self.folder.join(name), text) {
             self.note(name, error);
         }
     }
 
-    /// The configuration with its status section, and what it says in words.
-    fn configuration(&mut self) {
-        let document = Session::open(None).and_then(|mut session| session.cib());
-        let mut document = match document {
+    /// Writes a text that may have secrets.
+    fn save(&mut self, name: &str, text: &str) {
+        self.write(name, &self.mask.text(text));
+    }
+
+    /// Writes a text that has no secrets. A secret that equals one of its words does not mask that word in later texts.
+    fn save_public(&mut self, name: &str, text: &str) {
+        self.mask.allow(text);
+        self.write(name, text);
+    }
+
+    /// Asks the daemon for the private parameters of these agents, or the agents themselves if it is down.
+    fn learn_agents(&mut self, agents: BTreeSet<String>) {
+        for agent in agents.into_iter().filter(|agent| self.agents.insert(agent.clone())) {
+            let text = match Client::connect(Client::default_socket()) {
+                Ok(mut client) => client.agent_metadata(&agent).ok(),
+                Err(_) => agent.parse().ok().and_then(|it| LocalAgents::default().metadata_text(&it).ok()),
+            };
+            let metadata = text.and_then(|text| agents::metadata::Metadata::parse(&text).ok());
+            let parameters = metadata.into_iter().flat_map(|it| it.parameters);
+            self.mask.add_private(parameters.filter(|it| it.private).map(|it| it.name));
+        }
+    }
+
+    /// The CIB, still with its secrets.
+    fn cib(&mut self) -> Option<xml::Document> {
+        let document = match Session::open(None).and_then(|mut session| session.cib()) {
             Ok(document) => document,
-            Err(problem) => match self.on_disk() {
-                Some(document) => {
-                    self.note("cib.xml", format!("taken from disk, without status ({problem})"));
-                    document
-                }
-                None => return self.note("cib.xml", problem),
-            },
+            Err(problem) => {
+                let Some(document) = self.on_disk() else {
+                    self.note("cib.xml", problem);
+                    return None;
+                };
+                self.note("cib.xml", format!("taken from disk, without status ({problem})"));
+                document
+            }
         };
-        self.mask.configuration(&mut document);
-        self.save("cib.xml", &document.to_pretty());
+        self.learn_agents(cib::mask::agents(&document));
+        self.mask.learn(&document);
+        Some(document)
+    }
+
+    /// The configuration with its status section, and what it says in words.
+    fn configuration(&mut self, mut document: xml::Document) {
+        commands::export::mask(self.mask, &mut document);
+        self.write("cib.xml", &document.to_pretty());
         let (status, history) = commands::status::report(&document);
-        self.save("crm_mon.txt", &status);
-        self.save("history.txt", &history);
+        self.save_public("crm_mon.txt", &status);
+        self.save_public("history.txt", &history);
         let findings: String = change::findings::findings(&document, commands::clock::now())
             .iter()
             .map(|finding| {
                 format!("{}: {}\n", if finding.is_error { "error" } else { "warning" }, finding.text)
             })
             .collect();
-        self.save("crm_verify.txt", &findings);
+        self.write("crm_verify.txt", &findings);
     }
 
     fn on_disk(&self) -> Option<xml::Document> {
@@ -160,40 +197,59 @@ impl Collector<'_> {
     /// The copy is masked, and keeps the time by which `crm history` orders it.
     fn plan_input(&mut self, path: &Path, time: SystemTime) -> std::io::Result<()> {
         let mut document = xml::Document::parse(&text_file::read(path)?).map_err(std::io::Error::other)?;
-        self.mask.configuration(&mut document);
+        self.learn_agents(cib::mask::agents(&document));
+        commands::export::mask(self.mask, &mut document);
         let folder = self.folder.join("pengine");
         fs::create_dir_all(&folder)?;
         let copy = folder.join(path.file_name().unwrap_or_default());
-        fs::write(&copy, text_file::packed_like(path, &self.mask.text(&document.to_pretty()))?)?;
+        fs::write(&copy, text_file::packed_like(path, &document.to_pretty())?)?;
         fs::File::open(copy)?.set_modified(time)
     }
 
     /// The node's own record of what happened, for programs and for people.
     fn events(&mut self) {
-        let events = match Client::connect(Client::default_socket()).and_then(Client::past_events) {
+        let mut events = match Client::connect(Client::default_socket()).and_then(Client::past_events) {
             Ok((events, _)) => events,
             Err(error) => return self.note("events", error),
         };
         let (mut lines, mut words) = (String::new(), String::new());
-        for event in events.iter().filter(|it| self.window.has(it.time_ms)) {
+        events.retain(|it| self.window.has(it.time_ms));
+        for event in events.iter().filter(|it| OWN_WORDS.contains(&&*it.kind)) {
+            self.mask.allow(event.message.split(" (").next().unwrap_or_default());
+        }
+        for mut event in events {
+            let name = event.fields.get("name").cloned().unwrap_or_default();
+            if let Some(value) = event.fields.get_mut("value") {
+                *value = self.mask.value(&name, value).into_owned();
+            }
+            event.fields.values_mut().chain([&mut event.message]).for_each(|it| *it = self.mask.text(it));
             lines.push_str(&serde_json::to_string(&event).unwrap_or_default());
             lines.push('\n');
             let at = i64::try_from(event.time_ms / 1000).map(commands::clock::ctime).unwrap_or_default();
             words.push_str(&format!("{at} {} {:?}: {}\n", event.node, event.severity, event.message));
         }
-        self.save("events.jsonl", &lines);
-        self.save("events.txt", &words);
+        self.write("events.jsonl", &lines);
+        self.write("events.txt", &words);
     }
 
-    /// The node's status, which has the parameters of fence devices that are not in the CIB.
-    fn status(&mut self) -> Option<String> {
-        let mut status = Client::connect(Client::default_socket()).ok()?.status().ok()?;
+    /// Fence devices that are registered with this node are not in the CIB.
+    fn learn_devices(&mut self, status: &api::Status) {
+        self.learn_agents(status.registered.iter().map(|it| format!("stonith:{}", it.agent)).collect());
+        let parameters = || status.registered.iter().flat_map(|device| &device.parameters);
+        parameters().for_each(|(name, value)| self.mask.add_parameter(name, value));
+        status
+            .registered
+            .iter()
+            .for_each(|device| self.mask.allow(&format!("{} {}", device.device, device.agent)));
+    }
+
+    fn status(&mut self, mut status: api::Status) {
         for (name, value) in status.registered.iter_mut().flat_map(|device| &mut device.parameters) {
-            if self.mask.is_secret(name) && value != api::STASHED {
-                self.mask.add_values([std::mem::replace(value, api::MASKED.to_owned())]);
-            }
+            *value = self.mask.value(name, value).into_owned();
         }
-        serde_json::to_string_pretty(&status).ok()
+        let mut json = serde_json::to_value(status).unwrap_or_default();
+        mask_strings(&mut json, self.mask);
+        self.write("node.json", &format!("{json:#}"));
     }
 
     fn settings(&mut self) {
@@ -202,9 +258,15 @@ impl Collector<'_> {
                 self.save(&name.to_string_lossy(), &text);
             }
         }
+    }
+
+    fn system(&mut self) {
+        if let Ok(text) = fs::read_to_string("/etc/os-release") {
+            self.save_public("os-release", &text);
+        }
         for (name, words) in COMMANDS {
             match Command::new(words[0]).args(&words[1..]).output() {
-                Ok(done) => self.save(name, &String::from_utf8_lossy(&done.stdout)),
+                Ok(done) => self.save_public(name, &String::from_utf8_lossy(&done.stdout)),
                 Err(error) => self.note(words[0], error),
             }
         }
@@ -247,6 +309,15 @@ impl Collector<'_> {
                 Err(_) => {}
             }
         }
+    }
+}
+
+fn mask_strings(json: &mut serde_json::Value, mask: &Mask) {
+    match json {
+        serde_json::Value::String(text) => *text = mask.text(text),
+        serde_json::Value::Array(all) => all.iter_mut().for_each(|it| mask_strings(it, mask)),
+        serde_json::Value::Object(all) => all.values_mut().for_each(|it| mask_strings(it, mask)),
+        _ => {}
     }
 }
 

@@ -16,6 +16,7 @@ pub fn fetch(
     root: &Path,
     given: &Given,
     window: &Window,
+    masks: &[String],
 ) -> BTreeMap<String, Result<(), String>> {
     let places = Places::system();
     // the service reads no file that a caller names
@@ -27,7 +28,7 @@ pub fn fetch(
     let request = Request::Report {
         from: window.begin_text(),
         to: window.end_text(),
-        masks: given.values("mask").map(str::to_owned).collect(),
+        masks: masks.to_vec(),
         with_logs: !given.has("no-search"),
     };
     let unpacked = fleet.ask_all(&known, &request).into_iter().map(|(node, answer)| {

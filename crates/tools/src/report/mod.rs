@@ -6,6 +6,7 @@ mod hosts;
 mod window;
 
 use std::fs;
+use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 
@@ -69,14 +70,16 @@ fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
     let now = jiff::Zoned::now();
     let window = Window::new(given.value("from"), given.value("to"), &now).map_err(usage)?;
     let destination = destination(given, &now)?;
-    let mask = Mask::new(given.values("mask")).map_err(usage)?;
-    let folder = tempfile::tempdir().map_err(|error| Problem::new(CANNOT_CREATE, error.to_string()))?;
+    let mut mask = Mask::new(given.values("mask")).map_err(usage)?;
+    let cannot = |error: std::io::Error| Problem::new(CANNOT_CREATE, error.to_string());
+    let folder = commands::private_directory().map_err(cannot)?;
     let name = destination.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
     let root = folder.path().join(&name);
+    create_private(&root).map_err(cannot)?;
     let single = given.has("single-node");
     let here = collect::local_name();
     let mut notes =
-        collect::node(&root.join(&here), &window, mask, &log_files(given), given.has("no-search"))?;
+        collect::node(&root.join(&here), &window, &mut mask, &log_files(given), given.has("no-search"))?;
     if given.has("stream") {
         return stream(&root, &here);
     }
@@ -86,9 +89,14 @@ fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
             lacking.push(format!("only this host is collected (name others with --nodes): {error}"));
             Vec::new()
         });
-        let mut served = hosts::fetch(&others, &root, given, &window);
+        // another node may lack an agent that is installed here
+        let masks: Vec<String> =
+            given.values("mask").map(str::to_owned).chain(mask.private_patterns()).collect();
+        let mut served = hosts::fetch(&others, &root, given, &window, &masks);
         for node in others {
-            if let Err(why) = served.remove(&node).unwrap_or_else(|| fetch(&node, &root, given, &window)) {
+            if let Err(why) =
+                served.remove(&node).unwrap_or_else(|| fetch(&node, &root, given, &window, &masks))
+            {
                 lacking.push(format!("no data from node {node}: {why}"));
             }
         }
@@ -142,10 +150,10 @@ fn other_nodes(given: &Given, here: &str) -> Result<Vec<String>, client::Error> 
 }
 
 /// Lets another node collect, and takes what it sends.
-fn fetch(node: &str, root: &Path, given: &Given, window: &Window) -> Result<(), String> {
+fn fetch(node: &str, root: &Path, given: &Given, window: &Window, masks: &[String]) -> Result<(), String> {
     let mut words: Vec<String> = ["--single-node", "--stream"].map(str::to_owned).to_vec();
     words.extend([format!("--from={}", window.begin_text()), format!("--to={}", window.end_text())]);
-    words.extend(given.values("mask").map(|pattern| format!("--mask={pattern}")));
+    words.extend(masks.iter().map(|pattern| format!("--mask={pattern}")));
     words.extend(given.values("logfile").map(|file| format!("--logfile={file}")));
     words.extend(given.has("no-search").then(|| "--no-search".to_owned()));
     let mut command = match socket_here(node) {
@@ -227,7 +235,7 @@ fn finish(root: &Path, destination: &Path, as_directory: bool, out: &mut Output)
         destination.to_path_buf()
     } else {
         let archive = PathBuf::from(format!("{}.tar.gz", destination.display()));
-        fs::File::create(&archive)
+        create_private_file(&archive)
             .and_then(|file| archive::pack_gzip(folder, &[&name], file))
             .map_err(|error| fail(format!("{}: {error}", archive.display())))?;
         archive
@@ -237,8 +245,23 @@ fn finish(root: &Path, destination: &Path, as_directory: bool, out: &mut Output)
     Ok(0)
 }
 
+/// Logs may hold secrets that no mask recognizes. The archive records this mode too.
+fn create_private(directory: &Path) -> std::io::Result<()> {
+    directory.parent().map_or(Ok(()), fs::create_dir_all)?;
+    fs::DirBuilder::new().mode(0o700).create(directory)
+}
+
+fn create_private_file(path: &Path) -> std::io::Result<fs::File> {
+    let file = fs::File::options().write(true).create(true).truncate(true).mode(0o600).open(path)?;
+    // an older archive of this name may be readable by all; some file systems have no modes to set
+    if file.metadata()?.is_file() {
+        let _ = file.set_permissions(fs::Permissions::from_mode(0o600));
+    }
+    Ok(file)
+}
+
 fn copy_folder(from: &Path, to: &Path) -> std::io::Result<()> {
-    fs::create_dir_all(to)?;
+    create_private(to)?;
     for entry in fs::read_dir(from)? {
         let entry = entry?;
         let target = to.join(entry.file_name());

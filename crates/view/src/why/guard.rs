@@ -90,7 +90,7 @@ fn attributes(model: &Model, it: &LocationConstraint, node: NodeId) -> Option<Gu
     let names = expressions(rule).into_iter().map(|it| &*it.attribute).chain(rule.score_attribute.as_deref());
     let value = |name: &str| {
         let text = model.nodes[node].attributes.get(name)?;
-        Some(if cib::mask::Mask::default().is_secret(name) { cib::mask::MASKED } else { text }.to_owned())
+        Some(cib::mask::Mask::default().value(name, text).into_owned())
     };
     let values: BTreeMap<_, _> =
         names.filter(|name| !IDENTITY.contains(name)).map(|name| (name.to_owned(), value(name))).collect();

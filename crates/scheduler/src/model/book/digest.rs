@@ -236,6 +236,34 @@ pub(crate) fn of_device(model: &mut Model<'_>, device: ResourceId, node: NodeId)
     (full, digest(&parameters))
 }
 
+/// The digests of the configured parameters for each recorded operation and each fence device. The list has the same order
+/// for two CIBs that differ only in values.
+pub fn all_configured(model: &mut Model<'_>) -> Vec<String> {
+    let mut all = Vec::new();
+    let devices = Vec::from_iter(model.resources.ids().filter(|it| model.resources[*it].is_fence_device));
+    for node in model.node_order.clone() {
+        for history in state::history(model, node) {
+            for resource in state::find_all_known(model, &history.id) {
+                if model.resources[resource].is_primitive() {
+                    all.extend(history.entries.iter().flat_map(|it| of_entry(model, resource, node, it)));
+                }
+            }
+        }
+        for device in &devices {
+            all.extend(<[String; 2]>::from(of_device(model, *device, node)));
+        }
+    }
+    all
+}
+
+/// The full, the restart and the secure digest.
+fn of_entry(model: &mut Model<'_>, resource: ResourceId, node: NodeId, entry: &HistoryEntry) -> [String; 3] {
+    let task = entry.operation().map_or(Task::Start, Task::parse);
+    let full = full_parameters(model, resource, &task, entry.interval, node);
+    let secure = secure_parameters(model, resource, node, &full, entry);
+    [digest(&full), digest(&restart_parameters(&full, entry)), digest(&secure)]
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

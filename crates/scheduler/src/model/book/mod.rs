@@ -18,6 +18,8 @@ mod unfencing;
 
 use std::rc::Rc;
 
+pub use digest::all_configured as configured_digests;
+
 use super::{ActionId, Attributes, Index, Name, NodeId, Properties, ResourceId, Task};
 
 pub use actions::{

@@ -1,6 +1,6 @@
 //! Commands, reports, logs and stored files.
 
-use super::{HIDDEN, MARK, USERS, cluster, leak};
+use super::{HIDDEN, MARK, USERS, cluster, inputs, leak};
 use crate::changes::{run, says};
 use crate::host::{none_wrong, read, wait};
 
@@ -32,6 +32,8 @@ const MASKING: &[&str] = &[
     "systole diff 1",
     "systole events --json",
     "systole why loud",
+    "systole why shy",
+    "pcs resource update shy pin=S3CR-4 url=ftp://joe:S3CR-5@example.org --force --dry-run",
     "systole status",
     "systole metrics",
     "systole undo 4 --dry-run",
@@ -65,6 +67,7 @@ fn reports_and_logs_have_no_secrets() {
     let host = cluster();
     let old = "<nvpair name=\"passwd\" value=\"S3CR-gone\"/>\ncommunity=S3CR-other\ntoken: 3000\n";
     host.tools.write("old.log", old);
+    wait("a saved input", || run(&host, &inputs("node")).out.find("S3CR-pin2"));
     says(&run(&host, "crm_report -S -d -M -l daemon.log -l old.log --dest report"), 0, "");
     for (file, text) in [("node.json", "extra"), ("daemon.log", "db_password"), ("old.log", "token: 3000")] {
         assert!(read(&host.tools.path("report/node1").join(file)).contains(text), "{file}");
@@ -72,6 +75,7 @@ fn reports_and_logs_have_no_secrets() {
     says(&run(&host, "crm_simulate -x report/node1/cib.xml"), 0, "loud");
     wait("stored events", || host.tools.path("node/events.jsonl").exists().then_some(()));
     says(&run(&host, "grep -r S3CR report daemon.log node/events.jsonl"), 1, "");
+    assert_eq!(leak("scheduler inputs", &run(&host, &inputs("report/node1")).out, &[MARK]), None);
     let readable_by_others = run(&host, "find node -type f -perm /044 -exec grep -l -e S3CR -e ^BZh {} +");
     assert_eq!(readable_by_others.out, "");
 }
@@ -84,6 +88,12 @@ fn a_stashed_value_leaves_the_history() {
     let history = || std::fs::read_to_string(host.tools.path("node/changes.json")).ok();
     let history = wait("the history on disk", || history().filter(|it| it.contains("stash db fake")));
     assert_eq!(leak("changes.json", &history, &["S3CR-old", "S3CR-new", "H1DD-fake", "H1DD-2"]), None);
+    says(&run(&host, "pcs resource update A fake=swordfish"), 0, "");
+    wait("a saved input", || run(&host, &inputs("node")).out.find("swordfish"));
+    says(&run(&host, "cibsecret stash A fake && crm_report -S -d -M --dest report"), 0, "");
+    let saved = run(&host, &inputs("report/node1")).out;
+    assert!(saved.contains("A-instance_attributes-fake"));
+    assert_eq!(leak("scheduler inputs", &saved, &["swordfish", "H1DD-2"]), None);
     let undo = format!("systole undo {}", history.matches("\"number\"").count() - 2);
     says(&run(&host, &undo), 0, "");
     says(&run(&host, "! crm_resource -r db -q | grep op_sleep && cibsecret get db fake"), 0, "H1DD-2");

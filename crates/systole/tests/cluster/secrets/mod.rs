@@ -1,6 +1,7 @@
 //! Searches everything that a user can get from a cluster for marked secrets.
 
 mod commands;
+mod reports;
 mod routes;
 
 use std::os::unix::fs::PermissionsExt;
@@ -23,7 +24,14 @@ pcs resource create db ocf:pacemaker:Dummy passwd=S3CR-old fake=H1DD-fake target
 cibadmin -M -X '<nvpair id="db-instance_attributes-passwd" value="S3CR-new"/>'
 pcs resource update db community=S3CR-1 hexadecimal_kg=S3CR-2 token=S3CR-3 test_pass=S3CR-4 --force
 pcs resource create loud ocf:test:Loud passwd=S3CR-loud --force
+pcs resource create shy ocf:test:Loud pin=S3CR-pin1 url=https://joe:S3CR-url1@example.org/a --force
+crm_resource -r shy -p pin -v S3CR-pin2
+pcs resource update shy url=https://joe:S3CR-url2@example.org/a --force
+pcs resource update shy "pin=S3CR-pin2" other=1 --force
+pcs resource create gone ocf:test:Loud "pin=it's S3CR-pin3" --disabled --force && pcs resource delete gone
 pcs alert create id=mail path=/bin/true options password=S3CR-alert
+pcs alert recipient add mail value=https://joe:S3CR-hook@example.org id=hook
+attrd_updater -n pass_url -U ftp://joe:S3CR-ftp@example.org
 pcs node attribute node1 password=S3CR-node
 attrd_updater -n db_password -U S3CR-transient
 attrd_updater -n own_password -U S3CR-private --private
@@ -31,6 +39,7 @@ attrd_updater -n fake -U H1DD-transient
 attrd_updater -n public -U readable
 stonith_admin -R extra -a fence_none -o password=S3CR-registered
 deny="deny xpath //nvpair[contains(@name,'pass')] deny xpath //nvpair[@name='fake'] deny id db-instance_attributes"
+deny="$deny deny id shy-instance_attributes deny id hook"
 pcs acl role create r-narrow read xpath //constraints
 pcs acl role create r-reader read xpath /cib $deny
 pcs acl role create r-operator read xpath /cib write xpath //resources write xpath //status $deny
@@ -40,12 +49,14 @@ pcs acl enable
 crm_resource --wait
 "#;
 
-/// An agent that quotes its password when it fails.
+/// An agent that quotes its parameters when it fails.
 const LOUD: &str = r#"#!/bin/sh
 case $1 in
-start) echo "ocf-exit-reason:cannot log in with $OCF_RESKEY_passwd" >&2; exit 1;;
+start) said="cannot log in with $OCF_RESKEY_passwd $OCF_RESKEY_pin $OCF_RESKEY_url"
+    echo "$said"; echo "ocf-exit-reason:$said" >&2; exit 1;;
 monitor) exit 7;;
-meta-data) echo '<resource-agent name="Loud"><version>1.0</version><parameters/><actions/></resource-agent>';;
+meta-data) echo '<resource-agent name="Loud"><version>1.0</version><parameters>
+    <parameter name="pin" private="1"/><parameter name="url"/></parameters><actions/></resource-agent>';;
 esac
 "#;
 
@@ -58,6 +69,11 @@ fn cluster() -> Host {
     says(&run(&host, SETUP), 0, "");
     assert!(host.cib().contains("cannot log in with"), "{}", host.cib());
     host
+}
+
+/// A command that prints the scheduler inputs below a directory.
+fn inputs(directory: &str) -> String {
+    format!("for file in {directory}/pengine/*.bz2; do CIB_file=$file cibadmin -Q; done")
 }
 
 /// The first marked value in an answer, with the text before it.
