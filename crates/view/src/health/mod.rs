@@ -5,6 +5,7 @@
 
 mod failover;
 mod findings;
+mod pending;
 mod service;
 mod standby;
 mod verdict;
@@ -32,6 +33,8 @@ pub struct Health {
     pub problems: Vec<Finding>,
     /// What an administrator asked for: disabled resources, standby, maintenance.
     pub wished: Vec<Finding>,
+    /// Ordinary starts and promotions that have not finished.
+    pub pending: Vec<Finding>,
     /// What keeps running services from failing over.
     pub failover_blocked: Vec<Finding>,
     /// Why it is unknown whether they could.
@@ -91,16 +94,18 @@ pub fn explain(cib: &Cib, now: Clock, id: &str, node: Option<&str>, facts: &Fact
     Some(why)
 }
 
-fn of_run(run: Run<'_>) -> Health {
+fn of_run(mut run: Run<'_>) -> Health {
     let shortcomings = why::all_shortcomings(&run);
     let mut services = service::all(&run);
     failover::assess(&run, &mut services, failover::WORK_LIMIT);
     let found = findings::present(&run, &shortcomings, &services);
-    let (wished, problems) = found.into_iter().partition(|it| it.cause.is_requested());
+    let (wished, mut problems) = found.into_iter().partition(|it| it.cause.is_requested());
+    let pending = pending::take(&mut run.model, &mut problems);
     let hosts = || run.model.nodes.values().filter(|node| !node.is_guest());
     Health {
         problems,
         wished,
+        pending,
         failover_blocked: findings::of_failover(&services, |it| matches!(it, Readiness::Blocked(_))),
         failover_unknown: findings::of_failover(&services, |it| matches!(it, Readiness::Unknown(_))),
         services,

@@ -15,7 +15,7 @@ pub enum Level {
     Ok,
     /// They are up, but it is unknown whether all could fail over.
     Unknown,
-    /// A service cannot fail over, or is down because its nodes were taken out of service.
+    /// A service cannot fail over, is starting, or is down because its nodes were taken out of service.
     Warning,
     Problem,
 }
@@ -65,7 +65,8 @@ impl Health {
         let down = self.names(Service::is_down);
         let blocked = self.names(|it| matches!(it.failover, Readiness::Blocked(_)));
         let causes = |all: &[Finding]| abridged(all.iter().map(|it| self.short(&it.cause)), "; ");
-        let wished = abridged(self.wished.iter().map(|it| self.with_resources(it)), "; ");
+        let wished =
+            abridged(self.wished.iter().chain(&self.pending).map(|it| self.with_resources(it)), "; ");
         let clause =
             |title: &str, text: &str| if text.is_empty() { String::new() } else { format!("{title}{text}") };
         let fencing = if self.is_fencing_off { ", but fencing is disabled" } else { "" };

@@ -35,8 +35,25 @@ fn with_fencing(trouble: FenceTrouble) -> Case {
 #[test]
 fn ok_needs_a_running_service_that_can_fail_over() {
     assert_eq!(running().health().level(), Level::Ok);
-    assert_eq!(Case::default().health().verdict(), "1 problem: starting on node1 (A). Down: A");
+    assert_eq!(Case::default().health().verdict(), "Warning: starting on node1 (A). Down: A");
     assert_eq!(Case { facts: Facts::default(), ..running() }.health().level(), Level::Unknown);
+}
+
+#[test]
+fn a_start_is_a_problem_only_if_it_is_overdue_or_a_recovery() {
+    let starting = |age: i64| {
+        let entry = history(1, "A", &[("start", 193)]).replace(r#"op-status="0""#, r#"op-status="-1""#);
+        let states = [entry.replace("900000", &(1_000_000 - age).to_string()), String::new()];
+        Case { states, ..Case::default() }
+    };
+    let problems = |case: Case| case.health().problem_count();
+    assert_eq!([problems(Case::default()), problems(starting(15)), problems(starting(300))], [0, 0, 1]);
+    let slow =
+        dummy("A", r#"<operations><op id="s" name="start" interval="0" timeout="10min"/></operations>"#);
+    assert_eq!(problems(Case { resources: slow, ..starting(300) }), 0);
+    let failed = [history(1, "A", &[("start", 0), ("monitor", 1)]), String::new()];
+    assert_ne!(problems(Case { states: failed, ..Case::default() }), 0);
+    assert_ne!(problems(Case { members: [LOST, Case::default().members[1]], ..running() }), 0);
 }
 
 #[test]
