@@ -10,7 +10,7 @@ use cluster::fencing::devices::Devices;
 use scheduler::model::{Model, PlanOptions};
 use view::health;
 use view::preview::Trial;
-use view::why::Facts;
+use view::why::{Cause, Facts};
 use xml::Document;
 
 use super::attributes::{self, AgentValues};
@@ -54,7 +54,7 @@ impl Start {
         for it in services(settled) {
             if it.is_up() {
                 self.running.insert(it.top);
-            } else if it.should_run() && self.down.insert(it.top.clone()) {
+            } else if it.should_run() && !waits_for_ticket(&it) && self.down.insert(it.top.clone()) {
                 self.not_running.insert(it.top.clone(), it.reason());
             } else {
                 self.not_running.entry(it.top.clone()).or_insert_with(|| it.reason());
@@ -133,6 +133,12 @@ impl Rehearsal {
             .or_else(|| Some(format!("{} is placed differently", differs?.0)))?;
         Some(format!("the simulator could not reproduce the present state: {what}"))
     }
+}
+
+/// At a standby site, the services of the other site are not meant to run.
+fn waits_for_ticket(service: &health::Service) -> bool {
+    let causes = || service.obstacles.iter().map(|it| &it.cause);
+    causes().any(|it| matches!(it, Cause::Ticket { .. })) && !causes().any(Cause::is_fault)
 }
 
 fn device_doubt(model: &Model<'_>, id: &str) -> Option<String> {

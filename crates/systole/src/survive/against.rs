@@ -14,6 +14,9 @@ pub(super) struct Changes {
     worse: Vec<String>,
     better: Vec<String>,
     unknown: Vec<String>,
+    /// How many of those are the same without the change. They do not count for the verdict.
+    #[serde(skip)]
+    unknown_anyway: usize,
     /// Services that the change disables or removes.
     stopped: Vec<String>,
     /// Failures that only one of the configurations can have.
@@ -38,7 +41,7 @@ impl Changes {
     }
 
     pub fn verdict(&self) -> Verdict {
-        match (self.worse.is_empty(), self.unknown.is_empty()) {
+        match (self.worse.is_empty(), self.unknown.len() == self.unknown_anyway) {
             (false, _) => Verdict::Fails,
             (true, false) => Verdict::Unknown,
             (true, true) => Verdict::Survives,
@@ -48,7 +51,10 @@ impl Changes {
     fn compare_starts(&mut self, before: &Start, after: &Start) {
         for (id, why) in after.not_running.iter().filter(|(id, _)| after.down.contains(*id)) {
             match before.down.contains(id) {
-                true => self.unknown.push(format!("{id} is down with and without the change: {why}")),
+                true => {
+                    self.unknown.push(format!("{id} is down with and without the change: {why}"));
+                    self.unknown_anyway += 1;
+                }
                 false => self.worse.push(format!("{id} is down before any failure: {why}")),
             }
         }
@@ -60,8 +66,9 @@ impl Changes {
             .filter(|id| !after.down.contains(*id))
             .cloned()
             .collect();
-        self.unknown
-            .extend(BTreeSet::from_iter(before.doubts.iter().chain(&after.doubts)).into_iter().cloned());
+        let [old, new] = [before, after].map(|it| BTreeSet::from_iter(&it.doubts));
+        self.unknown.extend(old.union(&new).copied().cloned());
+        self.unknown_anyway += old.intersection(&new).count();
     }
 
     /// True if the outages can be compared too.

@@ -64,7 +64,16 @@ fn survive_has_an_exit_code_for_each_verdict() {
     says(&run(&host, "systole survive old.xml --against new.xml"), 1, "worse:  A is down before any failure");
     says(
         &run(&host, "systole survive new.xml --against new.xml"),
-        3,
+        0,
         "A is down with and without the change",
     );
+}
+
+#[test]
+fn a_standby_site_survives() {
+    let host = Host::start(&CONFIGURATION.replace("stop-all-resources", "symmetric-cluster"));
+    let site = "pcs resource create B ocf:pacemaker:Dummy && pcs constraint order A then B \
+                && pcs constraint ticket add site A loss-policy=stop && pcs status wait";
+    says(&run(&host, &format!("{site} && systole survive")), 0, "B is not running, and is not tested");
+    says(&run(&host, "cibadmin -Q >same.xml && systole survive --against same.xml"), 0, "same result");
 }
