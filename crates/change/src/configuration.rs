@@ -30,7 +30,7 @@ const SECTIONS: [&str; 10] = [
 ];
 
 /// Element names of resources, outermost first.
-pub const RESOURCE_TAGS: [&str; 5] = ["primitive", "group", "clone", "master", "bundle"];
+pub use cib::restore::RESOURCE_TAGS;
 
 impl Configuration {
     pub fn new(document: Document) -> Configuration {

@@ -2,6 +2,9 @@
 //!
 //! `systole maintenance on` writes a *session*: a set of its own with the reason and, if it is timed, a rule. Any other
 //! value in that set would expire with it, so commands write elsewhere, and the DC removes the set when it expires.
+//!
+//! A member with a value of its own would not inherit the session of its group, clone or bundle. It gets a *cover*: a copy
+//! of the session, which ends with it.
 
 use xml::{Document, Element, NodeId};
 
@@ -74,6 +77,32 @@ pub fn sessions(owner: Element<'_>) -> Vec<NodeId> {
     owner.children().filter(|set| is_session(*set)).map(Element::id).collect()
 }
 
+/// The id that a cover is given; a number is appended if it is taken.
+pub fn cover_id(member: &str, owner: &str) -> String {
+    clean_id(&format!("{member}-in-{owner}-maintenance"))
+}
+
+fn is_cover_for(set: Element<'_>, owner: Element<'_>) -> bool {
+    let ids = set.parent().and_then(|member| member.attr("id")).zip(owner.attr("id"));
+    let id = set.attr("id").unwrap_or_default().trim_end_matches(|c: char| c.is_ascii_digit() || c == '-');
+    is_session(set) && ids.is_some_and(|(member, owner)| id == cover_id(member, owner))
+}
+
+/// Whether the set is a cover. One that has outlasted its session is an ordinary session.
+pub fn is_cover(set: Element<'_>) -> bool {
+    let mut around = std::iter::successors(set.parent(), |it| it.parent()).skip(1);
+    around.any(|owner| is_cover_for(set, owner) && !sessions(owner).is_empty())
+}
+
+/// Ends the sessions of a node or resource, with their covers. The covers that it has as a member stay.
+pub fn end_sessions(document: &mut Document, owner: NodeId) {
+    let owner = document.element(owner);
+    let own = owner.children().filter(|set| is_session(*set) && !is_cover(*set));
+    let covers = owner.descendants().filter(|set| is_cover_for(*set, owner));
+    let all: Vec<_> = own.chain(covers).filter_map(|set| Some((set.parent()?.id(), set.id()))).collect();
+    all.into_iter().for_each(|(owner, set)| remove(document, owner, set));
+}
+
 /// Whether a session of the owner would override a new value of `name`, or make it expire.
 pub fn holds(owner: Element<'_>, name: &str) -> bool {
     name != REASON && owner.children().any(|set| is_session(set) && pair(set, name).is_some())
@@ -81,6 +110,9 @@ pub fn holds(owner: Element<'_>, name: &str) -> bool {
 
 /// Prepares for writing `name` into an ordinary set: takes it out of the owner's sessions. Writing [`NAME`] ends them.
 pub fn release(document: &mut Document, owner: NodeId, name: &str) {
+    if name == NAME {
+        end_sessions(document, owner);
+    }
     for set in sessions(document.element(owner)) {
         if name == NAME {
             remove(document, owner, set);

@@ -8,6 +8,8 @@ mod well_known;
 
 use std::collections::BTreeMap;
 
+use xml::Element;
+
 pub use well_known::WellKnown;
 
 /// Who wrote a value.
@@ -20,7 +22,7 @@ pub enum Writer {
 }
 
 /// An object of the configuration, or one of its settings. The names are those of [`crate::difference::Difference`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Item<'a> {
     /// The element's name: `primitive`, `rsc_location`, `node`, or a section such as `crm_config`.
     pub kind: &'a str,
@@ -63,37 +65,70 @@ impl std::fmt::Display for Item<'_> {
 
 /// Whether a write looks like that of a hook. They use the low-level tools as root; SAP HANA's use `sudo` as `SIDadm`.
 pub fn may_be_hook(user: Option<&str>, program: &str) -> bool {
-    let is_service =
-        |user: &str| matches!(user, "root" | "hacluster") || user.len() == 6 && user.ends_with("adm");
+    let is_service = |user: &str| matches!(user, "root" | "hacluster") || is_sap_user(user);
     program == "pacemaker-remoted"
         || matches!(program, "crm_attribute" | "cibadmin") && user.is_none_or(is_service)
 }
+
+/// Whether a write is that of SAP HANA's hook, whose environment `sudo` has cleared.
+pub fn is_hana_hook(user: Option<&str>, program: &str) -> bool {
+    program == "crm_attribute" && user.is_some_and(is_sap_user)
+}
+
+fn is_sap_user(user: &str) -> bool {
+    user.len() == 6 && user.ends_with("adm")
+}
+
+/// Who made a change of the history, when and where.
+#[derive(Clone, Copy, Debug)]
+pub struct Author<'a> {
+    /// Epoch seconds.
+    pub at: i64,
+    pub node: &'a str,
+    pub program: &'a str,
+    pub user: Option<&'a str>,
+    pub agent: Option<&'a str>,
+}
+
+/// A writer, and the index of its change.
+type Write = (Writer, usize);
 
 /// The last writer of each item. The default has no history, and answers from the table alone.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Origins {
     /// By kind and id, then by setting.
-    recorded: BTreeMap<(String, String), BTreeMap<Option<String>, Writer>>,
+    recorded: BTreeMap<(String, String), BTreeMap<Option<String>, Write>>,
+    /// Time, node and program of each change.
+    stamps: Vec<(i64, String, String)>,
 }
 
 impl Origins {
     /// From the history, oldest change first.
     pub fn of(changes: &[api::Change]) -> Origins {
         let mut origins = Origins::default();
-        for change in changes {
-            let writer = match (&change.agent, change.user.as_deref()) {
-                (Some(agent), _) => Writer::Agent(agent.clone()),
-                (None, user) if user.is_none() || may_be_hook(user, &change.program) => Writer::Unknown,
-                _ => Writer::Person,
-            };
-            for it in &change.differences {
-                origins.record(
-                    Item { kind: &it.kind, id: &it.id, setting: it.setting.as_deref() },
-                    writer.clone(),
-                );
-            }
+        for it in changes {
+            let (user, agent) = (it.user.as_deref(), it.agent.as_deref());
+            origins.add(
+                Author { at: it.at, node: &it.node, program: &it.program, user, agent },
+                it.differences.iter().map(|it| Item {
+                    kind: &it.kind,
+                    id: &it.id,
+                    setting: it.setting.as_deref(),
+                }),
+            );
         }
         origins
+    }
+
+    /// Records the next change of the history.
+    pub fn add<'a>(&mut self, author: Author<'_>, items: impl Iterator<Item = Item<'a>>) {
+        let writer = match (author.agent, author.user) {
+            (Some(agent), _) => Writer::Agent(agent.to_owned()),
+            (None, user) if user.is_none() || may_be_hook(user, author.program) => Writer::Unknown,
+            _ => Writer::Person,
+        };
+        items.for_each(|item| self.record(item, writer.clone()));
+        self.stamps.push((author.at, author.node.to_owned(), author.program.to_owned()));
     }
 
     /// Records a write. Call it in the order of the history.
@@ -102,20 +137,67 @@ impl Origins {
         if item.setting.is_none() {
             settings.clear();
         }
-        settings.insert(item.setting.map(str::to_owned), writer);
+        settings.insert(item.setting.map(str::to_owned), (writer, self.stamps.len()));
     }
 
     /// Who wrote the item. A setting without a record of its own has the writer of its object, except on a node, whose
     /// transient attributes never appear in the history.
     pub fn writer(&self, item: Item<'_>) -> Writer {
-        if let Some(known) = item.well_known() {
-            return Writer::Agent(known.writer.to_owned());
+        match item.well_known() {
+            Some(known) => Writer::Agent(known.writer.to_owned()),
+            None => self.recorded_writer(item),
         }
-        let settings = self.recorded.get(&(item.kind.to_owned(), item.id.to_owned()));
-        let own = settings.and_then(|it| it.get(&item.setting.map(str::to_owned)));
-        let inherited = settings.filter(|_| item.kind != "node").and_then(|it| it.get(&None));
-        own.or(inherited).cloned().unwrap_or(Writer::Unknown)
     }
+
+    /// The same by the history alone.
+    pub(crate) fn recorded_writer(&self, item: Item<'_>) -> Writer {
+        self.write(item).map_or(Writer::Unknown, |(writer, _)| writer.clone())
+    }
+
+    /// The agent or hook that wrote a name/value pair or an object, if one did.
+    pub fn agent_of(&self, element: Element<'_>) -> Option<String> {
+        match self.writer(crate::restore::item(element)?) {
+            Writer::Agent(writer) => Some(writer),
+            _ => has_drbd_ids(element).then(|| "DRBD's fence-peer handler".to_owned()),
+        }
+    }
+
+    /// The index of the last change that wrote a setting, or any part of an object.
+    pub fn last_write(&self, item: Item<'_>) -> Option<usize> {
+        match item.setting {
+            Some(_) => self.write(item).map(|(_, index)| *index),
+            None => self.settings(item)?.values().map(|(_, index)| *index).max(),
+        }
+    }
+
+    /// The index of the first change after which a CIB can have had this outermost element.
+    pub(crate) fn exported_after(&self, root: Element<'_>) -> Option<usize> {
+        let (time, origin, client) =
+            (root.attr("cib-last-written")?, root.attr("update-origin")?, root.attr("update-client")?);
+        let mut stamps = self.stamps.iter();
+        stamps.position(|(at, node, program)| {
+            node == origin && program == client && crate::document::ctime(*at) == time
+        })
+    }
+
+    fn settings(&self, item: Item<'_>) -> Option<&BTreeMap<Option<String>, Write>> {
+        self.recorded.get(&(item.kind.to_owned(), item.id.to_owned()))
+    }
+
+    fn write(&self, item: Item<'_>) -> Option<&Write> {
+        let settings = self.settings(item)?;
+        let inherited = settings.get(&None).filter(|_| item.kind != "node");
+        settings.get(&item.setting.map(str::to_owned)).or(inherited)
+    }
+}
+
+/// With `--id-prefix`, DRBD's handler still names its constraint `PREFIX-RESOURCE` and the rule `PREFIX-rule-RESOURCE`.
+fn has_drbd_ids(constraint: Element<'_>) -> bool {
+    let rule = constraint.child("rule").filter(|it| it.attr("role").is_some());
+    rule.zip(constraint.attr("rsc")).is_some_and(|(rule, resource)| {
+        let prefix = constraint.attr("id").and_then(|id| id.strip_suffix(resource));
+        prefix.is_some_and(|prefix| rule.attr("id") == Some(&format!("{prefix}rule-{resource}")))
+    })
 }
 
 #[cfg(test)]

@@ -23,11 +23,17 @@ fn current() -> Option<String> {
     CURRENT.lock().unwrap_or_else(PoisonError::into_inner).clone()
 }
 
-/// The name and value of the header for a write.
-pub(crate) fn header() -> Option<(&'static str, String)> {
+/// The agent or hook that runs this process, named so that it fits in a sentence.
+pub fn agent() -> Option<String> {
     let variable = |name| std::env::var(name).ok().filter(|it| !it.is_empty());
     let resource = variable("OCF_RESOURCE_INSTANCE").map(|id| format!("the agent of {id}"));
-    match resource.or_else(|| variable("CRM_alert_kind").map(|_| "an alert agent".to_owned())) {
+    let drbd = || variable("DRBD_RESOURCE").map(|_| "DRBD's fence-peer handler".to_owned());
+    resource.or_else(|| variable("CRM_alert_kind").map(|_| "an alert agent".to_owned())).or_else(drbd)
+}
+
+/// The name and value of the header for a write.
+pub(crate) fn header() -> Option<(&'static str, String)> {
+    match agent() {
         Some(agent) => Some((api::AGENT_HEADER, api::encoded(&agent))),
         None => Some((api::INVOCATION_HEADER, api::encoded(&current()?))),
     }

@@ -7,7 +7,9 @@ use change::findings::typos;
 use cib::Edit;
 use cib::acl::User;
 use cib::document::{CibDocument, Origin, Query};
+use cib::guard;
 use cib::notice::NoticeKind;
+use cib::origin::Origins;
 use cib::refusal::Refusal;
 use platform::users::Users;
 
@@ -63,31 +65,65 @@ pub fn unmask(stored: &xml::Document, edited: &mut xml::Document) -> Result<(), 
 /// Carries out a change on a file, completely or not at all. Unless a person reads them, its warnings are only about
 /// probable typos: programs make one change after the other, and the states in between are incomplete.
 pub fn change(path: &Path, change: &CibChange) -> Result<CibChanged, Problem> {
+    write(path, change, true)
+}
+
+/// The same for a replacement that is an edit of what the file has now, so that its author has seen every guard.
+pub(crate) fn write_edited(path: &Path, change: &CibChange) -> Result<CibChanged, Problem> {
+    write(path, change, false)
+}
+
+fn write(path: &Path, change: &CibChange, may_be_older: bool) -> Result<CibChanged, Problem> {
     let mut document = parse(read_cib_file(path)?)?;
-    let (changed, is_new) = apply_and_warn(&mut document, change, crate::hint::is_read())?;
-    if is_new && !change.dry_run {
+    let origins = Origins::default();
+    let before =
+        (!may_be_older && client::invocation::agent().is_none()).then(|| document.document().clone());
+    let mut outcome =
+        apply_and_warn(&mut document, change, may_be_older.then_some(&origins), crate::hint::is_read())?;
+    if let Some(before) = before {
+        outcome.guards.lost = guard::losses(&before, document.document(), &origins);
+    }
+    if outcome.is_new && !change.dry_run {
         crate::text_file::replace(path, &document.to_file())?;
     }
-    Ok(changed)
+    crate::guards::warn(&outcome.guards.kept);
+    // a preview lists them itself
+    if !crate::copies::are_used() {
+        crate::guards::warn(&outcome.guards.lost);
+    }
+    Ok(outcome.changed)
 }
 
-/// Carries out a change on a document; whether it is another one then. A dry run changes the document as well.
-pub fn apply(document: &mut CibDocument, change: &CibChange) -> Result<(CibChanged, bool), Problem> {
-    apply_and_warn(document, change, true)
+/// What a change did to a document.
+pub struct Outcome {
+    pub changed: CibChanged,
+    /// The document is another one now.
+    pub is_new: bool,
+    pub guards: guard::Report,
 }
 
+/// Carries out a change on a document whose history is `origins`. A dry run changes the document as well.
+pub fn apply(document: &mut CibDocument, change: &CibChange, origins: &Origins) -> Result<Outcome, Problem> {
+    apply_and_warn(document, change, Some(origins), true)
+}
+
+/// Without `origins`, guards are not reviewed.
 fn apply_and_warn(
     document: &mut CibDocument,
     change: &CibChange,
+    origins: Option<&Origins>,
     of_all: bool,
-) -> Result<(CibChanged, bool), Problem> {
+) -> Result<Outcome, Problem> {
     // what a file needs is known to whoever loads it
     let origin = Origin { restricted: restricted(), in_file: true, ..Origin::default() };
     let typos_before = typos(document.document(), clock::now());
     let mut edit = Edit::of(change.clone()).ok_or_else(|| Problem::new(64, "the request has no XML"))?;
     cib::patchset::normalize(document.document(), &mut edit);
-    let edit =
-        cib::unmask::request(document.document(), edit, origin.restricted.as_ref()).map_err(refused)?;
+    let user = origin.restricted.as_ref();
+    let mut edit = cib::unmask::request(document.document(), edit, user).map_err(refused)?;
+    let origins = origins.filter(|_| client::invocation::agent().is_none());
+    let guards =
+        origins.map(|it| guard::review(document.document(), &mut edit, it, user)).unwrap_or_default();
     let applied = document.apply(&edit, &origin).map_err(refused)?;
     let version = Version {
         admin_epoch: applied.after.admin_epoch.into(),
@@ -106,5 +142,9 @@ fn apply_and_warn(
         warnings.extend(found.since(&typos_before));
     }
     let xml = change.dry_run.then(|| document.to_file());
-    Ok((CibChanged { version, configuration, xml, warnings }, applied.changed()))
+    Ok(Outcome {
+        changed: CibChanged { version, configuration, xml, warnings },
+        is_new: applied.changed(),
+        guards,
+    })
 }

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use change::Configuration;
+use cib::origin::Origins;
 use cib::patchset::{self, Patchset};
 use client::Client;
 use xml::Document;
@@ -123,6 +124,19 @@ impl Session {
         parse(text)
     }
 
+    /// The history of the configuration. A file has none, and neither has a user who may not read it.
+    pub fn history(&mut self) -> Vec<api::Change> {
+        match &mut self.source {
+            Source::Live(client) => client.changes(&api::ChangesQuery::default()).unwrap_or_default(),
+            Source::File(_) => Vec::new(),
+        }
+    }
+
+    /// Who wrote what, according to [`Session::history`].
+    pub fn origins(&mut self) -> Origins {
+        Origins::of(&self.history())
+    }
+
     /// Makes a change, and prints its warnings in the name of the tool that asks for it.
     pub fn change_and_tell(&mut self, change: &api::CibChange) -> Result<(), Problem> {
         for warning in self.change_cib(change)?.warnings {
@@ -200,7 +214,7 @@ impl Session {
                     .ok_or_else(|| Problem::new(1, "the CIB has no configuration element"))?;
                 change.xml = Some(after.element_to_string(configuration));
                 change.client = client_name.to_owned();
-                let warnings = crate::cib_file::change(path, &change)?.warnings;
+                let warnings = crate::cib_file::write_edited(path, &change)?.warnings;
                 tell(&warnings, edited);
                 Ok(())
             }

@@ -1,8 +1,9 @@
 //! The configuration while it is edited: a copy, committed as one change.
 
 use change::Configuration;
+use cib::guard::Source;
 use commands::clock;
-use commands::{Problem, Session};
+use commands::{Problem, Session, guards};
 use xml::Document;
 
 use crate::checks::{self, Kind};
@@ -106,16 +107,21 @@ impl Work {
     /// Writes the copy as it is, unless the cluster's own was changed meanwhile.
     pub fn write(&self, shell: &Shell) -> Done {
         let force = shell.settings.force();
-        let edit = |configuration: &mut Configuration| -> Result<(), Trouble> {
-            if !force && !same_configuration(&configuration.document, &self.original) {
+        let edit = |configuration: &mut Configuration| -> Result<Vec<String>, Trouble> {
+            let is_outdated = !same_configuration(&configuration.document, &self.original);
+            if is_outdated && !force {
                 return Err(Trouble::new(
                     "CIB changed in the meantime: won't touch it! ('refresh' reads it again)",
                 ));
             }
+            let present = is_outdated.then(|| configuration.document.clone());
             replace_configuration(&mut configuration.document, &self.edited);
-            Ok(())
+            let Some(present) = present else { return Ok(Vec::new()) };
+            let (source, origins) = (Source::Original(&self.original), Session::open(None)?.origins());
+            Ok(guards::keep(&present, &mut configuration.document, source, &origins))
         };
-        Session::open(None)?.strict().edit("crm_shell", edit)?;
+        let kept = Session::open(None)?.strict().edit("crm_shell", edit)?;
+        guards::warn(&kept);
         self.write_schema()?;
         shell.after_change();
         Ok(())

@@ -62,8 +62,12 @@ pub fn restore(options: &Options, file: Option<&str>) -> Result<ExitCode> {
         return Err("Unsupported version of the tarball, cannot restore the configuration".into());
     }
     // an incomplete or invalid archive changes nothing
-    let cib = member(CIB).map_err(|error| unreadable(&error))?;
-    commands::files::restorable(&cib)?;
+    let mut cib = member(CIB).map_err(|error| unreadable(&error))?;
+    let mut document = commands::files::restorable(&cib)?;
+    if commands::guards::keep_stored(&mut document) {
+        cib = document.to_pretty().into_bytes();
+        commands::files::restorable(&cib)?;
+    }
     if let Ok(conf) = member("corosync.conf") {
         change::corosync::parse(&String::from_utf8_lossy(&conf))
             .map_err(|error| format!("corosync.conf in the backup is not valid: {error}"))?;

@@ -4,9 +4,10 @@ use std::os::unix::fs::DirBuilderExt;
 use std::process::{Command, ExitCode};
 
 use change::Configuration;
+use cib::guard::Source;
 use cib::patchset::{self, Patchset};
-use commands::Session;
 use commands::files::parse;
+use commands::{Session, guards};
 use xml::Document;
 
 use super::words::{Failure, Options, Result, pairs};
@@ -91,13 +92,23 @@ fn text_of(session: &mut Session, scope: Option<&str>) -> Result<String> {
 
 /// `cluster cib-push FILE [scope=S | --config | diff-against=ORIG]`.
 pub fn push(session: &mut Session, words: &[&str], options: &Options) -> Result<ExitCode> {
+    push_copy(session, words, options, None)
+}
+
+/// `base` is the CIB of which the file is an edited copy, if that is known.
+fn push_copy(
+    session: &mut Session,
+    words: &[&str],
+    options: &Options,
+    base: Option<&Document>,
+) -> Result<ExitCode> {
     let asked = Asked::read(words, options, true)?;
     let Some(file) = asked.file else { return Err(Failure::words()) };
     let new = read(file, "new")?;
     let is_changed = match asked.original {
         Some(original) => push_difference(session, &read(&original, "original")?, &new)?,
         None => {
-            push_whole(session, file, asked.scope.as_deref(), &Configuration::new(new))?;
+            push_whole(session, file, asked.scope.as_deref(), &Configuration::new(new), base)?;
             true
         }
     };
@@ -150,7 +161,7 @@ pub fn replace(session: &mut Session, file: &str) -> Result<()> {
             );
         }
     }
-    push_whole(session, file, Some("configuration"), &Configuration::new(old))
+    push_whole(session, file, Some("configuration"), &Configuration::new(old), None)
 }
 
 const OLDER: &str = "Unable to push to the CIB because pushed configuration is older than existing one. If you are sure \
@@ -168,9 +179,18 @@ fn is_older(copy: &Document, present: &Document) -> bool {
     is_versioned && version(copy) < version(present)
 }
 
-fn push_whole(session: &mut Session, file: &str, scope: Option<&str>, new: &Configuration) -> Result<()> {
+fn push_whole(
+    session: &mut Session,
+    file: &str,
+    scope: Option<&str>,
+    new: &Configuration,
+    base: Option<&Document>,
+) -> Result<()> {
     let root = new.document.root();
-    session.edit_xml("pcs", |configuration: &mut Configuration| -> Result<()> {
+    let copy = base.map_or(Source::File(new.document.root_element()), Source::Original);
+    let is_live = session.is_live();
+    let kept = session.edit_xml("pcs", |configuration: &mut Configuration| -> Result<Vec<String>> {
+        let present = configuration.document.clone();
         if scope.is_none() && is_older(&new.document, &configuration.document) {
             return Err(OLDER.into());
         }
@@ -197,8 +217,12 @@ fn push_whole(session: &mut Session, file: &str, scope: Option<&str>, new: &Conf
                 replace_child(configuration, parent, scope, &new.document, source);
             }
         }
-        Ok(())
-    })
+        // read after the CIB, so that it covers every guard in it
+        let origins = if is_live { Session::original()?.origins() } else { Default::default() };
+        Ok(guards::keep(&present, &mut configuration.document, copy, &origins))
+    })?;
+    guards::warn(&kept);
+    Ok(())
 }
 
 fn replace_child(
@@ -230,6 +254,7 @@ pub fn edit(session: &mut Session, words: &[&str], options: &Options) -> Result<
     let editor = std::env::var("EDITOR").ok().filter(|editor| !editor.trim().is_empty());
     let editor = editor.ok_or("$EDITOR environment variable is not set")?;
     let asked = Asked::read(words, options, false)?;
+    let base = session.cib()?;
     let text = text_of(session, asked.scope.as_deref())?;
     let folder = std::env::temp_dir().join(format!("pcs-edit-{}", std::process::id()));
     let file = folder.join("cib.xml");
@@ -249,8 +274,10 @@ pub fn edit(session: &mut Session, words: &[&str], options: &Options) -> Result<
         }
         let name = file.display().to_string();
         match asked.scope.as_deref() {
-            Some(scope) => push(session, &[&name, &format!("scope={scope}")], &Options::default()),
-            None => push(session, &[&name], &Options::default()),
+            Some(scope) => {
+                push_copy(session, &[&name, &format!("scope={scope}")], &Options::default(), Some(&base))
+            }
+            None => push_copy(session, &[&name], &Options::default(), Some(&base)),
         }
     });
     // what did not fit stays for another try

@@ -78,7 +78,9 @@ pub(crate) fn update(context: &Context<'_>, id: &str, words: &[String]) -> Resul
         set_disks(it, id, &new)
     };
     let end = |it: &mut Configuration| -> Result<()> {
-        Ok(services.iter().try_for_each(|service| maintenance::end(it, service).map(drop))?)
+        Ok(services
+            .iter()
+            .try_for_each(|service| maintenance::end(it, service, commands::clock::now().into()).map(drop))?)
     };
     refuse_interruption(&before, [&begin, &end])?;
     session.edit("pcs", begin)?;

@@ -2,7 +2,6 @@
 
 use change::preserve::{Kept, Reason};
 use cib::origin::Origins;
-use commands::Session;
 
 #[derive(Debug, clap::Args)]
 pub struct Protection {
@@ -13,10 +12,8 @@ pub struct Protection {
 
 impl Protection {
     /// Who wrote what, unless that is to be ignored. Without access to the history only the well-known names count.
-    pub fn origins(&self, session: &mut Session) -> Option<Origins> {
-        (!self.overwrite_agent_values).then(|| {
-            commands::authors::origins(&crate::history::changes(session, 0, false).unwrap_or_default())
-        })
+    pub fn origins(&self, history: &[api::Change]) -> Option<Origins> {
+        (!self.overwrite_agent_values).then(|| Origins::of(history))
     }
 }
 

@@ -1,6 +1,9 @@
 //! `systole apply`: brings the configuration to what a file says.
 
+mod own_state;
+
 use std::collections::BTreeSet;
+use std::io::IsTerminal;
 use std::path::Path;
 use std::process::ExitCode;
 
@@ -30,7 +33,10 @@ pub struct Arguments {
     /// Exit with 3 if there was nothing to do
     #[arg(long)]
     exit_code: bool,
-    /// Accept missing agents, and unknown, missing or duplicate parameters
+    /// Refuse missing agents, and unknown, missing or duplicate parameters; the default at a terminal
+    #[arg(long)]
+    strict: bool,
+    /// Only warn about those, even with --strict or at a terminal
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -40,6 +46,10 @@ pub struct Arguments {
 }
 
 impl Arguments {
+    fn is_strict(&self) -> bool {
+        !self.force && (self.strict || std::io::stdin().is_terminal() && std::io::stderr().is_terminal())
+    }
+
     fn unusable(&self, reason: String) -> Problem {
         Problem::new(exit::DATA, format!("{}: {reason}; nothing was changed", self.file))
     }
@@ -88,9 +98,10 @@ fn apply(arguments: &Arguments) -> Result<Outcome, Problem> {
     }
     Session::open(None)?.strict().edit("systole", |configuration: &mut Configuration| {
         // read after the CIB, so that it covers every value in it
-        let origins = arguments.agent_values.origins(&mut Session::open(None)?);
+        let history = Session::open(None)?.history();
+        let origins = arguments.agent_values.origins(&history);
         let preserve = Preserve { agents: origins.as_ref(), state: !arguments.prune, cluster: true };
-        edit(arguments, &text, preserve, configuration)
+        edit(arguments, &text, preserve, &history, configuration)
     })
 }
 
@@ -98,6 +109,7 @@ fn edit(
     arguments: &Arguments,
     text: &str,
     preserve: Preserve<'_>,
+    history: &[api::Change],
     after: &mut Configuration,
 ) -> Result<Outcome, Problem> {
     let before = after.clone();
@@ -109,11 +121,15 @@ fn edit(
         .map_err(|refusal| arguments.unusable(refusal.message))?;
     reach(after, &wanted, arguments.prune).map_err(|text| arguments.unusable(text))?;
     let mut warnings = cib::fit::fit(&before.document, &mut after.document);
-    let kept = preserve.restore(&before.document, &mut after.document);
+    let kept =
+        preserve.restore(&own_state::without_own_state(&before.document, history), &mut after.document);
     if after.document == before.document {
         return Ok(Outcome { changes: None, kept, warnings });
     }
-    warnings.extend(check(&before, after, arguments.force)?);
+    if history.is_empty() {
+        own_state::mark(&before.document, after);
+    }
+    warnings.extend(check(&before, after, !arguments.is_strict())?);
     Ok(Outcome { changes: Some(differences(&before.document, &after.document)), kept, warnings })
 }
 

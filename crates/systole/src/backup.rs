@@ -116,7 +116,7 @@ fn checked(backup: &Backup) -> Result<Configuration, String> {
     new.document.set_attribute(node, "uname", &host::identity::host_name());
     let change = replacement(new.clone(), &old);
     let mut new = cib::CibDocument::from_document(new.document).map_err(|error| error.to_string())?;
-    commands::cib_file::apply(&mut new, &change)
+    commands::cib_file::apply(&mut new, &change, &Default::default())
         .map_err(|problem| format!("the configuration is not valid without its other nodes: {problem}"))?;
     Ok(old)
 }
@@ -181,6 +181,7 @@ fn is_remote(configuration: &Configuration, node: xml::NodeId) -> bool {
 /// A new cluster with one node, which gets the old configuration when it runs.
 fn bring_back(backup: &Backup, how: &crate::cluster::How) -> Result<(), String> {
     let mut old = checked(backup).map_err(|error| format!("{error}\nNothing was changed."))?;
+    commands::guards::keep_stored(&mut old.document);
     // a node without a watchdog leaves a cluster that relies on watchdogs
     for pair in old.section("crm_config").map(|section| old.descendants(section)).unwrap_or_default() {
         if old.attribute(pair, "name").ends_with("-watchdog-timeout") && old.attribute(pair, "value") != "0" {
@@ -269,7 +270,7 @@ mod tests {
             let old = checked(&backup(schema, resources)).expect("valid");
             let mut new = cib::CibDocument::empty(cib::upgrade::NEWEST, "3.20.5");
             let change = replacement(Configuration::new(new.document().clone()), &old);
-            commands::cib_file::apply(&mut new, &change).expect("accepted");
+            commands::cib_file::apply(&mut new, &change, &Default::default()).expect("accepted");
             assert_eq!(new.schema(), schema);
             assert!(Configuration::new(new.into_document()).resource("a").is_some());
         }

@@ -4,6 +4,8 @@ use std::process::ExitCode;
 
 use change::Configuration;
 use change::maintenance::{self, Rest};
+use cib::nvpair::BOOTSTRAP_OPTIONS;
+use commands::maintenance as effective;
 use commands::{Problem, Session, clock, exit};
 use view::preview::{self, Trial};
 
@@ -101,10 +103,10 @@ pub fn run(command: &Command) -> ExitCode {
 }
 
 fn on(name: &str, reason: &str, time: Option<i64>) -> Result<(), Problem> {
-    let until = time.map(|seconds| clock::universal_time(clock::now().timestamp() + seconds));
+    let now = clock::now();
+    let until = time.map(|seconds| clock::universal_time(now.timestamp() + seconds));
     Session::open(None)?.edit("systole", |configuration: &mut Configuration| {
-        maintenance::begin(configuration, name, reason, until.as_deref())
-            .map_err(|text| Problem::new(exit::NO_SUCH, text))
+        effective::begin(configuration, name, reason, until.as_deref(), now.into())
     })?;
     let end =
         until.map_or_else(|| format!("'systole maintenance off {name}' ends it"), |it| format!("until {it}"));
@@ -113,20 +115,18 @@ fn on(name: &str, reason: &str, time: Option<i64>) -> Result<(), Problem> {
 }
 
 fn off(name: &str) -> Result<(), Problem> {
-    let was = Session::open(None)?.edit("systole", |configuration: &mut Configuration| {
-        let was = present(configuration).iter().any(|it| it.of.eq_ignore_ascii_case(name));
-        maintenance::end(configuration, name)
-            .map(|ended| ended && was)
-            .map_err(|text| Problem::new(exit::NO_SUCH, text))
+    let now = clock::now().into();
+    let (was, remaining) = Session::open(None)?.edit("systole", |configuration: &mut Configuration| {
+        let was =
+            maintenance::end(configuration, name, now).map_err(|text| Problem::new(exit::NO_SUCH, text))?;
+        Ok::<_, Problem>((was, effective::remaining(configuration, name, now)))
     })?;
-    println!(
-        "{}",
-        if was {
-            format!("Maintenance of {name} has ended")
-        } else {
-            format!("{name} was not in maintenance")
-        }
-    );
+    match (was, remaining.is_empty()) {
+        (true, _) => println!("Maintenance of {name} has ended"),
+        (false, true) => println!("{name} was not in maintenance"),
+        (false, false) => println!("{name} has no maintenance of its own to end"),
+    }
+    remaining.iter().for_each(|text| eprintln!("Warning: {text}"));
     Ok(())
 }
 
@@ -140,9 +140,30 @@ fn set_cluster(on: bool) -> Result<(), Problem> {
     Ok(())
 }
 
+/// Writes into the first set without a rule, or into the bootstrap set if another set would override that one.
 fn set_mode(configuration: &mut Configuration, on: bool) -> Result<(), Problem> {
-    let values = vec![(MODE.to_owned(), on.to_string())];
-    Ok(change::apply(configuration, &change::Change::SetProperties { values }, false).map(drop)?)
+    const SET: &str = "cluster_property_set";
+    let (values, section) = ([(MODE.to_owned(), on.to_string())], configuration.section_or_new("crm_config"));
+    let is_plain = |set: &xml::Element<'_>| set.attr("id").is_some() && set.child("rule").is_none();
+    let first = configuration.document.element(section).children_named(SET).find(is_plain).map(|it| it.id());
+    if let Some(set) = first {
+        let mut tried = configuration.clone();
+        tried.set_pairs(set, &values);
+        if of_cluster(&tried).is_some() == on {
+            *configuration = tried;
+            return Ok(());
+        }
+    }
+    let bootstrap =
+        configuration.children(section).into_iter().find(|it| configuration.id(*it) == BOOTSTRAP_OPTIONS);
+    let set = bootstrap.unwrap_or_else(|| configuration.append(section, SET, &[("id", BOOTSTRAP_OPTIONS)]));
+    configuration.set_pairs(set, &values);
+    if of_cluster(configuration).is_some() != on {
+        let text =
+            format!("nothing was changed: {BOOTSTRAP_OPTIONS} has a rule, and another set overrides {MODE}");
+        return Err(Problem::new(exit::CONFIG, text));
+    }
+    Ok(())
 }
 
 fn of_cluster(configuration: &Configuration) -> Option<Rest> {
@@ -177,14 +198,14 @@ fn list(as_json: bool) -> Result<(), Problem> {
     let mut session = Session::open(None)?;
     let configuration = Configuration::new(session.cib()?);
     // who may not see the history sees the rest
-    let changes = if session.is_live() {
-        history::changes(&mut session, 0, false).unwrap_or_default()
-    } else {
-        Vec::new()
-    };
+    let changes = session.history();
     let mut shown = Vec::new();
     let all: Vec<Rest> = of_cluster(&configuration).into_iter().chain(present(&configuration)).collect();
-    for rest in &all {
+    let (exceptions, unlisted) = effective::with_model(&configuration, clock::now().into(), |model| {
+        let exceptions = all.iter().map(|it| effective::exceptions(model, &it.of, it.is_node));
+        (Vec::from_iter(exceptions), effective::unlisted(model, &all))
+    });
+    for (rest, except) in all.iter().zip(exceptions) {
         let by = changes.iter().rev().find(|change| {
             change.differences.iter().any(|it| {
                 match it.setting.as_deref().map(cib::maintenance::setting_of) {
@@ -198,11 +219,17 @@ fn list(as_json: bool) -> Result<(), Problem> {
             shown.push(serde_json::json!({
                 "name": rest.of, "node": rest.is_node, "reason": rest.reason, "until": rest.until,
                 "change": by.map(|change| change.number), "user": by.and_then(|change| change.user.clone()),
-                "at_end": preview::json(&at_end),
+                "at_end": preview::json(&at_end), "except": except,
             }));
             continue;
         }
         println!("{}: {}", rest.of, rest.reason.as_deref().unwrap_or("no reason was given"));
+        if !except.is_empty() {
+            println!(
+                "  NOT in effect for {}: another value of 'maintenance' takes precedence",
+                except.join(", ")
+            );
+        }
         if let Some(change) = by {
             println!("  since {}", history::title(change));
         }
@@ -212,9 +239,18 @@ fn list(as_json: bool) -> Result<(), Problem> {
             false => print!("  then:\n{}", preview::text(&at_end)),
         }
     }
+    for rest in &unlisted {
+        match as_json {
+            true => shown.push(serde_json::json!({
+                "name": rest.of, "node": rest.is_node, "reason": rest.reason, "until": null,
+                "change": null, "user": null, "at_end": null, "except": [],
+            })),
+            false => println!("{}", line(rest)),
+        }
+    }
     if as_json {
         println!("{:#}", serde_json::Value::from(shown));
-    } else if all.is_empty() {
+    } else if all.is_empty() && unlisted.is_empty() {
         println!("Nothing is in maintenance.");
     }
     Ok(())
@@ -225,7 +261,10 @@ fn at_end(configuration: &Configuration, name: &str) -> Result<preview::Preview,
     let mut without = configuration.clone();
     match name {
         CLUSTER => set_mode(&mut without, false)?,
-        _ => _ = maintenance::end(&mut without, name).map_err(|text| Problem::new(exit::NO_SUCH, text))?,
+        _ => {
+            _ = maintenance::end(&mut without, name, clock::now().into())
+                .map_err(|text| Problem::new(exit::NO_SUCH, text))?
+        }
     }
     let mut trial = Trial::new(configuration.document.clone(), clock::now().into());
     trial.replace(without.document);

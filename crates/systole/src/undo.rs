@@ -55,7 +55,7 @@ fn take_back(number: u64, options: &agent_values::Protection) -> Result<String, 
         )
     })?;
     let (forward, backward) = (patch(&patches.forward)?, patch(&patches.backward)?);
-    let origins = options.origins(&mut session);
+    let origins = options.origins(&session.history());
     let (is_changed, kept) = session.edit("systole", |configuration: &mut Configuration| {
         let before = configuration.document.clone();
         let kept = undo(configuration, &forward, &backward, origins.as_ref())

@@ -276,11 +276,13 @@ fn commit(given: &Given) -> Result<u8, Problem> {
     if given.has("all") {
         change.xml = Some(shadow.to_string());
     } else {
-        let configuration = shadow.child(shadow.root(), "configuration");
-        let configuration = configuration
-            .ok_or_else(|| Problem::new(78, format!("{} has no configuration element", path.display())))?;
+        if shadow.child(shadow.root(), "configuration").is_none() {
+            return Err(Problem::new(78, format!("{} has no configuration element", path.display())));
+        }
         change.section = Some("configuration".to_owned());
-        change.xml = Some(shadow.element_to_string(configuration));
+        // the outermost element tells which data guards the copy has seen
+        change.xml =
+            Some(shadow.extract_without(shadow.root(), shadow.child(shadow.root(), "status")).to_string());
     }
     Session::original()?.change_and_tell(&change).map_err(|problem| {
         problem.context(format!("Could not commit shadow instance '{name}' to the CIB"))

@@ -38,11 +38,8 @@ impl Node {
             self.reply(id, refused(RefusalCode::Busy, text), out);
         } else if request.is_for_all() {
             // rights count where it is carried out
-            let at = self.now.epoch();
-            match self.resolve(&client, request) {
-                Ok(request) => self.send(Body::Asked(Box::new(Asked { id, client, request, at })), out),
-                Err(refusal) => self.reply(id, Reply::Refused(refusal), out),
-            }
+            let resolved = self.resolve(id, &client, request);
+            self.ask_all(id, client, resolved, out);
         } else {
             match self.permit(&client, &request) {
                 Ok(()) => self.answer(id, &client, request, out),
@@ -51,13 +48,25 @@ impl Node {
         }
     }
 
+    /// Broadcasts a resolved request, or refuses it.
+    pub(super) fn ask_all(
+        &mut self,
+        id: RequestId,
+        client: Client,
+        resolved: Result<Request, Refusal>,
+        out: &mut Outbox,
+    ) {
+        let at = self.now.epoch();
+        match resolved {
+            Ok(request) => self.send(Body::Asked(Box::new(Asked { id, client, request, at })), out),
+            Err(refusal) => self.reply(id, Reply::Refused(refusal), out),
+        }
+    }
+
     /// Replaces masks with stored values (rule 5c.9.4) before the broadcast: members of every release then apply the same.
-    fn resolve(&self, client: &Client, request: Request) -> Result<Request, Refusal> {
+    fn resolve(&mut self, id: RequestId, client: &Client, request: Request) -> Result<Request, Refusal> {
         match request {
-            Request::Change(CibChange { operation, dry_run }) => Ok(Request::Change(CibChange {
-                operation: self.replica.resolve(operation, client)?,
-                dry_run,
-            })),
+            Request::Change(change) => self.check_change(id, client, change, 0).map(Request::Change),
             Request::UpdateAttribute(update) => {
                 let masked = match &update.action {
                     AttributeAction::Set(value) if is_masked(value) => value,
@@ -143,7 +152,7 @@ impl Node {
             Err(refusal) => Reply::Refused(refusal),
         };
         if from == self.config.id {
-            self.reply(id, reply, out);
+            self.conclude(id, client, reply, out);
         }
     }
 

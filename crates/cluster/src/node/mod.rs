@@ -9,6 +9,7 @@ mod coordination;
 mod fenced_hosts;
 mod fences;
 mod forgetting;
+mod guards;
 pub(crate) mod health;
 mod hearing;
 mod host_load;
@@ -116,6 +117,8 @@ pub struct Node {
 
     replica: Replica,
     changes: Changes,
+    #[serde(default)]
+    checked: Vec<guards::Checked>,
     cib_file: CibFile,
     attributes: NodeAttributes,
     history: History,
@@ -173,6 +176,7 @@ impl Node {
             interlock: Interlock::default(),
             replica,
             changes: restored.changes,
+            checked: Vec::new(),
             cib_file: CibFile::default(),
             attributes: NodeAttributes::default(),
             history: History { migrations, ..History::default() },

@@ -3,6 +3,7 @@
 use cib::Origin;
 use cib::acl::{Mode, Rights};
 use cib::iso8601::DateTime;
+use cib::origin::Origins;
 use cib::rule::RuleInput;
 
 use super::{Changed, Replica, node_state_path};
@@ -78,6 +79,11 @@ impl Replica {
         }
         cib::patchset::normalize(document, &mut edit);
         cib::unmask::request(document, edit, reader.as_ref()).map_err(refusal)
+    }
+
+    /// [`cib::guard::review`] of a resolved edit.
+    pub fn review_guards(&self, edit: &mut Edit, client: &Client, origins: &Origins) -> cib::guard::Report {
+        cib::guard::review(self.shown().document(), edit, origins, self.restriction(client).as_ref())
     }
 
     /// Names and values that are probably mistakes, in the part of the configuration that the client may read.

@@ -67,7 +67,10 @@ fn live_copy() -> Result<Option<Copy>, Problem> {
 }
 
 /// Lets the copy stand in for the cluster.
-fn use_copy(copy: Copy) {
+fn use_copy(mut copy: Copy) {
+    if let Ok(client) = Client::connect(Client::default_socket()) {
+        copy.origins = crate::Session::of(client).origins();
+    }
     let shared = LIVE.get_or_init(|| Arc::new(Mutex::new(copy))).clone();
     client::stand_in(Box::new(stand_in::StandIn(shared)));
 }
@@ -83,8 +86,11 @@ fn changed_file(directory: &Path) -> Result<Option<Trial>, Problem> {
     if before == after {
         return Ok(None);
     }
-    let mut trial = Trial::new(files::parse(before)?, clock::now().into());
-    trial.replace(files::parse(after)?);
+    let (before, after) = (files::parse(before)?, files::parse(after)?);
+    let lost = cib::guard::losses(&before, &after, &Default::default());
+    let mut trial = Trial::new(before, clock::now().into());
+    trial.add_warnings(lost);
+    trial.replace(after);
     Ok(Some(trial))
 }
 
@@ -104,7 +110,8 @@ pub fn hand_over(command: &mut Command) {
 pub fn take_back() {
     let Some((directory, live)) = copies::directory().zip(LIVE.get()) else { return };
     if let Ok(copy) = Copy::load(&handed(directory)) {
-        *live.lock().unwrap_or_else(PoisonError::into_inner) = copy;
+        let mut live = live.lock().unwrap_or_else(PoisonError::into_inner);
+        (live.trial, live.is_changed) = (copy.trial, copy.is_changed);
     }
 }
 

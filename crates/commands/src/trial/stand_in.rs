@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use api::{AttributeChange, CibChange, CibChanged, CibQuery, Done, Operation};
 use change::{Change, Configuration};
 use cib::document::CibDocument;
+use cib::origin::Origins;
 use client::Client;
 use view::preview::{FenceRequest, Saved, Trial};
 use view::simulation::{Injections, TicketChange};
@@ -16,6 +17,8 @@ use crate::{Problem, cib_file, clock, exit};
 pub struct Copy {
     pub trial: Trial,
     pub is_changed: bool,
+    /// The history of the real cluster.
+    pub origins: Origins,
 }
 
 /// Stands in for the cluster.
@@ -25,7 +28,7 @@ type Outcome<T> = Result<T, Problem>;
 
 impl Copy {
     pub fn new(trial: Trial) -> Copy {
-        Copy { trial, is_changed: false }
+        Copy { trial, is_changed: false, origins: Origins::default() }
     }
 
     /// # Errors
@@ -37,7 +40,7 @@ impl Copy {
         let (saved, is_changed): (Saved, bool) =
             serde_json::from_str(&text).map_err(|error| unreadable(error.to_string()))?;
         let trial = Trial::resume(saved, clock::now().into()).map_err(unreadable)?;
-        Ok(Copy { trial, is_changed })
+        Ok(Copy { is_changed, ..Copy::new(trial) })
     }
 
     /// What cannot be written is missed by whoever loads it.
@@ -51,11 +54,12 @@ impl Copy {
     /// What speaks against the change.
     pub fn change_cib(&mut self, change: &CibChange) -> Outcome<CibChanged> {
         let mut document = self.cib()?;
-        let (changed, _) = cib_file::apply(&mut document, change)?;
+        let outcome = cib_file::apply(&mut document, change, &self.origins)?;
         if !change.dry_run {
             self.trial.replace(document.into_document());
+            self.trial.add_warnings(outcome.guards.into_warnings());
         }
-        Ok(changed)
+        Ok(outcome.changed)
     }
 
     fn cib(&self) -> Outcome<CibDocument> {

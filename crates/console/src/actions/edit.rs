@@ -1,7 +1,7 @@
 //! Wishes as edits of the configuration.
 
 use change::{Change, Configuration, Pair, Review};
-use commands::Problem;
+use commands::{Problem, clock, maintenance};
 
 use super::{Owner, Wish, checks, constraints, definition, moves, refusal, resources, text};
 use crate::cluster::Cluster;
@@ -18,16 +18,18 @@ pub fn edit(configuration: &mut Configuration, wish: &Wish, cluster: &Cluster) -
     match wish {
         Wish::Enable { resource } => return apply(configuration, &enable(resource, true)),
         Wish::Disable { resource } => return apply(configuration, &enable(resource, false)),
-        Wish::HandsOff { resource, on } => {
-            change::maintenance::end(configuration, resource).map_err(refusal)?;
-            let values = flag(if *on { "maintenance" } else { "is-managed" }, "true", *on);
-            return set(configuration, Owner::Meta, resource, &values);
-        }
+        Wish::HandsOff { resource, on } => return set_maintenance(configuration, resource, *on),
         Wish::Standby { node, on } => {
             return set(configuration, Owner::NodeAttributes, node, &flag("standby", "on", *on));
         }
         Wish::Maintenance { node, on } => {
-            return set(configuration, Owner::NodeAttributes, node, &flag("maintenance", "true", *on));
+            let mut notes =
+                set(configuration, Owner::NodeAttributes, node, &flag("maintenance", "true", *on))?;
+            match on {
+                true => maintenance::check(configuration, node, true, clock::now().into())?,
+                false => notes.extend(maintenance::remaining(configuration, node, clock::now().into())),
+            }
+            return Ok(notes);
         }
         Wish::Delete { resource } => {
             return apply(configuration, &Change::DeleteResources { resources: vec![resource.clone()] });
@@ -102,6 +104,20 @@ pub fn edit(configuration: &mut Configuration, wish: &Wish, cluster: &Cluster) -
         | Wish::Fail { .. } => {}
     }
     Ok(Vec::new())
+}
+
+fn set_maintenance(configuration: &mut Configuration, resource: &str, on: bool) -> Notes {
+    let now = clock::now().into();
+    change::maintenance::end(configuration, resource, now).map_err(refusal)?;
+    let (name, value) = if on { ("maintenance", "true") } else { ("is-managed", "") };
+    let mut notes = set(configuration, Owner::Meta, resource, &[(name.to_owned(), value.to_owned())])?;
+    if !on {
+        notes.extend(maintenance::remaining(configuration, resource, now));
+    } else if maintenance::check(configuration, resource, false, now).is_err() {
+        // a member or another set overrides the plain value
+        maintenance::begin(configuration, resource, "set in the console", None, now)?;
+    }
+    Ok(notes)
 }
 
 /// The configuration as forms get it.

@@ -91,7 +91,7 @@ pub fn settled(cluster: &Cluster, scene: &Scene, wishes: &[Wish]) -> Result<xml:
 /// A copy that has accepted the wishes, and the notes about them.
 fn begin(cluster: &Cluster, scene: &Scene, wishes: &[Wish]) -> Result<(Copy, Vec<String>), Problem> {
     check(cluster, scene, wishes)?;
-    let mut copy = Copy::new(trial(scene));
+    let mut copy = Copy { origins: commands::authors::origins(&scene.changes), ..Copy::new(trial(scene)) };
     let mut notes = configure(cluster, scene, wishes, &mut copy)
         .map_err(|it| masked(scene, blame(cluster, scene, wishes, it)))?;
     operate(scene, wishes, &mut copy)?;

@@ -62,11 +62,10 @@ fn switch(shell: &mut Shell, name: Option<&str>) -> Done {
 
 fn tool(words: &[&str]) -> Done {
     let ended = own::ask("crm_shadow", words);
-    if ended.code == 0 {
-        return Ok(());
+    if ended.code != 0 || words.contains(&"--commit") {
+        eprint!("{}", ended.stderr);
     }
-    eprint!("{}", ended.stderr);
-    Err(Trouble::told())
+    if ended.code == 0 { Ok(()) } else { Err(Trouble::told()) }
 }
 
 fn new(shell: &mut Shell, given: &Given<'_>) -> Done {

@@ -51,6 +51,19 @@ pub(super) async fn undo(caller: Caller, Sent(undo): Sent<Undo>) -> Answer<Json<
     Ok(answer)
 }
 
+/// The warnings about data guards for a dry run, which the node answers only with the resulting CIB.
+pub(super) async fn guard_warnings(caller: &Caller, tried: Option<cib::Edit>) -> Option<Vec<String>> {
+    let mut edit = tried.filter(|_| caller.client.agent.is_none())?;
+    let Reply::Xml(text) =
+        caller.ask(cluster::Request::Query(Default::default()), Some(ANSWER)).await.ok()?
+    else {
+        return None;
+    };
+    let history = known(caller, 0).await.unwrap_or_default().into_iter().map(|it| told(it, false));
+    let origins = Origins::of(&Vec::from_iter(history));
+    Some(cib::guard::review(&Document::parse(&text).ok()?, &mut edit, &origins, None).into_warnings())
+}
+
 async fn known(caller: &Caller, after: u64) -> Result<Vec<ConfigurationChange>, Failure> {
     match caller.ask(cluster::Request::Changes { after }, Some(ANSWER)).await? {
         Reply::Changes(changes) => Ok(changes),

@@ -106,11 +106,15 @@ pub(super) async fn cib(caller: Caller, Asked(query): Asked<CibQuery>) -> Answer
 pub(super) async fn change_cib(caller: Caller, Sent(change): Sent<CibChange>) -> Answer<Json<CibChanged>> {
     let caller = caller.using(&change.client);
     let change = convert::cib_change(change)?;
+    let tried = change.dry_run.then(|| change.operation.clone());
     match caller.ask(cluster::Request::Change(change), Some(ANSWER)).await? {
         Reply::Changed { version, configuration, warnings } => {
             Ok(Json(CibChanged { version: convert::version(&version), configuration, xml: None, warnings }))
         }
-        Reply::Xml(text) => Ok(Json(CibChanged { xml: Some(text), ..CibChanged::default() })),
+        Reply::Xml(text) => {
+            let warnings = super::changes::guard_warnings(&caller, tried).await.unwrap_or_default();
+            Ok(Json(CibChanged { xml: Some(text), warnings, ..CibChanged::default() }))
+        }
         Reply::Done => Ok(Json(CibChanged::default())),
         other => Err(unexpected(&other)),
     }

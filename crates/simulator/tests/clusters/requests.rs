@@ -225,3 +225,20 @@ fn a_probe_that_finds_a_service_running_is_no_failure() {
     assert!(timeline.contains("WEB was found running on node1"), "{timeline}");
     assert!(!timeline.contains("failed: true") && !timeline.contains(" failed on "), "{timeline}");
 }
+
+#[test]
+fn a_replacement_keeps_a_data_guard_whose_message_is_in_flight() {
+    let mut world = demo_cluster(58);
+    let request = |operation| Request::Change(cluster::CibChange { operation, dry_run: false });
+    let scope = || Some("constraints".to_owned());
+    let guard = "<rsc_location id='drbd-fence-site' rsc='site' node='node3' score='-INFINITY'/>".to_owned();
+    let xml =
+        "<constraints><rsc_location id='new' rsc='site' node='node1' score='5'/></constraints>".to_owned();
+    world.request("node1", request(Edit::Create { scope: scope(), xpath: None, xml: guard }));
+    let replacement = world.request("node1", request(Edit::Replace { scope: scope(), xpath: None, xml }));
+    world.run(1000);
+    let Reply::Changed { warnings, .. } = &world.replies[&replacement] else { panic!("{:?}", world.replies) };
+    assert!(warnings.iter().any(|it| it.contains("drbd-fence-site is kept")), "{warnings:?}");
+    let text = world.node("node2").cib_text();
+    assert!(text.contains("drbd-fence-site") && text.contains("id=\"new\""), "{text}");
+}

@@ -1,5 +1,7 @@
 //! Changes of the configuration from their preview to their end: tried, made, on record, taken back.
 
+mod guards;
+
 use crate::host::{Answer, Host};
 
 pub const CONFIGURATION: &str = r#"<configuration>
@@ -101,6 +103,46 @@ fn a_file_is_reached_once() {
     host.tools.write("bad.crm", "primitive C ocf:pacemaker:Dummy\nprimitve D x\n");
     says(&run(&host, "systole apply bad.crm"), 65, "line 2");
     assert!(!host.cib().contains("\"C\""));
+}
+
+#[test]
+fn apply_removes_the_state_that_it_has_set_and_keeps_that_of_other_commands() {
+    let host = Host::start(CONFIGURATION);
+    host.tools.write("cib.xml", &host.cib());
+    let plain = "primitive A ocf:pacemaker:Dummy\nprimitive B ocf:pacemaker:Dummy\n";
+    host.tools.write("plain", plain);
+    let states = [
+        ("target-role=Stopped", "target-role=Started"),
+        ("is-managed=false", "is-managed=true"),
+        ("maintenance=true", "maintenance=false"),
+    ];
+    for place in ["", "export CIB_file=cib.xml;"] {
+        let run = |line: &str| run(&host, &format!("{place} {line}"));
+        for (state, other) in states {
+            let name = state.split('=').next().unwrap();
+            for (file, meta) in [("set", state), ("other", other)] {
+                host.tools.write(file, &plain.replace('\n', &format!(" meta {meta}\n")));
+            }
+            says(&run("systole apply set && systole apply set --exit-code"), 3, "Nothing to do");
+            says(&run("systole apply plain"), 0, &format!("B: {name} removed"));
+            says(&run(&format!("cibadmin -Q -o resources | grep -c {name}")), 1, "0");
+            says(&run(&format!("systole apply other && pcs resource meta A {state}")), 0, "");
+            says(&run("systole apply plain"), 0, &format!("A: {state} is left unchanged"));
+            says(&run(&format!("cibadmin -Q -o resources | grep -c {name}")), 0, "1");
+            says(&run(&format!("pcs resource meta A {name}=")), 0, "");
+        }
+    }
+}
+
+#[test]
+fn apply_refuses_a_doubtful_resource_only_when_strict_or_at_a_terminal() {
+    let host = Host::start(CONFIGURATION);
+    host.tools.write("new", "primitive B ocf:nobody:absent\n");
+    says(&run(&host, "systole apply new --strict"), 78, "use --force");
+    says(&run(&host, "script -qec 'systole apply new' /dev/null"), 78, "use --force");
+    assert!(!host.cib().contains("absent"));
+    says(&run(&host, "systole apply new"), 0, "Warning: ");
+    assert!(host.cib().contains("absent"));
 }
 
 #[test]

@@ -68,7 +68,7 @@ const CASES: &[Case] = &[
         wish: r#"{"do":"add","id":"x","agent":"ocf:sample:full"}"#,
         result: "//primitive[@id='x']",
         reason: "address",
-        verdicts: [Refused, Refused, Refused, Refused],
+        verdicts: [Refused, Refused, Warned, Refused],
     },
     Case {
         pcs: "resource create x ocf:sample:plain typo=1",
@@ -76,7 +76,7 @@ const CASES: &[Case] = &[
         wish: r#"{"do":"add","id":"x","agent":"ocf:sample:plain","parameters":[["typo","1"]]}"#,
         result: "//primitive[@id='x']",
         reason: "typo",
-        verdicts: [Refused, Refused, Refused, Refused],
+        verdicts: [Refused, Refused, Warned, Refused],
     },
     Case {
         pcs: "resource create x ocf:sample:full address=a",
@@ -84,7 +84,7 @@ const CASES: &[Case] = &[
         wish: r#"{"do":"add","id":"x","agent":"ocf:sample:full","parameters":[["address","a"]]}"#,
         result: "//primitive[@id='x']",
         reason: "address",
-        verdicts: [Refused, Refused, Refused, Refused],
+        verdicts: [Refused, Refused, Warned, Refused],
     },
     Case {
         pcs: "resource create x ocf:sample:absent",
@@ -92,7 +92,7 @@ const CASES: &[Case] = &[
         wish: r#"{"do":"add","id":"x","agent":"ocf:sample:absent"}"#,
         result: "//primitive[@id='x']",
         reason: "absent",
-        verdicts: [Refused, Refused, Refused, Warned],
+        verdicts: [Refused, Refused, Warned, Warned],
     },
     Case {
         pcs: "resource op add ip stop timeout=20ms",
@@ -229,4 +229,20 @@ fn all_front_ends_make_and_check_the_same_edits() {
         }
     }
     none_wrong(wrong);
+}
+
+#[test]
+fn the_console_covers_members_and_warns_of_a_lost_guard() {
+    let host = Host::start(CONFIGURATION);
+    let setup = "pcs resource group add g A && pcs resource meta A maintenance=false \
+                 && pcs constraint location add drbd-fence-g g node1 -- -INFINITY";
+    says(&run(&host, setup), 0, "");
+    let console = Console::start(&host);
+    console.edit(r#"{"do":"hands-off","resource":"g","on":true}"#);
+    says(&run(&host, "crm_mon --output-as=xml -r | grep 'resource id=.A'"), 0, r#"maintenance="true""#);
+    console.edit(r#"{"do":"hands-off","resource":"g","on":false}"#);
+    says(&run(&host, "systole maintenance list"), 0, "Nothing is in maintenance");
+    let (_, notes) = console.edit(r#"{"do":"remove","id":"drbd-fence-g"}"#);
+    assert_eq!(notes.matches("risk of data loss: location constraint drbd-fence-g").count(), 1, "{notes}");
+    assert!(!host.cib().contains("drbd-fence-g"));
 }

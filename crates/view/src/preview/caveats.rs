@@ -37,7 +37,8 @@ impl Comparison<'_, '_> {
     }
 
     pub fn warnings(&self) -> Vec<String> {
-        let mut all = Vec::from_iter(self.course.failed_fencings.iter().cloned());
+        let mut all =
+            Vec::from_iter(self.course.warnings.iter().chain(&self.course.failed_fencings).cloned());
         if self.course.quorum.is_lost() {
             let resets = self.after.options.fencing_watchdog_timeout != 0;
             all.push(format!(

@@ -115,6 +115,7 @@ pub(super) struct Course {
     /// Why nodes that have to be fenced cannot be.
     pub failed_fencings: BTreeSet<String>,
     pub unknowns: BTreeSet<String>,
+    pub warnings: BTreeSet<String>,
     /// Plan followed plan until nobody wanted to wait any more.
     pub endless: bool,
 }

@@ -135,6 +135,11 @@ impl Trial {
         self.course.unknowns.insert(what.to_owned());
     }
 
+    /// Adds to [`Preview::warnings`].
+    pub fn add_warnings(&mut self, warnings: Vec<String>) {
+        self.course.warnings.extend(warnings.iter().map(|it| crate::plain::plain(it).into_owned()));
+    }
+
     /// Goes on with what another process left.
     ///
     /// # Errors

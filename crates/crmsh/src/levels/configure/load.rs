@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 
 use change::wanted::{BLANK, is_blank};
+use cib::guard::Source;
+use commands::{Session, guards};
 use xml::Document;
 
 use super::change::is_running;
@@ -51,10 +53,15 @@ pub fn file(shell: &mut Shell, method: &str, path: &str, as_xml: bool) -> Done {
             true => Err(Trouble::new(format!("{BLANK} (use 'erase' to remove everything)"))),
             false => Ok(()),
         });
-        outcome.map_err(|trouble| {
+        if let Err(trouble) = outcome {
             work.edited = before;
-            Trouble::new(format!("{path}: {}; nothing was loaded", trouble.message))
-        })
+            return Err(Trouble::new(format!("{path}: {}; nothing was loaded", trouble.message)));
+        }
+        let xml = Document::parse(text.trim_start()).ok();
+        let source = xml.as_ref().map_or(Source::Unknown, |it| Source::File(it.root_element()));
+        let kept = guards::keep(&before, &mut work.edited, source, &Session::open(None)?.origins());
+        guards::warn(&kept);
+        Ok(())
     })
 }
 
