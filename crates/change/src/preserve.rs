@@ -149,7 +149,7 @@ fn restore_covers(before: &Document, after: &mut Document) {
 fn is_clusters_own(item: Item<'_>) -> bool {
     match (item.kind, item.setting) {
         ("crm_config", Some(name)) => is_of_cluster(name),
-        ("node", Some(name)) => matches!(name, "fence-proven" | "fence-checked"),
+        ("node", Some(name)) => matches!(name, "fence-proven" | "fence-checked") || item.is_distrust(),
         ("rsc_location", _) => item.id.starts_with(cib::temporary::PREFIX),
         _ => false,
     }

@@ -162,7 +162,7 @@ pub fn losses(before: &Document, after: &Document, origins: &Origins) -> Vec<Str
             "risk of data loss: {item} is {what}; {writer} wrote it to keep an outdated copy from being used"
         )
     };
-    lost.iter().map(warning).collect()
+    lost.iter().filter(|it| !it.item.is_distrust()).map(warning).collect()
 }
 
 impl Source<'_> {

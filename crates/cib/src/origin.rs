@@ -48,6 +48,11 @@ impl<'a> Item<'a> {
         Item { kind: "rsc_location", id, setting: None }
     }
 
+    /// Whether it lists fence devices that do not work. An older copy must not drop that, but a test clears it.
+    pub fn is_distrust(self) -> bool {
+        (self.kind, self.setting) == ("node", Some(crate::fencing::DISTRUSTED))
+    }
+
     /// The row of the table of well-known names that covers this item.
     pub fn well_known(self) -> Option<&'static WellKnown> {
         well_known::find(self)
@@ -145,6 +150,7 @@ impl Origins {
     pub fn writer(&self, item: Item<'_>) -> Writer {
         match item.well_known() {
             Some(known) => Writer::Agent(known.writer.to_owned()),
+            None if item.is_distrust() => Writer::Agent("the cluster".to_owned()),
             None => self.recorded_writer(item),
         }
     }

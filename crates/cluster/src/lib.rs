@@ -53,7 +53,7 @@ pub use fencing::{FenceRecord, FenceState, RegisteredDevice, RegistryChange};
 pub use incarnation::Incarnation;
 pub use interface::{CibWriteError, Input, Outbox, Output, PeerProtocol};
 pub use load::{Load, Sample as LoadSample};
-pub use membership::{AnyNode, NodeId, View, ViewId};
+pub use membership::{AnyNode, NodeId, View, ViewId, restored_members};
 pub use message::{Body, Message};
 pub use node::Node;
 pub use node::health::{Health, HealthCheck};

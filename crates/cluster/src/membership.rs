@@ -62,3 +62,12 @@ pub struct View {
     pub members: Vec<NodeId>,
     pub quorate: bool,
 }
+
+/// The warning for a change that removes the entries of these members.
+#[must_use]
+pub fn restored_members(names: &[String]) -> String {
+    format!(
+        "the entry of a running node cannot be removed, and is created again: {}. Stop the cluster there first",
+        names.join(", ")
+    )
+}

@@ -84,6 +84,7 @@ fn a_device_that_failed_its_test_is_skipped_until_it_passes_one() {
     let (lying, rebooting) =
         (directory.path().join("agents/sbin/lying"), directory.path().join("agents/sbin/rebooting"));
     fs::write(&lying, "").unwrap();
+    cluster.run("pcs cluster cib older.xml");
     fails_with(&cluster, "fence test node3 --yes", "The cluster does not use pdu for node3 until");
     fails_with(
         &cluster,
@@ -94,6 +95,7 @@ fn a_device_that_failed_its_test_is_skipped_until_it_passes_one() {
     cluster.wait_for_members(1, 2);
     fails_with(&cluster, "fence test node2", "WARNING: without node2 the cluster loses quorum");
 
+    cluster.run("pcs cluster cib-push older.xml --config");
     drop(cluster);
     cluster = Cluster::start(directory.path());
     fails_with(&cluster, "pcs stonith fence node3", "pdu reported success while node3 kept running");
@@ -101,6 +103,7 @@ fn a_device_that_failed_its_test_is_skipped_until_it_passes_one() {
     fails_with(&cluster, "fence status", "node3: CANNOT BE FENCED");
     assert!(!outcome(&cluster, "fence test node2").1.contains("WARNING"));
 
+    cluster.run("fence test node3 --dry-run");
     fs::remove_file(lying).unwrap();
     let mut test = cluster.command("fence test node3 --yes").spawn().unwrap();
     wait("the fence agent", || rebooting.exists());

@@ -9,9 +9,9 @@ use super::device::Device;
 use super::devices::Devices;
 use crate::NodeName;
 
-/// The target's permanent attribute: `DEVICE+DEVICE=DIGEST@TIME` for each failure, separated by spaces. The digest is
+/// Its value is `DEVICE+DEVICE=DIGEST@TIME` for each failure, separated by spaces. The digest is
 /// [`Devices::digest`] at that time, which is in epoch seconds.
-pub const DISTRUSTED: &str = "fence-distrusted";
+pub use cib::fencing::DISTRUSTED;
 
 /// The client of a fencing test, the only operation that uses such devices.
 pub const TEST_CLIENT: &str = "systole fence test";

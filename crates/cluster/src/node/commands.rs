@@ -224,7 +224,7 @@ impl Node {
         if missing.is_empty() {
             return;
         }
-        let reason = restored_members(&missing);
+        let reason = crate::restored_members(&missing);
         if let Reply::Changed { warnings, .. } = reply {
             warnings.push(reason.clone());
         }
@@ -831,13 +831,6 @@ impl Node {
 
 pub(super) fn in_flight_key(node: &AnyNode, order: &Job) -> InFlightKey {
     InFlightKey { node: node.clone(), resource: order.resource.clone(), key: order.key.clone() }
-}
-
-fn restored_members(names: &[String]) -> String {
-    format!(
-        "the entry of a running node cannot be removed, and is created again: {}. Stop the cluster there first",
-        names.join(", ")
-    )
 }
 
 /// Whether a client's change writes over what the cluster itself maintains.

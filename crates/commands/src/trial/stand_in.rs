@@ -132,10 +132,12 @@ impl Copy {
                 self.trial.set_transient(&here(None)?, "shutdown", Some(&now));
                 Ok(Done::default())
             }
-            Operation::Fence { node, action, timeout_ms, delay_ms, .. } if action != "on" => {
+            Operation::Fence { node, action, timeout_ms, delay_ms, client, .. } if action != "on" => {
                 let timeout = timeout_ms.unwrap_or(cluster::fencing::REQUEST_TIMEOUT);
                 let request = FenceRequest { node, operation: action, timeout, delay: *delay_ms };
-                self.trial.fence(request).map_err(|text| Problem::new(exit::ERROR, text))?;
+                self.trial
+                    .fence(request, client == cluster::fencing::distrust::TEST_CLIENT)
+                    .map_err(|text| Problem::new(exit::ERROR, text))?;
                 Ok(Done::default())
             }
             Operation::ConfirmFenced { node } => {

@@ -170,11 +170,17 @@ fn check(cluster: &Cluster, scene: &Scene, wishes: &[Wish]) -> Result<(), Proble
     if wishes.len() > MAX_WISHES {
         return Err(refusal(format!("A change set holds at most {MAX_WISHES} changes.")));
     }
+    let is_distrusted = |node: &str| !scene.devices.distrusted(node).is_empty();
     wishes.iter().try_for_each(|wish| match wish {
         Wish::Fence { .. } | Wish::TestFencing { .. } | Wish::ConfirmFenced { .. } if wishes.len() > 1 => {
             Err(refusal("Fencing cannot be part of a change set."))
         }
-        Wish::Fence { node, .. } | Wish::TestFencing { node } if !has_fencing(scene, node) => {
+        Wish::Fence { node, .. } if !has_fencing(scene, node) && is_distrusted(node) => Err(refusal(
+            format!("The fence devices of {node} reported a false success. Repair and test them first."),
+        )),
+        Wish::Fence { node, .. } | Wish::TestFencing { node }
+            if !has_fencing(scene, node) && !is_distrusted(node) =>
+        {
             Err(refusal(format!("No device can fence {node}. Add a fence device first.")))
         }
         Wish::SetRunning { .. } if wishes.len() > 1 => {

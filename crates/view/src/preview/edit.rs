@@ -7,6 +7,25 @@ use xml::{Document, NodeId};
 use super::Trial;
 
 impl Trial {
+    /// Takes a changed CIB. The cluster creates the entry of a running node again (rule 4.24.8).
+    pub fn replace(&mut self, mut document: Document) {
+        let before = cib::Cib::from_document(&self.document).0;
+        let running = before.status.nodes.iter().filter(|it| !it.remote_node && it.peer.time() > 0);
+        let section = cib::restore::section(&document, "nodes").map(|it| it.id());
+        for (state, section) in running.filter_map(|state| Some((state, section?))) {
+            let Some(name) = state.uname.as_deref() else { continue };
+            let entry =
+                document.children(section).find(|it| document.attribute(*it, "id") == Some(&state.id));
+            if entry.is_none_or(|it| document.attribute(it, "uname") != Some(name)) {
+                let entry = entry.unwrap_or_else(|| document.append_element(section, "node"));
+                document.set_attribute(entry, "id", &state.id);
+                document.set_attribute(entry, "uname", name);
+                self.course.warnings.insert(cluster::restored_members(&[name.to_owned()]));
+            }
+        }
+        self.document = document;
+    }
+
     /// Sets or removes a node attribute that does not outlast the node's restart.
     pub fn set_transient(&mut self, node: &str, name: &str, value: Option<&str>) {
         let document = &mut self.document;

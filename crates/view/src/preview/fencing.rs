@@ -52,6 +52,8 @@ pub(super) struct Fencer {
     pub members: Vec<String>,
     /// How long a watchdog is waited for; 0 without watchdog fencing.
     watchdog: u64,
+    /// Nodes that have left cleanly with resources running.
+    disarmed: Vec<String>,
 }
 
 /// For a negative `stonith-watchdog-timeout`: twice sbd's default.
@@ -64,13 +66,25 @@ impl Fencer {
         let members = model.nodes.values().filter(|it| it.online && !it.is_pacemaker_remote());
         let watchdog = u64::try_from(model.options.fencing_watchdog_timeout).unwrap_or(USUAL_WATCHDOG_WAIT);
         let watchdog = if watchdog > 0 { watchdog + equipment.quorum_delay } else { 0 };
-        Fencer { devices, members: members.map(|it| it.name.to_string()).collect(), watchdog }
+        let left = model.nodes.values().filter(|it| !it.online && !it.expected_up && !it.running.is_empty());
+        let disarmed = left.filter(|_| watchdog > 0).map(|it| it.name.to_string()).collect();
+        Fencer { devices, members: members.map(|it| it.name.to_string()).collect(), watchdog, disarmed }
+    }
+
+    /// A test also uses distrusted devices.
+    pub fn for_test(self) -> Fencer {
+        Fencer { devices: self.devices.for_test(), ..self }
     }
 
     /// The ways in which these nodes can fence the target; never empty.
     pub fn ways(&self, target: &str, executors: &[String]) -> Result<Vec<Way>, String> {
-        let found = of_node(&self.devices, target, executors, self.watchdog > 0);
-        if found.ways.is_empty() { Err(found.missing.join("; ")) } else { Ok(found.ways) }
+        let is_disarmed = self.disarmed.iter().any(|it| it == target);
+        let found = of_node(&self.devices, target, executors, self.watchdog > 0 && !is_disarmed);
+        match found.ways.is_empty() {
+            true if is_disarmed => Err(cluster::fencing::watchdog::disarmed(target)),
+            true => Err(found.missing.join("; ")),
+            false => Ok(found.ways),
+        }
     }
 
     /// # Errors

@@ -169,10 +169,6 @@ impl Trial {
         &self.document
     }
 
-    pub fn replace(&mut self, document: Document) {
-        self.document = document;
-    }
-
     /// Lets something happen to nodes, tickets or operations.
     ///
     /// # Errors
@@ -187,14 +183,15 @@ impl Trial {
         Ok(())
     }
 
-    /// A node is fenced by hand.
+    /// A node is fenced by hand, or for a test of its devices.
     ///
     /// # Errors
     /// No device can fence it.
-    pub fn fence(&mut self, request: FenceRequest<'_>) -> Result<(), String> {
+    pub fn fence(&mut self, request: FenceRequest<'_>, is_test: bool) -> Result<(), String> {
         let cib = typed(&self.document);
         let model = state::build(&cib, self.now, PlanOptions::default());
-        self.course.fence(Fencer::of(&model, self.now, &self.course.equipment).forecast(request)?);
+        let fencer = Fencer::of(&model, self.now, &self.course.equipment);
+        self.course.fence(if is_test { fencer.for_test() } else { fencer }.forecast(request)?);
         self.inject(&Injections { down: vec![request.node.to_owned()], ..Injections::default() })
     }
 

@@ -173,7 +173,7 @@ fn the_services_of_a_remote_node_move_when_it_is_lost_or_fenced() {
     running.settle();
     let [mut lost, mut fenced] = [(); 2].map(|()| Trial::new(running.document.clone(), running.now));
     lost.inject(&Injections { fail: vec!["far".to_owned()], ..Injections::default() }).unwrap();
-    fenced.fence(request("far")).unwrap();
+    fenced.fence(request("far"), false).unwrap();
     for preview in [lost.finish(), fenced.finish()] {
         let web = preview.services.iter().find(|it| it.resource == "web");
         let has_moved =
@@ -201,7 +201,7 @@ fn fencing_takes_its_delay_and_needs_a_device() {
     let stuck = lose("n1", "n2");
     assert!(stuck.fenced.is_empty() && stuck.services[0].after.is_empty(), "{stuck:#?}");
     assert!(stuck.warnings[0].starts_with("n1 cannot be fenced"));
-    assert!(fenced_by("n2").fence(request("n1")).is_err());
+    assert!(fenced_by("n2").fence(request("n1"), false).is_err());
     let exposed = set(fenced_by("n1 n2"), &[("hosts", "value", "n2")]).finish();
     assert!(exposed.warnings[0].starts_with("n1 can no longer be fenced"));
 }
@@ -213,7 +213,7 @@ fn fencing_the_last_spare_vote_stops_everything() {
         if let Some(nodes) = spare {
             trial.set_live(Spare { nodes, uncertain_from: None }, Equipment::default());
         }
-        trial.fence(request("n1")).unwrap();
+        trial.fence(request("n1"), false).unwrap();
         let preview = trial.finish();
         let shown = text(&preview);
         assert!(shown.contains("n1 is fenced (off) by pdu, after a delay of up to 30 s"), "{shown}");
@@ -257,4 +257,15 @@ fn a_clone_that_loses_an_instance_is_degraded_and_not_down() {
         !preview.interrupts() && preview.down.iter().all(|it| preview.degraded.contains(&it.id)),
         "{preview:#?}"
     );
+}
+
+#[test]
+fn removing_a_running_node_moves_nothing() {
+    let mut trial = trial();
+    let mut document = trial.document().clone();
+    let entry = xml::xpath::select(&document, "//node[@uname='n1']").unwrap()[0];
+    document.remove(entry);
+    trial.replace(document);
+    let preview = trial.finish();
+    assert!(preview.services.is_empty() && preview.warnings[0].contains("cannot be removed"), "{preview:?}");
 }
