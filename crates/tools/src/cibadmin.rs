@@ -221,7 +221,9 @@ fn check(command: Command, given: &Given) -> Result<(), Problem> {
     if !given.words.is_empty() {
         return Err(usage(format!("non-option ARGV-elements: {}", given.words.join(" "))));
     }
-    if let Some(time) = given.value("timeout").filter(|time| cib::value::parse_interval(time).is_none()) {
+    if let Some(time) =
+        given.value("timeout").filter(|time| !time.is_empty() && cib::value::parse_interval(time).is_none())
+    {
         return Err(usage(format!("Cannot parse integer value “{time}” for --timeout")));
     }
     if command.is_dangerous() && !given.has("force") {
@@ -382,6 +384,12 @@ fn target(given: &Given, out: &mut Output) -> (Option<String>, Option<String>) {
         return (None, given.value("xpath").map(str::to_owned));
     }
     let Some(scope) = given.value("scope") else { return (None, None) };
+    // only for a query: a change with an unset variable as its scope must not reach the whole CIB
+    if scope.is_empty()
+        && COMMANDS.iter().all(|(name, command)| *command == Command::Query || !given.has(name))
+    {
+        return (None, None);
+    }
     if SCOPES.contains(&scope) {
         return (Some(scope.to_owned()), None);
     }

@@ -38,9 +38,7 @@ pub fn run(words: &[String]) -> ExitCode {
 }
 
 fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
-    if let Some(word) = given.words.first() {
-        return Err(usage(format!("unexpected argument '{word}' (files are given with -o, -n and -p)")));
-    }
+    commands::hint::ignored(&given.words);
     if given.has("cib") && given.has("no-version") {
         return Err(usage("-u/--no-version incompatible with -c/--cib"));
     }

@@ -83,6 +83,7 @@ const LINES: &[(&str, i32, &str)] = &[
         "0\n0\n",
     ),
     ("attrd_updater -n k -U 1 -d '' ''", 0, ""),
+    ("cibadmin --que -o '' -t '' >cib.xml && crm_diff '' -o cib.xml -n cib.xml", 0, ""),
     ("crmadmin '' -q -N ''", 0, "node1\n"),
     ("crm_mon -1 --include '' '' >/dev/null && crm_verify -L '' && crm_simulate -L '' >/dev/null", 0, ""),
     ("crm_resource -r vm -S description -v x >/dev/null && crm_resource -r vm -G description", 0, "x\n"),
