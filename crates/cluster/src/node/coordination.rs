@@ -4,7 +4,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use cib::options::NoQuorumPolicy;
 use serde::{Deserialize, Serialize};
 use transition::Series;
 
@@ -543,14 +542,11 @@ impl Node {
         true
     }
 
-    /// Stores a false success of a fence device, so that no plan is made before. It waits until this partition may fence.
+    /// Stores a false success of a fence device. No plan is made before that is delivered.
     fn store_distrust(&mut self, out: &mut Outbox) {
         let Some(operation) = self.distrust_change() else { return };
-        let may_fence = self.view.quorate || self.options().no_quorum_policy == NoQuorumPolicy::Ignore;
         let version = Some(Version { num_updates: 0, ..self.replica.version() });
-        let Some(dc) = self.dc.as_mut().filter(|dc| may_fence && dc.distrust_stored != version) else {
-            return;
-        };
+        let Some(dc) = self.dc.as_mut().filter(|dc| dc.distrust_stored != version) else { return };
         dc.distrust_stored = version;
         self.send(Body::Change { operation, at: self.now.epoch() }, out);
     }

@@ -55,8 +55,8 @@ pub(super) struct Fencing {
     /// When this DC last planned a fencing that repeated the one before, in epoch milliseconds.
     #[serde(default)]
     repetitions: BTreeMap<crate::NodeName, i64>,
-    /// Until the DC has stored them in the configuration.
-    false_successes: Vec<FalseSuccess>,
+    /// Until the DC has stored them in the configuration; each with whether this node had quorum when it learned of it.
+    false_successes: Vec<(FalseSuccess, bool)>,
     departed: Departed,
 }
 
@@ -91,7 +91,7 @@ impl Fencing {
         let outcome = change(&mut self.devices);
         self.history.note_reconfiguration(&old, self.devices.all());
         self.early.outdate();
-        self.false_successes.retain(|it| it.attribute(self.devices.all()).is_some());
+        self.false_successes.retain(|(it, _)| it.attribute(self.devices.all()).is_some());
         outcome
     }
 

@@ -24,7 +24,8 @@ pub struct Pending {
 impl Pending {
     pub fn of(history: &History, graph: &Graph) -> Vec<Pending> {
         let mut outdated = BTreeSet::new();
-        for action in graph.actions().filter(|action| action.interval() == 0) {
+        let applies_parameters = |op: Op| matches!(op, Op::Start | Op::Promote) || op.is_reload();
+        for action in graph.actions().filter(|action| applies_parameters(Op::of(action))) {
             let Some(planned) = in_flight_key(action) else { continue };
             for (key, operation) in history.pending(&planned.node, &planned.resource) {
                 if operation.entry.changes_state()

@@ -93,3 +93,15 @@ fn a_node_that_was_cut_off_exposes_the_device_when_it_returns() {
     world.heal();
     wait(&mut world, 60_000, |world| world.node("node2").cib_text().contains(DISTRUSTED));
 }
+
+#[test]
+fn it_is_stored_even_if_the_wrong_host_took_quorum_with_it() {
+    let mut world = configured(1203, demo::CONFIGURATION);
+    world.agents.fence_lies = true;
+    let request = FenceRequest { client: TEST_CLIENT.to_owned(), ..demo::fence("node3", "off") };
+    world.request("node2", Request::Fence(request));
+    wait(&mut world, 60_000, |world| world.node("node2").status().fencing.iter().any(|it| it.survived));
+    world.power_off("node1");
+    world.power_off("node3");
+    wait(&mut world, 60_000, |world| world.node("node2").cib_text().contains(DISTRUSTED));
+}

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use cib::options::NoQuorumPolicy;
+
 use crate::event::Severity;
 use crate::fencing::distrust::{DISTRUSTED, FalseSuccess, explanation};
 use crate::fencing::executor::has_automatic_on;
@@ -48,7 +50,7 @@ impl Node {
         let (target, devices) = (&record.target, record.devices.join(", "));
         if let Some(failure) = self.false_success(&record) {
             let why = explanation(target, &failure.devices.join(" and "));
-            self.fencing.false_successes.push(failure);
+            self.fencing.false_successes.push((failure, self.view.quorate));
             format!("{why}. Resources that were recovered elsewhere may have run twice")
         } else if devices.is_empty() {
             format!(
@@ -71,10 +73,15 @@ impl Node {
 
     /// The change that stores the oldest false success. If the target is still away and other devices can fence it, it also
     /// becomes unclean again, so that they do.
+    ///
+    /// A minority waits, since its configuration must not become the newer one. That does not hold for the rest of a majority:
+    /// a device that resets the wrong host takes two votes away at once.
     pub(in crate::node) fn distrust_change(&self) -> Option<Edit> {
         let all = self.fencing.devices();
-        let (failure, value) =
-            self.fencing.false_successes.iter().find_map(|it| Some((it, it.attribute(all)?)))?;
+        let may_fence = || self.view.quorate || self.options().no_quorum_policy == NoQuorumPolicy::Ignore;
+        let mut due =
+            self.fencing.false_successes.iter().filter(|(_, had_quorum)| *had_quorum || may_fence());
+        let (failure, value) = due.find_map(|(it, _)| Some((it, it.attribute(all)?)))?;
         let target = &failure.target;
         let mut edits = vec![self.permanent_attribute(target, DISTRUSTED, Some(&value)).ok()?];
         let members: Vec<String> = self.members.all().map(|it| it.name().to_owned()).collect();
