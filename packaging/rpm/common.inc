@@ -36,7 +36,7 @@ rm -rf lib DEBIAN etc/apt
 %if %{defined is_node}
 sed -i 's/^@include common-\(.*\)/\1 include password-auth/' etc/pam.d/systole
 # what Debian keeps in pacemaker-common and pacemaker-resource-agents
-mkdir -p etc/logrotate.d etc/pacemaker var/lib/pacemaker/cib var/lib/pacemaker/pengine var/log/pacemaker/bundles
+mkdir -p etc/logrotate.d etc/pacemaker var/lib/pacemaker/blackbox var/lib/pacemaker/cib var/lib/pacemaker/cores var/lib/pacemaker/pengine var/log/pacemaker/bundles
 agents='%{checkout}/agents/ocf/resource.d/pacemaker'
 install -D -m 755 -t usr/lib/ocf/resource.d/pacemaker "$agents"/*
 install -m 644 -t usr/lib/ocf/resource.d/pacemaker "$agents"/.common.sh
@@ -62,6 +62,8 @@ if selinuxenabled 2>/dev/null; then
     semanage port -a -t cluster_port_t -p tcp 2225 2>/dev/null || :
     restorecon /usr/bin/systole || :
 fi
+# releases up to 0.3.0 closed it to all but root, and their remote daemon keeps running
+[ ! -d /run/systole ] || chmod 755 /run/systole
 [ "$1" != 1 ] || systemctl enable --quiet systole-host.service || :
 [ -d /run/systemd/system ] || exit 0
 systemctl daemon-reload

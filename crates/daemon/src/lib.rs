@@ -14,6 +14,7 @@ mod agent_runs;
 mod alerts;
 mod api;
 mod changes;
+mod directories;
 mod directory;
 mod driver;
 mod end;
@@ -34,6 +35,7 @@ mod shutdown;
 mod silences;
 pub mod storage;
 mod supervisor;
+mod surroundings;
 mod watchers;
 mod wire;
 

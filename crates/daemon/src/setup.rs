@@ -3,14 +3,13 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::io;
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt, symlink};
+use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::mpsc as blocking;
 use std::time::Instant;
 
 use ::api::Severity;
-use agents::{Agents, SearchPath, Systemd};
 use cluster::{Config, Node, Restored};
 use messaging::Engine;
 use platform::{program, watchdog};
@@ -27,13 +26,13 @@ use crate::driver::{Command, Driver, Ending, Sources};
 use crate::journal::Journal;
 use crate::records::Records;
 use crate::storage::Storage;
-use crate::{DaemonConfig, DaemonError, Log, Paths, api, end, load, pulse, shutdown, supervisor};
+use crate::{
+    DaemonConfig, DaemonError, Log, Paths, api, directories, end, load, pulse, shutdown, supervisor,
+    surroundings,
+};
 
 /// Marks everything that belongs to a node in its environment.
 pub(crate) const STATE_VARIABLE: &str = "SYSTOLE_STATE_DIR";
-
-/// The name by which agents know what runs them.
-const EXECUTOR: &str = "pacemaker-execd";
 
 /// Exit code of a daemon that must not be started again (rule 4.38.3).
 pub(crate) const STAY_DOWN: i32 = 100;
@@ -43,35 +42,6 @@ const MAX_SOCKET_PATH: usize = 107;
 
 /// Stack size of the node's thread, which runs the scheduler, in bytes.
 const NODE_STACK: usize = 16 << 20;
-
-/// The classic names under which agents call the tools.
-const TOOLS: [&str; 25] = [
-    "systole",
-    "attrd_updater",
-    "cibadmin",
-    "cibsecret",
-    "crm_attribute",
-    "crm_diff",
-    "crm_error",
-    "crm_failcount",
-    "crm_master",
-    "crm_mon",
-    "crm_node",
-    "crm_report",
-    "crm_resource",
-    "crm_rule",
-    "crm_shadow",
-    "crm_simulate",
-    "crm_standby",
-    "crm_ticket",
-    "crm_verify",
-    "crmadmin",
-    "dlm_stonith",
-    "iso8601",
-    "pacemakerd",
-    "pcs",
-    "stonith_admin",
-];
 
 /// Runs the daemon until its node ends. Gives the process's exit code (0, or 100: stay down).
 pub fn run(config: DaemonConfig) -> Result<i32, DaemonError> {
@@ -117,46 +87,20 @@ pub(crate) fn prepare(paths: &Paths) -> Result<(), DaemonError> {
     if paths.socket.as_os_str().len() > MAX_SOCKET_PATH {
         return Err(DaemonError::SocketPath { path: paths.socket.clone() });
     }
-    for (directory, open) in paths.directories() {
-        make_directory(directory, if open { 0o755 } else { 0o750 })
-            .map_err(|source| DaemonError::File { path: directory.to_path_buf(), source })?;
-    }
+    directories::prepare(paths)?;
     let fail = |path: &Path| {
         let path = path.to_path_buf();
         move |source| DaemonError::File { path, source }
     };
     agents::own::unpack(&paths.agents).map_err(fail(&paths.agents))?;
-    link_tools(&paths.tools).map_err(fail(&paths.tools))?;
+    surroundings::link_tools(&paths.tools).map_err(fail(&paths.tools))?;
     fs::write(paths.pid_file(), format!("{}\n", std::process::id())).map_err(fail(&paths.pid_file()))
-}
-
-/// Makes a directory that is not there yet, whatever the umask says: agents of any user must get into theirs (rule
-/// 4.3.3). One that is there stays as it is, with what it holds.
-fn make_directory(directory: &Path, mode: u32) -> io::Result<()> {
-    if directory.is_dir() {
-        return Ok(());
-    }
-    fs::DirBuilder::new().recursive(true).mode(mode).create(directory)?;
-    fs::set_permissions(directory, fs::Permissions::from_mode(mode))
-}
-
-fn link_tools(directory: &Path) -> io::Result<()> {
-    let binary = platform::program::path()?;
-    for name in TOOLS {
-        let link = directory.join(name);
-        if fs::read_link(&link).is_ok_and(|target| target == binary) {
-            continue;
-        }
-        let _ = fs::remove_file(&link);
-        symlink(&binary, &link)?;
-    }
-    Ok(())
 }
 
 pub(crate) fn log_to(log: &Log) -> Result<(), DaemonError> {
     let writer = match log {
         Log::Caller => return Ok(()),
-        Log::Stderr => match host_log(crate::host_setting("logfile")).map(|path| open_log(&path)) {
+        Log::Stderr => match host_log(crate::host_setting("logfile")).map(|path| open_host_log(&path)) {
             Some(Ok(file)) => BoxMakeWriter::new(io::stderr.and(std::sync::Mutex::new(file))),
             failed => {
                 if let Some(Err(error)) = failed {
@@ -186,6 +130,19 @@ fn open_log(path: &Path) -> Result<fs::File, DaemonError> {
     file.map_err(|source| DaemonError::File { path: path.to_path_buf(), source })
 }
 
+/// A new log gets the owner and mode that Pacemaker gives it: alert agents and logrotate write to it as `hacluster`.
+fn open_host_log(path: &Path) -> Result<fs::File, DaemonError> {
+    let is_new = !path.exists();
+    let file = open_log(path)?;
+    if is_new
+        && let Err(error) = platform::users::give_to_cluster_user(path)
+            .and_then(|()| file.set_permissions(fs::Permissions::from_mode(0o660)))
+    {
+        eprintln!("systole daemon: cannot set the permissions of {}: {error}", path.display());
+    }
+    Ok(file)
+}
+
 /// Where log lines go beside standard error: `PCMK_logfile`, if it is set (rule 4.40.1).
 fn host_log(given: Option<String>) -> Option<PathBuf> {
     given.filter(|text| is_wanted(text)).map(PathBuf::from)
@@ -199,7 +156,7 @@ fn level(debug: Option<String>) -> Level {
 }
 
 /// Whether a log's file or facility is one.
-fn is_wanted(text: &str) -> bool {
+pub(crate) fn is_wanted(text: &str) -> bool {
     !text.is_empty() && !["none", "/dev/null"].contains(&&*text.to_lowercase())
 }
 
@@ -214,7 +171,7 @@ async fn serve(
 ) -> Result<i32, DaemonError> {
     let paths = &config.paths;
     let journal = Arc::new(Journal::new(&engine.local().name));
-    let agents = Arc::new(surroundings(paths, &config.log));
+    let agents = Arc::new(surroundings::agents(paths, &config.log));
     let records = Records::open(&paths.running);
     let leftovers = records.leftovers();
     let mut found = Storage::new(&paths.cib).read();
@@ -402,62 +359,6 @@ pub(crate) fn uuid() -> String {
     format!("{}-{}-{}-{}-{}", &hex[..8], &hex[8..12], &hex[12..16], &hex[16..20], &hex[20..])
 }
 
-/// What the agents' shell library is told about logging (rule 4.13.1). `given`: what the administrator has set, by its
-/// name without `PCMK_`. Without a facility and a file agents log to standard error.
-fn logging(log: &Log, given: impl Fn(&str) -> Option<String>) -> Vec<(&'static str, String)> {
-    let facility = given("logfacility").unwrap_or_else(|| "daemon".to_owned());
-    let debug = given("debug").is_some_and(|text| {
-        cib::value::is_true(Some(&text)) || text.split(',').any(|name| name.trim() == EXECUTOR)
-    });
-    let file = match log {
-        Log::File(path) => Some(path.display().to_string()),
-        Log::Stderr | Log::Caller => given("logfile"),
-    };
-    let debug_number = u8::from(debug).to_string();
-    let mut variables = vec![
-        ("PCMK_logfacility", facility.clone()),
-        ("PCMK_debug", debug_number.clone()),
-        ("HA_debug", debug_number),
-    ];
-    variables
-        .extend(Some(facility).filter(|text| is_wanted(text)).map(|facility| ("HA_LOGFACILITY", facility)));
-    if let Some(file) = file.filter(|text| is_wanted(text)) {
-        variables.extend(debug.then(|| ("HA_DEBUGLOG", file.clone())));
-        variables.push(("HA_LOGFILE", file));
-    }
-    variables
-}
-
-/// Agents and what they find in their environment (rule 4.13.1).
-pub(crate) fn surroundings(paths: &Paths, log: &Log) -> Agents {
-    let mut search = match paths.shared {
-        true => SearchPath::for_shared_machine(&paths.agents),
-        false => SearchPath::with_own(&paths.agents),
-    };
-    search.secrets = paths.secrets.clone();
-    let mut environment = BTreeMap::from_iter(
-        [
-            ("PCMK_service", EXECUTOR.to_owned()),
-            ("PCMK_cluster_type", "corosync".to_owned()),
-            ("HA_cluster_type", "corosync".to_owned()),
-            ("HA_RSCTMP", paths.scratch.display().to_string()),
-            ("SYSTOLE_SOCKET", paths.socket.display().to_string()),
-            (STATE_VARIABLE, paths.state.display().to_string()),
-        ]
-        .into_iter()
-        .chain(logging(log, crate::host_setting))
-        .map(|(name, value)| (name.to_owned(), value)),
-    );
-    if let Ok(binary) = platform::program::path() {
-        environment.insert("SYSTOLE_BINARY".into(), binary.display().to_string());
-    }
-    let tools = paths.tools.display();
-    let path = std::env::var("PATH").unwrap_or_else(|_| "/usr/sbin:/usr/bin:/sbin:/bin".to_owned());
-    environment.insert("PATH".into(), format!("{tools}:{path}"));
-    environment.insert("HA_SBIN_DIR".into(), tools.to_string());
-    Agents { search, environment, systemd: Systemd::default() }
-}
-
 /// SIGTERM and SIGINT: leave; a second one: at once (rule 4.34.3).
 pub(crate) async fn forward_signals(commands: mpsc::Sender<Command>) {
     let (Ok(mut term), Ok(mut int)) = (signal(SignalKind::terminate()), signal(SignalKind::interrupt()))
@@ -487,33 +388,6 @@ pub(crate) fn open_to_all(path: &PathBuf) -> io::Result<()> {
 mod tests {
     use super::*;
 
-    #[test]
-    fn rule_4_13_1_agents_log_where_the_administrator_wants() {
-        let told = |log: Log, given: &[(&str, &str)]| {
-            let given: BTreeMap<String, String> =
-                given.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect();
-            let mut all = logging(&log, |name| given.get(name).cloned());
-            all.sort();
-            all.into_iter().map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>().join(" ")
-        };
-        assert_eq!(
-            told(Log::Stderr, &[]),
-            "HA_LOGFACILITY=daemon HA_debug=0 PCMK_debug=0 PCMK_logfacility=daemon"
-        );
-        assert_eq!(
-            told(Log::File("/a".into()), &[("logfacility", "local1"), ("logfile", "/b"), ("debug", "yes")]),
-            "HA_DEBUGLOG=/a HA_LOGFACILITY=local1 HA_LOGFILE=/a HA_debug=1 PCMK_debug=1 PCMK_logfacility=local1"
-        );
-        let quiet =
-            [("logfacility", "none"), ("logfile", "none"), ("debug", "pacemaker-fenced,pacemaker-execd")];
-        assert_eq!(told(Log::Stderr, &quiet), "HA_debug=1 PCMK_debug=1 PCMK_logfacility=none");
-        let other = [("logfile", "/b"), ("debug", "pacemaker-fenced")];
-        assert_eq!(
-            told(Log::Stderr, &other),
-            "HA_LOGFACILITY=daemon HA_LOGFILE=/b HA_debug=0 PCMK_debug=0 PCMK_logfacility=daemon"
-        );
-    }
-
     /// Rule 4.40.1.
     #[test]
     fn the_daemon_logs_where_and_as_much_as_the_administrator_wants() {
@@ -533,21 +407,5 @@ mod tests {
             ["debug,", "info,daemon=trace", "agents=loud"].map(logs),
             [[true; 2], [true, false], [false; 2]]
         );
-    }
-
-    #[test]
-    fn rule_4_3_3_the_agents_directory_is_open_to_all_and_keeps_its_content() {
-        let parent = tempfile::tempdir().unwrap();
-        let directory = parent.path().join("resource-agents");
-        // more than any usual umask lets through
-        make_directory(&directory, 0o777).unwrap();
-        let mode = || fs::metadata(&directory).unwrap().permissions().mode() & 0o7777;
-        assert_eq!(mode(), 0o777);
-        // at a restart of the cluster: it is emptied by the boot alone
-        fs::write(directory.join("it.state"), "").unwrap();
-        fs::set_permissions(&directory, fs::Permissions::from_mode(0o1777)).unwrap();
-        make_directory(&directory, 0o755).unwrap();
-        assert_eq!(mode(), 0o1777);
-        assert!(directory.join("it.state").exists());
     }
 }

@@ -70,7 +70,8 @@ impl Supervision {
         program::take_name();
         // before an upgrade takes it away
         program::path().map_err(self.fail("program"))?;
-        fs::create_dir_all(&self.state).map_err(self.fail(""))?;
+        crate::directories::restrict_umask();
+        crate::directories::create(&self.state, platform::Access::OPEN).map_err(self.fail(""))?;
         let _lock = self.lock()?;
         let signals = Signals::block().map_err(self.fail("signals"))?;
         if let Some(code) = self.end_old_daemon() {

@@ -9,4 +9,4 @@ pub mod watchdog;
 pub mod zone;
 
 pub use mark::FileMark;
-pub use paths::Paths;
+pub use paths::{Access, Paths};

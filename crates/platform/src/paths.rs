@@ -74,18 +74,42 @@ impl Paths {
         self.state.join("recordings")
     }
 
-    /// Directories that must exist, and whether others may look into them.
-    pub fn directories(&self) -> Vec<(&Path, bool)> {
+    /// The directories that must exist, and who may use them.
+    pub fn directories(&self) -> Vec<(&Path, Access)> {
+        let stored = if self.shared { Access::Exactly(0o750) } else { Access::ClusterUser };
         let mut list = vec![
-            (self.state.as_path(), true),
-            (&self.cib, false),
-            (&self.plans, false),
-            (&self.agents, true),
-            (&self.running, false),
-            (&self.scratch, true),
-            (&self.tools, true),
+            (self.state.as_path(), Access::OPEN),
+            (&self.cib, stored),
+            (&self.plans, stored),
+            (&self.agents, Access::OPEN),
+            (&self.running, Access::Exactly(0o750)),
+            (&self.scratch, Access::AtLeast(0o755)),
+            (&self.tools, Access::OPEN),
         ];
-        list.extend(self.socket.parent().map(|parent| (parent, true)));
+        list.extend(self.socket.parent().map(|parent| (parent, Access::OPEN)));
         list
     }
+
+    /// Directories that only agents and scripts use. They expect them because Pacemaker creates them (rule 4.3.3).
+    pub fn expected_by_agents(&self) -> Vec<&Path> {
+        let installed =
+            ["/run/crm", "/var/lib/pacemaker", "/var/lib/pacemaker/blackbox", "/var/lib/pacemaker/cores"];
+        if self.shared { Vec::new() } else { installed.map(Path::new).to_vec() }
+    }
+}
+
+/// The permissions of a directory.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Access {
+    /// Systole's own directory, with this mode.
+    Exactly(u32),
+    /// Another package may have given it more than this mode.
+    AtLeast(u32),
+    /// It belongs to `hacluster`. A new one has mode 0750.
+    ClusterUser,
+}
+
+impl Access {
+    /// Every user can enter it.
+    pub const OPEN: Access = Access::Exactly(0o755);
 }

@@ -1,9 +1,22 @@
 //! Users of this host and their groups, as its tables have them.
 
 use std::fs;
+use std::io;
+use std::path::Path;
 
 /// The cluster's own user, who may do what root may.
 pub const CLUSTER_USER: &str = "hacluster";
+
+/// Makes `hacluster` and its group the owners of a file or directory. Does nothing unless this process is root's and that user exists.
+///
+/// # Errors
+/// The owner cannot be changed.
+pub fn give_to_cluster_user(path: &Path) -> io::Result<()> {
+    match Users::now().ids(CLUSTER_USER).filter(|_| rustix::process::geteuid().is_root()) {
+        Some((user, group)) => std::os::unix::fs::chown(path, Some(user), Some(group)),
+        None => Ok(()),
+    }
+}
 
 /// The tables at one moment: an administrator may change them at any time.
 pub struct Users {

@@ -64,7 +64,6 @@ start_on_corosync() {
     echo '}'
   } >/etc/corosync/corosync.conf
   rm -f /var/lib/pacemaker/cib/*
-  install -d -o hacluster -g haclient /var/lib/pacemaker/cib /var/lib/pacemaker/pengine /var/lib/pacemaker/cores
   background layer corosync -f
   until corosync-cmapctl -g totem.version; do sleep 0.2; done
   background manager pacemakerd

@@ -35,7 +35,7 @@ host() {
     mkdir -p "$root"/{usr/{bin,lib,lib64},etc,dev,run,tmp}
     ln -s usr/{bin,lib,lib64} "$root"
     mknod -m 666 "$root/dev/null" c 1 3
-    local programs=(/usr/bin/{sh,bash,cat,find,grep,install,ln,mv,rm,systemctl,touch})
+    local programs=(/usr/bin/{sh,bash,cat,chmod,find,grep,install,ln,mv,rm,systemctl,touch})
     cp "${programs[@]}" "$root/usr/bin"
     # apt-get needs libgcc and libm, as Systole does
     ldd "${programs[@]}" /usr/bin/apt-get | grep -oP '\s\K/\S+' | sort -u | xargs -I{} install -D {} "$root{}"
@@ -65,7 +65,10 @@ handed_over; installed pcs corosync; enabled pacemaker; enabled systole-host
 echo '  ok: from Pacemaker 2, with settings, agents, pcs, sbd and the start at boot'
 
 inside systemctl disable --quiet systole-host
+# as release 0.3.0 left it
+mkdir -m 750 "$root/run/systole"
 dnf reinstall ./target/dist/systole-[0-9]*.rpm
+test "$(stat -c %a "$root/run/systole")" = 755
 handed_over; enabled pacemaker; test ! -L "$root/etc/systemd/system/multi-user.target.wants/systole-host.service"
 documented "Systole's pcs"
 enabled pcsd; test -L "$root/usr/sbin/pcs"

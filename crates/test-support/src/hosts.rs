@@ -65,7 +65,7 @@ each_seen keep
 for dir in $HIDDEN; do mount -t tmpfs -o mode=1777 tmpfs $dir || exit 1; done
 each_seen put_back
 chmod 755 /run
-mkdir -p /run/lock /run/apache2 /run/resource-agents /run/systole /run/redis
+mkdir -p /run/lock /run/apache2 /run/redis
 chown redis: /run/redis 2>/dev/null || true
 mount --bind "$DISK/hosts" /etc/hosts || exit 1
 # a node that fences itself must not reset this machine

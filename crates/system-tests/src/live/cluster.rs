@@ -30,7 +30,8 @@ done
 /// What else makes a host one where Systole is installed.
 const INSTALL: &str = r#"
 mkdir -p "$DISK/schemas" /etc/corosync/uidgid.d
-ln -sf /var/lib/systole/api.sock /run/systole/api.sock  # pcs gives its commands an environment of its own
+# these daemons have a --state-dir, and pcs does not pass SYSTOLE_SOCKET to its commands
+mkdir -p /run/systole && ln -sf /var/lib/systole/api.sock /run/systole/api.sock
 for daemon in based controld fenced schedulerd; do
   [ ! -e /usr/lib/pacemaker/pacemaker-$daemon ] || mount --bind "$SYSTOLE" /usr/lib/pacemaker/pacemaker-$daemon
 done
