@@ -28,7 +28,9 @@ impl Booth {
     pub fn write(&self, places: &Places) -> io::Result<()> {
         let path = file(places, &format!("{}.conf", self.name))?;
         if let Some((path, key)) = key_file(places, &self.configuration).zip(self.key.as_ref()) {
-            files::replace(&path, key.bytes(), files::PRIVATE, None).map_err(files::named(&path))?;
+            files::replace(&path, key.bytes(), files::PRIVATE, None)
+                .and_then(|()| platform::users::give_to_cluster_user(&path))
+                .map_err(files::named(&path))?;
         }
         files::replace(&path, self.configuration.as_bytes(), 0o644, None).map_err(files::named(&path))
     }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::ffi::{CStr, c_char, c_int, c_void};
 
 use cluster::{NodeId, Peer};
+use platform::users::{CLUSTER_USER, Users};
 
 use super::calls::{Calls, Waker, wait};
 use super::ffi::{self, CmapValue, Code, DISPATCH_ALL, Handle};
@@ -57,6 +58,16 @@ impl Connection {
             (cmap.fd_get)(handle, &mut descriptor).result()?;
         }
         Ok(Connection { keys, descriptor, local })
+    }
+
+    /// Lets `hacluster` use Corosync's tools, as alert agents and exporters do. Pacemaker admits its whole group, but a client
+    /// of Corosync can stop nodes and broadcast, which would bypass ACLs.
+    pub fn admit_cluster_user(&self) {
+        if let Some((user, _)) = Users::now().ids(CLUSTER_USER)
+            && let Err(code) = self.keys.admit(user)
+        {
+            tracing::warn!(?code, "cannot give {CLUSTER_USER} access to Corosync");
+        }
     }
 
     /// The configuration that is in force. `own_name`: what this node is called if nothing there says it.

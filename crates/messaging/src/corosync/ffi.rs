@@ -149,6 +149,7 @@ library!(
         initialize = b"cmap_initialize\0"(*mut Handle);
         initialize_map = b"cmap_initialize_map\0"(*mut Handle, c_int);
         set_string = b"cmap_set_string\0"(Handle, *const c_char, *const c_char);
+        set_uint8 = b"cmap_set_uint8\0"(Handle, *const c_char, u8);
         finalize = b"cmap_finalize\0"(Handle);
         fd_get = b"cmap_fd_get\0"(Handle, *mut c_int);
         dispatch = b"cmap_dispatch\0"(Handle, c_uint);

@@ -34,6 +34,13 @@ impl Keys {
         unsafe { (self.cmap.set_string)(self.handle, key.as_ptr(), value.as_ptr()) }.result()
     }
 
+    /// Lets a user connect to Corosync, until Corosync ends.
+    pub fn admit(&self, user: u32) -> Result<(), Code> {
+        let key = CString::new(format!("uidgid.uid.{user}")).expect("a number has no NUL byte");
+        // SAFETY: the handle is open, and the key lives through the call
+        unsafe { (self.cmap.set_uint8)(self.handle, key.as_ptr(), 1) }.result()
+    }
+
     pub fn number(&self, key: &str) -> Option<u64> {
         self.text(key)?.parse().ok()
     }

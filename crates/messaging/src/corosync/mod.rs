@@ -288,6 +288,7 @@ fn connect(
     let cpg = patience.until("cpg", || Ok(group::Connection::open(libraries.cpg)?))?;
     let local = cpg.local;
     let cmap = patience.until("cmap", || Ok(configuration::Connection::open(libraries.cmap, local)?))?;
+    cmap.admit_cluster_user();
     let host_name = configuration::host_name();
     let configuration = patience.until("cmap", || Ok(cmap.read(&host_name)?))?;
     shared.peers().clone_from(&configuration.peers);

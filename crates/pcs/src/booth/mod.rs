@@ -62,7 +62,13 @@ impl Files {
     }
 
     fn write(&self, text: &str) -> Result<()> {
-        Ok(commands::replace_file(&self.configuration, text)?)
+        commands::replace_file(&self.configuration, text)?;
+        if !self.are_given {
+            // whatever the umask: booth reads it as `hacluster`
+            std::fs::set_permissions(&self.configuration, std::fs::Permissions::from_mode(0o644))
+                .map_err(|error| format!("{}: {error}", self.configuration.display()))?;
+        }
+        Ok(())
     }
 }
 
@@ -219,19 +225,23 @@ pub fn setup(options: &Options, words: &[String]) -> Result<()> {
         check_folder(&files, options.force)?;
     }
     let key = Secret::random(64)?;
-    write_key(&files.key, key.bytes()).map_err(|error| {
+    write_key(&files, key.bytes()).map_err(|error| {
         let path = files.key.display();
         Told::default().refuse(format!("Unable to write Booth key '{path}': {}: '{path}'", reason(&error)))
     })?;
     files.write(&file::new(&files.key.to_string_lossy(), sites, arbitrators))
 }
 
-/// Nobody but the owner reads it.
-fn write_key(path: &Path, key: &[u8]) -> std::io::Result<()> {
+/// Nobody but the owner reads it. In `/etc/booth` that is `hacluster`, as with pcs.
+fn write_key(files: &Files, key: &[u8]) -> std::io::Result<()> {
+    let path = &files.key;
     host::guard::check_path(path)?;
     let mut file =
         std::fs::OpenOptions::new().mode(0o600).create(true).write(true).truncate(true).open(path)?;
     file.set_permissions(std::fs::Permissions::from_mode(0o600))?;
+    if !files.are_given {
+        platform::users::give_to_cluster_user(path)?;
+    }
     file.write_all(key)
 }
 
