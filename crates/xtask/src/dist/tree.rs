@@ -68,6 +68,9 @@ impl Tree {
         let place = self.path().join(path);
         let parent = place.parent().unwrap_or(self.path());
         fs::create_dir_all(parent).map_err(|error| format!("{}: {error}", parent.display()))?;
+        // the builder's umask must not reach the hosts
+        let mut folders = parent.ancestors().take_while(|folder| *folder != self.path());
+        folders.try_for_each(|folder| set_mode(folder, 0o755))?;
         Ok(place)
     }
 
@@ -268,9 +271,14 @@ impl Tree {
 
 impl Package {
     pub fn version(&self) -> String {
-        let own = env!("CARGO_PKG_VERSION");
+        self.version_for(env!("CARGO_PKG_VERSION"))
+    }
+
+    fn version_for(&self, release: &str) -> String {
+        // dpkg and rpm sort `0.4.0~dev` before `0.4.0`; to both, a hyphen begins the package's revision
+        let own = release.replace('-', "~");
         // the epoch puts a stand-in above every version of the distribution
-        self.stands_in_for.map_or_else(|| own.to_owned(), |version| format!("1:{version}+systole{own}"))
+        self.stands_in_for.map_or_else(|| own.clone(), |version| format!("1:{version}+systole{own}"))
     }
 
     /// Packs the tree for Debian.
@@ -305,4 +313,16 @@ impl Package {
 fn set_mode(path: &Path, mode: u32) -> Result<(), String> {
     fs::set_permissions(path, fs::Permissions::from_mode(mode))
         .map_err(|error| format!("{}: {error}", path.display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::PACKAGES;
+
+    #[test]
+    fn a_development_version_is_written_with_a_tilde() {
+        let version =
+            |name: &str| PACKAGES.iter().find(|it| it.name == name).unwrap().version_for("0.4.0-dev");
+        assert_eq!(["systole", "pcs"].map(version), ["0.4.0~dev", "1:0.11.5+systole0.4.0~dev"]);
+    }
 }
