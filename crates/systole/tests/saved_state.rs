@@ -52,6 +52,29 @@ fn json(text: &str) -> Vec<Value> {
     serde_json::from_str(text).unwrap()
 }
 
+fn check_history_events_maintenance_and_recordings(cluster: &Cluster, expected: &Path) {
+    let saved = |name: &str| json(&fs::read_to_string(expected.join(name)).unwrap());
+    assert_eq!(json(&cluster.run("history --json -n 500")), saved("history.json"));
+
+    let events = json(&Client::connect(cluster.socket(1)).unwrap().get_text("/events/stored", &[]).unwrap());
+    for event in saved("api-events-stored.json") {
+        assert!(events.contains(&event), "{event}");
+    }
+
+    let sessions = |all: Vec<Value>| -> BTreeSet<_> {
+        all.iter()
+            .map(|one| ["name", "reason", "until", "user", "change"].map(|key| one[key].to_string()))
+            .collect()
+    };
+    assert_eq!(sessions(json(&cluster.run("maintenance list --json"))), sessions(saved("maintenance.json")));
+
+    assert!(cluster.run("replay node1/recordings/000001.jsonl.gz --inputs").contains("east-ticket"));
+
+    assert!(cluster.run("pcs node attribute node2").contains("rack"));
+    cluster.run("undo -y 2");
+    assert!(!cluster.run("pcs node attribute node2").contains("rack"));
+}
+
 test_data::needs_shared!(
     "needs ../shared: saved state of format 1",
     #[test]
@@ -67,31 +90,23 @@ test_data::needs_shared!(
     "needs ../shared: saved state of format 2",
     #[test]
     fn format_2_opens_with_history_events_maintenance_and_recordings() {
-        with_sample("b948fccf", |cluster, expected| {
-            let saved = |name: &str| json(&fs::read_to_string(expected.join(name)).unwrap());
-            assert_eq!(json(&cluster.run("history --json -n 500")), saved("history.json"));
+        with_sample("b948fccf", check_history_events_maintenance_and_recordings);
+    }
+);
 
-            let events =
-                json(&Client::connect(cluster.socket(1)).unwrap().get_text("/events/stored", &[]).unwrap());
-            for event in saved("api-events-stored.json") {
-                assert!(events.contains(&event), "{event}");
-            }
+test_data::needs_shared!(
+    "needs ../shared: saved state of release 0.3.0",
+    #[test]
+    fn release_0_3_0_opens_with_agents_changes_and_a_large_undo() {
+        with_sample("8add5814", |cluster, expected| {
+            let saved = |name: &str| fs::read_to_string(expected.join(name)).unwrap();
+            assert_eq!(json(&cluster.run("history --all --json -n 500")), json(&saved("history-all.json")));
+            check_history_events_maintenance_and_recordings(cluster, expected);
 
-            let sessions = |all: Vec<Value>| -> BTreeSet<_> {
-                all.iter()
-                    .map(|one| ["name", "reason", "until", "user", "change"].map(|key| one[key].to_string()))
-                    .collect()
-            };
-            assert_eq!(
-                sessions(json(&cluster.run("maintenance list --json"))),
-                sessions(saved("maintenance.json"))
-            );
-
-            assert!(cluster.run("replay node1/recordings/000001.jsonl.gz --inputs").contains("east-ticket"));
-
-            assert!(cluster.run("pcs node attribute node2").contains("rack"));
-            cluster.run("undo -y 2");
-            assert!(!cluster.run("pcs node attribute node2").contains("rack"));
+            let tags = || cluster.run("cibadmin --query").matches("<tag ").count();
+            let before = tags();
+            cluster.run("undo -y 11");
+            assert_eq!(tags(), before + 110);
         });
     }
 );
