@@ -107,3 +107,72 @@ recovered() {
 
 # post ROUTE JSON: a request to this node's API
 post() { curl -sS --fail-with-body --unix-socket /run/systole/api.sock "http://localhost/v1/$1" --json "$2"; }
+
+# An administrator without root, and a user who has nothing to do with the cluster.
+add_users() {
+    useradd -m -G haclient admin
+    useradd -m outsider
+    printf '%s:secret\n' admin outsider | chpasswd
+}
+
+# as_user USER COMMAND...
+as_user() { (cd / && runuser -u "$1" -- "${@:2}"); }
+
+# refused TEXT COMMAND...: it fails and prints this.
+refused() {
+    if "${@:2}" >/tmp/refusal 2>&1 || ! grep -qF "$1" /tmp/refusal; then
+        echo "not refused with '$1': ${*:2}"
+        cat /tmp/refusal
+        return 1
+    fi
+}
+
+# The users of this host have the access that docs/rights.md describes, and the files give them no more.
+check_access() {
+    local user files=(/run/systole /var/lib/systole /var/lib/pacemaker)
+    for user in hacluster admin; do
+        as_user $user crm_mon -1 | grep 'partition with quorum'
+        as_user $user attrd_updater -n "set-by-$user" -U 1
+    done
+    refused 'only root and members of group haclient' as_user outsider systole status
+    as_user outsider curl -sSf -o /dev/null --unix-socket /run/systole/api.sock http://localhost/openapi.json
+    for user in admin outsider; do
+        as_user $user find "${files[@]}" /run/crm ! -type l ! -type s -writable 2>/dev/null || true
+        as_user $user find "${files[@]}" -type f -readable 2>/dev/null || true
+    done | { ! grep -vE '^/var/lib/systole/(agents/|daemon\.(pid|exit)$|supervisor\.lock$|quorum-round$)|^/var/lib/pacemaker/[a-z]+/[a-z-]+\.last$'; }
+    test -z "$(find "${files[@]}" ! -type l ! -type s -perm /022 | tee /dev/stderr)"
+}
+
+# read_only USER: turns ACLs on, with a role that only reads.
+read_only() {
+    pcs acl role create look read xpath /cib
+    pcs acl user create "$1" look
+    pcs property set enable-acl=true
+}
+
+check_read_only() {
+    as_user admin crm_mon -1 | grep 'partition with quorum'
+    refused 'ermission denied' as_user admin crm_attribute -n forbidden -v 1
+}
+
+# no_acls USER: undoes read_only.
+no_acls() {
+    pcs property set enable-acl=
+    pcs acl user delete "$1"
+    pcs acl role delete look
+}
+
+# console PATH OPTION...: a request to this node's console.
+console() {
+    curl -sS --fail-with-body --cacert /var/lib/systole-console/certificate.pem "https://$(hostname):7630$1" "${@:2}"
+}
+
+# sign_in USER: signs in to the console as a browser does, and prints the nodes' page.
+sign_in() {
+    console /session/user -c /tmp/cookies --json "{\"user\": \"$1\", \"password\": \"secret\"}" | tee /tmp/session
+    test "${PIPESTATUS[0]}" = 0 && console /data/nodes -b /tmp/cookies -H "x-systole-key: $(cut -d'"' -f4 /tmp/session)"
+}
+
+# story RESOURCE: what the agent recorded-service did to it, on all hosts, in one line.
+story() { awk -v name="$1" '$1 == name { printf "%s %s; ", $2, $3 } END { print "end" }' /shared/record; }
+forget_story() { : >/shared/record; }

@@ -26,8 +26,8 @@ debian_13() {
   debootstrap --variant=minbase trixie . &&
     printf '#!/bin/sh\nexit 101\n' >usr/sbin/policy-rc.d && chmod +x usr/sbin/policy-rc.d &&
     chroot . sh -ec 'apt-get install -qy --no-install-recommends pacemaker-remote pacemaker-cli-utils \
-      pacemaker-resource-agents resource-agents redis-server procps iproute2 corosync booth libcrmcluster53
-      cd /tmp; apt-get download pacemaker booth-pacemaker; for package in *.deb; do dpkg -x $package /; done'
+      pacemaker-resource-agents resource-agents redis-server procps iproute2 corosync libcrmcluster53
+      cd /tmp; apt-get download pacemaker; for package in *.deb; do dpkg -x $package /; done'
 }
 
 image() {
@@ -42,6 +42,5 @@ case $2 in
   3.0.0) cached 3.0.0 debian_13 ;;
 esac
 case $1 in
-  booth) cached 3.0.0 debian_13 ;;
   bundle) cached 3.0.0 debian_13; cached images image ;;
 esac

@@ -165,17 +165,27 @@ impl Machines {
         Ok(())
     }
 
+    /// Takes a machine off the network. Its link stays up.
+    pub fn cut(&self, name: &str) -> io::Result<()> {
+        run("ip", &["-n", &self.lan(), "link", "set", &format!("p{}", number(name)), "nomaster"])
+    }
+
+    /// Connects it again.
+    pub fn heal(&self, name: &str) -> io::Result<()> {
+        run("ip", &["-n", &self.lan(), "link", "set", &format!("p{}", number(name)), "master", "br0"])
+    }
+
     /// A power loss. Unsynced writes survive it, because the kernel is this machine's.
     pub fn power_off(&self, name: &str) -> io::Result<()> {
         // first, or the kernel would tell its peers that their connections are closed
-        run("ip", &["-n", &self.lan(), "link", "set", &format!("p{}", number(name)), "nomaster"])?;
+        self.cut(name)?;
         self.machine(name)?.cut();
         self.forget_addresses(name)
     }
 
     /// Boots a machine that is off, and waits until it is up.
     pub fn power_on(&self, name: &str) -> io::Result<()> {
-        run("ip", &["-n", &self.lan(), "link", "set", &format!("p{}", number(name)), "master", "br0"])?;
+        self.heal(name)?;
         self.machine(name)?.power_on()
     }
 

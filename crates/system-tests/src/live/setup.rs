@@ -1,7 +1,7 @@
 //! Clusters of machines that start from the built packages. Each row is a script in `crates/system-tests/machines`; its hosts
 //! may also be `all`, or `here` for this machine, or an alias: a file in `/shared/names` that contains a host's name.
 //!
-//! The directives `off`, `on`, `reboot` and `freeze` take a host. [`crate::reference`] describes `writes`.
+//! The directives `off`, `on`, `reboot`, `freeze`, `cut` and `heal` take a host. [`crate::reference`] describes `writes`.
 //! `release COMMIT` puts the packages of that release into `/shared/COMMIT`.
 
 use std::io;
@@ -28,13 +28,15 @@ const POSTGRESQL: Kind = Kind::Database("postgresql");
 pub const IN_CI: [&str; 2] = ["setup", "postgresql"];
 
 /// Names, with the machines that each needs.
-pub const ROWS: [(&str, Kind, usize); 28] = [
+pub const ROWS: [(&str, Kind, usize); 30] = [
     ("setup", Kind::Fresh, 3),
     ("documents", Kind::Fresh, 4),
     ("kills", Kind::Fresh, 3),
     ("hosts", Kind::Fresh, 4),
     ("crm-cluster", Kind::Fresh, 3),
     ("remote-package", Kind::Fresh, 4),
+    ("upgrade", Kind::Fresh, 3),
+    ("booth", Kind::Debian13, 4),
     ("adopt", Kind::Pacemaker, 3),
     ("mixed", Kind::Pacemaker, 3),
     ("pcsd", Kind::Pacemaker, 3),
@@ -130,7 +132,7 @@ struct Session<'a> {
 impl Session<'_> {
     fn play(&self, row: &str, report: &mut Report) -> io::Result<()> {
         let folder = self.root.join(FOLDER);
-        for file in ["functions.sh", "databases.sh", "sbd-shim.c"] {
+        for file in ["functions.sh", "databases.sh", "sbd-shim.c", "recorded-service"] {
             std::fs::copy(folder.join(file), self.machines.shared().join(file))?;
         }
         std::fs::write(self.machines.shared().join("neighbours"), NEIGHBOURS)?;
@@ -165,6 +167,8 @@ impl Session<'_> {
                 ["on", host] => self.machines.power_on(&self.resolve(host)),
                 ["reboot", host] => self.machines.reboot(&self.resolve(host)),
                 ["freeze", host] => self.machines.machine(&self.resolve(host))?.freeze(),
+                ["cut", host] => self.machines.cut(&self.resolve(host)),
+                ["heal", host] => self.machines.heal(&self.resolve(host)),
                 ["writes", ref rest @ ..] => self.writes.run(rest, |host, line| {
                     let machine = self.machines.machine(&self.resolve(host))?;
                     Ok(machine.command(&["bash", "-c", &format!("{FUNCTIONS}; {line}")]))

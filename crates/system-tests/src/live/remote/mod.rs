@@ -1,4 +1,4 @@
-//! Remote nodes, guests, bundles and booth on hosts of this machine, against Debian's own programs.
+//! Remote nodes, guests and bundles on hosts of this machine, against Debian's own programs.
 //!
 //! The tests are scripts in `crates/system-tests/remote`; [`script`] describes their form. A title with `[not PEER]` is left out
 //! for that peer.
@@ -15,7 +15,7 @@ use super::script;
 use lab::Lab;
 
 /// A row's name for `LIVE_ONLY`, its script, and the script's `$PEER`: whose daemon or cluster is on the other side.
-pub const ROWS: [(&str, &str, &str); 14] = [
+pub const ROWS: [(&str, &str, &str); 13] = [
     ("remote", "node", "systole"),
     ("remote-2.1.5", "node", "2.1.5"),
     ("remote-3.0.0", "node", "3.0.0"),
@@ -27,7 +27,6 @@ pub const ROWS: [(&str, &str, &str); 14] = [
     ("guest-2.1.5", "guest", "2.1.5"),
     ("bundle", "bundle", "systole"),
     ("bundle-3.0.0", "bundle", "3.0.0"),
-    ("booth", "booth", "systole"),
     ("remote-figures", "figures", "systole"),
     ("remote-figures-2.1.5", "figures", "2.1.5"),
 ];
