@@ -281,7 +281,11 @@ fn shadow_folder() -> PathBuf {
         users.lines().map(|line| line.split(':').collect::<Vec<_>>()).find(|it| it.get(2) == Some(&&*id));
     match (user.as_deref(), variable("HOME")) {
         (Some([name, ..]), Some(home)) if !["root", "hacluster"].contains(name) => {
-            Path::new(&home).join(".cib")
+            let folder = Path::new(&home).join(".cib");
+            // as Pacemaker does; if it fails, writing the copy reports that
+            let _ = std::os::unix::fs::DirBuilderExt::mode(&mut std::fs::DirBuilder::new(), 0o700)
+                .create(&folder);
+            folder
         }
         _ => "/var/lib/pacemaker/cib".into(),
     }
