@@ -199,6 +199,16 @@ fn rule_4_2_1_agents_get_pacemakers_umask_and_the_original_limit_of_open_files()
     }
 }
 
+/// Agents get the limit that the daemon was started with, and Pacemaker's units leave it at systemd's default.
+#[test]
+fn rule_4_2_1_the_units_set_no_limit_of_open_files() {
+    for unit in ["systole.service", "systole-remote.service"] {
+        let text =
+            fs::read_to_string(format!("{}/../../packaging/{unit}", env!("CARGO_MANIFEST_DIR"))).unwrap();
+        assert!(!text.contains("LimitNOFILE"), "{unit}");
+    }
+}
+
 #[test]
 fn rule_4_2_3_what_cannot_be_run_has_a_code_of_its_own() {
     let host = Host::new();

@@ -47,6 +47,7 @@ const NODE_STACK: usize = 16 << 20;
 pub fn run(config: DaemonConfig) -> Result<i32, DaemonError> {
     let start = Instant::now();
     agents::process::keep_descriptors();
+    agents::process::raise_file_limit();
     program::take_name();
     prepare(&config.paths)?;
     log_to(&config.log)?;

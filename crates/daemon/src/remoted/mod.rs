@@ -41,6 +41,7 @@ pub fn run_remote(config: &RemoteConfig) -> Result<i32, DaemonError> {
         return runtime.block_on(init::run()).map_err(failed);
     }
     agents::process::keep_descriptors();
+    agents::process::raise_file_limit();
     let code = runtime.block_on(serve(config))?;
     // running agents outlive this daemon; its successor finds their records
     std::mem::forget(runtime);
