@@ -28,7 +28,7 @@ const POSTGRESQL: Kind = Kind::Database("postgresql");
 pub const IN_CI: [&str; 2] = ["setup", "postgresql"];
 
 /// Names, with the machines that each needs.
-pub const ROWS: [(&str, Kind, usize); 30] = [
+pub const ROWS: [(&str, Kind, usize); 31] = [
     ("setup", Kind::Fresh, 3),
     ("documents", Kind::Fresh, 4),
     ("kills", Kind::Fresh, 3),
@@ -51,6 +51,7 @@ pub const ROWS: [(&str, Kind, usize); 30] = [
     ("postgresql", POSTGRESQL, 4),
     ("postgresql-faults", POSTGRESQL, 4),
     ("postgresql-advice", POSTGRESQL, 4),
+    ("postgresql-switchover", POSTGRESQL, 4),
     ("postgresql-two-nodes", POSTGRESQL, 4),
     ("postgresql-changeover", POSTGRESQL, 4),
     ("postgresql-upgrade", POSTGRESQL, 4),
