@@ -105,10 +105,14 @@ impl Repeats {
 
     /// An operation has failed, so the resource's next start on that node may be part of a crash loop.
     fn note_failure(&mut self, key: &InFlightKey, is_limited: bool) {
-        let start = InFlightKey { key: OperationKey::new(&key.resource, &Op::Start, 0), ..key.clone() };
-        if let Some(repeat) = self.known.get_mut(&start).filter(|repeat| !repeat.failed) {
+        if let Some(repeat) = self.known.get_mut(&start_of(key)).filter(|repeat| !repeat.failed) {
             (repeat.crashed, repeat.is_limited) = (true, is_limited);
         }
+    }
+
+    /// Whether this is a successful step of the recovery from a crash. The start reports for the whole loop.
+    fn is_recovery_step(&self, key: &InFlightKey, entry: &Entry) -> bool {
+        !entry.is_failure() && self.known.get(&start_of(key)).is_some_and(|start| start.crashed)
     }
 
     /// Keeps the backoff, but leaves the report to somebody else.
@@ -135,6 +139,11 @@ impl Repeats {
         let known = self.known.iter().filter(|(_, repeat)| current(repeat));
         known.map(|(key, repeat)| in_words(key, repeat, &name(key))).collect()
     }
+}
+
+/// The start of the same resource on the same node.
+fn start_of(key: &InFlightKey) -> InFlightKey {
+    InFlightKey { key: OperationKey::new(&key.resource, &Op::Start, 0), ..key.clone() }
 }
 
 fn in_words(InFlightKey { resource, key, .. }: &InFlightKey, repeat: &Repeat, node: &str) -> String {
@@ -173,7 +182,8 @@ impl Node {
         if !is_first || !self.repeats.count(key, entry, is_limited, self.now.monotonic) {
             return;
         }
-        if self.interlock.refusals().iter().any(|it| it.resource == key.resource) {
+        let is_refused = self.interlock.refusals().iter().any(|it| it.resource == key.resource);
+        if is_refused || self.repeats.is_recovery_step(key, entry) {
             self.repeats.mute(key);
         } else if let Some(repeat) = self.repeats.known.get(key) {
             let text = in_words(key, repeat, &self.name_of_any(&key.node));

@@ -27,6 +27,7 @@ fn a_service_that_fails_as_soon_as_it_runs_is_tried_with_growing_pauses() {
                 .any(|text| text.contains("will never move") && text.contains("pcs resource ban bad")),
             "{node}: {problems:?}"
         );
+        assert!(!problems.iter().any(|text| text.contains("bad_stop_0")), "{node}: {problems:?}");
     }
     let place = world.active_on("good")[0].clone();
     world.break_resource(&place, "good");

@@ -84,6 +84,10 @@ impl Cause {
                     "stop the loop with 'pcs property set fencing-loop-action=keep-out', and "
                 }
             ),
+            Cause::Recovering { resource, node, unlimited_failures: Some(count), .. } => format!(
+                "{resource} has failed {count} times on {node} and will never move by itself, because no \
+                 migration-threshold applies. Fix the cause, or move it with 'pcs resource ban {resource} {node}'"
+            ),
             Cause::QuorumUnknown => "run 'systole survive' to check this with corosync.conf".to_owned(),
             Cause::NoOtherNode => "add a node that can run it".to_owned(),
             Cause::NotAssessed => "run 'systole why RESOURCE' to assess a single service".to_owned(),

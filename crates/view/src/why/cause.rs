@@ -131,7 +131,15 @@ pub enum Cause {
     /// The next plan starts `resource`, which has to be up first.
     Starting { resource: String },
     /// An operation failed, and the recovery has not finished.
-    Recovering { resource: String, node: String, operation: String, result: String },
+    Recovering {
+        resource: String,
+        node: String,
+        operation: String,
+        result: String,
+        /// The fail count, if it is high and no `migration-threshold` will move the resource.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        unlimited_failures: Option<i32>,
+    },
     /// A start or promotion is planned or running.
     Pending { node: String, promote: bool },
     /// Quorum would be lost with one more node.
@@ -260,6 +268,7 @@ impl Cause {
                 Remedy::More { resource, setting, value: value + 1 }
             }
             Cause::LastVote { missing } => Remedy::Quorum { missing, unblock: false },
+            Cause::Recovering { unlimited_failures: Some(_), .. } => Remedy::Manual,
             Cause::Starting { .. } | Cause::Recovering { .. } | Cause::Pending { .. } => Remedy::Wait,
             Cause::Fencing { .. }
             | Cause::FencingLoop { .. }

@@ -172,7 +172,7 @@ fn failure(it: &Cause) -> String {
             let end = if *blocked { ": it is blocked until that is cleaned up" } else { "" };
             format!("{operation} of {resource} failed on {node}{result}{end}")
         }
-        Cause::Recovering { resource, node, operation, result } => format!(
+        Cause::Recovering { resource, node, operation, result, .. } => format!(
             "{operation} of {resource} failed on {node}{}; recovery is in progress",
             in_parentheses(result)
         ),

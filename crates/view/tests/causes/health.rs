@@ -57,6 +57,21 @@ fn a_start_is_a_problem_only_if_it_is_overdue_or_a_recovery() {
 }
 
 #[test]
+fn a_service_that_keeps_failing_on_one_node_is_offered_a_move() {
+    let advice = |count: &str, threshold: &str| {
+        let failed = transient("1", &[("fail-count-A#monitor_10000", count)])
+            + &history(1, "A", &[("start", 0), ("monitor", 1)]);
+        let resources = dummy("A", &meta("m", &[("migration-threshold", threshold)]));
+        let health = Case { resources, states: [failed, String::new()], ..Case::default() }.health();
+        health.problems[0].cause.advice()
+    };
+    assert!(advice("19", "INFINITY").ends_with("move it with 'pcs resource ban A node1'"));
+    assert!(advice("19", "0").contains("has failed 19 times on node1 and will never move"));
+    assert!(advice("1", "INFINITY").starts_with("wait"));
+    assert!(advice("19", "30").starts_with("wait"));
+}
+
+#[test]
 fn a_standby_is_a_warning_and_no_problem() {
     let standby = |id| attributes(id, &[("standby", "on")]);
     let health = Case { nodes: [String::new(), standby("b")], ..running() }.health();

@@ -14,6 +14,9 @@ use crate::why::cause::{Cause, Moment, NodeTrouble};
 /// For how many seconds a failure counts as the reason for a pending start.
 const RECENT: i64 = 3600;
 
+/// Above this fail count, waiting for the next recovery is poor advice.
+const MANY_FAILURES: i32 = 10;
+
 /// The status of an operation that timed out.
 const TIMED_OUT: i64 = 2;
 
@@ -56,8 +59,23 @@ impl Search<'_, '_> {
             node: self.node_name(node),
             operation: entry.operation().unwrap_or("operation").to_owned(),
             result: result(entry),
+            unlimited_failures: self.unlimited_failures(leaf, node),
         };
         latest.into_iter().map(cause).collect()
+    }
+
+    /// The fail count of a resource that keeps failing on a node and stays there. A clone's instance has nowhere to move.
+    fn unlimited_failures(&self, leaf: ResourceId, node: NodeId) -> Option<i32> {
+        let it = &self.model.resources[leaf];
+        let mut around = std::iter::successors(Some(leaf), |id| self.model.resources[*id].parent);
+        let has_threshold = Score::ZERO < it.migration_threshold && it.migration_threshold < Score::INFINITY;
+        if has_threshold || around.any(|id| self.model.resources[id].is_clone()) {
+            return None;
+        }
+        let name = self.node_name(node);
+        let found =
+            self.run.fail_counts.iter().find(|count| count.node == name && count.resource == *it.id)?;
+        Some(found.count).filter(|count| MANY_FAILURES < *count && *count < Score::INFINITY.value())
     }
 
     /// The failure of an unmanaged resource, or of its node, which the cluster will not recover.
