@@ -5,7 +5,7 @@
 
 use std::fs::{self, File};
 use std::io::{self, Write};
-use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
@@ -368,12 +368,13 @@ impl PlanInputs {
     }
 }
 
+/// The file gets its name when it is complete, because reports and the API may read it at any time.
 fn compress(path: &Path, text: &str) -> io::Result<()> {
-    let mut options = fs::OpenOptions::new();
-    let file = options.write(true).create(true).truncate(true).mode(0o600).open(path)?;
+    let file = tempfile::NamedTempFile::new_in(path.parent().unwrap_or(path))?;
     let mut compressed = bzip2::write::BzEncoder::new(file, bzip2::Compression::new(COMPRESSION));
     compressed.write_all(text.as_bytes())?;
-    compressed.finish().map(drop)
+    compressed.finish()?.persist(path)?;
+    Ok(())
 }
 
 fn hash_of(text: &str) -> u64 {
