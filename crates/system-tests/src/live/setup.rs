@@ -28,7 +28,7 @@ const POSTGRESQL: Kind = Kind::Database("postgresql");
 pub const IN_CI: [&str; 2] = ["setup", "postgresql"];
 
 /// Names, with the machines that each needs.
-pub const ROWS: [(&str, Kind, usize); 31] = [
+pub const ROWS: [(&str, Kind, usize); 32] = [
     ("setup", Kind::Fresh, 3),
     ("documents", Kind::Fresh, 4),
     ("kills", Kind::Fresh, 3),
@@ -45,6 +45,7 @@ pub const ROWS: [(&str, Kind, usize); 31] = [
     ("packages", Kind::Pacemaker, 1),
     ("apt", Kind::Pacemaker, 3),
     ("ansible", Kind::Pacemaker, 2),
+    ("wrong-plug", Kind::Fresh, 3),
     ("routine", Kind::Fresh, 3),
     ("debian13", Kind::Debian13, 2),
     ("setup-time", Kind::Pacemaker, 3),
