@@ -80,7 +80,7 @@ fn link(target: &Path, link: &Path) -> io::Result<()> {
     symlink(target, link)
 }
 
-/// What the agents' shell library is told about logging (rule 4.13.1). `given`: what the administrator has set, by its
+/// The logging settings for the agents' shell library (rule 4.13.1). `given`: what the administrator has set, by its
 /// name without `PCMK_`. Without a facility and a file agents log to standard error.
 fn logging(log: &Log, given: impl Fn(&str) -> Option<String>) -> Vec<(&'static str, String)> {
     let facility = given("logfacility").unwrap_or_else(|| "daemon".to_owned());

@@ -44,7 +44,7 @@ impl Device {
             && !self.is_watchdog()
     }
 
-    /// Where it reaches its BMC, if it is for one: a BMC controls one host, whatever the agent is told of the target.
+    /// Where it reaches its BMC, if it is for one: a BMC controls one host, whatever target the agent gets.
     pub(super) fn bmc_address(&self) -> Option<Vec<&str>> {
         let kind = self.agent.strip_prefix("fence_")?;
         let is_bmc = ["amt", "drac", "idrac", "ilo", "imm", "ipmilan", "redfish"]

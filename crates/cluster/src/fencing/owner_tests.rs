@@ -40,6 +40,12 @@ fn offer(device: &str) -> Offer {
     }
 }
 
+/// The target's host leaves the membership, and the others keep quorum.
+fn lose_target(operation: &mut FenceOperation) {
+    let view = crate::membership::View { quorate: true, ..Default::default() };
+    operation.watch_target(NodeId(3), &view, false);
+}
+
 /// A scenario: who offers what (`!` verified, `@` automatic), and which uses fail (`device` or
 /// `device@node`; `~` in front: by timeout).
 struct Scenario<'a> {
@@ -141,7 +147,7 @@ impl<'a> Scenario<'a> {
                 }
                 Next::Watchdog(_) => {
                     uses.push("watchdog".to_owned());
-                    operation.watch_target(NodeId(3), &crate::membership::View::default(), false);
+                    lose_target(&mut operation);
                     match operation.expire(&self.context(u64::MAX)) {
                         Some(Verdict::Done) => return (uses, "done".to_owned()),
                         Some(Verdict::GoOn) => {}
@@ -367,6 +373,7 @@ fn rule_4_59_5_the_watchdog_is_waited_for_if_nobody_has_a_device_or_the_topology
     assert_eq!(scenario.walk(), (vec!["watchdog".to_owned()], "done".to_owned()));
     let mut operation = scenario.operation();
     assert!(matches!(operation.next(&scenario.context(500)), Next::Watchdog(_)));
+    lose_target(&mut operation);
     // rule 4.59.6: from the decision on, and never shorter
     assert_eq!(operation.expire(&scenario.context(10_499)), None);
     assert_eq!(operation.expire(&scenario.context(10_500)), Some(Verdict::Done));
