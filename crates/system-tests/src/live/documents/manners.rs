@@ -84,6 +84,15 @@ const MANNERS: &[Manner] = &[
     Manner { page: "README.md", begins: "systole cluster join", hosts: &["node2", "node3"], ..PLAIN },
     Manner { page: "README.md", begins: "systole fence setup none", after: &[SETTLED, SERVED], ..PLAIN },
     Manner {
+        page: "docs/plans.md",
+        begins: "crm_simulate -x /var/lib/pacemaker/pengine",
+        before: &[(
+            "node1",
+            "timeout 60 sh -c 'until ls /var/lib/pacemaker/pengine/*.bz2; do sleep 0.2; done'",
+        )],
+        ..PLAIN
+    },
+    Manner {
         page: "docs/console.md",
         begins: "[Service]",
         file: Some("/etc/systemd/system/systole-console.service.d/own.conf"),
