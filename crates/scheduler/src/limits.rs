@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::iso8601::Clock;
-use cib::value::{Role, Score};
+use cib::value::Role;
 
 use crate::actions::probe::is_probed_on;
-use crate::model::{Model, NodeId, PlanOptions, Resource, ResourceId};
+use crate::model::{Model, NodeId, PlanOptions, ResourceId};
 use crate::{constraints, placement, state};
 
 #[derive(Clone, Debug, Default)]
@@ -60,9 +60,7 @@ impl Limits {
         placement::apply_node_criteria(&mut model);
         let watched = model.resources.values().filter(|it| it.fast_detection && it.managed);
         let watched = Arc::new(watched.map(|it| it.printable_id().to_string()).collect());
-        let has_threshold =
-            |it: &&Resource| Score::ZERO < it.migration_threshold && it.migration_threshold < Score::INFINITY;
-        let with_threshold = model.resources.values().filter(has_threshold);
+        let with_threshold = model.resources.values().filter(|it| it.has_threshold());
         let with_threshold = with_threshold.map(|it| it.printable_id().to_string()).collect();
         let mut limits =
             Limits { watched, with_threshold, valid_until: model.recheck_by, ..Limits::default() };

@@ -219,6 +219,10 @@ impl Resource {
     pub fn is_bundle(&self) -> bool {
         matches!(self.kind, ResourceKind::Bundle(_))
     }
+    /// Whether a `migration-threshold` moves it away from a node where it keeps failing.
+    pub fn has_threshold(&self) -> bool {
+        Score::ZERO < self.migration_threshold && self.migration_threshold < Score::INFINITY
+    }
     pub fn is_collective(&self) -> bool {
         !self.is_primitive()
     }

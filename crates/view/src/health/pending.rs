@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use cib::value::DEFAULT_OPERATION_TIMEOUT;
 use scheduler::model::{Model, ResourceId};
 
 use super::Finding;
@@ -10,9 +11,6 @@ use crate::why::run::in_progress;
 
 /// Seconds by which an operation may exceed its timeout: for queues, messages and the nodes' clocks.
 const GRACE: u64 = 60;
-
-/// Milliseconds.
-const DEFAULT_TIMEOUT: u64 = 20_000;
 
 /// The status of a history entry whose operation is running.
 const RUNNING: i64 = -1;
@@ -54,6 +52,7 @@ fn is_overdue(model: &mut Model<'_>, id: ResourceId) -> bool {
     let operation = scheduler::state::operation(model, id, task, 0);
     let meta = scheduler::state::operation_meta(model, id, operation, task, 0);
     let time = |name: &str| meta.get(name).and_then(|text| cib::value::parse_interval(text));
-    let limit = time("timeout").unwrap_or(DEFAULT_TIMEOUT).saturating_add(time("start-delay").unwrap_or(0));
+    let timeout = time("timeout").unwrap_or(DEFAULT_OPERATION_TIMEOUT.into());
+    let limit = timeout.saturating_add(time("start-delay").unwrap_or(0));
     model.now > since.saturating_add_unsigned(limit / 1000 + GRACE)
 }

@@ -68,8 +68,7 @@ impl Search<'_, '_> {
     fn unlimited_failures(&self, leaf: ResourceId, node: NodeId) -> Option<i32> {
         let it = &self.model.resources[leaf];
         let mut around = std::iter::successors(Some(leaf), |id| self.model.resources[*id].parent);
-        let has_threshold = Score::ZERO < it.migration_threshold && it.migration_threshold < Score::INFINITY;
-        if has_threshold || around.any(|id| self.model.resources[id].is_clone()) {
+        if it.has_threshold() || around.any(|id| self.model.resources[id].is_clone()) {
             return None;
         }
         let name = self.node_name(node);
