@@ -13,8 +13,9 @@ use std::time::{Duration, Instant};
 
 use messaging::embedded;
 use messaging::{Choice, Event};
+use test_support::corosync;
 use test_support::harness::{self, Trial};
-use test_support::{corosync, hosts};
+use test_support::hosts::{Hosts, Namespaces};
 
 const PATIENT: Duration = Duration::from_secs(60);
 
@@ -250,7 +251,7 @@ impl Drop for Member {
 /// Where members run.
 enum World {
     Embedded(tempfile::TempDir),
-    Corosync(Box<hosts::Hosts>),
+    Corosync(Box<Namespaces>),
 }
 
 impl World {
@@ -262,12 +263,12 @@ impl World {
 
     /// Three hosts with Corosync.
     fn corosync(quorum: &[&str], count: usize) -> World {
-        let mut hosts = hosts::Hosts::boot(count).unwrap();
+        let hosts = Namespaces::boot(count).unwrap();
         let quorum = quorum.iter().map(|line| (*line).to_owned()).collect();
         let settings = corosync::Settings { token: Some(1000), quorum, ..Default::default() };
         corosync::configure(&hosts, &settings).unwrap();
         for name in hosts.names() {
-            corosync::start(&mut hosts, &name).unwrap();
+            corosync::start(&hosts, &name).unwrap();
         }
         World::Corosync(Box::new(hosts))
     }

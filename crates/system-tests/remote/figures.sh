@@ -32,7 +32,7 @@ configure_many() {
   forget_story
   configure "$(statements)" >/tmp/said 2>&1 || { cat /tmp/said; return 1; }
   begun=$(date +%s)
-  until [ "$(grep -c ' start far' "$ROOM/record")" -ge $((REMOTES * 10)) ]; do sleep 1; done
+  until [ "$(grep -c ' start far' "$SHARED/record")" -ge $((REMOTES * 10)) ]; do sleep 1; done
   echo "figure: $REMOTES remote nodes and $((REMOTES * 10)) services started in $(($(date +%s) - begun)) s"
   until crmadmin -S "$(crmadmin -Dq)" | grep -q S_IDLE; do sleep 2; done
 }
@@ -56,5 +56,5 @@ recovery() {
   stamp=$(grep -m 1 -E 'connection to node5 was lost|Result of monitor operation for node5.*(Timed|Error)' "$LOG" | sed 's/^\([^.]*\.[0-9]*Z*\).*/\1/')
   awk -v lost="$(date -d "$stamp" +%s%3N)" '!at[$3] { at[$3] = $1 } END {
     printf "figure: declared lost after %d ms; from then, the switch asked after %d ms, fenced after %d ms, running elsewhere after %d ms\n",
-      lost - at["cut"], at["asked"] - lost, at["fence"] - lost, at["start"] - lost }' "$ROOM/record"
+      lost - at["cut"], at["asked"] - lost, at["fence"] - lost, at["start"] - lost }' "$SHARED/record"
 }

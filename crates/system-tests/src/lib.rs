@@ -1,10 +1,12 @@
 //! Tests of the whole program on real hosts. `tests/system.rs` lists them; the crate `benchmarks` measures with the same code.
 
 pub mod api;
+pub mod cluster;
 pub mod figures;
 pub mod lab;
 pub mod live;
 pub mod reference;
+pub mod script;
 
 use std::io;
 use std::net::SocketAddr;

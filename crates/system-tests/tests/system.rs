@@ -13,7 +13,8 @@ use std::sync::LazyLock;
 
 use system_tests::lab::cluster::{Cluster, Programs, Stack};
 use system_tests::lab::scenarios::{self, Scenario};
-use system_tests::live::{agents, clients, remote, setup, systemd, tools, tutorial, vms};
+use system_tests::live::{agents, clients, systemd, tools, tutorial};
+use system_tests::script::{self, play};
 use test_support::harness::{self, Completion, Trial};
 use test_support::report::Report;
 use test_support::{program, workspace_root};
@@ -29,7 +30,6 @@ thread_local! {
 fn main() -> ExitCode {
     system_tests::run_as_helper().unwrap_or_else(|| {
         program::build_for_tests();
-        // folders and networks are named after the process, so two tests at once need two processes
         let code = harness::run_in_order(tests());
         drop(LAB.take());
         code
@@ -44,23 +44,13 @@ fn tests() -> Vec<Trial> {
         test("live::crmsh", true, clients::crmsh),
         test("live::pcs", true, clients::pcs),
         test("machines::systemd", true, |binary, report| systemd::run(&workspace_root(), binary, report)),
-        test("rpm::dnf", false, |binary, report| {
-            report.record("dnf", setup::run_dnf(&workspace_root(), binary))
-        }),
     ];
-    tests.extend(setup::ROWS.map(|(row, ..)| {
-        test(&format!("machines::{row}"), setup::IN_CI.contains(&row), move |binary, report| {
-            setup::run(row, &workspace_root(), binary, report)
-        })
-    }));
-    tests.extend(remote::ROWS.map(|(row, ..)| {
-        test(&format!("remote::{row}"), row == "remote", move |binary, report| {
-            remote::run(row, binary, report)
-        })
-    }));
-    tests.extend(vms::ROWS.map(|(row, count)| {
-        test(&format!("vms::{row}"), false, move |binary, report| vms::run(row, count, binary, report))
-    }));
+    match script::all() {
+        Ok(scripts) => tests.extend(scripts.into_iter().map(|one| {
+            test(&one.name.clone(), one.is_in_ci, move |binary, report| play::run(&one, binary, report))
+        })),
+        Err(error) => panic!("{error}"),
+    }
     tests.extend(scenarios::ALL.map(|scenario| {
         test(&format!("lab::{}", scenario.name), scenario.short, move |binary, report| {
             lab(scenario, binary, report)

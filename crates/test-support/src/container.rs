@@ -152,9 +152,15 @@ impl Container {
         }
     }
 
-    /// Stops all its processes until its next boot. The kernel still answers on its network.
-    pub fn freeze(&self) -> io::Result<()> {
-        fs::write(self.freezer().ok_or_else(|| io::Error::other("freezing needs cgroup v2"))?, "1")
+    pub fn is_on(&self) -> bool {
+        let leader = self.leader.load(Ordering::SeqCst);
+        leader != 0 && Path::new(&format!("/proc/{leader}")).exists()
+    }
+
+    /// Stops all its processes, at most until its next boot, or lets them continue. The kernel still answers on its network.
+    pub fn freeze(&self, is_frozen: bool) -> io::Result<()> {
+        let freezer = self.freezer().ok_or_else(|| io::Error::other("freezing needs cgroup v2"))?;
+        fs::write(freezer, if is_frozen { "1" } else { "0" })
     }
 
     fn freezer(&self) -> Option<PathBuf> {

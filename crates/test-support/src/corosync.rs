@@ -4,7 +4,7 @@ use std::fs;
 use std::io::{self, Read};
 use std::process::Stdio;
 
-use super::hosts::Hosts;
+use super::hosts::{Hosts, Namespaces};
 
 /// Where a host's disk has it.
 const FILE: &str = "etc/corosync/corosync.conf";
@@ -23,7 +23,7 @@ pub struct Settings {
 }
 
 /// Writes the configuration and a common key to the disks of all hosts.
-pub fn configure(hosts: &Hosts, settings: &Settings) -> io::Result<()> {
+pub fn configure(hosts: &Namespaces, settings: &Settings) -> io::Result<()> {
     let text = configuration(&hosts.names(), settings);
     let mut key = [0; 256];
     fs::File::open("/dev/urandom")?.read_exact(&mut key)?;
@@ -66,7 +66,7 @@ fn configuration(names: &[String], settings: &Settings) -> String {
 
 /// Takes a node out of the configuration of all hosts that are on, and has their Corosync take that over while it runs.
 /// Gives what the configuration was, for [`reload`].
-pub fn take_out(hosts: &Hosts, name: &str) -> io::Result<String> {
+pub fn take_out(hosts: &Namespaces, name: &str) -> io::Result<String> {
     let before = fs::read_to_string(hosts.disk(name).join(FILE))?;
     let missing = || io::Error::other(format!("{name} is not in the node list"));
     let at = before.find(&format!("    name: {name}\n")).ok_or_else(missing)?;
@@ -77,7 +77,7 @@ pub fn take_out(hosts: &Hosts, name: &str) -> io::Result<String> {
 }
 
 /// Has the Corosync of all hosts that are on take over a configuration while it runs.
-pub fn reload(hosts: &Hosts, text: &str) -> io::Result<()> {
+pub fn reload(hosts: &Namespaces, text: &str) -> io::Result<()> {
     let on: Vec<String> = hosts.names().into_iter().filter(|name| hosts.is_on(name)).collect();
     on.iter().try_for_each(|name| fs::write(hosts.disk(name).join(FILE), text))?;
     let first = on.first().ok_or_else(|| io::Error::other("no host is on"))?;
@@ -89,7 +89,7 @@ pub fn reload(hosts: &Hosts, text: &str) -> io::Result<()> {
 }
 
 /// Starts Corosync on a host; it is ready a moment later.
-pub fn start(hosts: &mut Hosts, name: &str) -> io::Result<()> {
+pub fn start(hosts: &Namespaces, name: &str) -> io::Result<()> {
     let console = fs::File::create(hosts.disk(name).join("var/log/corosync/console"))?;
     let errors = console.try_clone()?;
     let mut command = hosts.command(name, "corosync")?;

@@ -10,9 +10,11 @@ pub fn run(tests: Vec<Trial>) -> ExitCode {
     libtest_mimic::run(&Arguments::from_args(), tests).exit_code()
 }
 
-/// Like [`run`], but in order and on the calling thread.
+/// Like [`run`], but in order and on the calling thread, unless the command line has `--test-threads`.
 pub fn run_in_order(tests: Vec<Trial>) -> ExitCode {
-    libtest_mimic::run(&Arguments { test_threads: Some(1), ..Arguments::from_args() }, tests).exit_code()
+    let mut arguments = Arguments::from_args();
+    arguments.test_threads.get_or_insert(1);
+    libtest_mimic::run(&arguments, tests).exit_code()
 }
 
 /// A test that fails by panicking.

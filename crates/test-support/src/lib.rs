@@ -1,10 +1,10 @@
 //! Shared code for tests and tools: test hosts, builds of the program, and the report of a run.
 //!
-//! | module | a host is | use it for |
+//! | [`hosts::Hosts`] | a host is | use it for |
 //! | --- | --- | --- |
-//! | [`hosts`] | namespaces around this machine's programs | Corosync, agents, network faults |
-//! | [`machines`] | a Debian [`container`] with systemd | packages and services |
-//! | [`vms`] | an emulated machine with its own kernel | disks, watchdogs, reboots |
+//! | [`hosts::Namespaces`] | namespaces around this machine's programs | Corosync, agents, network faults |
+//! | [`hosts::Containers`] | a Debian [`container`] with systemd | packages and services |
+//! | [`vms::Vms`] | an emulated machine with its own kernel | disks, watchdogs, reboots |
 //!
 //! All need root. Their networks have no uplink, and they are removed however the test ends.
 
@@ -15,7 +15,6 @@ pub mod guard;
 #[cfg(feature = "harness")]
 pub mod harness;
 pub mod hosts;
-pub mod machines;
 pub mod packages;
 pub mod program;
 pub mod report;

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use test_support::fence_agent;
 use test_support::guard::Guard;
-use test_support::hosts::{Hosts, make_executable};
+use test_support::hosts::{Hosts, Namespaces, make_executable};
 
 /// Where the agents of a host write; outside, below its disk.
 const NOTES: &str = "/var/log/pacemaker/lab-agents";
@@ -82,7 +82,7 @@ pub struct Agents {
 
 impl Agents {
     /// Installs them on this machine, from where all hosts have them.
-    pub fn install(hosts: &Hosts) -> io::Result<Agents> {
+    pub fn install(hosts: &Namespaces) -> io::Result<Agents> {
         let own = format!("lab{}", std::process::id());
         let fence = PathBuf::from(format!("/usr/sbin/fence_{own}"));
         let provider = PathBuf::from(format!("/usr/lib/ocf/resource.d/{own}"));
@@ -102,7 +102,7 @@ impl Agents {
 
     /// Changes the power switch behind the cluster's back. Shell variables: seconds of `delay` before it acts or answers and
     /// of `lag` after it has acted; the `answer` (on, off, hang, fail) of `status` `about` a host.
-    pub fn set_switch(&self, hosts: &Hosts, variables: &str) -> io::Result<()> {
+    pub fn set_switch(&self, hosts: &Namespaces, variables: &str) -> io::Result<()> {
         fs::write(hosts.folder().join("switch"), format!("{variables}\n"))
     }
 
@@ -130,7 +130,7 @@ impl Agents {
     }
 
     /// When a thing was first noted on any host after `since`, in seconds since 1970.
-    pub fn noted(&self, hosts: &Hosts, what: &str, since: f64) -> Option<f64> {
+    pub fn noted(&self, hosts: &Namespaces, what: &str, since: f64) -> Option<f64> {
         let read = |host: String| {
             let path = hosts.disk(&host).join(NOTES.trim_start_matches('/'));
             fs::read_to_string(path).unwrap_or_default()

@@ -9,7 +9,7 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use test_support::corosync::{self, Settings};
-use test_support::hosts::Hosts;
+use test_support::hosts::{Hosts, Namespaces};
 use test_support::packages;
 
 use super::agents::Agents;
@@ -48,7 +48,7 @@ pub struct Programs<'a> {
 
 /// A running cluster.
 pub struct Cluster {
-    pub hosts: Hosts,
+    pub hosts: Namespaces,
     pub stack: Stack,
     binary: PathBuf,
     /// What every second host runs instead.
@@ -81,11 +81,11 @@ impl Cluster {
             let why = format!("it is not installed: apt-get install {}", packages::REFERENCE.join(" "));
             return Err(io::Error::other(why));
         }
-        let mut hosts = Hosts::boot(count)?;
+        let hosts = Namespaces::boot(count)?;
         let device = settings.quorum.iter().any(|line| line.starts_with("device"));
         corosync::configure(&hosts, &settings)?;
         if device {
-            witness::start(&mut hosts)?;
+            witness::start(&hosts)?;
         }
         let roots = Roots::default();
         let agents = Agents::install(&hosts)?;
@@ -127,9 +127,9 @@ impl Cluster {
             let words = ["addr", "replace", &address, "dev", "eth0"];
             checked(name, &words, &self.hosts.command(name, "ip")?.args(words).output()?)?;
         }
-        corosync::start(&mut self.hosts, name)?;
+        corosync::start(&self.hosts, name)?;
         if self.device {
-            witness::start_device(&mut self.hosts, name)?;
+            witness::start_device(&self.hosts, name)?;
         }
         self.start_manager(name)
     }

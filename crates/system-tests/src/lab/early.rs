@@ -7,6 +7,8 @@ use std::time::{Duration, SystemTime};
 
 use serde_json::Value;
 
+use test_support::hosts::Hosts;
+
 use super::cluster::{Cluster, Stack, poll};
 use crate::api::Api;
 use crate::live::client::now;

@@ -4,13 +4,13 @@ use std::fs;
 use std::io;
 use std::path::Path;
 
-use test_support::hosts::Hosts;
+use test_support::hosts::Namespaces;
 
 const WITNESS: &str = "/usr/bin/corosync-qnetd";
 const DEVICE: &str = "/usr/sbin/corosync-qdevice";
 
 /// Starts the server that a quorum device asks, on the hosts' bridge.
-pub fn start(hosts: &mut Hosts) -> io::Result<()> {
+pub fn start(hosts: &Namespaces) -> io::Result<()> {
     if [WITNESS, DEVICE].iter().any(|program| !Path::new(program).exists()) {
         let why = "corosync-qnetd and corosync-qdevice are not installed";
         return Err(io::Error::new(io::ErrorKind::Unsupported, why));
@@ -27,7 +27,7 @@ pub fn start(hosts: &mut Hosts) -> io::Result<()> {
 }
 
 /// Starts a host's part of its quorum device as soon as its Corosync answers.
-pub fn start_device(hosts: &mut Hosts, name: &str) -> io::Result<()> {
+pub fn start_device(hosts: &Namespaces, name: &str) -> io::Result<()> {
     let console = fs::File::create(hosts.disk(name).join("var/log/corosync/device"))?;
     let errors = console.try_clone()?;
     let mut command = hosts.command(name, "sh")?;

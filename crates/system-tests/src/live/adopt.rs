@@ -6,10 +6,11 @@ use std::io;
 use std::path::Path;
 use std::process::{Child, Command};
 
-use test_support::machines::Machines;
+use test_support::hosts::Containers;
 
 use super::client::{Log, now};
 use super::documents::Reader;
+use crate::cluster::Cluster;
 
 pub const PAGE: &str = "docs/upgrading.md";
 
@@ -50,15 +51,18 @@ impl Drop for Client {
     }
 }
 
-pub fn change_over(root: &Path, machines: &Machines) -> io::Result<()> {
-    let path = machines.shared().join("client.log");
+pub fn change_over(cluster: &Cluster) -> io::Result<()> {
+    let path = cluster.hosts.shared().join("client.log");
     let own = std::env::current_exe()?;
     let mut poll = Command::new("ip");
-    poll.args(["netns", "exec", &machines.lan()]).arg(own).args(["poll", "192.168.0.120:80"]).arg(&path);
+    poll.args(["netns", "exec", &cluster.hosts_as::<Containers>()?.lan()])
+        .arg(own)
+        .args(["poll", "192.168.0.120:80"])
+        .arg(&path);
     let client = Client(poll.spawn()?);
     let begun = now();
-    let mut reader = Reader::new(machines);
-    for block in super::documents::page(root, PAGE)? {
+    let mut reader = Reader::new(cluster)?;
+    for block in super::documents::page(PAGE)? {
         let from = now();
         reader.read(&block)?;
         failures(&path, from).map_err(|error| io::Error::other(format!("{}: {error}", block.place())))?;
@@ -74,7 +78,7 @@ pub fn change_over(root: &Path, machines: &Machines) -> io::Result<()> {
 }
 
 /// Pacemaker's cluster, with its website up.
-pub fn start(machines: &Machines) -> io::Result<()> {
+pub fn start(cluster: &Cluster) -> io::Result<()> {
     let member = |number: usize| {
         format!("node {{\n ring0_addr: 192.168.0.1{number}\n name: node{number}\n nodeid: {number}\n}}\n")
     };
@@ -85,12 +89,14 @@ pub fn start(machines: &Machines) -> io::Result<()> {
          logging {{\n to_syslog: yes\n}}\n",
         (1..=3).map(member).collect::<String>()
     );
-    let shared = machines.shared();
+    let shared = cluster.hosts.shared();
     fs::write(shared.join("corosync.conf"), conf)?;
     fs::write(shared.join("authkey"), [7; 256])?;
     fs::write(shared.join("cib.xml"), CIB)?;
-    machines.everywhere(START)?;
-    machines.until("node1", "crm_mon -1", "Website (ocf:heartbeat:apache): Started")
+    cluster.everywhere(START)?;
+    cluster
+        .run("node1", "served; await shows Started; settle; where Website | grep 'is running on'")
+        .map(drop)
 }
 
 /// How many requests were answered since then; one that was not is an error.

@@ -4,6 +4,7 @@
 use std::io;
 use std::path::Path;
 
+use test_support::hosts::Hosts;
 use test_support::report::Report;
 
 use super::cluster::Cluster;

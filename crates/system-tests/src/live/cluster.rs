@@ -9,7 +9,7 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use test_support::guard::Guard;
-use test_support::hosts::Hosts;
+use test_support::hosts::{Hosts, Namespaces};
 
 /// Everything is awaited for at most this long; no step is judged by its speed.
 const PATIENCE: Duration = Duration::from_secs(120);
@@ -41,7 +41,7 @@ mkdir -p /usr/share/pacemaker && mount --bind "$DISK/schemas" /usr/share/pacemak
 
 /// A running cluster of hosts made on this machine.
 pub struct Cluster {
-    pub hosts: Hosts,
+    pub hosts: Namespaces,
     binary: PathBuf,
     shared: PathBuf,
     _guard: Guard,
@@ -50,7 +50,7 @@ pub struct Cluster {
 impl Cluster {
     /// Boots three hosts and starts a daemon on each.
     pub fn start(binary: &Path, purpose: &str) -> io::Result<Cluster> {
-        let hosts = Hosts::boot(3)?;
+        let hosts = Namespaces::boot(3)?;
         // the hosts' /tmp is their own, so what they share lives elsewhere
         let shared = PathBuf::from(format!("/var/tmp/systole-{purpose}-{}", std::process::id()));
         fs::create_dir_all(&shared)?;

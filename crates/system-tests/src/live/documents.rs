@@ -10,8 +10,11 @@ use std::path::Path;
 use std::process::{Child, Stdio};
 use std::thread;
 
-use test_support::hosts::run;
-use test_support::machines::Machines;
+use test_support::hosts::{Containers, run};
+use test_support::workspace_root;
+
+use crate::cluster::Cluster;
+use crate::script::{self, Line};
 
 use manners::{Manner, manner};
 use page::{Block, blocks, is_shown};
@@ -24,7 +27,8 @@ const HERE: &str = "here";
 
 /// Somebody who types what the pages say.
 pub struct Reader<'a> {
-    machines: &'a Machines,
+    cluster: &'a Cluster,
+    machines: &'a Containers,
     /// The line that the last host has printed for the next one.
     invitation: String,
     /// What runs until it is ended, and where.
@@ -32,8 +36,8 @@ pub struct Reader<'a> {
 }
 
 /// The pages in `docs`.
-pub fn names(root: &Path) -> io::Result<Vec<String>> {
-    let pages = fs::read_dir(root.join("docs"))?.flatten();
+fn names() -> io::Result<Vec<String>> {
+    let pages = fs::read_dir(workspace_root().join("docs"))?.flatten();
     let mut names: Vec<String> =
         pages.map(|page| format!("docs/{}", page.file_name().to_string_lossy())).collect();
     names.retain(|name| name.ends_with(".md"));
@@ -42,21 +46,29 @@ pub fn names(root: &Path) -> io::Result<Vec<String>> {
 }
 
 /// The blocks of one page.
-pub fn page(root: &Path, name: &str) -> io::Result<Vec<Block>> {
-    Ok(blocks(name, &fs::read_to_string(root.join(name))?))
+pub fn page(name: &str) -> io::Result<Vec<Block>> {
+    Ok(blocks(name, &fs::read_to_string(workspace_root().join(name))?))
 }
 
 /// Types one page from top to bottom.
-pub fn read(root: &Path, machines: &Machines, name: &str) -> io::Result<()> {
-    let mut reader = Reader::new(machines);
-    let typed = page(root, name)?.iter().try_for_each(|block| reader.read(block));
+pub fn read(cluster: &Cluster, name: &str) -> io::Result<()> {
+    let mut reader = Reader::new(cluster)?;
+    let typed = page(name)?.iter().try_for_each(|block| reader.read(block));
     reader.end();
     typed
 }
 
+/// Types the pages that no script names, so that a new one is tested without further ado.
+pub fn read_others(cluster: &Cluster) -> io::Result<()> {
+    let steps = script::all()?.into_iter().flat_map(|test| test.script.steps);
+    let lines: Vec<Line> = steps.flat_map(|step| step.lines).collect();
+    let is_named = |page: &String| lines.contains(&Line::Directive(format!("page {page}")));
+    names()?.iter().filter(|page| !is_named(page)).try_for_each(|page| read(cluster, page))
+}
+
 impl<'a> Reader<'a> {
-    pub fn new(machines: &'a Machines) -> Reader<'a> {
-        Reader { machines, invitation: String::new(), staying: None }
+    pub fn new(cluster: &'a Cluster) -> io::Result<Reader<'a>> {
+        Ok(Reader { cluster, machines: cluster.hosts_as()?, invitation: String::new(), staying: None })
     }
 
     /// Types one block wherever it is meant for.
@@ -158,7 +170,7 @@ impl<'a> Reader<'a> {
     /// Ctrl-C to what still runs.
     fn end(&mut self) {
         if let Some((host, mut child)) = self.staying.take() {
-            let _ = self.machines.line(&host, "kill -HUP -- -$(cat /run/typed)");
+            let _ = self.cluster.output(&host, "kill -HUP -- -$(cat /run/typed)");
             drop(child.stdin.take());
             let _ = child.wait();
         }
@@ -167,7 +179,7 @@ impl<'a> Reader<'a> {
     fn must(&self, host: &str, line: &str) -> io::Result<()> {
         match host {
             "lan" => run("ip", &["netns", "exec", &self.machines.lan(), "bash", "-c", line]),
-            _ => self.machines.typed(host, &format!(". /shared/functions.sh; {line}")).map(drop),
+            _ => self.cluster.run(host, line).map(drop),
         }
     }
 }

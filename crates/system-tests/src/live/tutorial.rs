@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use test_support::fence_agent;
 use test_support::guard::Guard;
-use test_support::hosts::{Hosts, make_executable};
+use test_support::hosts::{Hosts, Namespaces, make_executable};
 use test_support::report::Report;
 
 use super::client::{Log, now, prepare_website};
@@ -37,7 +37,7 @@ pub fn run(binary: &Path, report: &mut Report) {
 }
 
 struct Tutorial {
-    hosts: Hosts,
+    hosts: Namespaces,
     binary: PathBuf,
     bus: PathBuf,
     switch: PathBuf,
@@ -49,7 +49,7 @@ type Step = fn(&mut Tutorial) -> io::Result<()>;
 
 impl Tutorial {
     fn new(binary: &Path) -> io::Result<Tutorial> {
-        let hosts = Hosts::boot(3)?;
+        let hosts = Namespaces::boot(3)?;
         // the hosts' /tmp is their own, so what they share lives elsewhere
         let shared = PathBuf::from(format!("/var/tmp/systole-live-{}", std::process::id()));
         let bus = shared.join("bus");

@@ -5,7 +5,7 @@ use std::fs;
 use std::io;
 use std::path::PathBuf;
 
-use test_support::hosts::make_executable;
+use test_support::hosts::{Hosts, make_executable};
 
 use super::cluster::Cluster;
 

@@ -1,5 +1,5 @@
-//! What the reference clusters share: commands that come from their [`guide`], clients that write numbered records, and the
-//! [`ledger`] that checks them from outside the cluster. [Scripts](crate::live::script) get these directives:
+//! What the reference clusters share: clients that write numbered records, and the
+//! [`ledger`] that checks them from outside the cluster. [Scripts](crate::script) get these directives:
 //!
 //! | directive | effect |
 //! | --- | --- |
@@ -17,7 +17,6 @@
 //! Downtime and writers are judged since the previous check, so put a check between a move and the move back.
 
 mod client;
-pub mod guide;
 pub mod ledger;
 
 use std::collections::BTreeSet;
@@ -26,7 +25,7 @@ use std::process::Command;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use crate::live::script;
+use crate::script;
 use client::Client;
 use ledger::Ledger;
 

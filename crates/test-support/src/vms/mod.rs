@@ -11,7 +11,6 @@ mod switch;
 
 use std::fs::{self, File};
 use std::io;
-use std::os::unix::fs::MetadataExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
@@ -22,7 +21,8 @@ use std::time::{Duration, Instant};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::guard::Guard;
-use crate::hosts::run;
+use crate::hosts::switch::Switch;
+use crate::hosts::{Hosts, at_once, run, unknown};
 
 const NETWORKS: [&str; 3] = ["admin", "ring", "data"];
 const DISK_BYTES: u64 = 512 << 20;
@@ -69,7 +69,7 @@ pub struct Vms {
     vms: Vec<Vm>,
     network: String,
     folder: PathBuf,
-    fenced: Mutex<Vec<String>>,
+    shared: PathBuf,
     _guard: Guard,
 }
 
@@ -92,14 +92,10 @@ impl Vms {
         let vms = (1..=count)
             .map(|number| Vm::create(number, &image, &network, &folder))
             .collect::<io::Result<Vec<_>>>()?;
-        Ok(Vms { vms, network, folder, fenced: Mutex::default(), _guard: guard })
-    }
-
-    /// Starts those that are off, and waits until all answer.
-    pub fn boot(&self) -> io::Result<()> {
-        println!("  booting {} virtual machines in {}", self.vms.len(), self.folder.display());
-        self.vms.iter().try_for_each(Vm::power_on)?;
-        self.vms.iter().try_for_each(Vm::wait_until_up)
+        let vms = Vms { vms, network, shared: folder.join("shared"), folder, _guard: guard };
+        fs::create_dir(&vms.shared)?;
+        vms.install_fence_agent()?;
+        Ok(vms)
     }
 
     /// It has a folder for each machine, with the log `console` and the script `shell`, which logs in.
@@ -107,20 +103,73 @@ impl Vms {
         &self.folder
     }
 
-    /// The network namespace in which this machine is 10.88.N.254.
-    pub fn network(&self) -> &str {
-        &self.network
-    }
-
-    pub fn all(&self) -> &[Vm] {
-        &self.vms
-    }
-
     pub fn get(&self, name: &str) -> io::Result<&Vm> {
-        self.vms
-            .iter()
-            .find(|vm| vm.name == name)
-            .ok_or_else(|| io::Error::other(format!("there is no machine {name:?}")))
+        self.vms.iter().find(|vm| vm.name == name).ok_or_else(|| unknown(name))
+    }
+}
+
+impl Hosts for Vms {
+    fn kind(&self) -> &'static str {
+        "vms"
+    }
+
+    fn names(&self) -> Vec<String> {
+        self.vms.iter().map(|vm| vm.name.clone()).collect()
+    }
+
+    /// `LIVE_PADDING` moves the stacks of all commands, to get around a bug in QEMU (see CONTRIBUTING.md).
+    fn shell(&self, name: &str, script: &str) -> io::Result<Command> {
+        let padding =
+            std::env::var_os("LIVE_PADDING").map(|_| format!("export PADDING={}\n", "x".repeat(1000)));
+        Ok(self.get(name)?.command(&format!("{}{script}", padding.unwrap_or_default())))
+    }
+
+    fn shared(&self) -> &Path {
+        &self.shared
+    }
+
+    /// Each machine has its own copy.
+    fn shared_inside(&self) -> &Path {
+        Path::new("/shared")
+    }
+
+    fn publish(&self) -> io::Result<()> {
+        let archive = self.folder.join("shared.tar");
+        run("tar", &["-C", &self.shared.to_string_lossy(), "-cf", &archive.to_string_lossy(), "."])?;
+        let script = "mkdir -p /shared target; tar -C /shared -x; ln -sfn /shared/dist target/dist";
+        at_once(&self.vms, |vm| vm.feed(&archive, script))
+    }
+
+    fn is_on(&self, name: &str) -> bool {
+        self.get(name).is_ok_and(Vm::is_on)
+    }
+
+    fn power_on(&self, name: &str) -> io::Result<()> {
+        self.get(name)?.power_on()
+    }
+
+    fn wait_until_up(&self, name: &str) -> io::Result<()> {
+        self.get(name)?.wait_until_up()
+    }
+
+    fn power_off(&self, name: &str) -> io::Result<()> {
+        self.get(name)?.power_off()
+    }
+
+    fn freeze(&self, name: &str, is_frozen: bool) -> io::Result<()> {
+        self.get(name)?.freeze(is_frozen)
+    }
+
+    fn cut(&self, name: &str) -> io::Result<()> {
+        self.get(name)?.cut("ring")
+    }
+
+    fn heal(&self, name: &str) -> io::Result<()> {
+        self.get(name)?.heal("ring")
+    }
+
+    fn serve(&self, switch: &Switch) -> io::Result<()> {
+        self.serve_network(switch)
     }
 }
 
@@ -159,10 +208,6 @@ impl Vm {
         fs::write(&shell, format!("#!/bin/sh\n{:?} \"$@\"\n", vm.ssh()))?;
         crate::hosts::make_executable(&shell)?;
         Ok(vm)
-    }
-
-    pub fn name(&self) -> &str {
-        &self.name
     }
 
     pub fn is_on(&self) -> bool {
@@ -230,11 +275,9 @@ impl Vm {
         command
     }
 
-    /// Copies a file of this machine into a folder there, with its permissions.
-    pub fn copy(&self, file: &Path, folder: &str) -> io::Result<()> {
-        let (name, mode) = (file.file_name().unwrap_or_default().display(), file.metadata()?.mode() & 0o777);
-        let script = format!("install -D -m {mode:o} /dev/stdin '{folder}/{name}'");
-        let output = self.command(&script).stdin(File::open(file)?).output()?;
+    /// Runs a script with a file of this machine as its input.
+    fn feed(&self, file: &Path, script: &str) -> io::Result<()> {
+        let output = self.command(script).stdin(File::open(file)?).output()?;
         if output.status.success() {
             return Ok(());
         }

@@ -4,59 +4,43 @@ use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream};
 use std::os::fd::AsFd;
-use std::sync::PoisonError;
-use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Duration;
 
 use super::Vms;
 use crate::fence_agent;
+use crate::hosts::Hosts;
+use crate::hosts::switch::Switch;
 
 /// On the network `admin`.
 const ADDRESS: (&str, u16) = ("10.88.0.254", 7000);
 
 impl Vms {
-    /// Installs `fence_vms` on all machines, and answers its requests while `work` runs.
-    pub fn with_switch(&self, work: impl FnOnce() -> io::Result<()>) -> io::Result<()> {
+    pub(super) fn install_fence_agent(&self) -> io::Result<()> {
         let (address, port) = ADDRESS;
         let ask = format!(
             "exec 3<>/dev/tcp/{address}/{port}; echo \"$action $node\" >&3; read -r code <&3
     case $action$code in status0) echo Status: ON ;; status2) echo Status: OFF ;; esac; exit ${{code:-1}}"
         );
-        let names: Vec<&str> = self.all().iter().map(|vm| vm.name()).collect();
         let cases = format!(
             "  monitor) ;;\n  list) printf '%s\\n' {} ;;\n  on|off|reboot|status) {ask} ;;\n",
-            names.join(" ")
+            self.names().join(" ")
         );
         let agent = self.folder.join("fence_vms");
         fs::write(&agent, fence_agent::script("fence_vms", &cases).replacen("/bin/sh", "/bin/bash", 1))?;
-        crate::hosts::make_executable(&agent)?;
-        self.all().iter().try_for_each(|vm| vm.copy(&agent, "/usr/sbin"))?;
-        std::thread::scope(|scope| {
-            // dropped by a panic too
-            let (working, end) = channel();
-            let switch = scope.spawn(move || self.serve(&end));
-            let outcome = work();
-            drop(working);
-            switch.join().unwrap_or_else(|_| Err(io::Error::other("the power switch panicked"))).and(outcome)
-        })
-    }
-
-    /// The targets of all `off` and `reboot` requests since the last call.
-    pub fn take_fenced(&self) -> Vec<String> {
-        std::mem::take(&mut self.fenced.lock().unwrap_or_else(PoisonError::into_inner))
+        self.vms.iter().try_for_each(|vm| vm.feed(&agent, "install /dev/stdin /usr/sbin/fence_vms"))
     }
 
     /// Moves the calling thread into the machines' network.
-    fn serve(&self, end: &Receiver<()>) -> io::Result<()> {
+    pub(super) fn serve_network(&self, switch: &Switch) -> io::Result<()> {
         rustix::thread::move_into_link_name_space(
             File::open(format!("/run/netns/{}", self.network))?.as_fd(),
             None,
         )?;
         let listener = TcpListener::bind(ADDRESS)?;
         listener.set_nonblocking(true)?;
-        while end.recv_timeout(Duration::from_millis(50)) == Err(RecvTimeoutError::Timeout) {
+        while switch.stays_open() {
             if let Ok((stream, _)) = listener.accept()
-                && let Err(error) = self.answer(&stream)
+                && let Err(error) = self.answer(&stream, switch)
             {
                 println!("  power switch: {error}");
             }
@@ -65,7 +49,7 @@ impl Vms {
     }
 
     /// The answer is the agent's exit code. Without one, the agent fails.
-    fn answer(&self, mut stream: &TcpStream) -> io::Result<()> {
+    fn answer(&self, mut stream: &TcpStream, switch: &Switch) -> io::Result<()> {
         let mut request = String::new();
         stream.set_read_timeout(Some(Duration::from_secs(20)))?;
         BufReader::new(stream).read_line(&mut request)?;
@@ -73,7 +57,7 @@ impl Vms {
         println!("  power switch: {action} {name}");
         let vm = self.get(name)?;
         if matches!(action, "off" | "reboot") {
-            self.fenced.lock().unwrap_or_else(PoisonError::into_inner).push(name.to_owned());
+            switch.note(name);
         }
         match action {
             "status" => return writeln!(stream, "{}", if vm.is_on() { 0 } else { 2 }),

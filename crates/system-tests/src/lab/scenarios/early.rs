@@ -4,6 +4,8 @@ use std::io;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
+use test_support::hosts::Hosts;
+
 use super::super::cluster::{Cluster, Stack, poll, wait};
 use super::super::early::{Outcome, await_ready, lose, pause, prepare, resource, status};
 use super::Figure;

@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use std::process::Command;
 use std::time::Duration;
 
-use test_support::hosts::Hosts;
+use test_support::hosts::{Hosts, Namespaces};
 
 use super::super::cluster::{Cluster, Stack, wait_up_to};
 use super::{Figure, place_with_fencing};
@@ -149,7 +149,7 @@ pub fn corosync_frozen(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
 }
 
 /// When a host's Corosync formed memberships, of which it says `what`, by its log: seconds since 1970.
-pub(super) fn memberships(hosts: &Hosts, name: &str, what: &str) -> Vec<f64> {
+pub(super) fn memberships(hosts: &Namespaces, name: &str, what: &str) -> Vec<f64> {
     let log = fs::read_to_string(hosts.disk(name).join("var/log/corosync/corosync.log")).unwrap_or_default();
     // Nov 27 12:47:10.123 [4711] node1 corosync notice  [TOTEM ] A new membership (1.23) was formed.
     let times = log.lines().filter(|line| line.contains("A new membership") && line.contains(what));

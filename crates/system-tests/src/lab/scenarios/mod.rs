@@ -16,6 +16,7 @@ use std::io;
 use std::time::Instant;
 
 use test_support::corosync::Settings;
+use test_support::hosts::Hosts;
 
 use super::cluster::{Cluster, Stack, dummy, settings, wait};
 

@@ -3,6 +3,8 @@
 use std::io;
 use std::time::Instant;
 
+use test_support::hosts::Hosts;
+
 use super::super::cluster::{Cluster, Stack, dummy, wait};
 use super::{Figure, place_with_fencing, split_of_two};
 

@@ -7,6 +7,8 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
+use test_support::hosts::Hosts;
+
 use super::super::cluster::{Cluster, Stack, wait, wait_up_to};
 use super::Figure;
 use crate::figures::median;

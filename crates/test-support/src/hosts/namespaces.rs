@@ -4,17 +4,17 @@
 //! machine. A host's disk outlives a power loss; its `/run`, `/tmp` and processes do not. Needs root.
 
 mod links;
-pub mod relay;
 
 use std::fs;
 use std::io;
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
+use super::{Hosts, run, unknown};
 use crate::guard::Guard;
 
 /// Directories that each host has for itself; they start as copies of the machine's.
@@ -91,27 +91,39 @@ rm -rf --one-file-system "$1"
 "#;
 
 /// A set of hosts on one bridge. Everything ends when this is dropped, or this process.
-pub struct Hosts {
+pub struct Namespaces {
     folder: PathBuf,
+    shared: PathBuf,
     prefix: String,
     cgroups: PathBuf,
     hosts: Vec<Host>,
-    clients: Vec<Child>,
+    clients: Mutex<Vec<Child>>,
     guard: Option<Guard>,
 }
 
 struct Host {
     name: String,
     number: usize,
+    processes: Mutex<Processes>,
+}
+
+impl Host {
+    fn processes(&self) -> MutexGuard<'_, Processes> {
+        self.processes.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[derive(Default)]
+struct Processes {
     launcher: Option<Child>,
     init: Option<u32>,
     /// What hands frames on while the cable is bad.
     relay: Option<Child>,
 }
 
-impl Hosts {
+impl Namespaces {
     /// Boots `count` hosts, named node1, node2, …
-    pub fn boot(count: usize) -> io::Result<Hosts> {
+    pub fn boot(count: usize) -> io::Result<Namespaces> {
         // several sets may be alive at once
         let set = format!("{}x{}", std::process::id(), SETS.fetch_add(1, Ordering::Relaxed));
         let prefix = format!("sys{set}");
@@ -121,7 +133,11 @@ impl Hosts {
         fs::create_dir_all(&cgroups)?;
         let guard = Some(Guard::new(END, [folder.as_os_str(), prefix.as_ref()])?);
         run("mount", &["-t", "cgroup2", "none", &text(&cgroups)])?;
-        let mut hosts = Hosts { folder, prefix, cgroups, hosts: Vec::new(), clients: Vec::new(), guard };
+        let shared = folder.join("shared");
+        fs::create_dir_all(&shared)?;
+        let host = |number| Host { name: format!("node{number}"), number, processes: Mutex::default() };
+        let hosts = (1..=count).map(host).collect();
+        let hosts = Namespaces { folder, shared, prefix, cgroups, hosts, clients: Mutex::default(), guard };
         fs::create_dir_all(hosts.cgroup(CLIENTS))?;
         let lan = hosts.lan();
         run("ip", &["netns", "add", &lan])?;
@@ -129,22 +145,8 @@ impl Hosts {
         hosts.in_lan(&["ip", "link", "add", "br0", "type", "bridge", "forward_delay", "0"])?;
         hosts.in_lan(&["ip", "addr", "add", "10.77.0.254/24", "dev", "br0"])?;
         hosts.in_lan(&["ip", "link", "set", "br0", "up"])?;
-        for _ in 0..count {
-            hosts.add()?;
-        }
+        hosts.names().iter().try_for_each(|name| hosts.power_on(name))?;
         Ok(hosts)
-    }
-
-    /// Boots one more.
-    pub fn add(&mut self) -> io::Result<()> {
-        let number = self.hosts.len() + 1;
-        let name = format!("node{number}");
-        self.hosts.push(Host { name: name.clone(), number, launcher: None, init: None, relay: None });
-        self.power_on(&name)
-    }
-
-    pub fn names(&self) -> Vec<String> {
-        self.hosts.iter().map(|host| host.name.clone()).collect()
     }
 
     /// Where everything of these hosts is kept; outside them.
@@ -175,11 +177,12 @@ impl Hosts {
         text(&self.cgroups.join(&self.prefix))
     }
 
-    fn index(&self, name: &str) -> io::Result<usize> {
-        self.hosts
-            .iter()
-            .position(|host| host.name == name)
-            .ok_or_else(|| io::Error::other(format!("there is no host {name}")))
+    fn host(&self, name: &str) -> io::Result<&Host> {
+        self.hosts.iter().find(|host| host.name == name).ok_or_else(|| unknown(name))
+    }
+
+    fn init(&self, name: &str) -> io::Result<u32> {
+        self.host(name)?.processes().init.ok_or_else(|| io::Error::other(format!("{name} is off")))
     }
 
     /// Where a host's own copy of a directory is kept.
@@ -187,97 +190,9 @@ impl Hosts {
         self.folder.join(host).join("disk")
     }
 
-    /// Powers a host on and waits until it is up.
-    pub fn power_on(&mut self, name: &str) -> io::Result<()> {
-        let index = self.index(name)?;
-        let disk = self.disk(name);
-        for own in OWN_DIRECTORIES {
-            fs::create_dir_all(own)?;
-            let copy = disk.join(own.trim_start_matches('/'));
-            if !copy.exists() {
-                if let Some(parent) = copy.parent() {
-                    fs::create_dir_all(parent)?;
-                }
-                run("cp", &["-a", own, &text(&copy)])?;
-            }
-        }
-        fs::write(disk.join("hosts"), self.addresses())?;
-        let cgroup = self.cgroup(name);
-        fs::create_dir_all(&cgroup)?;
-        let ready = self.folder.join(name).join("ready");
-        let _ = fs::remove_file(&ready);
-        let namespace = self.namespace(name);
-        run("ip", &["netns", "add", &namespace])?;
-        let port = format!("p{}", self.hosts[index].number);
-        let _ = self.in_lan(&["ip", "link", "del", &port]);
-        self.in_lan(&[
-            "ip", "link", "add", &port, "type", "veth", "peer", "name", "eth0", "netns", &namespace,
-        ])?;
-        self.in_lan(&["ip", "link", "set", &port, "master", &self.bridge(name)?, "up"])?;
-        let address = format!("10.77.0.{}/24", self.hosts[index].number);
-        run("ip", &["-n", &namespace, "addr", "add", &address, "dev", "eth0"])?;
-        run("ip", &["-n", &namespace, "link", "set", "eth0", "up"])?;
-        let script = format!(
-            "echo $$ > {}/cgroup.procs; exec nsenter --net=/run/netns/{namespace} unshare --mount --uts --ipc --pid --fork --mount-proc --propagation private sh -c '{}'",
-            text(&cgroup),
-            INIT.replace('\'', "'\\''"),
-        );
-        let mut launcher = Command::new("sh")
-            .args(["-c", &script])
-            .env("HOST", name)
-            .env("DISK", &disk)
-            .env("OWN", OWN_DIRECTORIES.join(" "))
-            .env("HIDDEN", HIDDEN.join(" "))
-            .env("SEEN", hidden_programs().join("\n"))
-            .env("READY", &ready)
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .spawn()?;
-        let begun = Instant::now();
-        while !ready.exists() {
-            if begun.elapsed() > Duration::from_secs(20) || launcher.try_wait()?.is_some() {
-                return Err(io::Error::other(format!("{name} did not boot")));
-            }
-            sleep(Duration::from_millis(5));
-        }
-        let launcher_pid = launcher.id();
-        let init = children_of(launcher_pid).first().copied();
-        self.hosts[index].launcher = Some(launcher);
-        self.hosts[index].init = init;
-        init.map(|_| ()).ok_or_else(|| io::Error::other(format!("{name} has no first process")))
-    }
-
-    /// Power loss: the link goes first, so that no goodbye gets out; then everything in the host is killed.
-    pub fn power_off(&mut self, name: &str) -> io::Result<()> {
-        let index = self.index(name)?;
-        // the lab's power switch goes by this file: on a busy machine the kernel takes seconds to clear a host away
-        let _ = fs::remove_file(self.folder.join(name).join("ready"));
-        let _ = self.in_lan(&["ip", "link", "set", &format!("p{}", self.hosts[index].number), "down"]);
-        let cgroup = self.cgroup(name);
-        if cgroup.exists() {
-            fs::write(cgroup.join("cgroup.kill"), "1")?;
-        }
-        if let Some(mut launcher) = self.hosts[index].launcher.take() {
-            let _ = launcher.wait();
-        }
-        self.hosts[index].init = None;
-        let begun = Instant::now();
-        while populated(&cgroup) && begun.elapsed() < Duration::from_secs(5) {
-            sleep(Duration::from_millis(2));
-        }
-        let _ = run("ip", &["netns", "del", &self.namespace(name)]);
-        Ok(())
-    }
-
-    /// Stops all processes of a host, or lets them go on.
-    pub fn freeze(&self, name: &str, is_frozen: bool) -> io::Result<()> {
-        fs::write(self.cgroup(name).join("cgroup.freeze"), if is_frozen { "1" } else { "0" })
-    }
-
     /// A path inside a host, as seen from outside; only while the host is on.
     pub fn inside(&self, name: &str, path: &str) -> io::Result<PathBuf> {
-        let index = self.index(name)?;
-        let init = self.hosts[index].init.ok_or_else(|| io::Error::other(format!("{name} is off")))?;
+        let init = self.init(name)?;
         Ok(PathBuf::from(format!("/proc/{init}/root{path}")))
     }
 
@@ -312,11 +227,6 @@ impl Hosts {
         used.unwrap_or(0.0) / 1e6
     }
 
-    /// Whether a host is on.
-    pub fn is_on(&self, name: &str) -> bool {
-        self.index(name).is_ok_and(|index| self.hosts[index].init.is_some())
-    }
-
     /// A command that will run inside a host, in its cgroup.
     pub fn command(&self, name: &str, program: &str) -> io::Result<Command> {
         self.command_after(name, program, "")
@@ -331,8 +241,7 @@ impl Hosts {
     }
 
     fn command_after(&self, name: &str, program: &str, first: &str) -> io::Result<Command> {
-        let index = self.index(name)?;
-        let init = self.hosts[index].init.ok_or_else(|| io::Error::other(format!("{name} is off")))?;
+        let init = self.init(name)?;
         let mut command = Command::new("sh");
         command
             .arg("-c")
@@ -360,8 +269,8 @@ impl Hosts {
     }
 
     /// Remembers a process of the client's namespace, to be ended with the hosts.
-    pub fn keep(&mut self, client: Child) {
-        self.clients.push(client);
+    pub fn keep(&self, client: Child) {
+        self.clients.lock().unwrap_or_else(PoisonError::into_inner).push(client);
     }
 
     fn in_lan(&self, words: &[&str]) -> io::Result<()> {
@@ -372,12 +281,139 @@ impl Hosts {
     }
 }
 
-impl Drop for Hosts {
+impl Hosts for Namespaces {
+    fn kind(&self) -> &'static str {
+        "namespaces"
+    }
+
+    fn names(&self) -> Vec<String> {
+        self.hosts.iter().map(|host| host.name.clone()).collect()
+    }
+
+    fn shell(&self, name: &str, script: &str) -> io::Result<Command> {
+        let mut command = self.command(name, "timeout")?;
+        command.args(["--kill-after=1", "1200", "bash", "-c", script]).env_clear();
+        command.envs([("PATH", "/usr/sbin:/usr/bin:/sbin:/bin"), ("HOME", "/root"), ("LC_ALL", "C.UTF-8")]);
+        Ok(command)
+    }
+
+    fn shared(&self) -> &Path {
+        &self.shared
+    }
+
+    fn is_on(&self, name: &str) -> bool {
+        self.init(name).is_ok() && self.folder.join(name).join("ready").exists()
+    }
+
+    fn power_on(&self, name: &str) -> io::Result<()> {
+        let host = self.host(name)?;
+        if self.is_on(name) {
+            return Ok(());
+        }
+        // a fence agent may have ended its processes
+        self.power_off(name)?;
+        let disk = self.disk(name);
+        for own in OWN_DIRECTORIES {
+            fs::create_dir_all(own)?;
+            let copy = disk.join(own.trim_start_matches('/'));
+            if !copy.exists() {
+                if let Some(parent) = copy.parent() {
+                    fs::create_dir_all(parent)?;
+                }
+                run("cp", &["-a", own, &text(&copy)])?;
+            }
+        }
+        fs::write(disk.join("hosts"), self.addresses())?;
+        let cgroup = self.cgroup(name);
+        fs::create_dir_all(&cgroup)?;
+        let ready = self.folder.join(name).join("ready");
+        let _ = fs::remove_file(&ready);
+        let namespace = self.namespace(name);
+        run("ip", &["netns", "add", &namespace])?;
+        let port = format!("p{}", host.number);
+        let _ = self.in_lan(&["ip", "link", "del", &port]);
+        self.in_lan(&[
+            "ip", "link", "add", &port, "type", "veth", "peer", "name", "eth0", "netns", &namespace,
+        ])?;
+        self.in_lan(&["ip", "link", "set", &port, "master", &self.bridge(name)?, "up"])?;
+        let address = format!("10.77.0.{}/24", host.number);
+        run("ip", &["-n", &namespace, "addr", "add", &address, "dev", "eth0"])?;
+        run("ip", &["-n", &namespace, "link", "set", "eth0", "up"])?;
+        let script = format!(
+            "echo $$ > {}/cgroup.procs; exec nsenter --net=/run/netns/{namespace} unshare --mount --uts --ipc --pid --fork --mount-proc --propagation private sh -c '{}'",
+            text(&cgroup),
+            INIT.replace('\'', "'\\''"),
+        );
+        let mut launcher = Command::new("sh")
+            .args(["-c", &script])
+            .env("HOST", name)
+            .env("DISK", &disk)
+            .env("OWN", OWN_DIRECTORIES.join(" "))
+            .env("HIDDEN", HIDDEN.join(" "))
+            .env("SEEN", hidden_programs().join("\n"))
+            .env("READY", &ready)
+            .stdin(Stdio::null())
+            .stdout(Stdio::null())
+            .spawn()?;
+        let begun = Instant::now();
+        while !ready.exists() {
+            if begun.elapsed() > Duration::from_secs(20) || launcher.try_wait()?.is_some() {
+                return Err(io::Error::other(format!("{name} did not boot")));
+            }
+            sleep(Duration::from_millis(5));
+        }
+        let launcher_pid = launcher.id();
+        let init = children_of(launcher_pid).first().copied();
+        let mut processes = host.processes();
+        (processes.launcher, processes.init) = (Some(launcher), init);
+        init.map(|_| ()).ok_or_else(|| io::Error::other(format!("{name} has no first process")))
+    }
+
+    /// Power loss: the link goes first, so that no goodbye gets out; then everything in the host is killed.
+    fn power_off(&self, name: &str) -> io::Result<()> {
+        let host = self.host(name)?;
+        if host.processes().init.take().is_none() {
+            return Ok(());
+        }
+        // the lab's power switch goes by this file: on a busy machine the kernel takes seconds to clear a host away
+        let _ = fs::remove_file(self.folder.join(name).join("ready"));
+        let _ = self.in_lan(&["ip", "link", "set", &format!("p{}", host.number), "down"]);
+        let cgroup = self.cgroup(name);
+        if cgroup.exists() {
+            fs::write(cgroup.join("cgroup.kill"), "1")?;
+        }
+        if let Some(mut launcher) = host.processes().launcher.take() {
+            let _ = launcher.wait();
+        }
+        let begun = Instant::now();
+        while populated(&cgroup) && begun.elapsed() < Duration::from_secs(5) {
+            sleep(Duration::from_millis(2));
+        }
+        let _ = run("ip", &["netns", "del", &self.namespace(name)]);
+        Ok(())
+    }
+
+    fn freeze(&self, name: &str, is_frozen: bool) -> io::Result<()> {
+        fs::write(self.cgroup(name).join("cgroup.freeze"), if is_frozen { "1" } else { "0" })
+    }
+
+    fn cut(&self, name: &str) -> io::Result<()> {
+        self.in_lan(&["ip", "link", "set", &self.port(name)?, "nomaster"])
+    }
+
+    fn heal(&self, name: &str) -> io::Result<()> {
+        self.in_lan(&["ip", "link", "set", &self.port(name)?, "master", &self.bridge(name)?])
+    }
+}
+
+impl Drop for Namespaces {
     fn drop(&mut self) {
         drop(self.guard.take());
-        let hosts = self.hosts.iter_mut().flat_map(|host| [host.launcher.take(), host.relay.take()]);
+        let hosts = self.hosts.iter().map(|host| std::mem::take(&mut *host.processes()));
+        let hosts = hosts.flat_map(|processes| [processes.launcher, processes.relay]);
+        let clients = std::mem::take(self.clients.get_mut().unwrap_or_else(PoisonError::into_inner));
         // they have ended, and only their ends are still to be taken
-        for mut child in hosts.flatten().chain(self.clients.drain(..)) {
+        for mut child in hosts.flatten().chain(clients) {
             let _ = child.wait();
         }
     }
@@ -408,19 +444,4 @@ fn children_of(pid: u32) -> Vec<u32> {
 
 fn text(path: &Path) -> String {
     path.to_string_lossy().into_owned()
-}
-
-/// Lets everybody run a file.
-pub fn make_executable(path: &Path) -> io::Result<()> {
-    fs::set_permissions(path, fs::Permissions::from_mode(0o755))
-}
-
-/// Runs a command to its end; its words are part of the error.
-pub fn run(program: &str, arguments: &[&str]) -> io::Result<()> {
-    let output = Command::new(program).args(arguments).stdin(Stdio::null()).output()?;
-    if output.status.success() {
-        return Ok(());
-    }
-    let said = String::from_utf8_lossy(&output.stderr);
-    Err(io::Error::other(format!("{program} {}: {}", arguments.join(" "), said.trim())))
 }

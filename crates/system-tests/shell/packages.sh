@@ -1,17 +1,5 @@
-# Loaded before each command of a script.
-set -e
-export DEBIAN_FRONTEND=noninteractive
-
-# What an administrator's machine has before the first command.
-prepare() {
-    # a node that panics must not be able to reset the machine that runs the tests
-    test ! -w /proc/sysrq-trigger
-    # Debian's installer gives the own name this address
-    echo "127.0.1.1 $(hostname)" >>/etc/hosts
-    for n in 1 2 3 4; do echo "192.168.0.1$n node$n"; done >>/etc/hosts
-    echo hacluster:secret | chpasswd
-    cp /shared/fence_* /usr/sbin/
-}
+# shellcheck shell=bash
+# Containers that start from the built packages.
 
 install_systole() { apt-get -qq install ./target/dist/{systole,systole-pcs,pacemaker*,pcs}_*.deb "$@"; }
 
@@ -54,15 +42,6 @@ reinstall() {
     systemctl restart systole-host
 }
 
-# online NODE...: waits until exactly these are online.
-online() {
-    local end=$((SECONDS + 180))
-    until crm_mon -1 2>&1 | grep -F "Online: [ $* ]"; do
-        [ $SECONDS -lt $end ] || { crm_mon -1; return 1; }
-        sleep 0.3
-    done
-}
-
 invite() { systole host invite "$@" | cut -d' ' -f4 >/shared/invitation; }
 join() { systole cluster join "$(cat /shared/invitation)" "$@"; }
 
@@ -84,7 +63,7 @@ website() {
     pcs resource create VIP ocf:heartbeat:IPaddr2 ip=192.168.0.120 cidr_netmask=24 op monitor interval=30s
     pcs resource create Website ocf:heartbeat:apache configfile=/etc/apache2/apache2.conf op monitor interval=1min
     pcs constraint colocation add Website with VIP INFINITY
-    pcs constraint order VIP then Website
+    pcs constraint order VIP "then" Website
     served
 }
 
@@ -172,7 +151,3 @@ sign_in() {
     console /session/user -c /tmp/cookies --json "{\"user\": \"$1\", \"password\": \"secret\"}" | tee /tmp/session
     test "${PIPESTATUS[0]}" = 0 && console /data/nodes -b /tmp/cookies -H "x-systole-key: $(cut -d'"' -f4 /tmp/session)"
 }
-
-# story RESOURCE: what the agent recorded-service did to it, on all hosts, in one line.
-story() { awk -v name="$1" '$1 == name { printf "%s %s; ", $2, $3 } END { print "end" }' /shared/record; }
-forget_story() { : >/shared/record; }

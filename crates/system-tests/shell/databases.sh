@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Loaded before each command of a script, for the database clusters. Their clients run on node4.
+# The database clusters. Their clients run on node4.
 
 ADDRESS=192.168.0.120
 
@@ -79,8 +79,6 @@ unblock() { iptables -F; }
 mark_boot() { touch /run/same-boot; }
 has_rebooted() { test ! -e /run/same-boot && systemctl is-active multi-user.target; }
 
-no_failures() { ! crm_mon -1 | grep -A20 'Failed .* Actions'; }
-
 postmaster() { head -1 /var/lib/postgresql/15/main/postmaster.pid; }
 
 # After 'mark_services', 'services_undisturbed' fails if the host or PostgreSQL has restarted, or an address was added or removed.
@@ -97,18 +95,6 @@ services_undisturbed() {
 }
 
 back_to_pacemaker() { back_to pacemaker pacemaker-cli-utils pcs; systemctl disable pacemaker; }
-
-# Runs every command that status, why and doctor offer. It does not matter whether they succeed.
-follow_remedies() {
-    local remedy
-    { systole status --json; systole why db-clone --json; systole why db-address --json; systole doctor --json; } >/tmp/advice || true
-    grep -oP '"command":\s*"\K(pcs|crm\w*|cibadmin|attrd_updater|stonith_admin|systole) (\\.|[^"])*' /tmp/advice | sort -u >/tmp/remedies
-    test -s /tmp/remedies
-    while read -r remedy; do
-        echo "figure: remedy: $remedy"
-        timeout 180 bash -c "${remedy//\\\"/\"}" </dev/null || true
-    done </tmp/remedies
-}
 
 # Kills the server with all its processes.
 kill_postgresql() { { postmaster; pgrep -P "$(postmaster)"; } | xargs kill -KILL || true; }

@@ -3,21 +3,11 @@
 use std::io;
 use std::process::Stdio;
 
-use super::Hosts;
-use super::relay::Cable;
+use super::Namespaces;
+use crate::hosts::Hosts;
+use crate::hosts::relay::Cable;
 
-impl Hosts {
-    /// Takes a host's cable out: nothing gets through in either direction, and the carrier stays up.
-    pub fn cut(&self, name: &str) -> io::Result<()> {
-        let port = self.port(name)?;
-        self.in_lan(&["ip", "link", "set", &port, "nomaster"])
-    }
-
-    /// Undoes [`Hosts::cut`].
-    pub fn heal(&self, name: &str) -> io::Result<()> {
-        self.in_lan(&["ip", "link", "set", &self.port(name)?, "master", &self.bridge(name)?])
-    }
-
+impl Namespaces {
     /// From now on nothing reaches a host, and what it sends gets through: its port of the bridge forgets
     /// that the host is there, and gets no frames for hosts that are nowhere.
     pub fn deafen(&self, name: &str) -> io::Result<()> {
@@ -30,10 +20,10 @@ impl Hosts {
 
     /// Gives a host a bad cable, also after it was powered off and on: its port gets a bridge of its own, from
     /// which only a relay leads on.
-    pub fn worsen(&mut self, name: &str, cable: Cable) -> io::Result<()> {
+    pub fn worsen(&self, name: &str, cable: Cable) -> io::Result<()> {
         self.mend(name)?;
-        let index = self.index(name)?;
-        let number = self.hosts[index].number;
+        let host = self.host(name)?;
+        let number = host.number;
         let (own, near, far) = (format!("bad{number}"), format!("near{number}"), format!("far{number}"));
         self.in_lan(&["ip", "link", "add", &own, "type", "bridge", "forward_delay", "0"])?;
         self.in_lan(&["ip", "link", "set", &own, "up"])?;
@@ -43,18 +33,18 @@ impl Hosts {
         }
         let mut relay = self.client_command(&std::env::current_exe()?);
         let relay = relay.args(["relay", &near, &far]).args(cable.words()).stdout(Stdio::null());
-        self.hosts[index].relay = Some(relay.spawn()?);
+        host.processes().relay = Some(relay.spawn()?);
         self.heal(name)
     }
 
-    /// Undoes [`Hosts::worsen`].
-    pub fn mend(&mut self, name: &str) -> io::Result<()> {
-        let index = self.index(name)?;
-        let Some(mut relay) = self.hosts[index].relay.take() else { return Ok(()) };
+    /// Undoes [`Namespaces::worsen`].
+    pub fn mend(&self, name: &str) -> io::Result<()> {
+        let host = self.host(name)?;
+        let Some(mut relay) = host.processes().relay.take() else { return Ok(()) };
         relay.kill()?;
         relay.wait()?;
         self.heal(name)?;
-        let number = self.hosts[index].number;
+        let number = host.number;
         for device in ["near", "far", "bad"] {
             self.in_lan(&["ip", "link", "del", &format!("{device}{number}")])?;
         }
@@ -62,12 +52,16 @@ impl Hosts {
     }
 
     pub(super) fn port(&self, name: &str) -> io::Result<String> {
-        Ok(format!("p{}", self.hosts[self.index(name)?].number))
+        Ok(format!("p{}", self.host(name)?.number))
     }
 
     /// The bridge that a host's port belongs to.
     pub(super) fn bridge(&self, name: &str) -> io::Result<String> {
-        let host = &self.hosts[self.index(name)?];
-        Ok(host.relay.as_ref().map_or_else(|| "br0".to_owned(), |_| format!("bad{}", host.number)))
+        let host = self.host(name)?;
+        Ok(host
+            .processes()
+            .relay
+            .as_ref()
+            .map_or_else(|| "br0".to_owned(), |_| format!("bad{}", host.number)))
     }
 }

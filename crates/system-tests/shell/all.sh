@@ -1,0 +1,13 @@
+# shellcheck shell=bash
+# The functions of all scripts. Commands also have these variables:
+#   TESTS    this crate's folder
+#   SHARED   the folder that the hosts share. Each VM has its own copy
+#   SYSTOLE  the program
+#   HOSTS    the kind of host
+#   PEER     the other stack: systole, or a version of Pacemaker
+export DEBIAN_FRONTEND=noninteractive
+for part in hosts cluster packages databases storage remote; do
+    # shellcheck source=/dev/null
+    . "$TESTS/shell/$part.sh"
+done
+unset part
