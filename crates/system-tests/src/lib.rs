@@ -7,6 +7,7 @@ pub mod lab;
 pub mod live;
 pub mod reference;
 pub mod script;
+pub mod twin;
 
 use std::io;
 use std::net::SocketAddr;

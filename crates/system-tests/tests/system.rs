@@ -47,7 +47,8 @@ fn tests() -> Vec<Trial> {
     ];
     match script::all() {
         Ok(scripts) => tests.extend(scripts.into_iter().map(|one| {
-            test(&one.name.clone(), one.is_in_ci, move |binary, report| play::run(&one, binary, report))
+            let run = if one.name.starts_with("twin::") { story } else { play::run };
+            test(&one.name.clone(), one.is_in_ci, move |binary, report| run(&one, binary, report))
         })),
         Err(error) => panic!("{error}"),
     }
@@ -76,6 +77,17 @@ fn test(name: &str, is_in_ci: bool, steps: impl FnOnce(&Path, &mut Report) + Sen
         }
     };
     Trial::ignorable_test(name, run).with_kind(if is_in_ci { "ci" } else { "full" })
+}
+
+fn story(test: &script::Test, binary: &Path, report: &mut Report) {
+    match system_tests::twin::run(test, binary) {
+        Ok(notes) => {
+            notes.iter().for_each(|note| println!("  {}: {note}", test.name));
+            report.pass(1);
+        }
+        Err(error) if error.kind() == ErrorKind::Unsupported => report.skip(&test.name, error.to_string()),
+        Err(error) => report.fail(error.to_string(), 1),
+    }
 }
 
 fn lab(scenario: Scenario, binary: &Path, report: &mut Report) {

@@ -1,0 +1,208 @@
+//! What is compared after a step.
+//!
+//! | fact | value |
+//! | --- | --- |
+//! | `calls NAME@NODE` | the calls of an agent in order, such as `probe=7 start monitor/2000` |
+//! | `param.NAME`, `meta.NAME`, `env.NAME`, `process.NAME` or `stdin.NAME`, then `in CALL of NAME@NODE` | what that call got, if the calls agree |
+//! | `said NAME@NODE OP: COMMAND` | the output and exit code of a command inside an action |
+//! | `answer NODE: COMMAND` | the same for a command of the story with `?` |
+//! | `order NAME...` | see `ordered`. `+` marks an action that began before the previous one had ended |
+//! | `state ...` | nodes, resources, failures, constraints and attributes |
+//! | `failed` | a command of the story has failed, which ends it |
+//!
+//! Left out are repeated and cancelled monitors, `meta-data`, timestamps, and the numbers of anonymous instances.
+
+use std::collections::BTreeMap;
+
+use super::calls::{Call, Fields};
+
+pub const FAILED: &str = "failed";
+
+const ORDERED: [&str; 6] = ["start", "stop", "promote", "demote", "migrate_to", "migrate_from"];
+
+/// Variables of the test's shell or of systemd, which both stacks pass on.
+const INHERITED: [&str; 13] = [
+    "TESTS",
+    "SHARED",
+    "SYSTOLE",
+    "HOSTS",
+    "PEER",
+    "DEBIAN_FRONTEND",
+    "_",
+    "SHLVL",
+    "PWD",
+    "OLDPWD",
+    "INVOCATION_ID",
+    "JOURNAL_STREAM",
+    "SYSTEMD_EXEC_PID",
+];
+
+/// The ends of the names of variables whose values differ from run to run.
+const VARYING: [&str; 5] =
+    ["_timestamp", "_timestamp_epoch", "_timestamp_usec", "_exec_time", "_node_sequence"];
+
+/// Short names for the most frequent variables.
+const SHORT: [(&str, &str); 2] = [("env.OCF_RESKEY_CRM_meta_", "meta."), ("env.OCF_RESKEY_", "param.")];
+
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct Facts {
+    pub title: String,
+    pub facts: Fields,
+    /// For each fact `calls LANE`: the fields of its calls.
+    pub inputs: BTreeMap<String, Vec<Fields>>,
+    /// The patterns of the step's lines `varies`.
+    pub varying: Vec<String>,
+}
+
+impl Facts {
+    pub fn add_calls(&mut self, calls: &[Call]) {
+        let mut lanes: BTreeMap<String, Vec<&Call>> = BTreeMap::new();
+        for call in calls.iter().filter(|call| counts(call)) {
+            // any node may fence, or send the alert of an attribute
+            let is_anywhere = matches!(call.op.as_str(), "attribute" | "off" | "reboot");
+            lanes
+                .entry(format!("{}@{}", call.name, if is_anywhere { "any" } else { &call.node }))
+                .or_default()
+                .push(call);
+        }
+        for (lane, mut calls) in lanes {
+            if calls[0].kind == "alert" {
+                calls.sort_by_key(|call| word(call));
+            }
+            for call in &calls {
+                let said = format!("\n{}", call.end.as_ref().map_or("", |end| &end.said));
+                for (command, output) in said.split("\n$ ").skip(1).filter_map(|part| part.split_once('\n')) {
+                    self.add_answer(&format!("said {lane} {}: {command}", call.op), output.trim_end());
+                }
+            }
+            self.facts.insert(
+                format!("calls {lane}"),
+                calls.iter().map(|call| word(call)).collect::<Vec<_>>().join(" "),
+            );
+            self.inputs.insert(lane, calls.into_iter().map(input).collect());
+        }
+    }
+
+    /// A command that is repeated gets a number.
+    pub fn add_answer(&mut self, key: &str, value: &str) {
+        let mut keys = std::iter::once(key.to_owned()).chain((2..).map(|number| format!("{key} ({number})")));
+        if let Some(key) = keys.find(|key| !self.facts.contains_key(key)) {
+            self.facts.insert(key, value.to_owned());
+        }
+    }
+
+    /// Equal actions that follow each other count once, because they may run on several nodes at once.
+    pub fn add_order(&mut self, names: &[&str], calls: &[Call]) {
+        let is_notification = |call: &Call| call.op.starts_with("pre-") || call.op.starts_with("post-");
+        let matters = |call: &&Call| {
+            names.contains(&call.name.split(':').next().unwrap_or_default())
+                && (ORDERED.contains(&call.op.as_str()) || names.len() == 1 && is_notification(call))
+        };
+        let (mut words, mut last, mut end) = (Vec::new(), String::new(), 0);
+        for call in calls.iter().filter(matters) {
+            let word = format!("{}.{}", call.name.split(':').next().unwrap_or_default(), call.op);
+            if word != last {
+                words.push(format!("{}{word}", if call.begun < end { "+" } else { "" }));
+                (last, end) = (word, 0);
+            }
+            end = end.max(call.end.as_ref().map_or(0, |end| end.record));
+        }
+        self.facts.insert(format!("order {}", names.join(" ")), words.join(" "));
+    }
+}
+
+fn counts(call: &Call) -> bool {
+    let is_cancelled =
+        call.field("env.CRM_alert_status") == "1" || call.op == "monitor" && call.end.is_none();
+    !call.is_repeat && !call.op.starts_with("meta") && !is_cancelled
+}
+
+/// One word for a call and its result.
+pub fn word(call: &Call) -> String {
+    if call.kind == "alert" {
+        // the second is how crm_mon calls an external agent
+        let prefix = if call.op.is_empty() { "env.CRM_notify_" } else { "env.CRM_alert_" };
+        let parts =
+            "kind node rsc task interval rc status attribute_name attribute_value recipient".split(' ');
+        let parts =
+            parts.map(|part| call.field(&format!("{prefix}{part}"))).filter(|value| !value.is_empty());
+        return without_times(&parts.collect::<Vec<_>>().join(":")).replace(char::is_whitespace, "_");
+    }
+    let detail = [call.interval().trim_start_matches('0'), call.field("stdin.nodename")].concat();
+    let code = call.end.as_ref().map_or("killed", |end| &end.code);
+    let parts = [("", call.op.as_str()), ("/", &detail), ("=", if code == "0" { "" } else { code })];
+    parts.iter().filter(|(_, text)| !text.is_empty()).map(|(mark, text)| format!("{mark}{text}")).collect()
+}
+
+/// The call's fields. Its own node and resource get fixed names, so that similar calls have the same input.
+fn input(call: &Call) -> Fields {
+    let is_anonymous = !call.name.contains(':');
+    let plain = |(key, value): (&String, &String)| {
+        let value = match key.rsplit('_').next() {
+            _ if key.strip_prefix("env.").is_some_and(|name| INHERITED.contains(&name)) => return None,
+            _ if VARYING.iter().any(|end| key.ends_with(end)) => "*".to_owned(),
+            // who has asked for it and who has done it
+            Some("desc") if call.op == "fencing" => value.split(" by ").next()?.to_owned(),
+            Some("clone") if is_anonymous => "N".to_owned(),
+            Some("uname" | "resource") if is_anonymous => without_numbers(value),
+            Some("node" | "target") if *value == call.node => "$NODE".to_owned(),
+            Some("uuid") if call.node.strip_prefix("node") == Some(value) || *value == call.node => {
+                "$ID".to_owned()
+            }
+            Some("INSTANCE") if *value == call.name => "$NAME".to_owned(),
+            _ => without_times(value),
+        };
+        let short =
+            SHORT.iter().find_map(|(long, short)| Some(format!("{short}{}", key.strip_prefix(long)?)));
+        Some((short.unwrap_or_else(|| key.clone()), value))
+    };
+    call.fields.iter().filter_map(plain).collect()
+}
+
+/// The stacks number anonymous instances differently, and list them in that order.
+fn without_numbers(list: &str) -> String {
+    let plain =
+        |word: &str| word.split_once(':').map_or_else(|| word.to_owned(), |(name, _)| format!("{name}:N"));
+    let mut words: Vec<String> = list.split(' ').map(plain).collect();
+    words.sort();
+    words.join(" ")
+}
+
+/// Replaces each number of ten digits.
+pub fn without_times(text: &str) -> String {
+    let mut plain = String::new();
+    let mut rest = text;
+    while let Some(start) = rest.find(|c: char| c.is_ascii_digit()) {
+        let (before, from) = rest.split_at(start);
+        let (number, after) = from.split_at(from.find(|c: char| !c.is_ascii_digit()).unwrap_or(from.len()));
+        plain.extend([before, if number.len() == 10 { "TIME" } else { number }]);
+        rest = after;
+    }
+    plain + rest
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::calls::End;
+    use super::*;
+
+    #[test]
+    fn an_action_that_begins_too_early_changes_the_order() {
+        let call = |op: &str, begun, record| Call {
+            name: "db".to_owned(),
+            op: op.to_owned(),
+            begun,
+            end: Some(End { record, ..End::default() }),
+            ..Call::default()
+        };
+        let order = |promote| {
+            let mut step = Facts::default();
+            step.add_order(
+                &["db"],
+                &[call("pre-promote", 1, 5), call("pre-promote", 2, 3), call("promote", promote, 7)],
+            );
+            step.facts["order db"].clone()
+        };
+        assert_eq!([order(6), order(4)], ["db.pre-promote db.promote", "db.pre-promote +db.promote"]);
+    }
+}
