@@ -71,18 +71,45 @@ score() {
   await has_attribute "$1" "master-${3:-db}" "$2"
 }
 
-# has_attribute NODE NAME [VALUE]: whether the CIB's status section has this node attribute.
-has_attribute() {
-  cibadmin -Q --xpath "//node_state[@uname='$1']//nvpair[@name='$2']${3:+[@value='$3']}" >/dev/null 2>&1
+# scores [DATABASE]: gives node1 to node3 the permanent promotion scores 300, 200 and 100. Scores that agents write as they start and
+# stop race with the transition; these do not. `score` overrides them.
+scores() {
+  local number
+  for number in 1 2 3; do crm_attribute -N "node$number" -n "master-${1:-db}" -v $((400 - 100 * number)); done
 }
 
 # modify XML: merges attributes and children into the element with that id.
 modify() { cibadmin --modify --xml-text "$1"; }
 
-# delete ID...: deletes these elements of the configuration, one after the other.
-delete() {
-  local id
-  for id; do cibadmin --delete --xpath "//configuration//*[@id='$id']"; done
+# delete ID: deletes this element of the configuration and the constraints that place it, in one change.
+delete() { cibadmin --delete-all --force --xpath "//configuration//*[@id='$1' or @rsc='$1']"; }
+
+## The status
+
+# runs_on RESOURCE NODE [Promoted]
+runs_on() { crm_resource --locate -r "$1" 2>/dev/null | grep -q "running on: $2 *${3-}"; }
+
+# has_attribute NODE NAME [VALUE]: whether the CIB's status section has this node attribute.
+has_attribute() {
+  local value=
+  [ $# = 2 ] || value="[@value='$3']"
+  cibadmin -Q --xpath "//node_state[@uname='$1']//nvpair[@name='$2']$value" >/dev/null 2>&1
+}
+
+# Returns when the undampened node attributes that this node has set are in the CIB. It follows an attribute of its own there and back.
+# Hooks can call it too, so it is plain sh.
+written() {
+  attrd_updater -n "written-$$" -U 1
+  until crm_attribute -l reboot -n "written-$$" -G >/dev/null 2>&1; do sleep 0.1; done
+  attrd_updater -n "written-$$" -D
+  while crm_attribute -l reboot -n "written-$$" -G >/dev/null 2>&1; do sleep 0.1; done
+}
+
+# show_attribute NAME: prints this node's value as attrd_updater and as the CIB have it.
+show_attribute() {
+  written
+  attrd_updater -Q -n "$1" || echo "attrd_updater exits with $?"
+  crm_attribute -l reboot -n "$1" -G -q || echo "crm_attribute exits with $?"
 }
 
 ## The recording agents
@@ -92,7 +119,7 @@ delete() {
 # among these, one from `once` first.
 
 # hook NAME OPS [NODE] TEXT: the agent runs this shell text first, in every such call. If the text exits, that is the call's result.
-# It can use $NODE, $STATE (a file that contains "started" or "promoted", or is missing), `say COMMAND` and `pause`.
+# It can use $NODE, $STATE (a file that contains "started" or "promoted", or is missing), `say COMMAND`, `pause` and `written`.
 hook() { write_hook '' "$@"; }
 
 # once NAME OPS [NODE] TEXT: the same, for the next call only.
@@ -103,7 +130,7 @@ write_hook() {
   [ $# = 4 ] || node=$4
   for op in ${3//,/ }; do
     # An agent must not read half a hook.
-    printf '%s\n' "${!#}" >"$SHARED/hooks/new.$HOSTNAME"
+    printf '%s\n' "$(declare -f written)" "${!#}" >"$SHARED/hooks/new.$HOSTNAME"
     mv "$SHARED/hooks/new.$HOSTNAME" "$SHARED/hooks/$2.$op.$node$1"
   done
 }
