@@ -376,7 +376,7 @@ async fn settled(bus: &Bus, unit: &Unit) -> Result<Outcome, BusError> {
     loop {
         let path = bus.load(unit.name()).await?;
         let state = bus.state(&path).await?;
-        if let Some(mut outcome) = meaning(unit, &state) {
+        if let Some(mut outcome) = meaning(&state) {
             if state.active == "failed" && outcome.exit_code == exit_code::NOT_RUNNING {
                 outcome.exit_reason.extend(exit_of(bus, unit).await.map(|how| format!(": it {how}")));
             }
@@ -429,13 +429,12 @@ fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Rule 4.6.3; none for a unit between two states. A unit whose file is gone is what it is as long as it is
-/// active.
-fn meaning(unit: &Unit, state: &UnitState) -> Option<Outcome> {
+/// Rule 4.6.3; none for a unit between two states. The unit's file does not matter: it may be gone while the unit
+/// runs, or appear between the probe and the start.
+fn meaning(state: &UnitState) -> Option<Outcome> {
     Some(match state.active.as_str() {
         "active" | "reloading" | "refreshing" => Outcome::plain(Status::Done, exit_code::OK, ""),
         "activating" | "deactivating" => return None,
-        _ if state.load == "not-found" => missing(unit.kind(), Task::Monitor),
         other => Outcome::plain(Status::Done, exit_code::NOT_RUNNING, other),
     })
 }

@@ -351,9 +351,11 @@ fn units_start_and_stop_though_systemd_refuses_to_reload() {
 fn units_that_are_not_there_or_masked() {
     scenario(|fake, systemd, units| async move {
         let missing = (Status::NotInstalled, 5);
+        let outcome = systemd.run("gone", "start", LONG, None).await;
+        assert_eq!((short(&outcome), &*outcome.exit_reason), (missing, "systemd unit gone not found"));
+        // a probe that failed would ban the node, although the unit may be installed before its start
+        assert_eq!(short(&systemd.run("gone", "monitor", LONG, None).await), (Status::Done, 7));
         for action in ["start", "monitor"] {
-            let outcome = systemd.run("gone", action, LONG, None).await;
-            assert_eq!((short(&outcome), &*outcome.exit_reason), (missing, "systemd unit gone not found"));
             assert_eq!(short(&systemd.run("../../etc/x", action, LONG, None).await), missing);
         }
         assert_eq!(short(&systemd.run("gone", "stop", LONG, None).await), OK);

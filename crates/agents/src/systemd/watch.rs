@@ -37,7 +37,7 @@ async fn down(bus: &Bus, unit: &Unit) -> Result<String, BusError> {
     let _watch = bus.watch(&path).await?;
     loop {
         let state = bus.state(&path).await?;
-        if meaning(unit, &state).is_some_and(|it| it.exit_code != exit_code::OK) {
+        if meaning(&state).is_some_and(|it| it.exit_code != exit_code::OK) {
             return Ok(state.active);
         }
         signals.change_of(&path).await?;
