@@ -381,3 +381,16 @@ fn fast_detection_takes_the_monitor_interval_out_of_a_crash() {
     assert_down_for(&after(&cluster, Service, "web"), 200 + 2000);
     assert!(start.assumptions.iter().any(|it| it.contains("the status does not confirm")));
 }
+
+#[test]
+fn a_very_long_monitor_interval_counts_in_full_without_being_simulated() {
+    // simulating all runs of the other monitor would take minutes
+    const INTERVAL: u64 = 1000 * 3_600_000;
+    let lines =
+        [FENCE, "primitive a Dummy op monitor interval=1s", "primitive b Dummy op monitor interval=1000h"];
+    let cluster = cluster(&lines, "a b||");
+    let quick = after(&cluster, Service, "a").outages[0].time.unwrap();
+    assert_down_for(&after(&cluster, Service, "b"), quick - 1000 + INTERVAL);
+    let together = cluster.suffer_each(&["a", "b"].map(|id| Service(id.to_owned())));
+    assert_down_for(&together[1], quick - 1000 + INTERVAL);
+}

@@ -105,12 +105,12 @@ impl Rehearsal {
     /// `None` if something happened that no single crash accounts for; likewise for each crash.
     fn crash_together(mut self, batch: &[Failure]) -> Option<Vec<Option<Outcome>>> {
         let base = self.base.clone();
-        let detection = |it: &Failure| {
-            base.catalog.parts[it.name()].detection_time()
-                + self.world.agents.fixed_duration(it.name(), "monitor").unwrap_or(0)
-        };
-        let detections: Vec<u64> = batch.iter().map(detection).collect();
-        let wait = detections.iter().max()? + SLICE;
+        self.shorten_monitors();
+        let part = |it: &Failure| &base.catalog.parts[it.name()];
+        let duration = |it: &Failure| self.world.agents.fixed_duration(it.name(), "monitor").unwrap_or(0);
+        let detections: Vec<u64> = batch.iter().map(|it| part(it).detection_time() + duration(it)).collect();
+        let wait =
+            batch.iter().map(|it| self.simulated(part(it).detection_time()) + duration(it)).max()? + SLICE;
         let mut watch = Watch::begin(&self);
         let before = watch.places.clone();
         self.delay_plans(2 * wait)?;

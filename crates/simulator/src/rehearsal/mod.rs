@@ -13,6 +13,7 @@ mod conditions;
 mod failure;
 mod inject;
 mod input;
+mod monitors;
 mod outcome;
 mod race;
 mod service;
@@ -58,6 +59,8 @@ pub struct Rehearsal {
     /// The start of each host for which agents last set their attributes.
     lives: BTreeMap<String, u64>,
     watchdogs: Watchdogs,
+    /// See [`monitors`].
+    is_shortened: bool,
 }
 
 /// What no failure changes.
@@ -71,6 +74,7 @@ struct Base {
     /// See [`batch::dependents`].
     dependents: Vec<BTreeSet<usize>>,
     values: attributes::AgentValues,
+    long_monitors: monitors::LongMonitors,
     /// Hosts that are down before any failure.
     offline: BTreeSet<String>,
     /// [`PATIENCE`], and the time in which the loss of a remote node is noticed.
@@ -108,6 +112,7 @@ impl Rehearsal {
 
     /// Lets something fail, and the cluster deal with it.
     pub fn suffer(&mut self, failure: &Failure) -> Outcome {
+        self.shorten_monitors();
         let mut outcome;
         match failure {
             Failure::Cut(_) | Failure::Link(_) => (*self, outcome) = self.partition(failure),
@@ -142,7 +147,7 @@ impl Rehearsal {
 
     fn play(&mut self, failure: &Failure) -> Outcome {
         let interval = self.crashed(failure).map_or(0, Part::interval);
-        self.wait_for_monitor(failure.name(), interval);
+        self.wait_for_monitor(failure.name(), self.simulated(interval));
         let mut watch = Watch::begin(self);
         self.strike(failure);
         watch.look(self);
@@ -153,9 +158,14 @@ impl Rehearsal {
             }
             // what follows may interrupt a service even if the failure itself does not
             Failure::Power(host) if self.world.remotes.contains_key(host) => {
-                self.run(&mut watch, self.base.patience)
+                let connection = self.base.catalog.parts.get(host).map_or(0, Part::interval);
+                let passed = self.skip_to_monitor(&mut watch, connection);
+                self.run(&mut watch, self.base.patience.saturating_sub(passed));
             }
-            _ => self.run(&mut watch, interval),
+            _ => {
+                let passed = self.skip_to_monitor(&mut watch, interval);
+                self.run(&mut watch, self.simulated(interval) - passed);
+            }
         }
         self.settle(&mut watch, self.base.patience);
         self.judge(&watch)

@@ -75,7 +75,7 @@ fn planner() -> Box<dyn Planner> {
     Box::new(SchedulerPlanner)
 }
 
-fn rest(world: &mut World) {
+pub(super) fn rest(world: &mut World) {
     world.run(1);
     world.run_while(LONGEST, World::is_settled);
 }

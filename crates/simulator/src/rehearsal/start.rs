@@ -14,6 +14,7 @@ use view::why::{Cause, Facts};
 use xml::Document;
 
 use super::attributes::{self, AgentValues};
+use super::monitors::LongMonitors;
 use super::service::{Catalog, Place};
 use super::watch::Watch;
 use super::{Base, Conditions, PATIENCE, Rehearsal, Verdict, agents, assumptions, batch, input, staging};
@@ -109,6 +110,7 @@ impl Rehearsal {
             cut: Default::default(),
             lost: Default::default(),
             watchdogs: Default::default(),
+            is_shortened: false,
         };
         let mut watch = Watch::of_all(&cluster);
         cluster.settle(&mut watch, PATIENCE);
@@ -175,10 +177,12 @@ fn settle(mut document: Document, cib: &Cib, has_status: bool, now: Clock) -> Re
 impl Base {
     fn of(model: &mut Model<'_>, configuration: &Document, conditions: Conditions) -> Base {
         let catalog = Catalog::of(model);
+        let long_monitors = LongMonitors::of(configuration);
         let connections = model.nodes.values().filter_map(|node| node.connection);
         let monitors = connections.flat_map(|id| scheduler::state::operations(model, id).iter());
         let time_to_fail = |it: &cib::config::Operation| {
-            it.interval + it.attributes.get("timeout").and_then(cib::value::parse_interval).unwrap_or(0)
+            long_monitors.simulated(it.interval)
+                + it.attributes.get("timeout").and_then(cib::value::parse_interval).unwrap_or(0)
         };
         let offline = model.nodes.values().filter(|node| !node.online && !node.is_guest());
         Base {
@@ -189,6 +193,7 @@ impl Base {
             properties: batch::properties(configuration),
             options: model.options.clone(),
             catalog,
+            long_monitors,
             conditions,
         }
     }
