@@ -99,26 +99,49 @@ pub fn conflicts_with_node(document: &Document, shell: &Shell, node: &str) -> Re
     let outlook = commands::outlook::Outlook::current(document)?;
     let mut going = Vec::new();
     for object in language::objects(document) {
-        let is_node = object.kind == "node" && object.is_named(node);
-        let sets = document.element(object.element).children_named(if is_node {
-            "instance_attributes"
-        } else {
-            "meta_attributes"
-        });
-        for pair in sets.filter(|it| !cib::maintenance::is_reserved(*it)).flat_map(xml::Element::children) {
-            let conflict = match pair.attr("name") {
-                Some("is-managed") => "'is-managed' conflicts with 'maintenance'",
-                Some("maintenance") if !is_node => "'maintenance' attribute already exists",
-                _ => continue,
-            };
-            let active = outlook.active_on(&object.id);
-            let question = format!("{conflict} in {}. Remove it", if is_node { node } else { &object.id });
-            if (is_node || active.iter().all(|it| it == node)) && is_to_go(shell, &question) {
-                going.extend(pair.attr("id").map(str::to_owned));
-            }
-        }
+        let pairs = match object.kind.as_str() {
+            "node" if object.is_named(node) => competing(document, shell, &object, &["is-managed"]),
+            "node" => continue,
+            _ if outlook.active_on(&object.id).iter().any(|it| it != node) => continue,
+            _ => competing(document, shell, &object, &COMPETING),
+        };
+        going.extend(pairs.into_iter().filter_map(|it| document.attribute(it, "id")).map(str::to_owned));
     }
     Ok(going)
+}
+
+/// Offers to remove the settings of nodes and resources that compete with `maintenance-mode`, and removes them.
+pub fn make_room_for_mode(document: &mut Document, shell: &Shell) {
+    let mut objects = language::objects(document);
+    objects.retain(|it| matches!(it.kind.as_str(), "primitive" | "group" | "clone" | "node"));
+    objects.sort_by_key(|it| it.kind == "node");
+    for object in objects {
+        for pair in competing(document, shell, &object, &COMPETING) {
+            document.remove(pair);
+            remove_empty_sets(document, object.element);
+        }
+    }
+}
+
+const COMPETING: [&str; 2] = ["maintenance", "is-managed"];
+
+/// The pairs of an object that have one of these names, and that the user agrees to remove.
+fn competing(document: &Document, shell: &Shell, object: &Listed, names: &[&str]) -> Vec<NodeId> {
+    let element = document.element(object.element);
+    let (tag, owner) = match element.attr("uname") {
+        Some(name) => ("instance_attributes", name),
+        None => ("meta_attributes", &*object.id),
+    };
+    let agrees = |pair: &xml::Element<'_>| {
+        let conflict = match pair.attr("name").filter(|it| names.contains(it)) {
+            Some("maintenance") => "'maintenance' attribute already exists",
+            Some(_) => "'is-managed' conflicts with 'maintenance'",
+            None => return false,
+        };
+        is_to_go(shell, &format!("{conflict} in {owner}. Remove it"))
+    };
+    let sets = element.children_named(tag).filter(|it| !cib::maintenance::is_reserved(*it));
+    sets.flat_map(xml::Element::children).filter(agrees).map(|it| it.id()).collect()
 }
 
 fn remove_empty_sets(document: &mut Document, owner: NodeId) {

@@ -221,7 +221,16 @@ fn put(shell: &mut Shell, given: &Given<'_>) -> Done {
     if matches!(given.name(), "property" | "rsc_defaults" | "op_defaults") {
         check_settings(given)?;
     }
-    with_work(shell, |work, shell| work.put(&statement, shell))
+    // as in crmsh: whatever the value, but only for the first setting
+    let sets_mode =
+        given.name() == "property" && given.word(0).is_some_and(|it| it.starts_with("maintenance-mode="));
+    with_work(shell, |work, shell| {
+        work.put(&statement, shell)?;
+        if sets_mode {
+            crate::meta::make_room_for_mode(&mut work.edited, shell);
+        }
+        Ok(())
+    })
 }
 
 fn without_value(given: &Given<'_>) -> Done {

@@ -88,7 +88,10 @@ fn parameter(parameter: &Parameter) -> Value {
 
 fn verify(shell: &Shell, name: &str, answers: &[Pair]) -> Done {
     let work = made(wizard(name)?, answers)?;
-    println!("{}", json!({"shortdesc": STEP, "longdesc": "", "text": shown(&work, shell), "nodes": ""}));
+    println!(
+        "{}",
+        json!({"name": "cib", "shortdesc": STEP, "longdesc": "", "text": shown(&work, shell), "nodes": ""})
+    );
     Ok(())
 }
 
