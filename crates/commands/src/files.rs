@@ -1,6 +1,8 @@
 //! Files that commands read: CIBs, saved inputs of plans, whatever an option names.
 
-use std::path::Path;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
 
 use xml::Document;
 
@@ -9,11 +11,26 @@ use crate::{Problem, text_file};
 /// A file that stands for the cluster (`-` is standard input); that it is missing is as if the cluster were
 /// (rule 5b.2.1).
 pub fn read_cib_file(path: &Path) -> Result<String, Problem> {
-    text_file::read(path).map_err(|error| {
+    read_repeatably(path).map_err(|error| {
         let denied = error.kind() == std::io::ErrorKind::PermissionDenied;
         let code = if denied { cib::RefusalCode::Denied } else { cib::RefusalCode::NotFound };
         Problem::unreadable_file(code, &format!("cannot read {}: {error}", path.display()))
     })
+}
+
+/// A command may query its CIB many times, but standard input and pipes can be read only once.
+fn read_repeatably(path: &Path) -> std::io::Result<String> {
+    static STREAMS: Mutex<BTreeMap<PathBuf, String>> = Mutex::new(BTreeMap::new());
+    if path.as_os_str() != "-" && path.is_file() {
+        return text_file::read(path);
+    }
+    let mut streams = STREAMS.lock().unwrap_or_else(PoisonError::into_inner);
+    if let Some(text) = streams.get(path) {
+        return Ok(text.clone());
+    }
+    let text = text_file::read(path)?;
+    streams.insert(path.to_owned(), text.clone());
+    Ok(text)
 }
 
 pub fn read_file(path: &Path) -> Result<String, Problem> {

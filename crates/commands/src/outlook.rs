@@ -212,6 +212,23 @@ impl Outlook {
         found
     }
 
+    /// The nodes of a resource in the order in which the status was read; for a clone or its member, by instance.
+    pub fn found_on(document: &xml::Document, id: &str) -> Vec<String> {
+        let (cib, _) = Cib::from_document(document);
+        let model = scheduler::state::build(&cib, clock::now().into(), PlanOptions::default());
+        let Some((resource, it)) =
+            model.resources.iter().find(|(_, it)| *it.id == *id || *it.configured_id == *id)
+        else {
+            return Vec::new();
+        };
+        let top = &model.resources[model.top_of(resource)];
+        let parts = match top.is_clone() && (it.is_clone() || *it.id != *id) {
+            true => top.children.iter().map(|child| &model.resources[*child]).collect(),
+            false => vec![it],
+        };
+        parts.iter().flat_map(|it| &it.active_on).map(|node| model.nodes[*node].name.to_string()).collect()
+    }
+
     /// A resource's meta-attribute or parameter as it counts, with what it inherits and rules evaluated for the one
     /// node on which it is active; `None` if it has none, or if there is no such resource.
     pub fn effective(document: &xml::Document, id: &str, is_meta: bool, name: &str) -> Option<String> {

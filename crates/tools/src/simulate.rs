@@ -241,15 +241,28 @@ fn one(arguments: &Arguments, words: &[String]) -> Result<ExitCode, Problem> {
     Ok(ExitCode::from(code))
 }
 
-/// What `crm_verify` refuses for its form is not simulated either.
+/// The input must fit its own schema or a later one, since it is upgraded anyway.
 fn fits_schema(document: &mut xml::Document) -> Result<(), Problem> {
     if document.child(document.root(), "status").is_none() {
         document.append_element(document.root(), "status");
     }
-    let findings = cib::schema::validate(document);
-    let errors = findings.iter().filter(|finding| finding.severity == cib::Severity::Error);
-    let lines: Vec<String> = errors.map(ToString::to_string).collect();
-    if lines.is_empty() { Ok(()) } else { Err(Problem::new(exit::CONFIG, lines.join("\n"))) }
+    let errors = |document: &xml::Document| -> Vec<String> {
+        let findings = cib::schema::validate(document).into_iter();
+        findings.filter(|it| it.severity == cib::Severity::Error).map(|it| it.to_string()).collect()
+    };
+    let lines = errors(document);
+    let rank = cib::upgrade::declared_schema(document).ok().and_then(cib::upgrade::schema_rank);
+    let mut later = rank.into_iter().flat_map(|rank| &cib::upgrade::SCHEMAS[rank + 1..]);
+    let fits = |schema: &&str| {
+        let mut copy = document.clone();
+        copy.set_attribute(copy.root(), "validate-with", schema);
+        errors(&copy).is_empty()
+    };
+    if lines.is_empty() || later.any(fits) {
+        Ok(())
+    } else {
+        Err(Problem::new(exit::CONFIG, lines.join("\n")))
+    }
 }
 
 fn unreadable(detail: &str) -> Problem {

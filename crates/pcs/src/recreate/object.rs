@@ -57,7 +57,9 @@ impl Reader<'_> {
         let configuration = self.configuration;
         let children = configuration.children(set);
         let rule = children.iter().find(|child| configuration.name(**child) == "rule");
-        let pairs = children.iter().filter(|child| configuration.name(**child) == "nvpair");
+        let mut pairs =
+            Vec::from_iter(children.iter().filter(|child| configuration.name(**child) == "nvpair"));
+        pairs.sort_by_key(|it| configuration.id(**it));
         let pair = |it: &NodeId| json!({"id": self.text(*it, "id"), "name": self.text(*it, "name"), "value": self.text(*it, "value")});
         let options: serde_json::Map<String, Value> = configuration
             .document
@@ -69,7 +71,7 @@ impl Reader<'_> {
             "id": configuration.id(set),
             "options": options,
             "rule": rule.map(|rule| self.rule(*rule)),
-            "nvpairs": pairs.map(pair).collect::<Vec<_>>(),
+            "nvpairs": pairs.into_iter().map(pair).collect::<Vec<_>>(),
         })
     }
 

@@ -93,23 +93,25 @@ pub fn without_metadata(agent: &AgentName, why: &NoMetadata) -> String {
 }
 
 /// What the shell functions of these agents read besides what the agents name.
-const TRACING: [(&str, &str, &str); 2] = [
+const TRACING: [(&str, &str, &str, &str); 2] = [
     (
         "trace_ra",
         "integer",
+        "0",
         "1 makes the agent log every command that it runs, by default below $HA_VARRUN/ra_trace",
     ),
-    ("trace_file", "string", "File for the log of trace_ra"),
+    ("trace_file", "string", "", "File for the log of trace_ra"),
 ];
 
 pub fn with_tracing(agent: &AgentName, mut metadata: AgentMetadata) -> AgentMetadata {
     if agent.class == "ocf" && matches!(agent.provider.as_deref(), Some("heartbeat" | "pacemaker")) {
-        for (name, kind, short) in TRACING {
+        for (name, kind, default, short) in TRACING {
             if !metadata.parameters.iter().any(|parameter| parameter.name == name) {
                 metadata.parameters.push(Parameter {
                     name: name.into(),
                     kind: kind.into(),
                     short: short.into(),
+                    default: Some(default.into()),
                     advanced: true,
                     ..Parameter::default()
                 });

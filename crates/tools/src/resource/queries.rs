@@ -3,7 +3,7 @@
 use cib::value::Role;
 use commands::Problem;
 use commands::exit::NO_SUCH;
-use commands::outlook::Side;
+use commands::outlook::{Outlook, Side};
 use commands::output::Output;
 use view::markup::Markup;
 use view::status::text::{self, Items};
@@ -264,8 +264,10 @@ pub fn locate(call: &Call<'_>, out: &mut Output) -> Result<u8, Problem> {
             }
         }
     }
-    // the last node first, as the field has it; a bundle has no role
-    places.sort_by(|a, b| cib::value::compare_node_names(b.0, a.0));
+    // Pacemaker lists the node that it found last first
+    let order = Outlook::found_on(&call.document, id);
+    places.sort_by_key(|(name, _)| std::cmp::Reverse(order.iter().rposition(|it| it == name)));
+    // a bundle has no role
     if matches!(find(call.status(), id), Some(ResourceStatus::Bundle(_))) {
         places.iter_mut().for_each(|(_, promoted)| *promoted = false);
     }

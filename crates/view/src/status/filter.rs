@@ -210,7 +210,8 @@ fn is_hidden_by_nodes(resource: &ResourceStatus, is_asked: &dyn Fn(&str) -> bool
                 }
             }
         }
-        _ => return false,
+        ResourceStatus::Bundle(it) => active.extend(it.replicas.iter().flat_map(|it| &it.container.nodes)),
+        ResourceStatus::Primitive(_) => return false,
     }
     !active.iter().any(|on| is_asked(&on.name))
 }
