@@ -177,6 +177,12 @@ pub(crate) fn fingerprint(authority: &[u8]) -> String {
     crate::secret::digest(authority)[..32].to_owned()
 }
 
+/// The address under which a host is trusted. No host is asked, and no identity is created.
+pub fn known_address(places: &Places, name: &str) -> Option<String> {
+    let identity = places.identity().exists().then(|| Identity::load(places))?.ok()?;
+    Some(identity.hosts().get(name)?.address.clone())
+}
+
 /// What this machine calls itself.
 pub fn host_name() -> String {
     rustix::system::uname().nodename().to_string_lossy().into_owned()

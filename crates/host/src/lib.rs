@@ -25,7 +25,7 @@ pub mod login;
 mod online;
 mod operations;
 pub mod pam;
-mod pcsd_hosts;
+pub mod pcsd_hosts;
 pub mod places;
 pub mod plan;
 pub mod power;

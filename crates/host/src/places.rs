@@ -11,17 +11,20 @@ use crate::files::named;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Places {
     root: PathBuf,
+    corosync_conf: PathBuf,
 }
 
 impl Places {
-    /// Those of this machine.
+    /// Those of this machine. Like Corosync, it obeys `COROSYNC_MAIN_CONFIG_FILE`.
     pub fn system() -> Places {
-        Places { root: PathBuf::from("/") }
+        let usual = Places::below(Path::new("/"));
+        let given = std::env::var_os("COROSYNC_MAIN_CONFIG_FILE").and_then(|it| std::path::absolute(it).ok());
+        Places { corosync_conf: given.unwrap_or(usual.corosync_conf), ..usual }
     }
 
-    /// The same below a directory.
+    /// The usual ones below a directory.
     pub fn below(root: &Path) -> Places {
-        Places { root: root.to_owned() }
+        Places { root: root.to_owned(), corosync_conf: root.join("etc/corosync/corosync.conf") }
     }
 
     fn at(&self, path: &str) -> PathBuf {
@@ -32,7 +35,7 @@ impl Places {
     pub(crate) fn guarded(&self) -> Vec<PathBuf> {
         let folders =
             [self.at("etc/corosync"), self.at("etc/pacemaker"), self.booth(), self.secrets(), self.state()];
-        folders.into_iter().chain(self.sbd_settings()).collect()
+        folders.into_iter().chain(self.sbd_settings()).chain([self.corosync_conf()]).collect()
     }
 
     /// Of root alone.
@@ -79,7 +82,7 @@ impl Places {
     }
 
     pub fn corosync_conf(&self) -> PathBuf {
-        self.at("etc/corosync/corosync.conf")
+        self.corosync_conf.clone()
     }
 
     /// This host's `corosync.conf`, whose comments may be in any encoding.

@@ -45,8 +45,7 @@ pub const COMMANDS: &[Command] = &[
 ];
 
 fn path() -> PathBuf {
-    let given = std::env::var_os("COROSYNC_MAIN_CONFIG_FILE").filter(|path| !path.is_empty());
-    given.map_or_else(|| "/etc/corosync/corosync.conf".into(), PathBuf::from)
+    host::Places::system().corosync_conf()
 }
 
 pub fn text() -> Result<String, Trouble> {

@@ -98,6 +98,12 @@ impl From<std::io::Error> for Failure {
     }
 }
 
+/// The address that was given to `pcs host auth`, ours or the original's.
+pub fn known_address(name: &str) -> Option<String> {
+    let places = Places::system();
+    host::identity::known_address(&places, name).or_else(|| host::pcsd_hosts::address(&places, name))
+}
+
 fn fleet() -> Result<Fleet> {
     Ok(Fleet::open(&Places::system())?)
 }

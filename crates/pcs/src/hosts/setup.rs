@@ -47,7 +47,8 @@ pub fn run(options: &Options, words: &[String]) -> Result<ExitCode> {
     let mut defaults = fleet.map(|fleet| default_addresses(&fleet, &hosts)).unwrap_or_default();
     for (name, addresses) in setup.members.iter_mut().filter(|(_, addresses)| addresses.is_empty()) {
         // a host that is not known is told of below, together with all others
-        let address = defaults.remove(name).unwrap_or_else(|| name.clone());
+        let address =
+            defaults.remove(name).or_else(|| super::known_address(name)).unwrap_or_else(|| name.clone());
         eprintln!("No addresses specified for host '{name}', using '{address}'");
         addresses.push(address);
     }

@@ -31,13 +31,8 @@ const LONGEST: u64 = 50 << 20;
 const MOST_PLANS: usize = 500;
 
 /// Files of the system that say how it is set up.
-const SETTINGS: [&str; 5] = [
-    "/etc/corosync/corosync.conf",
-    "/etc/default/pacemaker",
-    "/etc/sysconfig/pacemaker",
-    "/etc/default/sbd",
-    "/etc/sysconfig/sbd",
-];
+const SETTINGS: [&str; 4] =
+    ["/etc/default/pacemaker", "/etc/sysconfig/pacemaker", "/etc/default/sbd", "/etc/sysconfig/sbd"];
 
 /// Commands whose answers say what the system is like.
 const COMMANDS: [(&str, &[&str]); 6] = [
@@ -253,6 +248,9 @@ impl Collector<'_> {
     }
 
     fn settings(&mut self) {
+        if let Ok(text) = fs::read_to_string(host::Places::system().corosync_conf()) {
+            self.save("corosync.conf", &text);
+        }
         for path in SETTINGS.map(Path::new) {
             if let (Ok(text), Some(name)) = (fs::read_to_string(path), path.file_name()) {
                 self.save(&name.to_string_lossy(), &text);

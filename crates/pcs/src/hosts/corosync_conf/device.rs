@@ -46,7 +46,7 @@ pub fn add(options: &Options, words: &[String]) -> Result<ExitCode> {
     let asked = Device { generic: &generic, model: &own, heuristics: &heuristics, nodes };
     asked.check(name == "net", Empty::Wrong, options.force, &mut told);
     told.passed()?;
-    warn_of_idle(&heuristics, &mut told);
+    warn_of_idle(None, &heuristics, &mut told);
     crate::print_told(&told);
     edit(options, |whole| {
         let quorum = whole.section_mut("quorum");
@@ -83,6 +83,7 @@ pub fn update(options: &Options, words: &[String]) -> Result<ExitCode> {
     let asked = Device { generic: &generic, model: &own, heuristics: &heuristics, nodes };
     asked.check(name == "net", Empty::Removes, options.force, &mut told);
     told.passed()?;
+    warn_of_idle(whole.quorum_device().and_then(|it| it.section("heuristics")), &heuristics, &mut told);
     crate::print_told(&told);
     edit(options, |whole| {
         let device = whole.section_mut("quorum").section_mut("device");
@@ -143,9 +144,12 @@ fn heuristics_given(words: Option<&[String]>) -> Result<Vec<Pair>> {
     }
 }
 
-fn warn_of_idle(heuristics: &[Pair], told: &mut Told) {
-    let is_on = heuristics.iter().any(|(name, value)| name == "mode" && value != "off");
-    if is_on && !heuristics.iter().any(|(name, _)| name.starts_with("exec_")) {
+/// Looks at the heuristics that result from the `present` and the `given` options.
+fn warn_of_idle(present: Option<&Section>, given: &[Pair], told: &mut Told) {
+    let mut result = present.cloned().unwrap_or_default();
+    set_sorted(&mut result, given);
+    let is_on = matches!(result.get("mode"), Some("on" | "sync"));
+    if is_on && !result.settings().any(|(name, _)| name.starts_with("exec_")) {
         told.warn(DISABLED);
     }
 }
