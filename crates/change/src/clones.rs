@@ -3,12 +3,11 @@
 use cib::value::is_true;
 use xml::NodeId;
 
-use crate::catalog::AgentName;
 use crate::ids::check_new_id;
 use crate::note::IdKind;
-use crate::resources::{META, pair};
+use crate::resources::META;
 use crate::sets::Place;
-use crate::{Configuration, Finding, Note, Pair, Refusal, Review, groups, references, value_of};
+use crate::{Configuration, Note, Pair, Refusal, Review, groups, references};
 
 /// The clone or bundle that a resource is, or is in.
 pub fn clone_around(configuration: &Configuration, resource: NodeId) -> Option<NodeId> {
@@ -22,26 +21,6 @@ pub fn is_promotable(configuration: &Configuration, element: NodeId) -> bool {
     tag == "master" || tag == "clone" && is_true(configuration.meta(element, "promotable").as_deref())
 }
 
-/// The options of the clone around a primitive that its agent has to support.
-pub(crate) fn options_around(configuration: &Configuration, primitive: NodeId) -> Option<Vec<Pair>> {
-    let clone = clone_around(configuration, primitive).filter(|it| configuration.name(*it) != "bundle")?;
-    let unique = pair("globally-unique", &configuration.meta(clone, "globally-unique").unwrap_or_default());
-    Some([unique, pair("promotable", &is_promotable(configuration, clone).to_string())].concat())
-}
-
-/// Whether an agent supports the meta attributes of its clone.
-pub(crate) fn check_agent(agent: &AgentName, meta: &[Pair], review: &mut Review) -> Option<Finding> {
-    let mut options = ["globally-unique", "promotable"].into_iter().filter(|it| is_true(value_of(meta, it)));
-    if agent.class != "ocf" {
-        return options.next().map(|option| Finding::NeedsOcf { agent: agent.clone(), option });
-    }
-    options.find(|it| *it == "promotable")?;
-    let metadata =
-        review.metadata(agent)?.ok().filter(|it| it.actions.iter().all(|it| it.name != "promote"))?;
-    let is_certain = !matches!(&*metadata.standard, "" | "1.0");
-    Some(Finding::NoPromoteAction { agent: agent.clone(), is_certain })
-}
-
 /// The primitive or group with this id.
 ///
 /// # Errors
@@ -51,8 +30,7 @@ pub fn clonable(configuration: &Configuration, id: &str, review: &mut Review) ->
     if let Some(parent) = clone_around(configuration, resource) {
         return Err(review.refuse(Note::has_parent(configuration, id, parent)));
     }
-    review.report(id, configuration.is_fence_device(resource).then_some(Finding::ClonedFenceDevice));
-    review.passed().map(|()| resource)
+    Ok(resource)
 }
 
 pub(crate) fn add(
@@ -63,15 +41,6 @@ pub(crate) fn add(
     review: &mut Review,
 ) -> Result<(), Refusal> {
     let element = clonable(configuration, resource, review)?;
-    for member in configuration.primitives(element) {
-        let found = check_agent(&configuration.agent(member), meta, review);
-        let is_final = matches!(found, Some(Finding::NeedsOcf { .. }));
-        review.report(configuration.id(member), found);
-        if is_final {
-            break;
-        }
-    }
-    review.passed()?;
     id.iter().try_for_each(|id| check_new_id(configuration, id, IdKind::Clone, review))?;
 
     let group = configuration.container(element);

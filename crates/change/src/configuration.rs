@@ -2,6 +2,8 @@
 //!
 //! Everything here works on a copy; a command that fails leaves the cluster's CIB as it was.
 
+use std::collections::BTreeSet;
+
 use xml::{Document, NodeId};
 
 use crate::catalog::AgentName;
@@ -13,6 +15,10 @@ pub struct Configuration {
     pub document: Document,
     /// Names of settings that the command has warned of in its own words.
     pub warned_of: Vec<String>,
+    /// The command has reported the [conflicts](crate::checks::conflicts) of its result itself.
+    pub is_checked: bool,
+    /// Ids that the user has chosen for new elements. [`Configuration::free_id`] avoids them.
+    pub reserved_ids: BTreeSet<String>,
 }
 
 /// The order of the children of `configuration`, as the schema wants it.
@@ -34,7 +40,7 @@ pub use cib::restore::RESOURCE_TAGS;
 
 impl Configuration {
     pub fn new(document: Document) -> Configuration {
-        Configuration { document, warned_of: Vec::new() }
+        Configuration { document, warned_of: Vec::new(), is_checked: false, reserved_ids: BTreeSet::new() }
     }
 
     pub fn name(&self, element: NodeId) -> &str {
@@ -114,10 +120,15 @@ impl Configuration {
 
     /// Whether an element has this id as its own. References, nodes and users may share the id of another element.
     pub fn defines(&self, id: &str) -> bool {
+        self.own_ids().any(|it| it == id)
+    }
+
+    /// All ids that it [defines](Configuration::defines).
+    pub(crate) fn own_ids(&self) -> impl Iterator<Item = &str> {
         const SHARING: [&str; 6] = ["resource_ref", "obj_ref", "role", "node", "acl_target", "acl_group"];
-        let mut all =
+        let all =
             self.document.root_element().child("configuration").into_iter().flat_map(|it| it.descendants());
-        all.any(|it| it.attr("id") == Some(id) && !SHARING.contains(&it.name()))
+        all.filter(|it| !SHARING.contains(&it.name())).filter_map(|it| it.attr("id"))
     }
 
     /// The resource (primitive, group, clone, bundle) with this id.
@@ -180,13 +191,14 @@ impl Configuration {
     /// `base`, or `base-1`, `base-2`… if it is taken (rule 5d.1.4).
     pub fn free_id(&self, base: &str) -> String {
         let base = sanitized(base);
-        if self.by_id(&base).is_none() {
+        let is_free = |id: &str| !self.reserved_ids.contains(id) && self.by_id(id).is_none();
+        if is_free(&base) {
             return base;
         }
         let mut number = 1u32;
         loop {
             let candidate = format!("{base}-{number}");
-            if self.by_id(&candidate).is_none() {
+            if is_free(&candidate) {
                 return candidate;
             }
             number += 1;
@@ -204,15 +216,14 @@ impl Configuration {
                 (Some(pair), true) => self.document.remove(pair),
                 (Some(pair), false) => self.document.set_attribute(pair, "value", value),
                 (None, true) => {}
-                (None, false) => {
-                    let id = self.free_id(&format!("{}-{name}", self.id(set)));
-                    let pair = self.document.append_element(set, "nvpair");
-                    self.document.set_attribute(pair, "id", &id);
-                    self.document.set_attribute(pair, "name", name);
-                    self.document.set_attribute(pair, "value", value);
-                }
+                (None, false) => self.add_pair(set, name, value),
             }
         }
+    }
+
+    pub(crate) fn add_pair(&mut self, set: NodeId, name: &str, value: &str) {
+        let id = self.free_id(&format!("{}-{name}", self.id(set)));
+        self.append(set, "nvpair", &[("id", &id), ("name", name), ("value", value)]);
     }
 
     /// The first set of this kind below `parent`, made with `id` if there is none. A new set goes before

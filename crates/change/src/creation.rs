@@ -67,6 +67,10 @@ pub(crate) fn add_primitive(
         complete.meta.retain(|(name, _)| name != "provides");
         complete.meta.extend(pair("provides", "unfencing"));
     }
+    configuration.reserved_ids.extend(new.ids().map(str::to_owned));
+    if let Some(Parent::Clone { id, .. }) = &new.parent {
+        configuration.reserved_ids.extend(id.clone());
+    }
     let parent = match &new.parent {
         Some(Parent::Group { id, .. }) => groups::find_or_create(configuration, id),
         _ => bundle.unwrap_or_else(|| configuration.section_or_new("resources")),
@@ -74,7 +78,8 @@ pub(crate) fn add_primitive(
     let mut element = complete.write(configuration, parent);
     match &new.parent {
         Some(Parent::Clone { id, meta }) => {
-            element = clones::wrap(configuration, element, id.as_deref(), meta)
+            element = clones::wrap(configuration, element, id.as_deref(), &[]);
+            write_meta(configuration, element, meta, new.layout);
         }
         Some(Parent::Group { beside, .. }) => groups::insert(configuration, parent, element, beside.as_ref()),
         Some(Parent::Bundle(_)) | None => {}
@@ -85,13 +90,18 @@ pub(crate) fn add_primitive(
     Ok(())
 }
 
+/// pcs keeps an empty value, which hides the default. Forms send one for each field that is not filled in.
+fn write_meta(configuration: &mut Configuration, element: NodeId, meta: &[Pair], layout: Layout) {
+    match layout {
+        Layout::Pcs => configuration.add_set(element, META, meta),
+        Layout::Crm => configuration.put_values(element, META, Place::Last, meta),
+    }
+}
+
 impl Primitive {
     fn check_parent(&self, configuration: &Configuration, review: &mut Review) -> Result<(), Refusal> {
         match &self.parent {
-            Some(Parent::Clone { id, meta }) => {
-                let found = clones::check_agent(&self.agent, meta, review);
-                review.report(&self.id, found);
-                review.passed()?;
+            Some(Parent::Clone { id, .. }) => {
                 id.iter().try_for_each(|id| check_new_id(configuration, id, IdKind::Clone, review))
             }
             Some(Parent::Group { id, beside }) => {
@@ -105,17 +115,7 @@ impl Primitive {
         std::iter::once(&*self.id).chain(self.operations.iter().filter_map(|it| it.get("id")))
     }
 
-    /// The ids are free, and so are the name and address of a remote or guest node.
     fn check_ids(&self, configuration: &Configuration, review: &mut Review) -> Result<(), Refusal> {
-        let guest = self.meta.iter().filter(|(name, _)| matches!(&**name, "remote-node" | "remote-addr"));
-        let remote =
-            self.parameters.iter().filter(|(name, _)| self.agent.is_connection() && name == "server");
-        for (_, name) in guest.chain(remote) {
-            if configuration.by_id(name).is_some() || configuration.has_remote_address(name, None) {
-                review.object(Note::IdTaken { id: name.clone(), kind: IdKind::Node });
-            }
-        }
-        review.passed()?;
         let kind = if self.agent.is_fence_agent() { IdKind::FenceDevice } else { IdKind::Resource };
         let mut seen = BTreeSet::new();
         if let Some(Parent::Group { id, .. }) = &self.parent {
@@ -176,11 +176,11 @@ impl Primitive {
         review: &mut Review,
     ) -> Result<NodeId, Refusal> {
         let element = configuration.resource_of_kind(id, &["bundle"], review)?;
-        let (bundle, network) = (id.to_owned(), configuration.document.element(element).child("network"));
         if let Some(inner) = configuration.child(element, "primitive") {
-            review.object(Note::BundleOccupied { bundle, id: configuration.id(inner).to_owned() });
-        } else if network.and_then(|it| it.attr("control-port").or(it.attr("ip-range-start"))).is_none() {
-            review.report(&self.id, [Finding::UnreachableInBundle { bundle }]);
+            review.object(Note::BundleOccupied {
+                bundle: id.to_owned(),
+                id: configuration.id(inner).to_owned(),
+            });
         }
         review.passed().map(|()| element)
     }
@@ -198,7 +198,7 @@ impl Primitive {
         if self.layout == Layout::Crm && !self.operations.is_empty() {
             configuration.child_or_new(element, "operations");
         }
-        configuration.put_values(element, META, Place::Last, &self.meta);
+        write_meta(configuration, element, &self.meta, self.layout);
         self.operations.into_iter().for_each(|it| _ = it.write(configuration, element, self.layout));
         element
     }

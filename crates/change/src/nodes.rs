@@ -14,18 +14,6 @@ impl Configuration {
         self.resources().into_iter().filter_map(name).collect()
     }
 
-    /// Whether a remote or guest node has this name or address. `except` is the resource that is being changed.
-    pub fn has_remote_address(&self, address: &str, except: Option<NodeId>) -> bool {
-        let names = |resource: NodeId| {
-            let server =
-                || self.parameter(resource, "server").unwrap_or_else(|| self.id(resource).to_owned());
-            let guest = self.meta(resource, "remote-node");
-            let guest_address = guest.as_ref().and_then(|_| self.meta(resource, "remote-addr"));
-            [guest, guest_address, self.agent(resource).is_connection().then(server)].into_iter().flatten()
-        };
-        self.resources().into_iter().filter(|it| Some(*it) != except).flat_map(names).any(|it| it == address)
-    }
-
     /// Names of the nodes of all kinds. Remote and guest nodes are listed in `nodes` only once they have a setting.
     pub fn all_node_names(&self) -> Vec<String> {
         let unlisted = self.remote_node_names().into_iter().filter(|name| self.node(name).is_none());

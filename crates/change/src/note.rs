@@ -93,7 +93,6 @@ pub enum IdKind {
     Group,
     Clone,
     Operation,
-    Node,
     Constraint,
 }
 
@@ -105,7 +104,7 @@ impl IdKind {
             IdKind::Group => "group name",
             IdKind::Operation => "operation id",
             IdKind::Constraint => "constraint id",
-            IdKind::Clone | IdKind::Node => "id",
+            IdKind::Clone => "id",
         }
     }
 }

@@ -63,8 +63,13 @@ impl<'a> Review<'a> {
     /// Adds findings about a resource, each with the severity that the policy gives it.
     pub(crate) fn report(&mut self, resource: &str, findings: impl IntoIterator<Item = Finding>) {
         for finding in findings {
-            self.add((self.policy)(&finding), Note::Finding { resource: resource.to_owned(), finding });
+            self.report_as((self.policy)(&finding), resource, finding);
         }
+    }
+
+    /// Adds a finding with a severity that the caller has chosen.
+    pub fn report_as(&mut self, severity: Severity, resource: &str, finding: Finding) {
+        self.add(severity, Note::Finding { resource: resource.to_owned(), finding });
     }
 
     /// Adds a warning.

@@ -25,6 +25,14 @@ impl Configuration {
         self.set_pairs(set, values);
     }
 
+    /// Appends a new set with these values, empty ones included. None is made to hold nothing.
+    pub fn add_set(&mut self, owner: NodeId, tag: &str, values: &[Pair]) {
+        if !values.is_empty() {
+            let set = self.new_set(owner, tag, Place::Last);
+            values.iter().for_each(|(name, value)| self.add_pair(set, name, value));
+        }
+    }
+
     /// The set that commands edit: the first with this tag that is not reserved for maintenance.
     pub fn first_set(&self, owner: NodeId, tag: &str) -> Option<NodeId> {
         let mut sets = self.document.element(owner).children_named(tag);

@@ -22,6 +22,20 @@ pub fn tell(text: impl std::fmt::Display) {
     }
 }
 
+/// Why XML was not accepted. Scripts are told of a limit too: Pacemaker has no message for it that they could match.
+pub fn unparsable(error: &xml::ParseError) {
+    if error.is_limit || is_read() {
+        eprintln!("{error}");
+    }
+}
+
+/// The same for a file that was not read.
+pub fn unreadable(path: &str, error: &std::io::Error) {
+    if error.kind() == std::io::ErrorKind::FileTooLarge || is_read() {
+        eprintln!("cannot read {path}: {error}");
+    }
+}
+
 /// Warns a person of arguments that have no effect.
 pub fn ignored(arguments: &[String]) {
     for argument in arguments.iter().filter(|argument| !argument.is_empty()) {

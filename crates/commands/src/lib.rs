@@ -7,6 +7,7 @@ pub mod cib_file;
 pub mod clock;
 pub mod codes;
 pub mod colour;
+pub mod conflicts;
 pub mod copies;
 pub mod effect;
 pub mod exit;

@@ -9,8 +9,8 @@ use client::Client;
 use xml::Document;
 
 use crate::Problem;
-use crate::copies;
-use crate::files::{parse, read_cib_file};
+use crate::files::{parse, read_cib_file, well_formed};
+use crate::{conflicts, copies};
 
 /// Where the CIB of this command is.
 enum Source {
@@ -101,6 +101,26 @@ impl Session {
         }
     }
 
+    /// Runs a change that is sent as XML, and warns of the conflicts that it causes. [`Session::edit`] does that itself.
+    pub fn checking<T>(
+        &mut self,
+        change: impl FnOnce(&mut Session) -> Result<T, Problem>,
+    ) -> Result<T, Problem> {
+        let before = self.configuration();
+        let done = change(self)?;
+        if let Some((before, after)) = before.zip(self.configuration()) {
+            conflicts::warn(&before, &after);
+        }
+        Ok(done)
+    }
+
+    /// The CIB without its status, if the user may read it.
+    fn configuration(&mut self) -> Option<Configuration> {
+        let query = api::CibQuery { section: Some("configuration".to_owned()), ..Default::default() };
+        let text = self.query_cib(&query).ok()?;
+        well_formed(format!("<cib>{text}</cib>")).ok().map(Configuration::new)
+    }
+
     /// The CIB as text.
     pub fn cib_text(&mut self) -> Result<String, Problem> {
         match &mut self.source {
@@ -146,6 +166,7 @@ impl Session {
     }
 
     /// Applies `edit` to a copy of the CIB and writes the result; nothing is written if it fails or changes nothing.
+    /// Warns of new conflicts, unless `edit` has [checked](Configuration::is_checked) them.
     pub fn edit<T, E: From<Problem>>(
         &mut self,
         client_name: &str,
@@ -183,6 +204,9 @@ impl Session {
             match self.write(&before, &after, client_name) {
                 Ok(()) => {
                     fitted.iter().for_each(|text| eprintln!("Warning: {text}"));
+                    if !after.is_checked {
+                        conflicts::warn(&Configuration::new(before), &after);
+                    }
                     return Ok(outcome);
                 }
                 // on what somebody else has changed meanwhile it may be right

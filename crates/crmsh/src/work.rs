@@ -85,6 +85,8 @@ impl Work {
 
     /// Tells what is wrong with the copy; whether it may be committed.
     pub fn verify(&self, shell: &Shell) -> bool {
+        let conflicts = commands::conflicts::warnings(None, &Configuration::new(self.edited.clone()));
+        conflicts.iter().for_each(|text| shell.say.warning(text));
         self.is_sound(&objects(&self.edited), shell)
     }
 

@@ -76,6 +76,8 @@ pub fn stop(session: &mut Session, options: &Options, nodes: &[&str]) -> Result<
 /// `cluster verify [--full]`: also that the cluster could do something with it as it is.
 pub fn verify(session: &mut Session, full: bool) -> Result<ExitCode> {
     let document = session.cib()?;
+    let conflicts = commands::conflicts::warnings(None, &Configuration::new(document.clone()));
+    conflicts.iter().for_each(|text| eprintln!("Warning: {text}"));
     let findings = change::findings::findings(&document, commands::clock::now());
     let mut found: Vec<String> = (findings.iter())
         .map(|finding| format!("{}: {}", if finding.is_error { "error" } else { "warning" }, finding.text))

@@ -111,7 +111,7 @@ fn dispatch(options: &Options, words: &[String]) -> Result<ExitCode> {
         true => "Cluster CIB has been upgraded to latest version",
         false => "CIB has been upgraded to the latest schema version.",
     };
-    let context = Context { options, upgraded };
+    let context = Context { options, words: &strs(words), upgraded };
     call.check_options(options)?;
     if options.flag("--debug") {
         client::trace();
@@ -152,6 +152,8 @@ fn check_format(options: &Options) -> Result<()> {
 /// One command line being carried out.
 struct Context<'a> {
     options: &'a Options,
+    /// The whole command line without its options.
+    words: &'a [&'a str],
     /// What is said when the configuration needs the newest schema for what the command writes (rule 5d.1.5).
     upgraded: &'static str,
 }
@@ -225,15 +227,35 @@ impl Context<'_> {
         Ok(Configuration::new(self.session()?.cib()?))
     }
 
+    /// Makes an edit, and checks its result.
+    fn checked(
+        &self,
+        edit: impl Fn(&mut Configuration) -> Result<Told>,
+        configuration: &mut Configuration,
+        is_live: bool,
+    ) -> Result<Told> {
+        let before = configuration.clone();
+        let given = self.words.iter().filter_map(|word| word.strip_prefix("id="));
+        configuration.reserved_ids.extend(given.map(str::to_owned));
+        let origin = resource::Origin { words: self.words, options: self.options, is_live };
+        Told::of(|told| {
+            told.add(edit(configuration)?);
+            configuration.is_checked = true;
+            origin.check(&before, configuration, &self.catalog(), told)
+        })
+    }
+
     /// Changes the configuration, prints what the command tells, and waits if asked to.
     fn change(&self, edit: impl Fn(&mut Configuration) -> Result<Told>) -> Result<ExitCode> {
         let mut session = self.session_for_change()?;
-        let told = match session.edit("pcs", &edit) {
+        let is_live = session.is_live();
+        let edit = |configuration: &mut Configuration| self.checked(&edit, configuration, is_live);
+        let told = match session.edit("pcs", edit) {
             Err(refused) if refused.cause == Cause::Refused(cib::RefusalCode::Schema) => {
-                let upgrade = upgrade_for(&session.cib()?, &edit).ok_or(refused)?;
+                let upgrade = upgrade_for(&session.cib()?, edit).ok_or(refused)?;
                 session.change_cib(&upgrade)?;
                 eprintln!("{}", self.upgraded);
-                session.edit("pcs", &edit)?
+                session.edit("pcs", edit)?
             }
             done => done?,
         };

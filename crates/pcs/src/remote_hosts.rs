@@ -6,40 +6,40 @@ use change::Configuration;
 use host::Places;
 use host::fleet::Fleet;
 
-use super::hosts::with_command;
+use super::hosts::{known_address, with_command};
 use super::wording::Told;
 use super::words::Result;
 use super::{Context, live, remote_nodes};
 
 impl Context<'_> {
     pub(crate) fn add_remote(&self, words: &[String]) -> Result<ExitCode> {
-        let (catalog, address) = (self.catalog(), self.known_address(&words[0]));
+        let (catalog, address) = (self.catalog(), known_address(&words[0]));
         self.add_host(&words[0], |cib| {
             remote_nodes::add_remote(cib, &catalog, words, address.as_deref(), self.options)
         })
     }
 
     pub(crate) fn add_guest(&self, words: &[String]) -> Result<ExitCode> {
-        let address = self.known_address(&words[0]);
+        let address = known_address(&words[0]);
         self.add_host(&words[0], |cib| remote_nodes::add_guest(cib, words, address.as_deref(), self.options))
     }
 
-    /// The address of a host that this command can prepare: one from `pcs host auth`, in a live cluster.
-    fn known_address(&self, name: &str) -> Option<String> {
-        let places = Places::system();
-        if !self.session().ok()?.is_live() || !places.identity().exists() {
-            return None;
-        }
-        Some(Fleet::open(&places).ok()?.identity().hosts().get(name)?.address.clone())
+    /// Whether this command can prepare a host: one from `pcs host auth`, in a live cluster.
+    fn reaches(&self, name: &str) -> bool {
+        self.session().is_ok_and(|it| it.is_live())
+            && host::identity::known_address(&Places::system(), name).is_some()
     }
 
     /// The change is checked first and made last, so the cluster connects only to a host that is ready.
     fn add_host(&self, name: &str, edit: impl Fn(&mut Configuration) -> Result<Told>) -> Result<ExitCode> {
-        if self.known_address(name).is_some() {
-            edit(&mut self.configuration()?)?;
+        if self.reaches(name) {
+            self.checked(&edit, &mut self.configuration()?, true)?;
             with_command(self.options, |command| command.prepare_remote(name))?;
+            return self.change(edit);
         }
-        self.change(edit)
+        let done = self.change(edit)?;
+        crate::print_told(&remote_nodes::left_to_do(name, self.options.file.is_some()));
+        Ok(done)
     }
 
     /// The daemon there ends only after the cluster has stopped the host's resources.
@@ -53,8 +53,7 @@ impl Context<'_> {
         edit(&mut after)?;
         let left = after.remote_node_names();
         let removed: Vec<String> = before.into_iter().filter(|name| !left.contains(name)).collect();
-        let known: Vec<String> =
-            removed.iter().filter(|name| self.known_address(name).is_some()).cloned().collect();
+        let known: Vec<String> = removed.iter().filter(|name| self.reaches(name)).cloned().collect();
         if !known.is_empty() && !self.options.flag("--skip-offline") {
             with_command(self.options, |command| {
                 command.look(&Fleet::open(command.places)?, &known, Vec::new(), false)

@@ -56,7 +56,8 @@ fn connection() -> AgentMetadata {
 const ON_A_FILE: &str = "because the command does not run on a live cluster (e.g. -f was used)";
 
 /// What is left to do on the host, which this command does not reach.
-fn tell_of_the_rest(node: &str, is_file: bool, told: &mut Told) {
+pub fn left_to_do(node: &str, is_file: bool) -> Told {
+    let mut told = Told::default();
     let why = if is_file { ON_A_FILE } else { "because the host is not known to pcs (see 'pcs host auth')" };
     told.stderr.push(format!(
         "Distribution of 'pacemaker authkey' to '{node}' was skipped {why}. Please, distribute the file(s) manually."
@@ -64,6 +65,7 @@ fn tell_of_the_rest(node: &str, is_file: bool, told: &mut Told) {
     told.stderr.push(format!(
         "Running action(s) 'pacemaker_remote enable', 'pacemaker_remote start' on '{node}' was skipped {why}. Please, run the action(s) manually."
     ));
+    told
 }
 
 /// What is not looked at where only a file is changed.
@@ -91,7 +93,7 @@ fn tell_of_address(node: &str, address: &str, told: &mut Told) {
     told.stderr.push(format!("No addresses specified for host '{node}', using '{address}'"));
 }
 
-/// `add-remote NAME [ADDRESS] [parameters] [op …] [meta …]`. `known`: the address of a host that the caller prepares.
+/// `add-remote NAME [ADDRESS] [parameters] [op …] [meta …]`. `known`: the address from `pcs host auth`.
 pub fn add_remote(
     configuration: &mut Configuration,
     catalog: &dyn Catalog,
@@ -118,14 +120,8 @@ pub fn add_remote(
             tell_of_address(name, known.unwrap_or(name), told);
         }
         check_new_id(configuration, name, "node name", told);
-        if configuration.by_id(name).is_none() && configuration.has_remote_address(name, None) {
-            told.object(format!("'{name}' already exists"));
-        }
         told.passed()?;
         told.add(resource::create_connection(configuration, &WithConnections(catalog), &line, options)?);
-        if known.is_none() {
-            tell_of_the_rest(name, options.file.is_some(), told);
-        }
         Ok(())
     })
 }
@@ -156,24 +152,11 @@ pub fn add_guest(
         }
         check_names(&given, &GUEST, "guest ", None, told);
         check_guest(&given, told);
-        let address = change::value_of(&given, "remote-addr").filter(|it| it != name);
-        if let Some(address) = address.filter(|it| configuration.has_remote_address(it, None)) {
-            told.object(format!("'{address}' already exists"));
-        }
-        if configuration.by_id(name).is_some()
-            || configuration.has_remote_address(name, None)
-            || (options.file.is_none() && configuration.node(name).is_some())
-        {
-            told.object(format!("'{name}' already exists"));
-        }
         told.passed()?;
         given.push(("remote-node".to_owned(), name.clone()));
         given.sort();
         if let Some(resource) = resource {
             configuration.put_values(resource, "meta_attributes", Place::First, &given);
-        }
-        if known.is_none() {
-            tell_of_the_rest(name, options.file.is_some(), told);
         }
         Ok(())
     })

@@ -4,6 +4,7 @@ use std::process::ExitCode;
 
 use api::{CibChange, CibOperation, CibQuery};
 use cib::refusal::RefusalCode;
+use cib::version::{MAX_COUNTER, VERSION_ATTRIBUTES};
 use commands::options::{Given, NO_SHORT, Table, flag, maybe, old_flag, old_value, value};
 use commands::output::Output;
 use commands::{Cause, Problem, Session, exit, usage};
@@ -293,7 +294,11 @@ fn send(session: &mut Session, change: &CibChange, out: &mut Output) -> Result<(
     if change.operation == CibOperation::Upgrade {
         commands::files::refuse_to_drop_plugins(&session.cib()?)?;
     }
-    let changed = match session.change_cib(change) {
+    let changed = match change.section.as_deref() {
+        Some("status") => session.change_cib(change),
+        _ => session.checking(|session| session.change_cib(change)),
+    };
+    let changed = match changed {
         Ok(changed) => changed,
         Err(problem) => {
             if change.operation == CibOperation::Create && [EXISTS, INVALID].contains(&problem.code) {
@@ -306,12 +311,29 @@ fn send(session: &mut Session, change: &CibChange, out: &mut Output) -> Result<(
             {
                 out.fail(reasons);
             }
+            // a person gets this with the refusal
+            let is_named = commands::hint::is_read() && problem.cause == Cause::Refused(RefusalCode::Invalid);
+            if let Some(reason) = excessive_counter(change).filter(|_| !is_named) {
+                out.fail(reason);
+            }
             return Err(refused(problem));
         }
     };
     let is_read = session.is_live() || commands::hint::is_read();
     changed.warnings.into_iter().filter(|_| is_read).for_each(|warning| out.fail(warning));
     Ok(())
+}
+
+/// Names the limit if a request sets a version counter beyond it.
+fn excessive_counter(change: &CibChange) -> Option<String> {
+    let document = xml::Document::parse(change.xml.as_deref()?).ok()?;
+    let root = document.root_element();
+    let versioned = root.child("version").and_then(|it| it.child("target")).unwrap_or(root);
+    VERSION_ATTRIBUTES.into_iter().find_map(|name| {
+        let value = versioned.attr(name)?;
+        let is_excessive = value.parse::<u128>().ok()? > MAX_COUNTER.into();
+        is_excessive.then(|| format!("{name}='{value}' is too large: the maximum is {MAX_COUNTER}"))
+    })
 }
 
 fn is_newest(session: &mut Session) -> Result<bool, Problem> {
@@ -405,21 +427,15 @@ fn input(command: Command, given: &Given) -> Result<String, Problem> {
     let value = |name| given.value(name).unwrap_or_default();
     let (text, name) = match from {
         Some("xml-file") => (read(value("xml-file")), value("xml-file")),
-        Some("xml-text") => (Ok(value("xml-text").to_owned()), "input string"),
+        Some("xml-text") => (Some(value("xml-text").to_owned()), "input string"),
         Some(_) => (read("-"), "stdin"),
         None if command.takes_xpath() => return Err(usage(NO_INPUT_OR_XPATH)),
         None => return Err(usage(NO_INPUT)),
     };
-    let text = text.and_then(|text| match xml::Document::parse(&text) {
-        Ok(_) => Ok(text),
-        Err(error) => Err(error.to_string()),
-    });
-    text.map_err(|reason| {
-        commands::hint::tell(&reason);
-        Problem::new(exit::DATA, format!("Couldn't parse input from {name}"))
-    })
+    let text = text.filter(|text| xml::Document::parse(text).inspect_err(commands::hint::unparsable).is_ok());
+    text.ok_or_else(|| Problem::new(exit::DATA, format!("Couldn't parse input from {name}")))
 }
 
-fn read(file: &str) -> Result<String, String> {
-    commands::text_file::read(file.as_ref()).map_err(|error| error.to_string())
+fn read(file: &str) -> Option<String> {
+    commands::text_file::read(file.as_ref()).inspect_err(|error| commands::hint::unreadable(file, error)).ok()
 }

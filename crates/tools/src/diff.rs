@@ -72,16 +72,14 @@ fn source<'g>(given: &'g Given, string: &str, files: &[&'static str]) -> Option<
 }
 
 fn input(source: Source<'_>, what: &str) -> Result<Document, Problem> {
-    let failed = |why: String| {
-        commands::hint::tell(why);
-        Problem::new(exit::DATA, format!("Failed to parse {what} XML"))
-    };
+    let failed = || Problem::new(exit::DATA, format!("Failed to parse {what} XML"));
     let text = match source {
         Source::Text(text) => text.to_owned(),
         Source::File(path) => commands::text_file::read(path.as_ref())
-            .map_err(|error| failed(format!("cannot read {path}: {error}")))?,
+            .inspect_err(|error| commands::hint::unreadable(path, error))
+            .map_err(|_| failed())?,
     };
-    Document::parse(&text).map_err(|error| failed(error.to_string()))
+    Document::parse(&text).inspect_err(commands::hint::unparsable).map_err(|_| failed())
 }
 
 fn compare(original: &Document, new: &Document, given: &Given, out: &mut Output) -> Result<u8, Problem> {

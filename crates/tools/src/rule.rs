@@ -56,7 +56,7 @@ fn document(given: &Given) -> Result<Document, Problem> {
         Some(text) => text.to_owned(),
     };
     Document::parse(&text).map_err(|error| {
-        commands::hint::tell(error);
+        commands::hint::unparsable(&error);
         Problem::new(exit::DATA, format!("Couldn't parse input string: {text}"))
     })
 }

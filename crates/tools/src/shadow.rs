@@ -284,7 +284,7 @@ fn commit(given: &Given) -> Result<u8, Problem> {
         change.xml =
             Some(shadow.extract_without(shadow.root(), shadow.child(shadow.root(), "status")).to_string());
     }
-    Session::original()?.change_and_tell(&change).map_err(|problem| {
+    Session::original()?.checking(|session| session.change_and_tell(&change)).map_err(|problem| {
         problem.context(format!("Could not commit shadow instance '{name}' to the CIB"))
     })?;
     Ok(0)

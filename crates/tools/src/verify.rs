@@ -2,12 +2,12 @@
 
 use std::process::ExitCode;
 
+use change::Configuration;
 use change::findings::{Diagnostic, findings, typos};
 use cib::notice::NoticeKind;
-use commands::files::{read_file, well_formed};
 use commands::options::{Given, Table, flag, old_flag, value};
 use commands::output::Output;
-use commands::{Problem, Session, clock, exit, replace_private_file};
+use commands::{Problem, Session, clock, exit, hint, replace_private_file, text_file};
 use scheduler::model::{PlanOptions, Severity};
 
 pub const TABLE: Table = Table {
@@ -126,6 +126,10 @@ fn check(given: &Given, out: &mut Output) -> Result<u8, Problem> {
         if is_read || !given.has("xml-pipe") {
             change::unsupported::settings(&document).iter().for_each(|text| eprintln!("warning: {text}"));
         }
+        if is_read || is_asked {
+            let conflicts = commands::conflicts::warnings(None, &Configuration::new(document.clone()));
+            conflicts.iter().for_each(|text| eprintln!("warning: {text}"));
+        }
         let is_new = |text: &str| !found.iter().any(|finding| finding.plain == text);
         for (place, text) in typos.places().filter(|(_, text)| is_new(text)) {
             eprintln!("notice: {place}: {text}");
@@ -147,18 +151,18 @@ fn input(given: &Given) -> Result<xml::Document, Problem> {
     let sources = ["xml-file", "xml-text", "xml-pipe", "live-check"];
     let source = sources.into_iter().find(|name| given.has(name) || given.value(name).is_some());
     let value = |name| given.value(name).unwrap_or_default();
+    let failed = || Problem::new(exit::CONFIG, "Verification failed: Unable to parse CIB XML");
+    let read = |path: &str| {
+        text_file::read(path.as_ref())
+            .inspect_err(|error| hint::unreadable(path, error))
+            .map_err(|_| failed())
+    };
     let text = match source {
-        Some("xml-text") => Ok(value("xml-text").to_owned()),
-        Some("xml-file") => {
-            read_file(std::path::Path::new(value("xml-file"))).map_err(|problem| problem.message)
-        }
-        Some("xml-pipe") => commands::text_file::read("-".as_ref()).map_err(|error| error.to_string()),
-        Some(_) => Ok(Session::open(None)?.cib_text()?),
+        Some("xml-text") => value("xml-text").to_owned(),
+        Some("xml-file") => read(value("xml-file"))?,
+        Some("xml-pipe") => read("-")?,
+        Some(_) => Session::open(None)?.cib_text()?,
         None => return Err(Problem::new(exit::ERROR, "No input specified")),
     };
-    let document = text.and_then(|text| well_formed(text).map_err(|problem| problem.message));
-    document.map_err(|reason| {
-        commands::hint::tell(reason);
-        Problem::new(exit::CONFIG, "Verification failed: Unable to parse CIB XML")
-    })
+    xml::Document::parse_owned(text).inspect_err(hint::unparsable).map_err(|_| failed())
 }

@@ -34,6 +34,8 @@ pub struct ParseError {
     /// In characters, from 1.
     pub column: u32,
     pub message: String,
+    /// The document exceeds a limit of this parser, and may well be valid XML.
+    pub is_limit: bool,
 }
 
 impl fmt::Display for ParseError {
@@ -58,7 +60,12 @@ impl Document {
                 let good = String::from_utf8_lossy(&input[..error.valid_up_to()]).into_owned();
                 let mut place = Place::new(&good);
                 let (line, column) = place.at(good.len());
-                Err(ParseError { line, column, message: "this is not valid UTF-8 text".into() })
+                Err(ParseError {
+                    line,
+                    column,
+                    message: "this is not valid UTF-8 text".into(),
+                    is_limit: false,
+                })
             }
         }
     }
@@ -80,6 +87,7 @@ impl Document {
 struct Flaw {
     offset: usize,
     message: String,
+    is_limit: bool,
 }
 
 type Read<T> = Result<T, Flaw>;
@@ -106,14 +114,14 @@ impl<'a> Reader<'a> {
         if input.len() > limits.bytes {
             let message =
                 format!("the document has {} bytes, more than the {} allowed", input.len(), limits.bytes);
-            return Err(ParseError { line: 1, column: 1, message });
+            return Err(ParseError { line: 1, column: 1, message, is_limit: true });
         }
         let mut reader = Reader::new(input, document, *limits);
         match reader.document() {
             Ok(()) => Ok(reader.document),
-            Err(Flaw { offset, message }) => {
+            Err(Flaw { offset, message, is_limit }) => {
                 let (line, column) = Place::new(input).at(offset);
-                Err(ParseError { line, column, message })
+                Err(ParseError { line, column, message, is_limit })
             }
         }
     }
@@ -219,7 +227,9 @@ impl<'a> Reader<'a> {
                 }
                 b'<' if self.starts_with("<!--") => self.comment()?,
                 b'<' if self.starts_with("<?") => self.processing_instruction()?,
-                b'<' if self.starts_with("<!ENTITY") => return self.fail("entities may not be declared"),
+                b'<' if self.starts_with("<!ENTITY") => {
+                    return self.exceed(self.at, "entities may not be declared");
+                }
                 b'<' if !in_subset => return self.fail("'<' inside the document type declaration"),
                 _ => self.at += 1,
             }
@@ -265,7 +275,7 @@ impl<'a> Reader<'a> {
         self.at += 1;
         if self.open.len() >= self.limits.depth as usize {
             let message = format!("elements are nested more than {} deep", self.limits.depth);
-            return self.fail_at(start, &message);
+            return self.exceed(start, &message);
         }
         let (line, column) = self.place.at(start);
         let name_start = self.at;
@@ -296,7 +306,7 @@ impl<'a> Reader<'a> {
             }
             if attributes == self.limits.attributes {
                 let message = format!("an element has more than {} attributes", self.limits.attributes);
-                return self.fail_at(start, &message);
+                return self.exceed(start, &message);
             }
             // names of another element differ from each other, so none of them can come twice here
             let guess = sibling.and_then(|sibling| self.document.attribute_name(sibling, attributes));
@@ -626,7 +636,11 @@ impl<'a> Reader<'a> {
     }
 
     fn fail_at<T>(&self, offset: usize, message: &str) -> Read<T> {
-        Err(Flaw { offset, message: message.to_owned() })
+        Err(Flaw { offset, message: message.to_owned(), is_limit: false })
+    }
+
+    fn exceed<T>(&self, offset: usize, message: &str) -> Read<T> {
+        Err(Flaw { offset, message: message.to_owned(), is_limit: true })
     }
 }
 

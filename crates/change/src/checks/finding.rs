@@ -55,8 +55,12 @@ pub enum Finding {
     ClonedFenceDevice,
     /// A fence device joins a group.
     GroupedFenceDevice,
-    /// No enabled fence device or watchdog remains.
-    LastFenceDevice { is_fencing_enabled: bool },
+    /// No enabled fence device or watchdog remains. It is implied if a device is only disabled through its group or clone.
+    LastFenceDevice { is_fencing_enabled: bool, is_implied: bool },
+    /// The name of a remote or guest node is in use.
+    NodeNameTaken { name: String, by: Holder },
+    /// A remote or guest node has the same address as that of the resource `other`.
+    SharedAddress { address: String, other: String, is_same_port: bool },
     /// The bundle has neither `control-port` nor `ip-range-start`.
     UnreachableInBundle { bundle: String },
     /// A resource leaves this group to join another.
@@ -67,6 +71,18 @@ pub enum Finding {
     NotPromotable { clone: Option<String> },
     /// A move names this clone or bundle, or a part of it.
     MoveOfInstances { container: String },
+}
+
+/// What has the name of a remote or guest node already.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Holder {
+    /// Another remote or guest node.
+    RemoteNode,
+    ClusterNode,
+    /// An element of the configuration has it as its id.
+    Id,
+    /// An entry in `nodes`, which a guest shares with any former guest of that name.
+    NodeEntry,
 }
 
 /// Why a resource may work without a required parameter.
@@ -123,6 +139,17 @@ impl fmt::Display for Finding {
             GroupedFenceDevice => "fence devices in groups are deprecated".into(),
             LastFenceDevice { .. } => {
                 "without its last fence device the cluster cannot recover from a lost node".into()
+            }
+            NodeNameTaken { name, by } => {
+                let holder = match by {
+                    Holder::RemoteNode => "the name of another remote or guest node",
+                    Holder::ClusterNode => "the name of a cluster node",
+                    Holder::Id | Holder::NodeEntry => "an id in the configuration",
+                };
+                format!("the node name '{name}' is also {holder}")
+            }
+            SharedAddress { other, .. } => {
+                format!("its node has the same address as that of '{other}': two connections to one host")
             }
             UnreachableInBundle { bundle } => format!("'{bundle}' needs 'control-port' or 'ip-range-start'"),
             InOtherGroup { group } => format!("remove it from the group '{group}' first"),

@@ -1,19 +1,21 @@
 //! The checks of resources. A [`crate::Change`] runs them on its arguments. A front end that makes elements from text
-//! runs them on the result, with [`Checker`] or [`changes`].
+//! runs them on the result, with [`Checker`] or [`changes`]. [`conflicts`] are always checked on the result.
 
+pub mod conflicts;
 mod finding;
 pub(crate) mod parameters;
+mod remotes;
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use xml::NodeId;
 
-pub use finding::{Fallback, Finding};
+pub use finding::{Fallback, Finding, Holder};
 
 use crate::catalog::{AgentMetadata, AgentName};
 use crate::operations::{self, Operation};
-use crate::{Configuration, Pair, Review, clones, properties};
+use crate::{Configuration, Pair, Review, properties};
 
 /// A primitive merged with its template.
 #[derive(PartialEq)]
@@ -33,8 +35,6 @@ pub struct Checker<'c> {
     elements: BTreeMap<&'c str, NodeId>,
     /// The same, without those whose template is missing.
     primitives: BTreeMap<&'c str, Merged>,
-    /// The meta attributes of the clone around a primitive.
-    cloned: BTreeMap<&'c str, Vec<Pair>>,
     /// The primitives that have a parameter with a value.
     users: BTreeMap<Pair, Vec<&'c str>>,
 }
@@ -44,8 +44,8 @@ impl<'c> Checker<'c> {
         let all = configuration.section("resources").into_iter().flat_map(|it| configuration.descendants(it));
         let all = all.filter(|it| matches!(configuration.name(*it), "primitive" | "template"));
         let elements: BTreeMap<&str, NodeId> = all.map(|it| (configuration.id(it), it)).collect();
-        let (primitives, cloned, users) = Default::default();
-        let mut checker = Checker { configuration, elements: elements.clone(), primitives, cloned, users };
+        let (primitives, users) = Default::default();
+        let mut checker = Checker { configuration, elements: elements.clone(), primitives, users };
         for (&id, &element) in &elements {
             let template = configuration.document.attribute(element, "template").map(|id| elements.get(id));
             if template == Some(None) {
@@ -56,19 +56,15 @@ impl<'c> Checker<'c> {
                 merged.parameters.iter().for_each(|it| checker.users.entry(it.clone()).or_default().push(id));
             }
             checker.primitives.insert(id, merged);
-            checker.cloned.extend(clones::options_around(configuration, element).map(|meta| (id, meta)));
         }
         checker
     }
 
-    /// Reports the findings of a primitive or template, or those of a clone.
+    /// Reports the findings of a primitive or template.
     pub fn check(&self, element: NodeId, review: &mut Review) {
-        let is_clone = matches!(self.configuration.name(element), "clone" | "master");
-        let parts = if is_clone { self.configuration.primitives(element) } else { vec![element] };
-        for id in parts.into_iter().map(|it| self.configuration.id(it)) {
-            let found = if is_clone { self.of_cloned(id, review) } else { self.of_primitive(id, review) };
-            review.report(id, found);
-        }
+        let id = self.configuration.id(element);
+        let found = self.of_primitive(id, review);
+        review.report(id, found);
     }
 
     fn of_primitive(&self, id: &str, review: &mut Review) -> Vec<Finding> {
@@ -89,12 +85,6 @@ impl<'c> Checker<'c> {
             }
         }
         found
-    }
-
-    fn of_cloned(&self, id: &str, review: &mut Review) -> Vec<Finding> {
-        let Some((it, meta)) = self.primitives.get(id).zip(self.cloned.get(id)) else { return Vec::new() };
-        let device = it.agent.is_fence_agent().then_some(Finding::ClonedFenceDevice);
-        device.into_iter().chain(clones::check_agent(&it.agent, meta, review)).collect()
     }
 }
 
@@ -127,15 +117,24 @@ pub(crate) fn metadata(agent: &AgentName, review: &mut Review) -> (Option<Rc<Age
 pub fn changes(before: &Configuration, after: &Configuration, review: &mut Review) {
     let (old, new) = (Checker::new(before), Checker::new(after));
     for (id, primitive) in &new.primitives {
-        if old.primitives.get(id) != Some(primitive) || old.cloned.get(id) != new.cloned.get(id) {
-            let [known, found] =
-                [&old, &new].map(|it| [it.of_primitive(id, review), it.of_cloned(id, review)].concat());
+        if old.primitives.get(id) != Some(primitive) {
+            let [known, found] = [&old, &new].map(|it| it.of_primitive(id, review));
             review.report(id, found.into_iter().filter(|it| !known.contains(it)));
         }
     }
-    if let (Some(last), []) = (enabled_devices(before).last(), &enabled_devices(after)[..]) {
-        review.report(last, without_devices(after));
+    if let Some((id, finding)) = last_device(before, after) {
+        review.report(&id, [finding]);
     }
+}
+
+/// The finding that an edit leaves the cluster unable to fence, with the id of its last device.
+pub fn last_device(before: &Configuration, after: &Configuration) -> Option<(String, Finding)> {
+    let (had, has) = (enabled_devices(before), enabled_devices(after));
+    let last = had.iter().rfind(|it| can_run(before, **it))?;
+    if has.iter().any(|it| can_run(after, *it)) {
+        return None;
+    }
+    Some((before.id(*last).to_owned(), without_devices(after, !has.is_empty())?))
 }
 
 /// Checks an update of a primitive's parameters, in which an empty value removes one.
@@ -157,26 +156,29 @@ pub fn parameter_update(
     }
 }
 
-/// Checks that the cluster can still fence when these resources are disabled or deleted.
-pub fn device_removal(configuration: &Configuration, ids: &[String], review: &mut Review) {
-    let devices = enabled_devices(configuration);
-    if let Some(last) = devices.last().filter(|_| devices.iter().all(|it| ids.contains(it))) {
-        review.report(last, without_devices(configuration));
-    }
+fn is_enabled(configuration: &Configuration, resource: NodeId) -> bool {
+    configuration.meta(resource, "target-role").is_none_or(|it| !it.eq_ignore_ascii_case("stopped"))
 }
 
-fn enabled_devices(configuration: &Configuration) -> Vec<String> {
-    let is_enabled =
-        |it| configuration.meta(it, "target-role").is_none_or(|it| !it.eq_ignore_ascii_case("stopped"));
+/// The devices that are not disabled themselves.
+fn enabled_devices(configuration: &Configuration) -> Vec<NodeId> {
     let devices = configuration.resources().into_iter().filter(|it| configuration.is_fence_device(*it));
-    devices.filter(|it| is_enabled(*it)).map(|it| configuration.id(it).to_owned()).collect()
+    devices.filter(|it| is_enabled(configuration, *it)).collect()
 }
 
-fn without_devices(configuration: &Configuration) -> Option<Finding> {
+/// The innermost `target-role` decides.
+fn can_run(configuration: &Configuration, device: NodeId) -> bool {
+    let mut around = std::iter::successors(Some(device), |it| configuration.container(*it));
+    around
+        .find(|it| configuration.meta(*it, "target-role").is_some())
+        .is_none_or(|it| is_enabled(configuration, it))
+}
+
+fn without_devices(configuration: &Configuration, is_implied: bool) -> Option<Finding> {
     let options = properties::of_all_sets(configuration);
     let has_watchdog = options.iter().any(|(name, value)| {
         matches!(name.as_str(), "stonith-watchdog-timeout" | "fencing-watchdog-timeout") && value != "0"
     });
     let is_fencing_enabled = !options.iter().any(|(name, value)| properties::turns_fencing_off(name, value));
-    (!has_watchdog).then_some(Finding::LastFenceDevice { is_fencing_enabled })
+    (!has_watchdog).then_some(Finding::LastFenceDevice { is_fencing_enabled, is_implied })
 }

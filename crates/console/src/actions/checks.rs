@@ -1,10 +1,12 @@
 //! The console's severity for each finding, and the check of a whole change set.
 
-use change::checks::Fallback;
+use change::checks::conflicts::{self, Conflict};
+use change::checks::{Fallback, Holder};
 use change::{Configuration, Finding, Review, Severity};
 use commands::Problem;
 use commands::local_agents::read_metadata;
 
+use super::Wish;
 use super::edit::Notes;
 use crate::cluster::Cluster;
 
@@ -27,7 +29,9 @@ pub fn severity(finding: &Finding) -> Severity {
         | NeedsOcf { .. }
         | NoPromoteAction { is_certain: true, .. }
         | ClonedFenceDevice
-        | LastFenceDevice { is_fencing_enabled: true }
+        | LastFenceDevice { is_fencing_enabled: true, is_implied: false }
+        | NodeNameTaken { .. }
+        | SharedAddress { .. }
         | UnreachableInBundle { .. }
         | InOtherGroup { .. }
         | GroupDissolved
@@ -53,7 +57,7 @@ pub fn severity(finding: &Finding) -> Severity {
 }
 
 /// Checks the result of all wishes, with the node's agents. An undo only gets warnings: it restores an earlier state.
-pub fn result(cluster: &Cluster, before: &Configuration, after: &Configuration, is_undo: bool) -> Notes {
+pub fn result(cluster: &Cluster, before: &Configuration, after: &Configuration, wishes: &[Wish]) -> Notes {
     let mut review = Review::with_policy(severity, false);
     if let Ok(mut client) = cluster.client() {
         review = review.with_agents(move |agent| {
@@ -62,10 +66,30 @@ pub fn result(cluster: &Cluster, before: &Configuration, after: &Configuration, 
         });
     }
     change::checks::changes(before, after, &mut review);
-    if !is_undo {
+    conflicts::check(Some(before), after, &mut review, |it| match is_binding(it, after, wishes) {
+        true => severity(&it.finding),
+        false => it.advisory(),
+    });
+    if !wishes.iter().all(|wish| matches!(wish, Wish::Undo { .. })) {
         review.passed()?;
     }
     Ok(review.notes().iter().map(|(_, note)| note.to_string()).collect())
+}
+
+/// Whether a conflict gets the console's severity. Those of nodes and bundles do only if the form for a new resource
+/// causes them.
+fn is_binding(conflict: &Conflict, after: &Configuration, wishes: &[Wish]) -> bool {
+    let is_added = wishes.iter().any(|wish| matches!(wish, Wish::Add(new) if new.id == conflict.resource));
+    let new = after.resource(&conflict.resource).filter(|_| is_added);
+    let is_guest = || new.is_some_and(|it| after.meta(it, "remote-node").is_some());
+    match conflict.finding {
+        Finding::NodeNameTaken { by, .. } => is_guest() && by != Holder::ClusterNode,
+        Finding::SharedAddress { .. } => {
+            is_guest() || new.is_some_and(|it| after.parameter(it, "server").is_some())
+        }
+        Finding::UnreachableInBundle { .. } => new.is_some(),
+        _ => !conflict.is_implied,
+    }
 }
 
 /// Refuses an edit that would overwrite another one.

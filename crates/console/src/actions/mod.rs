@@ -137,8 +137,7 @@ fn configure(
             checks::definitions(&previous, &after)?;
         }
     }
-    let is_undo = wishes.iter().all(|wish| matches!(wish, Wish::Undo { .. }));
-    let found = checks::result(cluster, &scene.configuration, &after, is_undo)?;
+    let found = checks::result(cluster, &scene.configuration, &after, wishes)?;
     notes.retain(|note| !found.contains(note));
     notes.extend(found);
     let expect = target.is_shared().then(|| scene.live.as_ref().map(|live| live.version)).flatten();

@@ -82,10 +82,10 @@ pub fn check(
 impl Context<'_> {
     fn object(&self, checker: &Checker<'_>, object: &Listed) -> Vec<Message> {
         match object.kind.as_str() {
-            "primitive" | "rsc_template" | "clone" | "ms" => {
+            "primitive" | "rsc_template" => {
                 [settings::meta(self, object), primitives::check(self, checker, object)].concat()
             }
-            "group" => settings::meta(self, object),
+            "group" | "clone" | "ms" => settings::meta(self, object),
             "location" => references::location(self, object),
             "colocation" | "order" | "rsc_ticket" => references::resources(self, object),
             "fencing_topology" => references::topology(self, object),

@@ -30,6 +30,8 @@ pub fn severity(finding: &Finding) -> Severity {
         | NeedsOcf { .. }
         | NoPromoteAction { is_certain: true, .. }
         | LastFenceDevice { .. }
+        | NodeNameTaken { .. }
+        | SharedAddress { .. }
         | UnreachableInBundle { .. }
         | NotPromotable { .. } => Severity::Warning,
         EmptyParameter { .. }
@@ -47,7 +49,7 @@ pub fn severity(finding: &Finding) -> Severity {
     }
 }
 
-/// Checks a primitive, template or clone.
+/// Checks a primitive or template.
 pub(super) fn check(context: &Context<'_>, checker: &Checker<'_>, object: &Listed) -> Vec<Message> {
     if let Some(name) =
         context.attribute(object.element, "template").filter(|it| !context.by_id.contains_key(it))

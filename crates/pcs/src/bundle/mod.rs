@@ -106,9 +106,7 @@ impl Wanted {
             self.ports.iter().for_each(|port| add_port(configuration, element, &id, port));
         }
         self.storage.iter().for_each(|storage| add_storage(configuration, bundle, &id, storage));
-        if !self.meta.is_empty() {
-            configuration.set_meta(bundle, &self.meta);
-        }
+        configuration.add_set(bundle, "meta_attributes", &self.meta);
         disable(configuration, bundle, options);
     }
 }
@@ -270,7 +268,6 @@ impl Update {
             checks.container(&self.wanted.container, told);
             self.refuse_both_names(configuration, present, told);
         }
-        self.refuse_unreachable(configuration, bundle, force, told);
         checks.network(&self.wanted.network, told);
         checks.is_update = false;
         self.wanted.ports.iter().for_each(|port| checks.port(port, told));
@@ -300,33 +297,6 @@ impl Update {
                     "Cannot set container option '{wanted}' because container option '{other}' is already set"
                 ));
             }
-        }
-    }
-
-    /// The cluster must be able to reach what runs inside.
-    fn refuse_unreachable(
-        &self,
-        configuration: &Configuration,
-        bundle: NodeId,
-        force: bool,
-        told: &mut Told,
-    ) {
-        let (Some(network), Some(inner)) =
-            (configuration.child(bundle, "network"), configuration.child(bundle, "primitive"))
-        else {
-            return;
-        };
-        let names = ["control-port", "ip-range-start"];
-        let before = names.iter().any(|name| !configuration.attribute(network, name).is_empty());
-        let after = |name: &&str| match value(&self.wanted.network, name) {
-            Some(value) => !value.is_empty(),
-            None => !configuration.attribute(network, name).is_empty(),
-        };
-        if before && !names.iter().any(after) {
-            let (inner, bundle) = (configuration.id(inner), configuration.id(bundle));
-            told.object_unless(force, format!(
-                "Resource '{inner}' will not be accessible by the cluster inside bundle '{bundle}', at least one of bundle options 'control-port' or 'ip-range-start' has to be specified"
-            ));
         }
     }
 

@@ -12,6 +12,7 @@ use change::Configuration;
 
 use super::recreate::Part;
 use super::resource::{self as resources, Family};
+use super::wording::Told;
 use super::words::Result;
 use super::{Context, live, print_lines, print_told, recreate, show};
 
@@ -26,11 +27,12 @@ pub(crate) fn renamed(now: &str, run: impl FnOnce() -> Result<ExitCode>) -> Resu
 /// What several groups of commands share.
 impl Context<'_> {
     pub(crate) fn delete_resources(&self, ids: &[String], family: Family) -> Result<ExitCode> {
-        self.keep_means(ids)?;
         let mut session = self.session()?;
         if session.is_live() {
             // what cannot be deleted is not stopped for it
-            resources::delete(&mut Configuration::new(session.cib()?), ids, family)?;
+            let tried =
+                |cib: &mut Configuration| resources::delete(cib, ids, family).map(|_| Told::default());
+            print_told(&self.checked(tried, &mut Configuration::new(session.cib()?), true)?);
             live::stop_before_delete(&mut session, ids, self.options.force)?;
         }
         let told = session

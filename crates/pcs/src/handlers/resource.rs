@@ -12,8 +12,7 @@ use crate::resource::{self, Family};
 use crate::wording::Told;
 use crate::words::{Failure, Result};
 use crate::{
-    Context, bundle, defaults, disable, live, print_lines, print_told, property, relations, show, stonith,
-    strs,
+    Context, bundle, defaults, disable, live, print_lines, print_told, property, relations, show, strs,
 };
 
 impl Context<'_> {
@@ -27,9 +26,6 @@ impl Context<'_> {
     }
 
     pub(crate) fn set_enabled(&self, ids: &[String], enabled: bool, family: Family) -> Result<ExitCode> {
-        if !enabled {
-            self.keep_means(ids)?;
-        }
         self.change_running(&strs(ids), Some(enabled), |cib| resource::set_enabled(cib, ids, enabled, family))
     }
 
@@ -75,7 +71,6 @@ impl Context<'_> {
         if wanted.simulate {
             return print_lines(&wanted.simulation(&mut self.session()?, ids)?);
         }
-        self.keep_means(ids)?;
         self.change_running(&strs(ids), Some(false), |configuration| wanted.disable(configuration, ids))
     }
 
@@ -201,14 +196,6 @@ impl Context<'_> {
             return Err(format!("No agents found for {family}").into());
         }
         print_lines(&names)
-    }
-
-    /// On a file nothing is at stake yet.
-    pub(super) fn keep_means(&self, going: &[String]) -> Result<()> {
-        match self.session()?.is_live() {
-            true => stonith::leaves_means(&self.configuration()?, going, self.options.force),
-            false => Ok(()),
-        }
     }
 
     pub(crate) fn list_agents(&self, filter: Option<&str>, fence_devices: bool) -> Result<ExitCode> {

@@ -11,11 +11,14 @@ use crate::given::not_found;
 use crate::wording::{Told, quoted, unknown_names};
 use crate::words::Result;
 
-fn severity(finding: &Finding) -> Severity {
+pub(super) fn severity(finding: &Finding) -> Severity {
     use Finding::*;
     match finding {
         UnknownParameter { allowed, .. } if allowed.is_empty() => Severity::Ignored,
+        LastFenceDevice { is_implied: true, .. } => Severity::Warning,
         EmptyParameter { .. }
+        | NodeNameTaken { .. }
+        | SharedAddress { .. }
         | UnknownOptions { .. }
         | UnlistedValue { .. }
         | TwoDelays
@@ -59,6 +62,8 @@ pub enum Command<'a> {
     Clone(&'a str),
     Unclone,
     Move,
+    /// Any other, of which only the result is checked.
+    Other,
 }
 
 /// One command with its review.
@@ -95,6 +100,14 @@ impl<'a> Edit<'a> {
             let (severity, first) = &run[0];
             let texts = match (first, self.command) {
                 (Note::ConstraintRemoved { .. }, _) => continue,
+                (
+                    Note::Finding {
+                        finding:
+                            Finding::NodeNameTaken { name, .. } | Finding::SharedAddress { address: name, .. },
+                        ..
+                    },
+                    _,
+                ) if *severity != Severity::Warning => vec![format!("'{name}' already exists")],
                 (_, Command::Create(family) | Command::Update(family))
                     if are_listed_together(first, first) =>
                 {
@@ -103,6 +116,10 @@ impl<'a> Edit<'a> {
                 _ => vec![self.note(configuration, first)],
             };
             for text in texts {
+                // a guest's name is often its address too
+                if told.stderr.last().is_some_and(|last| last.strip_prefix("Error: ") == Some(&text)) {
+                    continue;
+                }
                 match (severity, finding(first)) {
                     (Severity::Warning, Some(Finding::SimilarOperation { .. })) => {}
                     (Severity::Error, _) | (_, Some(Finding::SimilarOperation { .. })) => told.object(text),
@@ -125,7 +142,9 @@ impl<'a> Edit<'a> {
         match (self.command, last) {
             (Command::Create(_), Note::IdTaken { kind, .. } | Note::BadId { kind, .. }) => !is_own(kind),
             (Command::Create(_), Note::NoSuchResource { .. } | Note::BundleOccupied { .. }) => false,
-            (command, _) => matches!(command, Command::Create(_) | Command::Group | Command::Move),
+            (command, _) => {
+                matches!(command, Command::Create(_) | Command::Group | Command::Move | Command::Other)
+            }
         }
     }
 
@@ -187,7 +206,7 @@ impl<'a> Edit<'a> {
         use Finding::*;
         let owner = match self.command {
             Command::Clone(group) if group != id => format!(" of resource '{id}' in group '{group}'"),
-            Command::Clone(_) => format!(" of resource '{id}'"),
+            Command::Clone(_) | Command::Other => format!(" of resource '{id}'"),
             _ => String::new(),
         };
         let unfit = |option, agent| {
@@ -267,6 +286,7 @@ impl<'a> Edit<'a> {
                 ),
                 _ => "cannot move cloned resources".into(),
             },
+            NodeNameTaken { .. } | SharedAddress { .. } => format!("{id}: {finding}"),
             _ => finding.to_string(),
         }
     }

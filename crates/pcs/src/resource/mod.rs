@@ -7,6 +7,7 @@ mod edit;
 mod family;
 mod groups;
 mod op;
+mod outcome;
 mod update;
 
 pub use agent::{agent_named, with_tracing, without_metadata};
@@ -16,4 +17,5 @@ pub use edit::{Command, Edit};
 pub use family::{ACCEPTS_DEVICE, Family};
 pub use groups::{group_add, group_list, group_remove};
 pub use op::operation;
+pub use outcome::Origin;
 pub use update::{delete, meta, set_enabled, set_managed, update};

@@ -55,6 +55,12 @@ fn update_primitive(
     told: &mut Told,
 ) -> Result<()> {
     let (parameters, parts) = sections(words, &["op", "meta"]);
+    let agent = configuration.agent(resource);
+    let parameters = match parameters {
+        // as in `create`; the agent cannot be changed
+        [first, rest @ ..] if *first == agent.to_string() || *first == agent.kind => rest,
+        all => all,
+    };
     let given = pairs_as_given(parameters)?;
     let family = if configuration.is_fence_device(resource) { Family::Stonith } else { family };
     let mut edit = Edit::new(Command::Update(family), options.force).with_agents(catalog);
@@ -66,11 +72,6 @@ fn update_primitive(
         &mut edit.review,
     );
     edit.report(configuration, told)?;
-    let server = change::value_of(&given, "server").filter(|_| configuration.agent(resource).is_connection());
-    if let Some(server) = server.filter(|it| configuration.has_remote_address(it, Some(resource))) {
-        told.object_unless(options.force, format!("'{server}' already exists"));
-        told.passed()?;
-    }
     configuration.put_values(resource, "instance_attributes", Place::Last, &given);
     for (keyword, words) in parts {
         match keyword {
@@ -97,17 +98,6 @@ fn refuse_guest(
     let mut changed = values.to_vec();
     changed.retain(|(name, value)| configuration.meta(resource, name).as_ref() != Some(value));
     refuse_remote("", &changed, force, told)?;
-    let is_guest = change::value_of(values, "remote-node").is_some()
-        || configuration.meta(resource, "remote-node").is_some();
-    for (name, value) in
-        changed.iter().filter(|(name, _)| is_guest && matches!(&**name, "remote-node" | "remote-addr"))
-    {
-        if configuration.has_remote_address(value, Some(resource))
-            || name == "remote-node" && configuration.defines(value)
-        {
-            told.object(format!("'{value}' already exists"));
-        }
-    }
     let ends = values.iter().any(|(name, value)| name == "remote-node" && value.is_empty());
     if ends && configuration.meta(resource, "remote-node").is_some() {
         let instead = "use 'pcs cluster node remove-guest'";

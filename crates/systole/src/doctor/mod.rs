@@ -212,7 +212,7 @@ fn mistakes(configuration: &Configuration) -> Vec<Finding> {
         command: "crm_verify -LVV".to_owned(),
         risk: Risk::Safe,
     };
-    errors.chain(typos).map(finding).collect()
+    errors.chain(typos).chain(commands::conflicts::warnings(None, configuration)).map(finding).collect()
 }
 
 fn print(it: &Finding) {

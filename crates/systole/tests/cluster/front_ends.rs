@@ -63,6 +63,22 @@ const CASES: &[Case] = &[
         verdicts: [Refused, Warned, Warned, Refused],
     },
     Case {
+        pcs: "resource meta ip remote-node=node1 --force",
+        text: "primitive ip ocf:sample:full params address=a op monitor interval=25s meta remote-node=node1",
+        wish: r#"{"do":"set","of":"meta","id":"ip","values":[["remote-node","node1"]]}"#,
+        result: "//nvpair[@name='remote-node']",
+        reason: "name of a cluster node",
+        verdicts: [Warned, Warned, Warned, Warned],
+    },
+    Case {
+        pcs: "resource meta power target-role=Stopped",
+        text: "primitive power stonith:fence_sample params ip=pdu port=1 meta target-role=Stopped",
+        wish: r#"{"do":"set","of":"meta","id":"power","values":[["target-role","Stopped"]]}"#,
+        result: "//nvpair[@value='Stopped']",
+        reason: "fence",
+        verdicts: [Warned, Accepted, Warned, Refused],
+    },
+    Case {
         pcs: "resource create x ocf:sample:full",
         text: "primitive x ocf:sample:full",
         wish: r#"{"do":"add","id":"x","agent":"ocf:sample:full"}"#,
@@ -245,4 +261,30 @@ fn the_console_covers_members_and_warns_of_a_lost_guard() {
     let (_, notes) = console.edit(r#"{"do":"remove","id":"drbd-fence-g"}"#);
     assert_eq!(notes.matches("risk of data loss: location constraint drbd-fence-g").count(), 1, "{notes}");
     assert!(!host.cib().contains("drbd-fence-g"));
+}
+
+#[test]
+fn pcs_removes_the_last_fence_device_only_by_force() {
+    let host = Host::start(CONFIGURATION);
+    let device = |id| format!("<primitive id='{id}' class='stonith' type='fence_sample'/>");
+    let setup =
+        format!("cibadmin -C -o resources -X \"<resources>{}{}</resources>\"", device("a"), device("b"));
+    says(&run(&host, &setup), 0, "");
+    let refusal = "no enabled means to fence";
+    for command in ["stonith delete a b", "stonith disable a b", "resource safe-disable a b"] {
+        says(&run(&host, &format!("pcs {command} 2>&1")), 1, refusal);
+    }
+    says(&run(&host, "pcs stonith disable a && pcs resource group add g b"), 0, "");
+    says(&run(&host, "pcs resource disable g 2>&1"), 0, refusal);
+    says(&run(&host, "pcs resource enable g && pcs stonith disable b --force 2>&1"), 0, refusal);
+}
+
+#[test]
+fn a_conflict_is_reported_by_the_change_that_causes_it_and_later_by_doctor() {
+    let host = Host::start(CONFIGURATION);
+    let conflict = "'node1' is also the name of a cluster node";
+    says(&run(&host, "crm_resource -r A --meta -p remote-node -v node1 2>&1"), 0, conflict);
+    let later = run(&host, "pcs resource meta A priority=1");
+    assert_eq!((later.code, later.err.contains(conflict)), (0, false), "{}", later.err);
+    says(&run(&host, "systole doctor | grep '^.41'"), 0, conflict);
 }

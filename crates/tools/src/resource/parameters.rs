@@ -132,7 +132,7 @@ fn request(call: &mut Call<'_>, operation: CibOperation, xml: String) -> Result<
     change.section = Some("resources".to_owned());
     change.xml = Some(xml);
     change.client = "crm_resource".to_owned();
-    call.session.change_and_tell(&change)
+    call.session.checking(|session| session.change_and_tell(&change))
 }
 
 /// A pair of a set.
