@@ -237,6 +237,9 @@ pub struct Agents {
     pub environment: BTreeMap<String, String>,
     /// What starts and stops units.
     pub systemd: Systemd,
+    /// The agents' working directory, where they and their services may dump core (rule 4.2.1). Without one they inherit the
+    /// caller's directory and limit.
+    pub core_directory: Option<std::path::PathBuf>,
 }
 
 #[cfg(test)]

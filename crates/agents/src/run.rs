@@ -2,8 +2,9 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
-use std::ffi::OsString;
+use std::ffi::{CString, OsString};
 use std::io::ErrorKind;
+use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -256,6 +257,7 @@ impl Agents {
         spec.input = Some(lines.into_bytes());
         // rule 4.7.8: else the agents' library brings its own short time limits
         spec.environment.set("PCMK_service", "pacemaker-fenced");
+        spec.environment.set("OCF_OUTPUT_FORMAT", "log");
         Ok(spec)
     }
 
@@ -288,6 +290,8 @@ impl Agents {
         self.environment.iter().for_each(|(name, value)| environment.set(name, value));
         environment.set("LC_ALL", "C");
         environment.umask = Some(UMASK);
+        environment.core_directory =
+            self.core_directory.as_ref().and_then(|path| CString::new(path.as_os_str().as_bytes()).ok());
         Spec { program, arguments, environment, input: None, timeout, spare_group, identity: None }
     }
 

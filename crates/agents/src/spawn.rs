@@ -47,6 +47,8 @@ pub struct Environment {
     entries: Vec<Entry>,
     /// The child's umask, if it is not the daemon's.
     pub(crate) umask: Option<Mode>,
+    /// The child's working directory. If it can enter that, it may dump core there.
+    pub(crate) core_directory: Option<CString>,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -161,20 +163,30 @@ pub fn or_with_shell(
     }
 }
 
-/// The limits that a child does not inherit from the daemon.
-#[derive(Clone, Copy)]
+/// The limits and other properties that a child does not inherit from the daemon.
 struct Limits {
     umask: Option<Mode>,
+    core_directory: Option<CString>,
     open_files: Option<Rlimit>,
 }
 
 impl Limits {
     fn of(environment: &Environment) -> Limits {
-        Limits { umask: environment.umask, open_files: ORIGINAL_FILE_LIMIT.get().copied() }
+        Limits {
+            umask: environment.umask,
+            core_directory: environment.core_directory.clone(),
+            open_files: ORIGINAL_FILE_LIMIT.get().copied(),
+        }
     }
 
     /// Runs in the child, and makes only system calls.
-    fn apply(self) {
+    fn apply(&self) {
+        reset_signals();
+        if self.core_directory.as_deref().is_some_and(|directory| rustix::process::chdir(directory).is_ok()) {
+            let maximum = rustix::process::getrlimit(Resource::Core).maximum;
+            // raising the soft limit up to the hard one cannot fail
+            let _ = rustix::process::setrlimit(Resource::Core, Rlimit { current: maximum, maximum });
+        }
         if let Some(mask) = self.umask {
             rustix::process::umask(mask);
         }
@@ -182,6 +194,17 @@ impl Limits {
             // it fails only if the daemon's hard limit was lowered from outside, and the agent must run then too
             let _ = rustix::process::setrlimit(Resource::Nofile, limit);
         }
+    }
+}
+
+/// Rust programs ignore SIGPIPE, and `nohup` and `posix_spawn` have more signals ignored: a shell could not even trap those.
+fn reset_signals() {
+    // larger than the kernel's `sigaction`, in which zeros mean the default action
+    let default = [0_u64; 8];
+    let set_bytes = (libc::SIGRTMAX() as usize).div_ceil(8);
+    for signal in 1..=libc::SIGRTMAX() {
+        // SAFETY: the kernel only reads `default`. The C library's wrapper would refuse the signals that it reserves.
+        unsafe { libc::syscall(libc::SYS_rt_sigaction, signal, default.as_ptr(), 0_usize, set_bytes) };
     }
 }
 
@@ -236,10 +259,6 @@ impl Launch<'_> {
         let mut none = MaybeUninit::uninit();
         // SAFETY: these calls are async-signal-safe; the texts end with NUL and the lists with a null pointer
         unsafe {
-            // Rust programs ignore SIGPIPE, and `nohup` has more ignored: a shell could not even trap those
-            for signal in 1..=libc::SIGRTMAX() {
-                libc::signal(signal, libc::SIG_DFL);
-            }
             let redirected =
                 self.files.into_iter().zip(0..).all(|(file, number)| libc::dup2(file, number) >= 0);
             if !redirected || libc::setpgid(0, 0) != 0 {

@@ -199,6 +199,27 @@ fn rule_4_2_1_agents_get_pacemakers_umask_and_the_original_limit_of_open_files()
     }
 }
 
+#[test]
+fn rule_4_2_1_agents_may_dump_core_only_in_the_directory_for_that() {
+    use rustix::process::{Resource, Rlimit, getegid, geteuid, getrlimit, setrlimit};
+    setrlimit(Resource::Core, Rlimit { current: Some(0), ..getrlimit(Resource::Core) }).unwrap();
+    let mut host = Host::new();
+    fs::create_dir(host.path("cores")).unwrap();
+    let script = "pwd -P; [ $(ulimit -Sc) = $(ulimit -Hc) ] && echo raised; grep SigIgn /proc/self/status\n";
+    host.agents.core_directory = Some(host.path("cores"));
+    let expected =
+        format!("{}\nraised\nSigIgn:\t{:016}\n", host.path("cores").canonicalize().unwrap().display(), 0);
+    for identity in [None, Some((geteuid().as_raw(), getegid().as_raw()))] {
+        for (name, outcome) in run_every_kind(&host, script, identity) {
+            assert_eq!(outcome.stdout, expected, "{name}: {outcome:?}");
+        }
+    }
+    host.agents.core_directory = Some(host.path("missing"));
+    for (name, outcome) in run_every_kind(&host, "ulimit -Sc\n", None) {
+        assert_eq!(outcome.stdout, "0\n", "{name}: {outcome:?}");
+    }
+}
+
 /// Agents get the limit that the daemon was started with, and Pacemaker's units leave it at systemd's default.
 #[test]
 fn rule_4_2_1_the_units_set_no_limit_of_open_files() {

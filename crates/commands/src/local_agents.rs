@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use agents::metadata::MetadataError;
-use agents::{Agent, Agents, Class, Control, Run, SearchPath, Systemd};
+use agents::{Agent, Agents, Class, Control, Run, SearchPath};
 
 use change::catalog::{AdvertisedAction, AgentMetadata, AgentName, Catalog, NoMetadata, Parameter};
 
@@ -50,7 +50,7 @@ impl LocalAgents {
         if let Ok(binary) = platform::program::path() {
             environment.insert("SYSTOLE_BINARY".to_owned(), binary.to_string_lossy().into_owned());
         }
-        let installed = Agents { search: SearchPath::installed(), environment, systemd: Systemd::default() };
+        let installed = Agents { search: SearchPath::installed(), environment, ..Agents::default() };
         LocalAgents { installed, all: OnceCell::new(), runtime }
     }
 
@@ -60,7 +60,7 @@ impl LocalAgents {
             let search =
                 own.as_ref().map_or_else(SearchPath::installed, |own| SearchPath::with_own(own.path()));
             let environment = self.installed.environment.clone();
-            (Agents { search, environment, systemd: Systemd::default() }, own)
+            (Agents { search, environment, ..Agents::default() }, own)
         };
         &self.all.get_or_init(unpack).0
     }

@@ -71,6 +71,7 @@ impl Admitted {
         let stamp = timestamp(timestamp_format, *at);
         // the administrator's own settings go last
         environment.splice(0..0, stamp.map(|text| ("CRM_alert_timestamp".to_owned(), text)));
+        environment.splice(0..0, under_old_names(&environment));
         let identity = match rustix::process::geteuid().is_root() {
             true => match Users::now().ids(CLUSTER_USER) {
                 Some(identity) => Some(identity),
@@ -91,6 +92,14 @@ impl Admitted {
             tracing::warn!(alert, path, status = ?outcome.status, code, reason, stderr, "alert agent failed");
         }
     }
+}
+
+/// The `CRM_alert_*` variables as `CRM_notify_*`, which Pacemaker 2 sets too and scripts written for ClusterMon read.
+fn under_old_names(environment: &[(String, String)]) -> Vec<(String, String)> {
+    let renamed = |(name, value): &(String, String)| {
+        Some((format!("CRM_notify_{}", name.strip_prefix("CRM_alert_")?), value.clone()))
+    };
+    environment.iter().filter_map(renamed).collect()
 }
 
 /// A moment in the form of `strftime`, in this host's time zone, with `%xN` for `x` digits of the fraction of a
@@ -144,6 +153,12 @@ mod tests {
         }
         assert_eq!(timestamp("%s.%3N", 1_700_000_000_012).as_deref(), Some("1700000000.012"));
         assert_eq!(timestamp("", 0), None);
+    }
+
+    #[test]
+    fn rule_4_11_4_variables_are_also_set_under_their_old_names() {
+        let pair = |name: &str| (name.to_owned(), "a".to_owned());
+        assert_eq!(under_old_names(&[pair("CRM_alert_node"), pair("own")]), [pair("CRM_notify_node")]);
     }
 
     #[test]

@@ -94,6 +94,7 @@ fn logging(log: &Log, given: impl Fn(&str) -> Option<String>) -> Vec<(&'static s
     let debug_number = u8::from(debug).to_string();
     let mut variables = vec![
         ("PCMK_logfacility", facility.clone()),
+        ("HA_logfacility", facility.clone()),
         ("PCMK_debug", debug_number.clone()),
         ("HA_debug", debug_number),
     ];
@@ -118,6 +119,12 @@ pub(crate) fn agents(paths: &Paths, log: &Log) -> Agents {
             ("PCMK_service", EXECUTOR.to_owned()),
             ("PCMK_cluster_type", "corosync".to_owned()),
             ("HA_cluster_type", "corosync".to_owned()),
+            ("PCMK_quorum_type", "corosync".to_owned()),
+            ("HA_quorum_type", "corosync".to_owned()),
+            ("PCMK_mcp", "true".to_owned()),
+            ("HA_mcp", "true".to_owned()),
+            ("PCMK_watchdog", (!platform::watchdog::sbd::processes().is_empty()).to_string()),
+            ("OCF_OUTPUT_FORMAT", "text".to_owned()),
             ("SYSTOLE_SOCKET", paths.socket.display().to_string()),
             (STATE_VARIABLE, paths.state.display().to_string()),
         ]
@@ -136,7 +143,12 @@ pub(crate) fn agents(paths: &Paths, log: &Log) -> Agents {
         let given = std::env::var(name).ok().filter(|value| !paths.shared && !value.is_empty());
         environment.insert(name.into(), given.unwrap_or_else(|| default.display().to_string()));
     }
-    Agents { search, environment, systemd: Systemd::default() }
+    Agents {
+        search,
+        environment,
+        systemd: Systemd::default(),
+        core_directory: paths.cores().map(Path::to_owned),
+    }
 }
 
 #[cfg(test)]
@@ -154,19 +166,22 @@ mod tests {
         };
         assert_eq!(
             told(Log::Stderr, &[]),
-            "HA_LOGFACILITY=daemon HA_debug=0 PCMK_debug=0 PCMK_logfacility=daemon"
+            "HA_LOGFACILITY=daemon HA_debug=0 HA_logfacility=daemon PCMK_debug=0 PCMK_logfacility=daemon"
         );
         assert_eq!(
             told(Log::File("/a".into()), &[("logfacility", "local1"), ("logfile", "/b"), ("debug", "yes")]),
-            "HA_DEBUGLOG=/a HA_LOGFACILITY=local1 HA_LOGFILE=/a HA_debug=1 PCMK_debug=1 PCMK_logfacility=local1"
+            "HA_DEBUGLOG=/a HA_LOGFACILITY=local1 HA_LOGFILE=/a HA_debug=1 HA_logfacility=local1 PCMK_debug=1 PCMK_logfacility=local1"
         );
         let quiet =
             [("logfacility", "none"), ("logfile", "none"), ("debug", "pacemaker-fenced,pacemaker-execd")];
-        assert_eq!(told(Log::Stderr, &quiet), "HA_debug=1 PCMK_debug=1 PCMK_logfacility=none");
+        assert_eq!(
+            told(Log::Stderr, &quiet),
+            "HA_debug=1 HA_logfacility=none PCMK_debug=1 PCMK_logfacility=none"
+        );
         let other = [("logfile", "/b"), ("debug", "pacemaker-fenced")];
         assert_eq!(
             told(Log::Stderr, &other),
-            "HA_LOGFACILITY=daemon HA_LOGFILE=/b HA_debug=0 PCMK_debug=0 PCMK_logfacility=daemon"
+            "HA_LOGFACILITY=daemon HA_LOGFILE=/b HA_debug=0 HA_logfacility=daemon PCMK_debug=0 PCMK_logfacility=daemon"
         );
     }
 

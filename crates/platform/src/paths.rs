@@ -92,11 +92,17 @@ impl Paths {
 
     /// Directories that only agents and scripts use. They expect them because Pacemaker creates them (rule 4.3.3).
     pub fn expected_by_agents(&self) -> Vec<&Path> {
-        let installed =
-            ["/run/crm", "/var/lib/pacemaker", "/var/lib/pacemaker/blackbox", "/var/lib/pacemaker/cores"];
+        let installed = ["/run/crm", "/var/lib/pacemaker", "/var/lib/pacemaker/blackbox", CORES];
         if self.shared { Vec::new() } else { installed.map(Path::new).to_vec() }
     }
+
+    /// The agents' working directory, which receives their core dumps; none for nodes that share a machine.
+    pub fn cores(&self) -> Option<&Path> {
+        (!self.shared).then_some(Path::new(CORES))
+    }
 }
+
+const CORES: &str = "/var/lib/pacemaker/cores";
 
 /// The permissions of a directory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
