@@ -28,10 +28,20 @@ fn ignored(element: Element<'_>) -> Option<(&str, &'static str)> {
         ("cluster_property_set", _, "cluster-ipc-limit") => (name, "the queues have fixed limits"),
         ("cluster_property_set", _, "remove-after-stop")
         | ("meta_attributes", _, "restart-type" | "can_fail" | "role_after_failure") => (name, REMOVED),
+        ("instance_attributes", _, "action") if is_ignored_fence_action(element) => {
+            (name, "use pcmk_off_action and pcmk_reboot_action")
+        }
         ("rsc_colocation" | "rsc_order", "lifetime", _) => ("lifetime", "the constraint always applies"),
         (_, "date_spec", _) if element.attr("moon").is_some() => ("moon", REMOVED),
         (_, "rkt", _) => ("rkt", "the bundle cannot run; use podman or docker"),
         _ if element.attr("class") == Some("upstart") => ("the class upstart", "the resource cannot run"),
         _ => return None,
     })
+}
+
+/// Whether a pair `action` belongs to a fence device and has a value that Pacemaker 2 sends in place of `off` and `reboot`.
+fn is_ignored_fence_action(pair: Element<'_>) -> bool {
+    let resource = pair.parent().and_then(Element::parent);
+    resource.is_some_and(|it| it.attr("class") == Some("stonith"))
+        && !matches!(pair.attr("value"), None | Some("" | "off" | "reboot"))
 }

@@ -153,7 +153,10 @@ impl Device {
 /// The word that a device with these parameters is sent for an action (rule 4.7.2).
 #[must_use]
 pub fn word<'a>(parameters: &'a BTreeMap<String, String>, action: &'a str) -> &'a str {
-    parameters.get(&format!("pcmk_{action}_action")).map_or(action, String::as_str)
+    // Pacemaker 2 passes on other words too, but `action=status` would then count as a successful fencing
+    let stays_off = action == "reboot" && parameters.get("action").is_some_and(|word| word == "off");
+    let usual = if stays_off { "off" } else { action };
+    parameters.get(&format!("pcmk_{action}_action")).map_or(usual, String::as_str)
 }
 
 /// How often a device with these parameters tries an action in all (rule 4.7.6).
@@ -335,6 +338,18 @@ mod tests {
         let lines = agent_input("reboot", &device.parameters, Some(("a", Some(("port", "7")))));
         let lines: Vec<String> = lines.iter().map(|(name, value)| format!("{name}={value}")).collect();
         assert_eq!(lines, ["action=reboot", "nodename=a", "port=7", "ipaddr=10.0.0.1"]);
+    }
+
+    #[test]
+    fn rule_4_7_2_the_parameter_action_can_only_turn_a_reboot_into_off() {
+        let words = |parameters: &[(&str, &str)]| {
+            ["reboot", "off", "on"].map(|action| device(parameters).word(action).to_owned())
+        };
+        assert_eq!(words(&[("action", "off")]), ["off", "off", "on"]);
+        assert_eq!(words(&[("action", "off"), ("pcmk_reboot_action", "cycle")]), ["cycle", "off", "on"]);
+        for ignored in ["reboot", "status", ""] {
+            assert_eq!(words(&[("action", ignored)]), ["reboot", "off", "on"]);
+        }
     }
 
     #[test]

@@ -39,7 +39,9 @@ fn assess() -> Result<u8, String> {
     ];
     println!(
         "\nNothing was changed. Not checked: other hosts, programs that are not running, and monitoring that reads\n\
-         Pacemaker's log or process names. docs/differences.md lists what differs in every cluster."
+         Pacemaker's log or process names. Check scripts that split the output of 'crm_attribute --query' at single\n\
+         spaces: as in Pacemaker 3, one space follows the scope, not two.\n\
+         docs/differences.md lists what differs in every cluster."
     );
     Ok(codes.into_iter().max().unwrap_or(0))
 }

@@ -6,7 +6,8 @@ use crate::host::{Tools, answer};
 const CIB: &str = "<cib validate-with='pacemaker-3.9' admin_epoch='0' epoch='1' num_updates='0' have-quorum='1' remote-tls-port='9'>
 <configuration><crm_config><cluster_property_set id='o'><nvpair id='f' name='stonith-enabled' value='false'/>
 <nvpair id='e' name='election-timeout' value='5s'/></cluster_property_set></crm_config><nodes><node id='1' uname='n1'/></nodes>
-<resources><primitive id='A' class='lsb' type='a'/></resources><constraints/></configuration>
+<resources><primitive id='A' class='lsb' type='a'/><primitive id='F' class='stonith' type='fence_x'>
+<instance_attributes id='i'><nvpair id='a' name='action' value='status'/></instance_attributes></primitive></resources><constraints/></configuration>
 <status><node_state id='1' uname='n1' in_ccm='true' crmd='online' join='member' expected='member'/></status></cib>";
 
 #[test]
@@ -15,6 +16,7 @@ fn settings_without_effect_and_other_plans_are_named() {
     tools.write("cib.xml", CIB);
     let run = |line: &str| answer(tools.command(line));
     says(&run("SYSTOLE_HINTS= crm_verify -x cib.xml"), 0, "warning: remote-tls-port has no effect");
+    says(&run("crm_verify -x cib.xml"), 0, "action in 'a' has no effect: use pcmk_off_action");
     let assess =
         format!("PATH=$PWD:$PATH CIB_file=cib.xml '{}' adopt --assess", env!("CARGO_BIN_EXE_systole"));
     says(&run(&assess), 2, "nothing to compare with");
