@@ -110,6 +110,15 @@ impl Given {
         self.options.iter().rev().find(|(name, _)| *name == long)?.1.as_deref()
     }
 
+    /// The same command line with another value for an option.
+    #[must_use]
+    pub fn with_value(&self, long: &'static str, value: &str) -> Given {
+        let mut changed = self.clone();
+        changed.options.retain(|(name, _)| *name != long);
+        changed.options.push((long, Some(value.to_owned())));
+        changed
+    }
+
     /// The given ones of several options with their values, in order.
     pub fn sequence<'g>(&'g self, longs: &'g [&str]) -> impl Iterator<Item = (&'static str, &'g str)> + 'g {
         let asked = self.options.iter().filter(move |(name, _)| longs.contains(name));

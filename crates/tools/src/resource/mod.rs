@@ -235,7 +235,9 @@ fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
         local if is_agent => return agents::run_here(local, given, None, out),
         _ => {}
     }
-    let mut call = Call::open(given, !TAKES_ANY.contains(&command), out)?;
+    let call = Call::open(given, !TAKES_ANY.contains(&command), out)?;
+    let respelled = call.node_as_known()?.map(|node| given.with_value("node", node));
+    let mut call = Call { given: respelled.as_ref().unwrap_or(given), ..call };
     match command {
         "list" => queries::list(&call, out),
         "list-raw" => queries::list_raw(&call, out),
@@ -292,15 +294,19 @@ impl<'g> Call<'g> {
         commands::files::tell_if_unchecked(&document);
         let outlook = Outlook::of(&document)?;
         let call = Call { given, session, document, outlook };
-        let unknown_node =
-            |node: &&str| !call.status().nodes.iter().any(|known| known.name.eq_ignore_ascii_case(node));
-        if let Some(node) = given.value("node").filter(unknown_node) {
-            return Err(Problem::new(NO_SUCH, format!("Node '{node}' not found")));
-        }
+        call.node_as_known()?;
         if let Some(id) = given.value("resource").filter(|id| finds_resource && !call.is_known(id)) {
             return Err(Problem::new(NO_SUCH, format!("Resource '{id}' not found")));
         }
         Ok(call)
+    }
+
+    /// The node of `--node` as the cluster spells it: case does not matter.
+    fn node_as_known(&self) -> Result<Option<&str>, Problem> {
+        let Some(node) = self.given.value("node") else { return Ok(None) };
+        let names = self.status().nodes.iter().map(|known| known.name.as_str());
+        let known = names.filter(|name| name.eq_ignore_ascii_case(node)).max_by_key(|name| *name == node);
+        known.map(Some).ok_or_else(|| Problem::new(NO_SUCH, format!("Node '{node}' not found")))
     }
 
     fn status(&self) -> &Status {

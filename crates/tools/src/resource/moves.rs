@@ -252,14 +252,15 @@ fn locations(document: &xml::Document) -> impl Iterator<Item = xml::Element<'_>>
 /// Takes out what `--move` made for a node, and with `bans` what `--ban` did. With `force` the node does not matter
 /// to a preference.
 fn clear_on(call: &mut Call<'_>, id: &str, node: &str, bans: bool, force: bool) -> Result<(), Problem> {
-    let [prefer, ban] = [Way::Prefer, Way::Ban].map(|way| way.id(id, node));
+    let (prefer, ban) = (Way::Prefer.id(id, node), Way::Ban.id(id, ""));
+    let is_node = |name: &str| name.eq_ignore_ascii_case(node);
     // most nodes have none: nothing is asked for there
     let configuration = Configuration::new(call.session.cib()?);
     let ids = location_ids(&configuration.document);
-    let is_preferred =
-        ids.contains(&prefer) && (force || nodes_of(&configuration, &prefer).contains(&node.to_owned()));
-    let victims = [(is_preferred, &prefer), (bans && ids.contains(&ban), &ban)];
-    let victims: Vec<&String> = victims.into_iter().filter(|(is, _)| *is).map(|(_, id)| id).collect();
+    let is_preferred = ids.contains(&prefer)
+        && (force || nodes_of(&configuration, &prefer).iter().any(|name| is_node(name)));
+    let banned = ids.iter().filter(|id| bans && id.strip_prefix(&ban).is_some_and(is_node));
+    let victims: Vec<&String> = banned.chain(is_preferred.then_some(&prefer)).collect();
     if victims.is_empty() { Ok(()) } else { remove(call, &victims) }
 }
 
