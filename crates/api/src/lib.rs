@@ -614,6 +614,10 @@ pub struct AttributeQuery {
     /// Only this attribute.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
+    /// With `name`, if that attribute is or was in use: an empty value for `node` if it has none, or without `node` for each
+    /// node whose value was deleted.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub unset: bool,
 }
 
 /// `POST /v1/operations`: administrative operations that are more than a change of the configuration.

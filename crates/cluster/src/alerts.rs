@@ -186,7 +186,7 @@ impl Occasion<'_> {
                     ("kind", "resource".to_owned()),
                     ("node", entry.on_node.clone()),
                     ("rsc", (*resource).to_owned()),
-                    ("task", entry.operation.to_string()),
+                    ("task", entry.action().to_string()),
                     ("interval", entry.interval.to_string()),
                     ("desc", if is_done { entry.exit_code.text() } else { entry.status.text() }.to_owned()),
                     ("rc", entry.exit_code.to_string()),

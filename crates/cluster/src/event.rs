@@ -114,6 +114,9 @@ pub enum EventKind {
         interval: u64,
         status: String,
         exit_code: i32,
+        /// The exit code that was expected, if it is another one.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        expected: Option<i32>,
         exit_reason: String,
         /// Milliseconds.
         executed: u64,

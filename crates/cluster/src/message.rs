@@ -236,8 +236,13 @@ impl ResultMessage {
         !is_uncounted
     }
 
+    /// `on-fail=ignore` exempts only the first result of an operation (rule 4.30.2).
     pub(crate) fn raises_fail_count(&self) -> bool {
-        self.is_counted() && self.on_fail.as_deref() != Some("ignore")
+        self.is_counted() && (self.repeated || !self.is_ignored())
+    }
+
+    pub(crate) fn is_ignored(&self) -> bool {
+        self.on_fail.as_deref() == Some("ignore")
     }
 }
 

@@ -67,6 +67,8 @@ pub enum Request {
     UpdateAttribute(AttributeUpdate),
     /// Read transient attributes from memory, private ones included (rule 4.26.4).
     QueryAttribute { name: Option<String>, node: Option<String> },
+    /// The same for one attribute. If it is or was in use, a node without a value has an empty one.
+    QueryWithUnset { name: String, node: Option<String> },
     /// Forget failures and history so that resources are probed again (rules 4.36.1 and, with
     /// `only_failed` false, 4.36.2).
     Cleanup {
@@ -120,6 +122,7 @@ impl Request {
             | Request::RemoveNode { .. } => true,
             Request::Query(_)
             | Request::QueryAttribute { .. }
+            | Request::QueryWithUnset { .. }
             | Request::Fence(_)
             | Request::ConfirmFenced { .. }
             | Request::Register(_)
@@ -139,6 +142,7 @@ impl Request {
             }
             Request::Query(_)
             | Request::QueryAttribute { .. }
+            | Request::QueryWithUnset { .. }
             | Request::Status
             | Request::Changes { .. }
             | Request::WaitSettled => true,
@@ -184,6 +188,7 @@ impl Request {
             | Request::Fence(_)
             | Request::Query(_)
             | Request::QueryAttribute { .. }
+            | Request::QueryWithUnset { .. }
             | Request::Status
             | Request::Changes { .. }
             | Request::WaitSettled => return None,

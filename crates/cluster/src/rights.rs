@@ -31,7 +31,10 @@ impl Request {
     #[must_use]
     pub fn right(&self) -> Right<'_> {
         match self {
-            Request::Query(_) | Request::Change(_) | Request::QueryAttribute { .. } => Right::Cib,
+            Request::Query(_)
+            | Request::Change(_)
+            | Request::QueryAttribute { .. }
+            | Request::QueryWithUnset { .. } => Right::Cib,
             Request::Status | Request::WaitSettled => Right::Member,
             // it tells of all that the configuration ever was
             Request::Changes { .. } => Right::WholeCib,

@@ -604,7 +604,7 @@ fn attributes_are_everywhere() {
         AttributeChange { name: "colour".into(), value: Some("blue".into()), ..AttributeChange::default() };
     cluster.client(2).change_attribute(&set).unwrap();
     // visible at once where it was set (rule 4.14.3)
-    let query = AttributeQuery { name: Some("colour".into()), node: None };
+    let query = AttributeQuery { name: Some("colour".into()), ..AttributeQuery::default() };
     assert_eq!(cluster.client(2).attributes(&query).unwrap()[0].value, "blue");
     for id in 1..=3 {
         wait("the attribute", || {

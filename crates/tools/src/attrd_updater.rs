@@ -118,7 +118,7 @@ fn query(client: &mut Client, given: &Given, name: &str, out: &mut Output) -> Re
     };
     let missing =
         || Problem::new(exit::CONFIG, format!("Could not query value of {name}: attribute does not exist"));
-    let found = match client.attributes(&AttributeQuery { node, name: Some(name.to_owned()) }) {
+    let found = match client.attributes(&AttributeQuery { node, name: Some(name.to_owned()), unset: true }) {
         Ok(found) if found.is_empty() => return Err(missing()),
         Ok(found) => found,
         Err(error) if error.exit_code() == target::NO_SUCH => return Err(missing()),

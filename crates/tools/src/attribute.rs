@@ -377,7 +377,7 @@ fn correct_from_memory(
     pairs: &mut Vec<Pair>,
 ) -> Result<(), Problem> {
     let Some(name) = &subject.name else { return Ok(()) };
-    let asked = AttributeQuery { node: subject.node.clone(), name: Some(name.clone()) };
+    let asked = AttributeQuery { node: subject.node.clone(), name: Some(name.clone()), unset: false };
     // what is private is in memory only, and not shown here
     if let (Ok(known), [pair]) = (session.client()?.attributes(&asked), pairs.as_mut_slice()) {
         if let [one] = known.as_slice() {

@@ -677,9 +677,8 @@ impl Executor {
     }
 
     fn entry(&self, order: &Job, result: &OperationResult, call: i64, at: i64) -> Entry {
-        let failed_reload = !succeeded(result);
         let operation = match order.operation {
-            Op::Reload | Op::ReloadAgent if failed_reload => Op::Monitor,
+            Op::Reload | Op::ReloadAgent if result.status != ExecutionStatus::Done => Op::Monitor,
             Op::Reload | Op::ReloadAgent => Op::Start,
             _ => order.operation.clone(),
         };

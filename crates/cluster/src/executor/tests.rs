@@ -283,6 +283,18 @@ fn rule_4_3_10_the_announced_version_decides_how_an_agent_reloads() {
 }
 
 #[test]
+fn rule_4_3_10_a_reload_that_the_agent_fails_is_a_failed_start() {
+    let mut executor = Executor::new("node1", Vec::new());
+    let mut out = Vec::new();
+    for (status, recorded) in [(ExecutionStatus::Done, Op::Start), (ExecutionStatus::TimedOut, Op::Monitor)] {
+        executor.order(order("reload-agent", 0), at(0), &mut out);
+        let result = OperationResult { status, ..ended(runs(&mut out)[0].0, 1) };
+        let entry = executor.done(result, at(1), &mut out).remove(0).entry;
+        assert_eq!((entry.is_failure(), entry.action(), entry.operation), (true, Op::ReloadAgent, recorded));
+    }
+}
+
+#[test]
 fn rule_4_10_1_operations_of_a_resource_run_one_after_the_other() {
     let mut executor = Executor::new("node1", Vec::new());
     let mut out = Vec::new();

@@ -45,6 +45,13 @@ pub struct Entry {
 }
 
 impl Entry {
+    /// The action that was run. It differs from `operation` for a reload (rule 4.3.10).
+    #[must_use]
+    pub fn action(&self) -> Op {
+        let reload = [Op::Reload, Op::ReloadAgent].into_iter().find(|it| self.key.subject_of(it).is_some());
+        reload.unwrap_or_else(|| self.operation.clone())
+    }
+
     /// Whether the operation does something to the resource.
     #[must_use]
     pub fn changes_state(&self) -> bool {
@@ -73,6 +80,12 @@ impl Entry {
                 self.exit_code.plain() != self.expected
             }
         }
+    }
+
+    /// Whether the instance is promoted after this result, or has failed in that role.
+    pub(crate) fn leaves_promoted(&self) -> bool {
+        self.operation == Op::Promote
+            || matches!(self.exit_code.plain(), ExitCode::PROMOTED | ExitCode::FAILED_PROMOTED)
     }
 
     /// A one-time monitor.

@@ -1,16 +1,23 @@
 //! Transient node attributes, with the moments at which dampened ones are written into the CIB.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
 use serde::{Deserialize, Serialize};
 
+use crate::NodeName;
 use crate::attributes::{Attributes, Flush, Updated};
-use crate::request::AttributeUpdate;
+use crate::request::{AttributeAction, AttributeUpdate, AttributeValue};
+
+/// The number of deletions that are remembered.
+const MOST_DELETED: usize = 1024;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct NodeAttributes {
     table: Attributes,
     write_at: BTreeMap<String, u64>,
+    /// Attribute and node of the latest deletions. Only queries on this node use them, so members need not agree.
+    #[serde(default, skip_serializing_if = "VecDeque::is_empty")]
+    deleted: VecDeque<(String, NodeName)>,
 }
 
 impl NodeAttributes {
@@ -20,11 +27,44 @@ impl NodeAttributes {
 
     /// Takes over the table that a join round led to, all of which is written at once.
     pub fn replace(&mut self, table: Attributes) {
-        *self = NodeAttributes { table, write_at: BTreeMap::new() };
+        self.table = table;
+        self.write_at.clear();
+    }
+
+    /// The values of an attribute, with an empty one for `node` if it has none, or else for each node whose value was
+    /// deleted. Nothing if the attribute is unknown (rule 4.26.4).
+    pub fn select_with_unset(&self, name: &str, node: Option<&str>) -> Vec<AttributeValue> {
+        let mut found = self.table.select(Some(name), node);
+        let mut unset: Vec<&str> =
+            self.deleted.iter().filter(|it| it.0 == name).map(|it| it.1.as_str()).collect();
+        if let Some(node) = node {
+            let is_known = !unset.is_empty() || self.table.is_private(name).is_some();
+            unset = Vec::from_iter(is_known.then_some(node));
+        }
+        unset.retain(|node| !found.iter().any(|it| NodeName::same(&it.node, node)));
+        let empty = |node: &str| AttributeValue {
+            name: name.to_owned(),
+            node: node.to_owned(),
+            value: String::new(),
+        };
+        found.extend(unset.into_iter().map(empty));
+        found.sort_by(|one, other| one.node.cmp(&other.node));
+        found
+    }
+
+    fn note_deletion(&mut self, name: &str, node: &str) {
+        self.deleted.retain(|it| it.0 != name || it.1 != node);
+        if self.deleted.len() == MOST_DELETED {
+            self.deleted.pop_front();
+        }
+        self.deleted.push_back((name.to_owned(), node.into()));
     }
 
     /// Applies an update; `node` is the one meant where the update names none.
     pub fn update(&mut self, update: &AttributeUpdate, node: &str, now: u64) -> Updated {
+        if update.action == AttributeAction::Delete {
+            self.note_deletion(&update.name, update.node.as_deref().unwrap_or(node));
+        }
         let updated = self.table.update(update, node);
         for (name, delay) in &updated.delay {
             self.write_at.insert(name.clone(), now + delay);
@@ -35,6 +75,7 @@ impl NodeAttributes {
     /// Forgets everything of a node; the caller deletes the CIB's copy.
     pub fn forget_node(&mut self, node: &str) {
         self.table.forget_node(node);
+        self.deleted.retain(|it| it.1 != node);
     }
 
     /// What must change in the CIB so that it has the attribute's values ([`Attributes::flush`]).

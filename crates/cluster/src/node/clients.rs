@@ -37,6 +37,10 @@ impl Node {
             let text = "too many requests are pending: try again in a moment".to_owned();
             self.reply(id, refused(RefusalCode::Busy, text), out);
         } else if request.is_for_all() {
+            if matches!(request, Request::Cleanup { .. }) && self.permit(&client, &request).is_ok() {
+                self.flush_history();
+                self.refresh_degraded(&request, out);
+            }
             // rights count where it is carried out
             let resolved = self.resolve(id, &client, request);
             self.ask_all(id, client, resolved, out);
@@ -88,15 +92,28 @@ impl Node {
         }
     }
 
-    /// Private attributes are not in the CIB, so access control covers them only if their names sound secret.
     pub(super) fn readable_attributes(
         &self,
         client: &Client,
         name: Option<&str>,
         node: Option<&str>,
     ) -> Vec<AttributeValue> {
+        self.readable(client, self.attributes.table().select(name, node))
+    }
+
+    /// The answer of `attrd_updater --query` (rule 4.26.4).
+    pub(super) fn readable_with_unset(
+        &self,
+        client: &Client,
+        name: &str,
+        node: Option<&str>,
+    ) -> Vec<AttributeValue> {
+        self.readable(client, self.attributes.select_with_unset(name, node))
+    }
+
+    /// Private attributes are not in the CIB, so access control covers them only if their names sound secret.
+    fn readable(&self, client: &Client, mut found: Vec<AttributeValue>) -> Vec<AttributeValue> {
         let table = self.attributes.table();
-        let mut found = table.select(name, node);
         let is_exempt = |name: &str| table.is_private(name) == Some(true) && !sounds_secret(name);
         self.replica.hide_attributes(client, &mut found, is_exempt);
         found
@@ -120,6 +137,10 @@ impl Node {
             }
             Request::QueryAttribute { name, node } => {
                 let found = self.readable_attributes(client, name.as_deref(), node.as_deref());
+                self.reply(id, Reply::Attributes(found), out);
+            }
+            Request::QueryWithUnset { name, node } => {
+                let found = self.readable_with_unset(client, &name, node.as_deref());
                 self.reply(id, Reply::Attributes(found), out);
             }
             Request::Status => {

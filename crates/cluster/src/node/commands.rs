@@ -630,16 +630,15 @@ impl Node {
     ) -> crate::EventId {
         let causes = Vec::from_iter(self.journal.operation_ended(key));
         let entry = &result.entry;
-        // the history records a reload as a start (rule 4.3.10); the journal says what was run
-        let reload = [Op::Reload, Op::ReloadAgent].into_iter().find(|it| entry.key.subject_of(it).is_some());
         let kind = EventKind::OperationDone {
             through: matches!(result.node, AnyNode::Remote(_)).then(|| self.name_of(result.executor)),
             node: self.name_of_any(&result.node),
             resource: result.resource.clone(),
-            action: reload.as_ref().unwrap_or(&entry.operation).to_string(),
+            action: entry.action().to_string(),
             interval: entry.interval,
             status: entry.status.text().to_owned(),
             exit_code: entry.exit_code.0,
+            expected: (entry.expected != entry.exit_code).then_some(entry.expected.0),
             exit_reason: entry.exit_reason.clone(),
             executed: entry.executed,
             failed: entry.is_failure() && !entry.has_found(),
@@ -717,10 +716,13 @@ impl Node {
     /// A pretended failure (rule 4.36.3).
     pub(super) fn on_fail_resource(&mut self, resource: &str, node: &str, out: &mut Outbox) -> Reply {
         let found = self.any_node(node).and_then(|place| {
-            let agent = self.history.resource(&place, resource)?.agent.clone();
-            Some((self.history.executor_of(&place)?, place, agent))
+            let history = self.history.resource(&place, resource)?;
+            // this result replaces the one that records the role, and a promoted instance must be demoted before its stop
+            let is_promoted = history.last(resource).is_some_and(Entry::leaves_promoted);
+            let exit_code = if is_promoted { ExitCode::FAILED_PROMOTED } else { ExitCode::ERROR };
+            Some((self.history.executor_of(&place)?, place, history.agent.clone(), exit_code))
         });
-        let Some((executor, place, agent)) = found else {
+        let Some((executor, place, agent, exit_code)) = found else {
             let text = format!(
                 "{resource} has no history on {node}: only a resource that was run there can be failed"
             );
@@ -731,7 +733,7 @@ impl Node {
                 resource,
                 agent,
                 operation: Op::AsyncMonitor,
-                exit_code: ExitCode::ERROR,
+                exit_code,
                 reason: "Simulated failure",
             };
             self.pretend(&place, failure, out);

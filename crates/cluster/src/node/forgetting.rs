@@ -10,11 +10,11 @@ use super::Node;
 use super::joining::{SHUTDOWN, set_property};
 use super::trigger::Trigger;
 use crate::event::Severity;
-use crate::history::ResourceHistory;
+use crate::history::{Entry, ResourceHistory};
 use crate::interface::Outbox;
 use crate::membership::{AnyNode, NodeId};
-use crate::message::Forget;
-use crate::request::AttributeUpdate;
+use crate::message::{Body, Forget};
+use crate::request::{AttributeUpdate, Request};
 use crate::{NodeName, Op};
 
 /// The resources of which the status has a history on a node.
@@ -31,6 +31,11 @@ impl Histories {
     fn new((node, name, mut resources): (String, String, Vec<String>)) -> Histories {
         resources.sort_by(|one, other| base_name(one).cmp(base_name(other)));
         Histories { node: AnyNode::from_id(&node), name: name.into(), resources, is_out_of_sight: false }
+    }
+
+    /// Whether they are those of the node with this name or id; true without one.
+    fn is_on(&self, node: Option<&str>) -> bool {
+        node.is_none_or(|node| self.name == node || *node == self.node.to_string())
     }
 
     /// Those with such names, with or without the numbers of instances; all of them if there are no names.
@@ -50,6 +55,43 @@ impl Histories {
 }
 
 impl Node {
+    /// The status lists a degraded result among the failed actions, but members do not count it as a failure. So the node
+    /// that is asked for a cleanup has the resources with such results refreshed.
+    pub(super) fn refresh_degraded(&mut self, request: &Request, out: &mut Outbox) {
+        let Request::Cleanup { resource, node, operation, interval, only_failed: true } = request else {
+            return;
+        };
+        let is_meant = |entry: &Entry| {
+            let is_named =
+                |name: &str| entry.operation == name.into() && entry.interval == interval.unwrap_or(0);
+            entry.exit_code != entry.exit_code.plain() && operation.as_deref().is_none_or(is_named)
+        };
+        let wanted = resource.as_deref().map(|id| self.replica.executor_ids(id));
+        let mut what = Vec::new();
+        for of in
+            self.replica.histories().into_iter().map(Histories::new).filter(|of| of.is_on(node.as_deref()))
+        {
+            let is_degraded = |id: &&str| {
+                self.history
+                    .resource(&of.node, id)
+                    .is_some_and(|it| it.entries.values().any(|it| is_meant(it)))
+            };
+            what.extend(of.meant_by(wanted.as_deref(), true).into_iter().filter(is_degraded).map(|id| {
+                Forget {
+                    resource: Some(id.to_owned()),
+                    node: Some(of.name.to_string()),
+                    operation: operation.clone(),
+                    interval: *interval,
+                    only_failed: false,
+                    by_administrator: true,
+                }
+            }));
+        }
+        if !what.is_empty() {
+            self.send(Body::Forget { what, at: self.now.epoch() }, out);
+        }
+    }
+
     pub(super) fn on_forget(&mut self, from: NodeId, all: &[Forget], at: i64, out: &mut Outbox) {
         let mut forgotten = BTreeSet::new();
         let mut names = Vec::new();
@@ -100,10 +142,7 @@ impl Node {
             true => self.replica.executor_ids(id),
             false => vec![id.to_owned()],
         });
-        let there = |of: &&Histories| {
-            what.node.as_deref().is_none_or(|node| of.name == node || *node == of.node.to_string())
-        };
-        for of in known.iter().filter(there) {
+        for of in known.iter().filter(|of| of.is_on(what.node.as_deref())) {
             for resource in of.meant_by(wanted.as_deref(), what.by_administrator) {
                 let counters =
                     self.failure_attributes(&of.name, resource, what.operation.as_deref(), what.interval);

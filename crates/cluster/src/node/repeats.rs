@@ -174,7 +174,8 @@ impl Node {
     ) {
         let entry = &result.entry;
         let is_limited = entry.is_failure()
-            && result.raises_fail_count()
+            && result.is_counted()
+            && !result.is_ignored()
             && self.configured_limits().with_threshold.contains(&key.resource);
         if entry.is_failure() && !entry.has_found() && entry.operation != Op::Start {
             self.repeats.note_failure(key, is_limited);

@@ -109,7 +109,10 @@ impl Node {
             }
             Wish::Values { name, node: of } => {
                 self.flush_history();
-                let found = self.readable_attributes(&client_of(node), name.as_deref(), of.as_deref());
+                let found = match &name {
+                    Some(name) => self.readable_with_unset(&client_of(node), name, of.as_deref()),
+                    None => self.readable_attributes(&client_of(node), None, of.as_deref()),
+                };
                 self.answer_tool(node, &said, tools::values(name.as_deref(), &found), out);
             }
             Wish::Controller { task, reference, node: of } => {

@@ -194,11 +194,11 @@ pub fn query_attribute(name: &str, node: Option<&str>) -> Call {
     attributes("query", &[("attr_name", Some(name)), ("attr_host", node)])
 }
 
-/// The values in the answer to [`query_attribute`].
+/// The values in the answer to [`query_attribute`]. `with_unset`: a node that is listed without a value has an empty one.
 #[must_use]
-pub fn values(name: &str, answer: &Document) -> Vec<AttributeValue> {
+pub fn values(name: &str, answer: &Document, with_unset: bool) -> Vec<AttributeValue> {
     let value = |one: Element<'_>| {
-        let value = one.attr("attr_value")?.to_owned();
+        let value = one.attr("attr_value").or(with_unset.then_some(""))?.to_owned();
         Some(AttributeValue { name: name.to_owned(), node: text_of(one, "attr_host"), value })
     };
     answer.root_element().children().filter_map(value).collect()

@@ -151,7 +151,12 @@ pub(super) async fn attributes(
     caller: Caller,
     Asked(query): Asked<AttributeQuery>,
 ) -> Answer<Json<Vec<Attribute>>> {
-    let request = cluster::Request::QueryAttribute { name: query.name, node: query.node };
+    let request = match query {
+        AttributeQuery { name: Some(name), node, unset: true } => {
+            cluster::Request::QueryWithUnset { name, node }
+        }
+        AttributeQuery { name, node, .. } => cluster::Request::QueryAttribute { name, node },
+    };
     match caller.ask(request, Some(ANSWER)).await? {
         Reply::Attributes(list) => Ok(Json(
             list.into_iter()

@@ -134,9 +134,13 @@ impl Relay<'_> {
             Request::UpdateAttribute(update) => {
                 self.perform([calls::update(update, self.node_name().await?)]).await
             }
-            Request::QueryAttribute { name: Some(name), node } => {
+            Request::QueryAttribute { name: Some(name), node } | Request::QueryWithUnset { name, node } => {
                 let answer = self.call(calls::query_attribute(name, node.as_deref())).await?;
-                Ok(Reply::Attributes(calls::values(name, &answer)))
+                Ok(Reply::Attributes(calls::values(
+                    name,
+                    &answer,
+                    matches!(request, Request::QueryWithUnset { .. }),
+                )))
             }
             Request::Cleanup { resource, node, operation, interval, only_failed } => {
                 let cib = self.call(calls::query(&CibQuery::default())).await?;

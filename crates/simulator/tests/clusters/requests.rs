@@ -58,6 +58,21 @@ fn a_resource_can_be_failed_on_purpose() {
 }
 
 #[test]
+fn rule_4_30_2_an_ignored_failure_is_counted_and_moves_nothing() {
+    let threshold =
+        "<meta_attributes id='m'><nvpair id='t' name='migration-threshold' value='1'/></meta_attributes>";
+    let configuration = dummies(&["a"], "")
+        .replace("name='monitor'", "name='monitor' on-fail='ignore'")
+        .replace("<operations>", &format!("{threshold}<operations>"));
+    let mut world = configured(52, &configuration);
+    world.break_resource("node1", "a");
+    world.run(30_000);
+    let text = world.node("node2").cib_text();
+    assert!(text.contains("name=\"fail-count-a#monitor_10000\" value=\"1\""), "{text}");
+    assert_eq!(handed_out(&world, "node2", "stop a node1"), 0, "{}", world.timeline_text());
+}
+
+#[test]
 fn a_full_disk_disturbs_nothing_and_is_written_again_when_there_is_room() {
     let mut world = demo_cluster(57);
     let property = |value: &str| {

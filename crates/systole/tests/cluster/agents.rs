@@ -100,7 +100,15 @@ const LINES: &[(&str, i32, &str)] = &[
         "name=\"load\" host=\"later\" value=\"3\"\n",
     ),
     ("attrd_updater -D -n a -N node1 && attrd_updater -D -n a", 0, ""),
-    ("attrd_updater -Q -n a -N node1 || echo absent", 0, "absent\n"),
+    ("attrd_updater -Q -n a -N node1", 0, "name=\"a\" host=\"node1\" value=\"\"\n"),
+    ("attrd_updater -Q -n never", 78, ""),
+    (
+        "attrd_updater -n far -U 3 -N later && attrd_updater -Q -n far",
+        0,
+        "name=\"far\" host=\"node1\" value=\"\"\n",
+    ),
+    ("attrd_updater -n far -D && attrd_updater -Q -n far -A -q", 0, "3\n\n"),
+    ("attrd_updater -n gone -U 1 && attrd_updater -n gone -D && attrd_updater -Q -n gone -q", 0, "\n"),
     (
         "attrd_updater -p -n secret -U 1 && attrd_updater -p -n secret -Q",
         0,
@@ -119,6 +127,12 @@ const LINES: &[(&str, i32, &str)] = &[
     ("crm_resource --resource=vm --utilization --delete-parameter=cpu >/dev/null", 0, ""),
     ("crm_resource -Q -r vm -z -g cpu", 0, ""),
     ("crm_resource -B -r vm -N node1 -Q && crm_resource --clear -r vm -Q && crm_resource --wait", 0, ""),
+    (
+        "crm_resource -B -r vm -N NODE1 -Q && crm_resource --clear -r vm",
+        0,
+        "Removing constraint: cli-ban-vm-on-node1\n",
+    ),
+    ("crm_resource --wait && crm_resource --why -r vm -N NODE1", 0, "Resource vm is running on host node1\n"),
     (
         "crm_resource -F -r vm --node node1 && crm_resource --wait && crm_failcount -r vm -N node1 -G -q",
         0,
@@ -163,6 +177,56 @@ fn rule_4_14_1_the_forms_that_agents_use() {
     let last_words: Vec<&str> =
         operations.lines().filter_map(|line| line.split_whitespace().last()).collect();
     assert!(!last_words.is_empty() && last_words.iter().all(|word| *word == "Done"), "{operations}");
+}
+
+/// Logs each action. The file `ACTION.code` has the exit code of its next run.
+const LOGGING_AGENT: &str = r#"#!/bin/sh
+cd "${0%/agents/*}"
+[ "$1" != meta-data ] || exit 3
+echo "$1" >>calls
+echo "$OCF_OUTPUT_FORMAT $HA_logfacility $HA_mcp" >variables
+[ ! -e "$1.code" ] || { code=$(cat "$1.code"); rm "$1.code"; exit "$code"; }
+case $1 in
+start) echo 0 >state; crm_attribute -p -v 1 ;;
+demote) echo 0 >state ;;
+promote) echo 8 >state ;;
+stop) echo 7 >state ;;
+monitor) exit "$(cat state || echo 7)" ;;
+esac
+"#;
+
+/// A host on which `it` has that agent and is promoted, and a function that gives the actions that a command causes.
+fn with_logging_agent() -> (Host, impl Fn(&Host, &str) -> String) {
+    let host = Host::start(CONFIGURATION);
+    host.tools.write("agent", LOGGING_AGENT);
+    assert_eq!(host.run("install -D agent agents/ocf/resource.d/x/Logging").code, 0);
+    let agent = r#"<primitive id="it" class="ocf" provider="x" type="Logging"/>"#;
+    let stateful = r#"<primitive id="db" class="ocf" provider="pacemaker" type="Stateful"/>"#;
+    host.load(&CONFIGURATION.replace(stateful, agent));
+    wait("the promotion", || host.run("crm_resource -r it -W").out.contains("Promoted").then_some(()));
+    let calls = |host: &Host, line: &str| {
+        let answer = host.run(&format!("crm_resource --wait && : >calls && {line}"));
+        assert_eq!(answer.code, 0, "{answer:?}");
+        wait("an action", || Some(()).filter(|()| !read(&host.tools.path("calls")).is_empty()));
+        host.run("crm_resource --wait && xargs <calls").out
+    };
+    (host, calls)
+}
+
+#[test]
+fn rule_4_36_3_a_promoted_instance_that_is_failed_is_demoted_first() {
+    let (host, calls) = with_logging_agent();
+    assert_eq!(calls(&host, "crm_resource --fail -r it -N node1"), "demote stop start promote\n");
+    assert_eq!(read(&host.tools.path("variables")), "text daemon true\n");
+}
+
+#[test]
+fn rule_4_36_1_a_cleanup_after_a_degraded_stop_finds_the_service() {
+    let (host, calls) = with_logging_agent();
+    let disable = "echo 190 >stop.code; crm_resource -r dbs --meta -p target-role -v Stopped";
+    assert_eq!(calls(&host, disable), "demote stop\n");
+    assert_eq!(calls(&host, "crm_resource --cleanup -r dbs"), "monitor stop\n");
+    assert!(!host.cib().contains("rc-code=\"190\""));
 }
 
 #[test]

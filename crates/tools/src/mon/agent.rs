@@ -7,6 +7,15 @@ use std::time::Duration;
 use api::{Event, EventQuery};
 use client::Client;
 use commands::exit;
+use view::status::words;
+
+/// Execution statuses (rule 4.2.4).
+const DONE: i64 = 0;
+const CANCELLED: i64 = 1;
+const LAST_STATUS: i64 = 11;
+
+/// The agents' exit code.
+const NOT_RUNNING: i64 = 7;
 
 /// Starts this call again without a terminal.
 pub fn detach(words: &[String], pid_file: Option<&str>) -> ExitCode {
@@ -72,29 +81,13 @@ struct Told {
 fn told(event: &Event, fencing: bool) -> Option<Told> {
     let field = |name: &str| event.fields.get(name).cloned().unwrap_or_default();
     match event.kind.as_str() {
-        "operation" if event.fields.contains_key("exit_code") => {
-            let failed = field("failed") == "true";
-            let rc = field("exit_code");
-            let task = match field("interval").as_str() {
-                "0" | "" => field("action"),
-                interval => format!("{}_{interval}", field("action")),
-            };
-            Some(Told {
-                node: field("node"),
-                resource: field("resource"),
-                task,
-                description: event.message.clone(),
-                target_rc: if failed { "0".to_owned() } else { rc.clone() },
-                rc,
-                status: if failed { "4" } else { "0" }.to_owned(),
-            })
-        }
+        "operation" => operation(event),
         "fence" if fencing && matches!(field("state").as_str(), "done" | "failed") => {
             let failed = field("state") == "failed";
             Some(Told {
                 node: field("target"),
                 resource: String::new(),
-                task: "fencing".to_owned(),
+                task: "st_notify_fence".to_owned(),
                 description: event.message.clone(),
                 rc: if failed { "1" } else { "0" }.to_owned(),
                 target_rc: "0".to_owned(),
@@ -103,6 +96,35 @@ fn told(event: &Event, fencing: bool) -> Option<Told> {
         }
         _ => None,
     }
+}
+
+/// A result in the form in which Pacemaker reads it from the CIB. That has no notifications, and calls a reload a start.
+fn operation(event: &Event) -> Option<Told> {
+    let field = |name: &str| event.fields.get(name).map(String::as_str);
+    let rc: i64 = field("exit_code")?.parse().ok()?;
+    let target_rc = field("expected").and_then(|code| code.parse().ok()).unwrap_or(rc);
+    let status = (0..=LAST_STATUS).find(|number| field("status") == Some(words::execution(*number)))?;
+    let task = match field("action")? {
+        "reload" | "reload-agent" => "start",
+        "notify" => return None,
+        action => action,
+    };
+    let description = match status {
+        CANCELLED => return None,
+        DONE if rc == target_rc && rc == NOT_RUNNING => return None,
+        DONE if rc == target_rc => "OK",
+        DONE => words::result(rc),
+        _ => words::execution(status),
+    };
+    Some(Told {
+        node: field("node")?.to_owned(),
+        resource: field("resource")?.to_owned(),
+        task: task.to_owned(),
+        description: description.to_owned(),
+        rc: rc.to_string(),
+        target_rc: target_rc.to_string(),
+        status: status.to_string(),
+    })
 }
 
 fn tell(program: &str, recipient: &str, told: &Told) {
@@ -140,16 +162,19 @@ mod tests {
 
     #[test]
     fn operations_and_fencing_are_told() {
-        let operation = [
-            ("node", "a"),
-            ("resource", "r"),
-            ("action", "monitor"),
-            ("interval", "10000"),
-            ("exit_code", "7"),
-            ("failed", "true"),
-        ];
-        let one = told(&event("operation", &operation), false).expect("an operation");
-        assert_eq!((one.task.as_str(), one.rc.as_str(), one.target_rc.as_str()), ("monitor_10000", "7", "0"));
+        let report = |action, status, code, expected| {
+            let fields = [("node", "a"), ("resource", "r"), ("interval", "10000"), ("action", action)];
+            let result = [("status", status), ("exit_code", code), ("expected", expected)];
+            let one = told(&event("operation", &[&fields[..], &result].concat()), false);
+            one.map(|it| [it.task, it.description, it.rc, it.target_rc, it.status].join("|"))
+                .unwrap_or_default()
+        };
+        assert_eq!(report("monitor", "Done", "8", ""), "monitor|OK|8|8|0");
+        assert_eq!(report("monitor", "Done", "7", "8"), "monitor|Not running|7|8|0");
+        assert_eq!(report("stop", "Timed out", "1", "0"), "stop|Timed out|1|0|2");
+        assert_eq!(report("reload-agent", "Done", "0", ""), "start|OK|0|0|0");
+        assert_eq!(report("monitor", "Done", "7", ""), "");
+        assert_eq!(report("notify", "Done", "0", ""), "");
         let fence = event("fence", &[("target", "b"), ("state", "done")]);
         assert!(told(&fence, false).is_none());
         assert_eq!(told(&fence, true).expect("fencing").node, "b");
