@@ -69,13 +69,14 @@ fn ask(given: &Given, server: &str, out: &mut Output) -> Result<Status, Problem>
 
 /// The state of a node's controller. A node other than the asked one is judged by what the cluster knows.
 fn state(node: &str, status: &Status, out: &mut Output) -> Result<u8, Problem> {
-    let member = status.members.iter().find(|member| member.name == node);
+    let member = status.members.iter().find(|member| member.name.eq_ignore_ascii_case(node));
     let Some(member) = member.filter(|member| member.member) else {
         let why =
             if member.is_some() { "is not running" } else { "is not known (crmadmin -N lists the nodes)" };
         return Err(Problem::new(102, format!("error: Command failed: node {node} {why}")));
     };
-    let word = controller_state(status, &member.name, member.joined);
+    let node = member.name.as_str();
+    let word = controller_state(status, node, member.joined);
     out.line(if out.quiet { word.to_owned() } else { format!("Controller on {node} in state {word}: ok") });
     out.xml.leaf("crmd", &[("node_name", node), ("state", word), ("result", "ok")]);
     Ok(0)
