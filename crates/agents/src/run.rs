@@ -288,7 +288,6 @@ impl Agents {
     ) -> Spec {
         let mut environment = Environment::inherited();
         self.environment.iter().for_each(|(name, value)| environment.set(name, value));
-        environment.set("LC_ALL", "C");
         environment.umask = Some(UMASK);
         environment.core_directory =
             self.core_directory.as_ref().and_then(|path| CString::new(path.as_os_str().as_bytes()).ok());

@@ -108,7 +108,7 @@ fn rule_4_2_1_every_agent_starts_in_the_same_surroundings() {
         assert_eq!((outcome.status, outcome.exit_code), (Status::Done, 0), "{outcome:?}");
         let text = &outcome.stdout;
         let all = variables(text);
-        assert_eq!((all.get("LC_ALL"), all.get("NOTIFY_SOCKET")), (Some(&"C"), None), "{text}");
+        assert_eq!((all.get("LC_ALL"), all.get("NOTIFY_SOCKET")), (Some(&"de_DE"), None), "{text}");
         assert_eq!(all["PATH"], "/usr/bin:/bin");
         let masks = text.lines().filter(|line| line.starts_with("Sig"));
         let masks: Vec<u64> = masks

@@ -67,6 +67,7 @@ impl LocalAgents {
 
     /// What runs agents; nothing while a command is only tried, for they would do what they are told.
     fn effective(&self) -> Result<&tokio::runtime::Runtime, String> {
+        agents::process::keep_descriptors();
         if crate::copies::are_used() {
             return Err("agents are not run with --dry-run".to_owned());
         }

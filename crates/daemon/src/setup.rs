@@ -172,7 +172,7 @@ async fn serve(
 ) -> Result<i32, DaemonError> {
     let paths = &config.paths;
     let journal = Arc::new(Journal::new(&engine.local().name));
-    let agents = Arc::new(surroundings::agents(paths, &config.log));
+    let agents = Arc::new(surroundings::agents(paths, &config.log, surroundings::Role::Member));
     let records = Records::open(&paths.running);
     let leftovers = records.leftovers();
     let mut found = Storage::new(&paths.cib).read();

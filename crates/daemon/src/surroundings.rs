@@ -107,8 +107,35 @@ fn logging(log: &Log, given: impl Fn(&str) -> Option<String>) -> Vec<(&'static s
     variables
 }
 
+/// The kind of daemon that runs agents.
+#[derive(Clone, Copy)]
+pub(crate) enum Role {
+    Member,
+    Remote,
+}
+
+impl Role {
+    /// Most of these come from `pacemakerd`, which does not run on a remote node.
+    fn variables(self) -> Vec<(&'static str, String)> {
+        let Role::Member = self else { return vec![("PCMK_service", "pacemaker-remoted".to_owned())] };
+        let has_sbd = !platform::watchdog::sbd::processes().is_empty();
+        let variables = [
+            ("LC_ALL", "C"),
+            ("PCMK_service", EXECUTOR),
+            ("PCMK_cluster_type", "corosync"),
+            ("HA_cluster_type", "corosync"),
+            ("PCMK_quorum_type", "corosync"),
+            ("HA_quorum_type", "corosync"),
+            ("PCMK_mcp", "true"),
+            ("HA_mcp", "true"),
+            ("PCMK_watchdog", if has_sbd { "true" } else { "false" }),
+        ];
+        variables.map(|(name, value)| (name, value.to_owned())).into()
+    }
+}
+
 /// Agents and what they find in their environment (rule 4.13.1).
-pub(crate) fn agents(paths: &Paths, log: &Log) -> Agents {
+pub(crate) fn agents(paths: &Paths, log: &Log, role: Role) -> Agents {
     let mut search = match paths.shared {
         true => SearchPath::for_shared_machine(&paths.agents),
         false => SearchPath::with_own(&paths.agents),
@@ -116,19 +143,12 @@ pub(crate) fn agents(paths: &Paths, log: &Log) -> Agents {
     search.secrets = paths.secrets.clone();
     let mut environment = BTreeMap::from_iter(
         [
-            ("PCMK_service", EXECUTOR.to_owned()),
-            ("PCMK_cluster_type", "corosync".to_owned()),
-            ("HA_cluster_type", "corosync".to_owned()),
-            ("PCMK_quorum_type", "corosync".to_owned()),
-            ("HA_quorum_type", "corosync".to_owned()),
-            ("PCMK_mcp", "true".to_owned()),
-            ("HA_mcp", "true".to_owned()),
-            ("PCMK_watchdog", (!platform::watchdog::sbd::processes().is_empty()).to_string()),
             ("OCF_OUTPUT_FORMAT", "text".to_owned()),
             ("SYSTOLE_SOCKET", paths.socket.display().to_string()),
             (STATE_VARIABLE, paths.state.display().to_string()),
         ]
         .into_iter()
+        .chain(role.variables())
         .chain(logging(log, crate::host_setting))
         .map(|(name, value)| (name.to_owned(), value)),
     );
@@ -186,11 +206,18 @@ mod tests {
     }
 
     #[test]
+    fn rule_4_2_1_only_a_member_changes_the_locale() {
+        let paths = Paths::below(Path::new("/state"));
+        let locale = |role| agents(&paths, &Log::Stderr, role).environment.remove("LC_ALL");
+        assert_eq!((locale(Role::Member), locale(Role::Remote)), (Some("C".to_owned()), None));
+    }
+
+    #[test]
     fn rule_4_13_1_without_a_package_ha_sbin_dir_has_the_tools_and_the_other_programs() {
         let state = tempfile::tempdir().unwrap();
         let paths = Paths::below(state.path());
         crate::setup::prepare(&paths).unwrap();
-        let sbin = PathBuf::from(&agents(&paths, &Log::Stderr).environment["HA_SBIN_DIR"]);
+        let sbin = PathBuf::from(&agents(&paths, &Log::Stderr, Role::Member).environment["HA_SBIN_DIR"]);
         assert_eq!(fs::read_link(sbin.join("crm_attribute")).unwrap(), platform::program::path().unwrap());
         assert_eq!(fs::read_link(sbin.join("nologin")).unwrap(), Path::new("/usr/sbin/nologin"));
     }

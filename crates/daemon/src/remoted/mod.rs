@@ -70,7 +70,7 @@ async fn serve(config: &RemoteConfig) -> Result<i32, DaemonError> {
     let (jobs_in, jobs) = mpsc::unbounded_channel();
     let (cluster, orders) = Cluster::new();
 
-    let agents = Arc::new(crate::surroundings::agents(paths, &config.log));
+    let agents = Arc::new(crate::surroundings::agents(paths, &config.log, crate::surroundings::Role::Remote));
     let records = Records::open(&paths.running);
     let leftovers = records.leftovers();
     let known = leftovers.iter().map(|(leftover, _)| leftover.clone()).collect();

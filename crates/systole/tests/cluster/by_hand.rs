@@ -30,6 +30,7 @@ const CIB: &str = r#"<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0
 
 const AGENT: &str = r#"#!/bin/sh
 [ "$1" != stop ] || sleep 10
+[ "$1" != demote ] || exec echo "$LC_ALL $(ls /proc/$$/fd/7 2>/dev/null || echo closed)"
 [ "$OCF_OUTPUT_FORMAT" != xml ] || exec echo '<report/>'
 env | grep -E '^(OCF|HA|PCMK)_' | sed 's/^OCF_RESKEY_//' | sort
 "#;
@@ -43,6 +44,11 @@ fn runner() -> impl Fn(&str) -> crate::host::Answer {
     };
     says(&run("install -D E agents/ocf/resource.d/x/E"), 0, "");
     run
+}
+
+#[test]
+fn rule_4_2_1_the_agent_gets_the_callers_locale_but_not_its_open_files() {
+    says(&runner()("LC_ALL=C.UTF-8 crm_resource -r d --force-demote 7</dev/null"), 0, "C.UTF-8 closed");
 }
 
 #[test]
