@@ -220,6 +220,8 @@ fn fencing_code(record: &FenceRecord) -> i32 {
         FenceState::Done => 0,
         _ if is(ExecutionStatus::TimedOut) => -62,
         _ if is(ExecutionStatus::NoFenceDevice) => -19,
+        // the agent has failed
+        _ if is(ExecutionStatus::Error) => -61,
         _ => -201,
     }
 }

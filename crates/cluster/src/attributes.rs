@@ -101,6 +101,16 @@ impl Attributes {
             .collect()
     }
 
+    /// Whether an update changes the dampening of values that wait to be written. They are then written at once, or else
+    /// repeated changes would put that off for ever.
+    #[must_use]
+    pub fn ends_wait(&self, update: &AttributeUpdate) -> bool {
+        let state = self.table.get(&update.name);
+        state
+            .zip(update.dampening)
+            .is_some_and(|(state, delay)| delay != state.dampening && state.is_pending())
+    }
+
     /// Applies an update; `node` is the one meant where the update names none.
     pub fn update(&mut self, update: &AttributeUpdate, node: &str) -> Updated {
         let node = update.node.as_deref().unwrap_or(node);
@@ -116,14 +126,13 @@ impl Attributes {
             AttributeAction::Delete if !self.table.contains_key(&update.name) => return result,
             _ => {}
         }
+        let impatient = self.ends_wait(update);
         let state = self.table.entry(update.name.clone()).or_insert_with(|| Attribute {
             private: update.private,
             set_id: update.set_id.clone(),
             utilization: update.utilization,
             ..Attribute::default()
         });
-        // a delay that becomes another ends the waiting: else repeated changes of it would put off writing for ever
-        let impatient = update.dampening.is_some_and(|delay| delay != state.dampening) && state.is_pending();
         if let Some(dampening) = update.dampening {
             state.dampening = dampening;
         }

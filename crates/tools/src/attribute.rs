@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use api::{AttributeChange, AttributeQuery, CibChange, CibOperation};
+use api::{AttributeChange, CibChange, CibOperation};
 use change::Configuration;
 use cib::options::{self, CLUSTER_OPTIONS, Meant, OptionKind};
 use cib::refusal::RefusalCode;
@@ -355,9 +355,6 @@ fn query(
 ) -> Result<u8, Problem> {
     let mut pairs = subject.found(session)?;
     subject.drop_inactive(session, &mut pairs)?;
-    if subject.section == Section::Status && session.is_live() {
-        correct_from_memory(session, subject, &mut pairs)?;
-    }
     if pairs.is_empty() {
         let (Some(value), Some(name)) = (default, &subject.name) else {
             return Err(not_set(subject));
@@ -368,23 +365,6 @@ fn query(
         show(pair, subject, out);
     }
     Ok(0)
-}
-
-/// The cluster's memory is ahead of what is written down.
-fn correct_from_memory(
-    session: &mut Session,
-    subject: &Subject,
-    pairs: &mut Vec<Pair>,
-) -> Result<(), Problem> {
-    let Some(name) = &subject.name else { return Ok(()) };
-    let asked = AttributeQuery { node: subject.node.clone(), name: Some(name.clone()), unset: false };
-    // what is private is in memory only, and not shown here
-    if let (Ok(known), [pair]) = (session.client()?.attributes(&asked), pairs.as_mut_slice()) {
-        if let [one] = known.as_slice() {
-            pair.value.clone_from(&one.value);
-        }
-    }
-    Ok(())
 }
 
 fn show(pair: &Pair, subject: &Subject, out: &mut Output) {

@@ -37,18 +37,35 @@ impl Node {
             let text = "too many requests are pending: try again in a moment".to_owned();
             self.reply(id, refused(RefusalCode::Busy, text), out);
         } else if request.is_for_all() {
-            if matches!(request, Request::Cleanup { .. }) && self.permit(&client, &request).is_ok() {
-                self.flush_history();
-                self.refresh_degraded(&request, out);
-            }
             // rights count where it is carried out
             let resolved = self.resolve(id, &client, request);
+            if let Ok(request) = &resolved {
+                self.prepare(&client, request, out);
+            }
             self.ask_all(id, client, resolved, out);
         } else {
             match self.permit(&client, &request) {
                 Ok(()) => self.answer(id, &client, request, out),
                 Err(refusal) => self.reply(id, Reply::Refused(refusal), out),
             }
+        }
+    }
+
+    /// Broadcasts the steps that must precede a request, and that members do not take by themselves.
+    fn prepare(&mut self, client: &Client, request: &Request, out: &mut Outbox) {
+        match request {
+            Request::Cleanup { .. } if self.permit(client, request).is_ok() => {
+                self.flush_history();
+                self.refresh_degraded(request, out);
+            }
+            // the old value is written, and the new one waits (rule 4.27.4)
+            Request::UpdateAttribute(update @ AttributeUpdate { action: AttributeAction::Set(_), .. })
+                if self.attributes.table().ends_wait(update) && self.permit(client, request).is_ok() =>
+            {
+                let updates = vec![AttributeUpdate { action: AttributeAction::Dampening, ..update.clone() }];
+                self.send(Body::Attributes { updates }, out);
+            }
+            _ => {}
         }
     }
 

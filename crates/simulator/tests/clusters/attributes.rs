@@ -58,6 +58,18 @@ fn dampened_values_are_written_together_and_later() {
     assert!(!world.node("node1").cib_text().contains("name=\"slow\" value=\"5\""));
 }
 
+#[test]
+fn rule_4_27_4_a_new_delay_writes_the_old_value_and_holds_back_the_new_one() {
+    let mut world = configured(42, &dummies(&[], ""));
+    for (value, delay) in [("1", 5000), ("2", 9000)] {
+        let slow = AttributeUpdate { dampening: Some(delay), ..AttributeUpdate::set("node1", "slow", value) };
+        update(&mut world, "node1", slow);
+    }
+    assert!(world.node("node2").cib_text().contains("name=\"slow\" value=\"1\""));
+    world.run(9500);
+    assert!(world.node("node2").cib_text().contains("name=\"slow\" value=\"2\""));
+}
+
 /// Rule 4.27.1: updates by an expression, and writing everything again whatever is waited for.
 #[test]
 fn expressions_and_refreshing() {

@@ -103,6 +103,11 @@ const LINES: &[(&str, i32, &str)] = &[
     ("attrd_updater -Q -n a -N node1", 0, "name=\"a\" host=\"node1\" value=\"\"\n"),
     ("attrd_updater -Q -n never", 78, ""),
     (
+        "attrd_updater -n t -U 1 && attrd_updater -n t -B 2 -d 1h && crm_attribute -l reboot -n t -G -q",
+        0,
+        "1\n",
+    ),
+    (
         "attrd_updater -n far -U 3 -N later && attrd_updater -Q -n far",
         0,
         "name=\"far\" host=\"node1\" value=\"\"\n",
