@@ -6,6 +6,7 @@
 
 mod frame;
 mod libqb;
+mod schema;
 mod session;
 mod sockets;
 
@@ -130,7 +131,9 @@ fn serve(sockets: &Sockets, node: &Peer, latest: &Latest) {
                 sessions.remove(&id);
                 continue;
             };
-            match sessions.entry(id).or_default().answer(&bytes, node, report) {
+            let new =
+                || Session::new(sockets.process(id).map_or(schema::NONE, |it| schema::for_process(&it)));
+            match sessions.entry(id).or_insert_with(new).answer(&bytes, node, report) {
                 Ok(answers) => answers.iter().for_each(|answer| sockets.send(id, answer)),
                 Err(refusal) => {
                     tracing::warn!("a client of sbd's sockets was disconnected: {refusal}");

@@ -41,8 +41,10 @@ pub(super) enum Refusal {
     Unsupported,
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Session {
+    /// The `validate-with` of the summary.
+    schema: &'static str,
     is_registered: bool,
     /// Set while the client wants change notices.
     subscription: Option<Layout>,
@@ -51,6 +53,10 @@ pub(super) struct Session {
 }
 
 impl Session {
+    pub(super) fn new(schema: &'static str) -> Session {
+        Session { schema, is_registered: false, subscription: None, told: None }
+    }
+
     pub(super) fn answer(
         &mut self,
         bytes: &[u8],
@@ -100,7 +106,7 @@ impl Session {
             }
             "cib_query" => {
                 self.told = Some(health);
-                write_summary(xml.open("cib_calldata"), node, health);
+                write_summary(xml.open("cib_calldata"), self.schema, node, health);
             }
             _ => return Err(Refusal::Unsupported),
         }
@@ -116,10 +122,9 @@ fn ping_answer(request: Element<'_>, node: &Peer, report: Report) -> String {
     controller_answer("ping", request.attr("reference").unwrap_or_default(), &node.name, &xml.finish())
 }
 
-/// The smallest CIB from which sbd derives `health`. It names no schema, because sbd would try to upgrade it to the newest
-/// one that is installed.
-fn write_summary(xml: &mut Fragment, node: &Peer, health: Health) {
-    xml.open("cib").attribute("validate-with", "none").attribute("crm_feature_set", "3.0.14");
+/// The smallest CIB from which sbd derives `health`.
+fn write_summary(xml: &mut Fragment, schema: &str, node: &Peer, health: Health) {
+    xml.open("cib").attribute("validate-with", schema).attribute("crm_feature_set", "3.0.14");
     xml.attribute("admin_epoch", 0).attribute("epoch", 1).attribute("num_updates", 0);
     xml.attribute("have-quorum", u8::from(matches!(health, Health::Healthy | Health::Unclean)));
     if health != Health::Unknown {
@@ -148,7 +153,7 @@ mod tests {
 
     #[test]
     fn only_sbd_is_served_and_nothing_can_be_changed() {
-        let session = &mut Session::default();
+        let session = &mut Session::new("none");
         assert_eq!(ask(session, &REGISTER.replace("sbd", "hawk")), Err(Refusal::NotSbd));
         assert_eq!(ask(session, QUERY), Err(Refusal::NotSbd));
         ask(session, REGISTER).unwrap();
@@ -160,7 +165,7 @@ mod tests {
 
     #[test]
     fn a_change_between_the_query_and_the_subscription_is_announced_once() {
-        let session = &mut Session::default();
+        let session = &mut Session::new("none");
         ask(session, REGISTER).and_then(|_| ask(session, QUERY)).unwrap();
         assert_eq!(session.notice(Health::NoQuorum), None);
         ask(session, r#"<c cib_op="cib_notify" cib_notify_activate="1"/>"#).unwrap();

@@ -5,6 +5,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::ffi::{CString, c_int};
 use std::os::fd::BorrowedFd;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
@@ -108,6 +109,17 @@ impl Sockets {
         if handle(connection).is_some_and(|handle| unsafe { send(handle, bytes.as_ptr(), bytes.len()) } < 0) {
             self.close(connection);
         }
+    }
+
+    /// The client's directory in `/proc`.
+    pub(super) fn process(&self, connection: ConnectionId) -> Option<PathBuf> {
+        let handle = handle(connection)?;
+        let descriptor = STATE.with_borrow(|state| {
+            state.watches.iter().find(|(_, watch)| watch.data == handle).map(|(descriptor, _)| *descriptor)
+        })?;
+        // SAFETY: the library deletes a watch before it closes the descriptor
+        let peer = sockopt::socket_peercred(unsafe { BorrowedFd::borrow_raw(descriptor) }).ok()?;
+        Some(format!("/proc/{}", peer.pid.as_raw_nonzero()).into())
     }
 
     pub(super) fn close(&self, connection: ConnectionId) {
