@@ -59,7 +59,11 @@ fn what_is_only_tried_changes_nothing() {
     assert!(changing.len() > 50, "{} commands", changing.len());
     for (command, input) in changing.values() {
         let cib = fs::read_to_string(golden().join("inputs").join(input)).unwrap();
-        let (_, after) = run(&command.replacen("pcs ", "pcs --dry-run ", 1), &cib);
+        let (output, after) = run(&command.replacen("pcs ", "pcs --dry-run ", 1), &cib);
+        let is_unsupported = command.starts_with("pcs cluster node ")
+            && String::from_utf8_lossy(&output.stderr).contains("does not support --dry-run");
+        let code = if is_unsupported { 64 } else { 0 };
+        assert_eq!(output.status.code(), Some(code), "{command} --dry-run: {output:?}");
         assert_eq!(after, cib, "{command} --dry-run");
         let (output, after) = run(&format!("{command} --simulate"), &cib);
         assert_eq!(after, cib, "{command} --simulate");
