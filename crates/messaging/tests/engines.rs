@@ -7,13 +7,14 @@
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, ChildStdin, Command, ExitCode, Stdio};
-use std::sync::Mutex;
 use std::sync::mpsc::{Receiver, channel};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use messaging::embedded;
 use messaging::{Choice, Event};
-use test_support::corosync;
+use system_tests::cluster::{Cluster, SYSTOLE};
+use system_tests::corosync::Settings;
 use test_support::harness::{self, Trial};
 use test_support::hosts::{Hosts, Namespaces};
 
@@ -251,7 +252,7 @@ impl Drop for Member {
 /// Where members run.
 enum World {
     Embedded(tempfile::TempDir),
-    Corosync(Box<Namespaces>),
+    Corosync(Cluster<Namespaces>),
 }
 
 impl World {
@@ -263,14 +264,12 @@ impl World {
 
     /// Three hosts with Corosync.
     fn corosync(quorum: &[&str], count: usize) -> World {
-        let hosts = Namespaces::boot(count).unwrap();
-        let quorum = quorum.iter().map(|line| (*line).to_owned()).collect();
-        let settings = corosync::Settings { token: Some(1000), quorum, ..Default::default() };
-        corosync::configure(&hosts, &settings).unwrap();
-        for name in hosts.names() {
-            corosync::start(&hosts, &name).unwrap();
-        }
-        World::Corosync(Box::new(hosts))
+        let hosts = Arc::new(Namespaces::boot(count).unwrap());
+        // this program is the only one that runs there
+        let cluster = Cluster::on(hosts, &std::env::current_exe().unwrap(), SYSTOLE).unwrap();
+        Settings::new(quorum).configure(&cluster, &cluster.hosts.names()).unwrap();
+        cluster.everywhere("launch_corosync").unwrap();
+        World::Corosync(cluster)
     }
 
     fn member(&self, node: &str) -> Member {
@@ -281,8 +280,8 @@ impl World {
                 command.env("ENGINE_TEST_BUS", bus.path());
                 Member::start(command, node)
             }
-            World::Corosync(hosts) => {
-                Member::start(hosts.command(node, &program.to_string_lossy()).unwrap(), node)
+            World::Corosync(cluster) => {
+                Member::start(cluster.hosts.command(node, &program.to_string_lossy()).unwrap(), node)
             }
         }
     }
@@ -290,14 +289,14 @@ impl World {
     fn cut(&self, node: &str) {
         match self {
             World::Embedded(bus) => embedded::cut(bus.path(), node).unwrap(),
-            World::Corosync(hosts) => hosts.cut(node).unwrap(),
+            World::Corosync(cluster) => cluster.hosts.cut(node).unwrap(),
         }
     }
 
     fn heal(&self, node: &str) {
         match self {
             World::Embedded(bus) => embedded::heal(bus.path(), node).unwrap(),
-            World::Corosync(hosts) => hosts.heal(node).unwrap(),
+            World::Corosync(cluster) => cluster.hosts.heal(node).unwrap(),
         }
     }
 
@@ -580,8 +579,8 @@ fn a_frozen_corosync_is_lost_and_a_killed_one_too() {
     let mut world = World::corosync(&[], 3);
     for signal in ["-STOP", "-KILL"] {
         let mut members = world.three();
-        let World::Corosync(hosts) = &mut world else { unreachable!() };
-        assert_eq!(hosts.signal("node1", "corosync", signal).unwrap(), 1);
+        let World::Corosync(cluster) = &world else { unreachable!() };
+        assert_eq!(cluster.hosts.signal("node1", "corosync", signal).unwrap(), 1);
         members[1].until_view("2,3");
         members[2].until_view("2,3");
         members[1].until_quorum(true);
@@ -591,9 +590,9 @@ fn a_frozen_corosync_is_lost_and_a_killed_one_too() {
         // Corosync back: a new run of the member joins again
         members[0].kill();
         if signal == "-STOP" {
-            hosts.signal("node1", "corosync", "-CONT").unwrap();
+            cluster.hosts.signal("node1", "corosync", "-CONT").unwrap();
         } else {
-            corosync::start(hosts, "node1").unwrap();
+            cluster.run("node1", "launch_corosync").unwrap();
         }
         members[0] = world.member("node1");
         members.iter_mut().for_each(|member| member.until_view("1,2,3"));
@@ -602,14 +601,14 @@ fn a_frozen_corosync_is_lost_and_a_killed_one_too() {
 
 fn a_corosync_that_stalls_at_startup_is_awaited() {
     let world = World::corosync(&[], 1);
-    let World::Corosync(hosts) = &world else { unreachable!() };
+    let World::Corosync(cluster) = &world else { unreachable!() };
     let mut member = world.member("node1");
     member.until_view("1");
     member.kill();
-    assert_eq!(hosts.signal("node1", "corosync", "-STOP").unwrap(), 1);
+    assert_eq!(cluster.hosts.signal("node1", "corosync", "-STOP").unwrap(), 1);
     member = world.member("node1");
     std::thread::sleep(Duration::from_secs(6));
-    hosts.signal("node1", "corosync", "-CONT").unwrap();
+    cluster.hosts.signal("node1", "corosync", "-CONT").unwrap();
     member.until_view("1");
 }
 
@@ -627,12 +626,13 @@ fn a_host_without_a_member_is_a_host() {
 fn a_node_list_that_is_loaded_anew_is_told() {
     let world = World::corosync(&[], 3);
     let mut members = world.three();
-    let World::Corosync(hosts) = &world else { unreachable!() };
-    let before = corosync::take_out(hosts, "node3").unwrap();
+    let World::Corosync(cluster) = &world else { unreachable!() };
+    let (settings, nodes) = (Settings::new(&[]), cluster.hosts.names());
+    settings.reload(cluster, &nodes[..2]).unwrap();
     for member in &mut members[..2] {
         member.until("two nodes", |seen| seen.peers == "node1,node2");
     }
-    corosync::reload(hosts, &before).unwrap();
+    settings.reload(cluster, &nodes).unwrap();
     for member in &mut members[..2] {
         member.until("three nodes", |seen| seen.peers == "node1,node2,node3");
     }

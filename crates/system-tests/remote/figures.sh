@@ -38,7 +38,7 @@ configure_many() {
 }
 
 # of_manager FILE: that file of /proc for each process of this host's cluster manager
-of_manager() { for pid in $(pgrep '^(systole|pacemaker)'); do cat "/proc/$pid/$1"; done; }
+of_manager() { for pid in $(pgrep '^(systole|pacemaker)'); do cat "/proc/$pid/$1" || true; done; }
 ticks() { of_manager stat | awk '{ sum += $14 + $15 } END { print sum }'; }
 mebibytes() { of_manager "$1" | awk -v name="$2:" '$1 == name { sum += $2 } END { printf "%.0f", sum / 1024 }'; }
 
@@ -56,5 +56,5 @@ recovery() {
   stamp=$(grep -m 1 -E 'connection to node5 was lost|Result of monitor operation for node5.*(Timed|Error)' "$LOG" | sed 's/^\([^.]*\.[0-9]*Z*\).*/\1/')
   awk -v lost="$(date -d "$stamp" +%s%3N)" '!at[$3] { at[$3] = $1 } END {
     printf "figure: declared lost after %d ms; from then, the switch asked after %d ms, fenced after %d ms, running elsewhere after %d ms\n",
-      lost - at["cut"], at["asked"] - lost, at["fence"] - lost, at["start"] - lost }' "$SHARED/record"
+      lost - at["cut"], at["fence-begun"] - lost, at["fence"] - lost, at["start"] - lost }' "$SHARED/record"
 }

@@ -82,7 +82,8 @@ documented 'back to Pacemaker'
 installed pacemaker pacemaker-cli pcs sbd
 grep -qx PCMK_debug=yes "$root/etc/sysconfig/pacemaker"
 grep -q original "$root/usr/share/pacemaker/api/api-result.rng"
-test -z "$(find "$root"/{usr,etc} -name '*systole*' -o -lname '*systole*')"
+left=$(find "$root"/{usr,etc} -name '*systole*' -o -lname '*systole*')
+test -z "$left"
 echo '  ok: back to Pacemaker'
 
 host 3 pacemaker

@@ -5,8 +5,11 @@
 #   SYSTOLE  the program
 #   HOSTS    the kind of host
 #   PEER     the other stack: systole, or a version of Pacemaker
+#   RUN      the host's /run
+set -o pipefail
+shopt -s inherit_errexit
 export DEBIAN_FRONTEND=noninteractive
-for part in hosts cluster packages databases storage remote; do
+for part in checks hosts cluster packages databases storage remote; do
     # shellcheck source=/dev/null
     . "$TESTS/shell/$part.sh"
 done

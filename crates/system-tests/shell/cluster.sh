@@ -1,48 +1,49 @@
 # shellcheck shell=bash
 # Starting a cluster of either stack, and waiting for it.
 
-# not COMMAND...: it must fail. 'set -e' ignores the shell's own '!'.
-not() { if "$@"; then echo "did not fail: $*"; return 1; fi; }
+# A TOKEN for tests that wait until a node is lost.
+# shellcheck disable=SC2034
+if [ "$HOSTS" = vms ]; then SHORT_TOKEN=10000; else SHORT_TOKEN=3000; fi
 
-# await COMMAND...: repeats it until it succeeds, for up to PATIENCE seconds.
-# Processes are expensive on VMs, so the pause starts none, and there it grows with the command's time.
-await() {
-    local patience=180 pause=0.1 end never begun
-    [ "$HOSTS" != vms ] || patience=900
-    end=$((SECONDS + ${PATIENCE:-$patience}))
-    exec {never}<> <(:)
-    until begun=$SECONDS; "$@"; do
-        if ((SECONDS > end)); then echo "timeout: $*"; return 1; fi
-        [ "$HOSTS" != vms ] || pause=$((SECONDS - begun > 4 ? 20 : 3 + 4 * (SECONDS - begun)))
-        read -r -t "$pause" -u "$never" || true
-    done
-    exec {never}>&-
+# start_cluster NODE...: this host becomes one of these nodes, with the installed stack, or else with the peer.
+start_cluster() {
+    has_systemd || [ -e "$RUN/stack" ] || install_stack "$PEER"
+    if [ "$HOSTS" = processes ]; then start_systole "$@"; else start_corosync "$@"; start_manager; fi
 }
 
-# start_cluster NODE...: this host becomes one of these nodes, with the installed stack.
-start_cluster() { start_corosync "$@"; start_manager; }
+start_corosync() { configure_corosync "$@"; launch_corosync; await_corosync; }
 
-# start_corosync NODE...: TOKEN is its timeout in milliseconds, and QUORUM a line for that section.
-start_corosync() {
-    local node
+# configure_corosync NODE...: TOKEN is its timeout in milliseconds, QUORUM and TOTEM are lines for these sections, and LINKS is the
+# number of links. With the default of TOTEM, links come up at once, however long the token is.
+configure_corosync() {
+    local node link quick
+    printf -v quick '%s\n' 'token_coefficient: 0' 'interface {' 'linknumber: 0' 'knet_ping_interval: 400' 'knet_ping_timeout: 8000' \
+        'knet_pong_count: 1' '}'
     {
-        printf 'totem {\nversion: 2\ncluster_name: lab\ntoken: %s\ntoken_coefficient: 0\n' "${TOKEN:-20000}"
-        # links come up at once, however long the token is
-        printf 'interface {\nlinknumber: 0\nknet_ping_interval: 400\nknet_ping_timeout: 8000\nknet_pong_count: 1\n}\n}\n'
-        printf 'quorum {\nprovider: corosync_votequorum\n%s\n}\n' "${QUORUM:-}"
-        printf 'system {\nsched_rr: no\nmove_to_root_cgroup: no\nallow_knet_handle_fallback: yes\n}\nnodelist {\n'
-        for node; do printf 'node {\nname: %s\nring0_addr: %s\nnodeid: %s\n}\n' "$node" "$(address "$node")" "${node#node}"; done
+        printf '%s\n' 'totem {' 'version: 2' 'cluster_name: lab' 'crypto_cipher: aes256' 'crypto_hash: sha256' "token: ${TOKEN:-20000}" \
+            "${TOTEM-$quick}" '}' 'quorum {' 'provider: corosync_votequorum' "${QUORUM-}" '}' \
+            'system {' 'sched_rr: no' 'move_to_root_cgroup: no' 'allow_knet_handle_fallback: yes' '}' \
+            'logging {' 'to_logfile: yes' 'logfile: /var/log/corosync/corosync.log' 'to_syslog: no' 'timestamp: hires' '}' 'nodelist {'
+        for node; do
+            printf '%s\n' 'node {' "name: $node" "nodeid: ${node#node}" "ring0_addr: $(address "$node")"
+            for ((link = 1; link < ${LINKS:-1}; link++)); do echo "ring${link}_addr: 10.77.$link.${node#node}"; done
+            echo '}'
+        done
         echo '}'
     } >/etc/corosync/corosync.conf
-    if has_systemd; then systemctl restart corosync; else background layer corosync -f; fi
-    await corosync-cmapctl -g totem.version &>/dev/null
+    printf '%-256s' 'the key of the test clusters' >/etc/corosync/authkey
 }
+
+# It does not wait.
+launch_corosync() { if has_systemd; then systemctl restart corosync; else background layer corosync -f; fi; }
+await_corosync() { await corosync-cmapctl -g totem.version &>/dev/null; }
 
 stop_corosync() { if has_systemd; then systemctl stop corosync; else signal TERM layer; await has_ended layer; fi; }
 
-# Without systemd, it gets the limits that its unit would give.
+# start_manager [COMMAND...]: without systemd, it gets the limits that its unit would give.
+# shellcheck disable=SC2120
 start_manager() {
-    if has_systemd; then systemctl start pacemaker; else (ulimit -Sn 1024; ulimit -Sc 0; background manager pacemakerd); fi
+    if has_systemd; then systemctl start pacemaker; else (ulimit -Sn 1024; ulimit -Sc 0; background manager "${@:-pacemakerd}"); fi
 }
 
 stop_manager() { if has_systemd; then systemctl stop pacemaker; else signal TERM manager; await has_ended manager; fi; }
@@ -58,12 +59,12 @@ start_remote() { if has_systemd; then systemctl start pacemaker_remote; else bac
 
 # start_systole NODE...: this host becomes one of these nodes, on the embedded bus
 start_systole() {
-    [ -e /run/stack ] || install_stack systole
+    [ -e "$RUN/stack" ] || install_stack systole
     (
         flock 9
         [ -d "$SHARED/bus-$1" ] || systole bus create "$SHARED/bus-$1" lab "$@"
     ) 9>"$SHARED/bus.lock"
-    background manager systole daemon --bus "$SHARED/bus-$1" --node "$HOSTNAME"
+    background manager systole daemon --bus "$SHARED/bus-$1" --node "$HOSTNAME" ${SYSTOLE_STATE_DIR:+--state-dir "$SYSTOLE_STATE_DIR"}
 }
 
 # configure STATEMENT...: in the language of the crm shell, on either stack. The cluster gets only the difference.
@@ -79,10 +80,22 @@ configure() {
 
 settle() { crm_resource --wait "--timeout=${PATIENCE:-$([ "$HOSTS" = vms ] && echo 900 || echo 120)}s"; }
 where() { crm_resource --locate -r "$1"; }
-shows() { [[ $(crm_mon -1) == *"$1"* ]]; }
+shows() { local status; status=$(crm_mon -1) && [[ $status == *"$1"* ]]; }
 
-# online NODE...: waits until exactly these are online.
-online() { await shows "Online: [ $* ]" 2>/dev/null || { crm_mon -1; return 1; }; }
+# promoted CLONE: prints the node of its promoted instance.
+promoted() { where "$1" | grep -oP 'running on: \K\S+(?= Promoted)'; }
+
+# operations RESOURCE [ID]: prints its history, or the entries whose id continues with ID.
+operations() { cibadmin -Q --xpath "//lrm_resource[@id='$1']/lrm_rsc_op[starts-with(@id, '$1_${2-}')]" | sed "s/&apos;/'/g"; }
+
+# is_online NODE...: there is a DC, and exactly these are online. A node may be a pattern.
+is_online() {
+    local status nodes=$*
+    status=$(crm_mon -1) && [[ $status != *'Current DC: NONE'* && $status == *'Online: [ '$nodes' ]'* ]]
+}
+
+# online NODE...: waits for that.
+online() { await is_online "$@" 2>/dev/null || { crm_mon -1; return 1; }; }
 
 no_failures() {
     local status
@@ -90,14 +103,17 @@ no_failures() {
     [[ $status != *'Failed '*' Actions'* ]] || { echo "$status"; return 1; }
 }
 
+# Prints the findings of doctor about a running cluster, however serious they are.
+findings() { cibadmin -Q >/dev/null && { systole doctor || [ $? -le 2 ]; }; }
+
 # follow_remedies RESOURCE...: runs every command that status, why and doctor offer. It does not matter whether they succeed.
 follow_remedies() {
     local resource remedy
     { systole status --json || true; systole doctor --json || true; } >advice
     for resource; do systole why "$resource" --json >>advice || true; done
     grep -q '"command"' advice
-    grep -oP '"command":\s*"\K(pcs|crm\w*|cibadmin|attrd_updater|stonith_admin|systole) (\\.|[^"])*' advice | sort -u >remedies
-    [[ $HOSTS == vms ]] || test -s remedies
+    grep -oP '"command":\s*"\K(pcs|crm\w*|cibadmin|attrd_updater|stonith_admin|systole) (\\.|[^"])*' advice | sort -u >remedies ||
+        [ "$HOSTS" = vms ]
     while read -r remedy; do
         echo "figure: remedy: $remedy"
         timeout 180 bash -c "${remedy//\\\"/\"}" </dev/null || true

@@ -3,17 +3,6 @@
 
 ADDRESS=192.168.0.120
 
-# name ALIAS HOST: scripts can then use the alias as a host.
-name() { mkdir -p /shared/names; echo "${2:?}" >"/shared/names/$1"; }
-named() { cat "/shared/names/$1"; }
-
-# name_roles SERVER: that node becomes 'old', and the two others 'next' and 'third'.
-name_roles() {
-    name old "$1"
-    name next "node$((${1#node} % 3 + 1))"
-    name third "node$(((${1#node} + 1) % 3 + 1))"
-}
-
 # postgresql [HOST], galera [HOST]: runs the SQL on standard input, and exits at the first error.
 postgresql() {
     local options='sslmode=disable connect_timeout=10 tcp_user_timeout=1000 keepalives_idle=1 keepalives_interval=1'
@@ -62,7 +51,7 @@ writer() {
 replicating() {
     test "$(sql postgresql "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'")" = "$1"
     test "$(crm_mon -1A | grep -cE 'master-db\s*: (1000|990)\b')" = "$1"
-    crm_resource --wait --timeout=60s
+    PATIENCE=${PATIENCE:-60} settle
 }
 
 # block PROTOCOL PORT: drops that traffic between this node and the others, until 'unblock'. It outlasts a reboot.

@@ -2,7 +2,8 @@
 # Hosts, and the stack that is installed on them.
 
 CACHE=/var/cache/systole-tests/remote-1
-LOG=/var/log/pacemaker/pacemaker.log
+RUN=/run LOG=/var/log/pacemaker/pacemaker.log
+[ "$HOSTS" != processes ] || RUN=$SYSTOLE_STATE_DIR/run LOG=$SYSTOLE_STATE_DIR/console.log
 
 has_systemd() { [[ $HOSTS == containers || $HOSTS == vms ]]; }
 
@@ -17,16 +18,26 @@ address() {
 
 # What a host has before the first command.
 prepare_host() {
-    [ "$HOSTS" = containers ] || return 0
-    # a node that panics must not be able to reset the machine that runs the tests
-    test ! -w /proc/sysrq-trigger
-    # Debian's installer gives the own name this address
-    echo "127.0.1.1 $HOSTNAME" >>/etc/hosts
     local node
-    for node in node{1..4}; do echo "$(address "$node") $node"; done >>/etc/hosts
-    echo hacluster:secret | chpasswd
-    cp /shared/fence_* /usr/sbin/
+    case $HOSTS in
+    # its folders are copies of this machine's
+    namespaces) find /var/lib/{corosync,pacemaker} -type f -delete ;;
+    containers)
+        # a node that panics must not be able to reset the machine that runs the tests
+        test ! -w /proc/sysrq-trigger
+        # Debian's installer gives the own name this address
+        echo "127.0.1.1 $HOSTNAME" >>/etc/hosts
+        for node in node{1..4}; do echo "$(address "$node") $node"; done >>/etc/hosts
+        echo hacluster:secret | chpasswd
+        install_agent fence_lab /usr/sbin/fence_apc_snmp
+        install_agent fence_lab /usr/sbin/fence_ipmilan
+        ;;
+    vms) install_agent fence_lab /usr/sbin/fence_lab ;;
+    esac
 }
+
+# install_agent NAME FILE: it gets the variables of the library, which a service manager would not pass on.
+install_agent() { install -D /dev/stdin "$2" <<<"#!/bin/bash"$'\n'"$(declare -p HOSTS SHARED TESTS; cat "$TESTS/agents/$1")"; }
 
 # own DIRECTORY [LAYER]: changes stay on this host, until its next boot
 own() {
@@ -40,10 +51,18 @@ own() {
     done
 }
 
-# install_stack systole|2.1.5|3.0.0: with the test agents. Namespaces need it again after each boot.
+# install_stack systole|2.1.5|3.0.0|installed: with the test agents; the last is this machine's Pacemaker. Hosts without systemd
+# need it again after each boot.
 install_stack() {
-    local name
+    local name ocf=/usr/lib/ocf sbin=/usr/sbin
     case $HOSTS-$1 in
+    processes-systole)
+        ocf=$SYSTOLE_AGENTS/ocf sbin=$SYSTOLE_AGENTS/sbin
+        mkdir -p "$sbin"
+        "$SYSTOLE" install-links --force "$sbin"
+        for name in systole crm; do ln -sf "$SYSTOLE" "$sbin/$name"; done
+        ;;
+    processes-*) echo 'only Systole runs without root' >&2; return 1 ;;
     containers-systole) install_systole ;;
     containers-*) install_stopped pacemaker pacemaker-cli-utils pacemaker-resource-agents ;;
     vms-systole) install_Systole ;;
@@ -53,47 +72,61 @@ install_stack() {
         "$SYSTOLE" install-links --force /usr/sbin
         for name in systole crm pacemaker-remoted; do ln -sf "$SYSTOLE" "/usr/sbin/$name"; done
         ;;
+    *-installed) own /usr ;;
     *) own /usr "$CACHE/$1/usr" ;;
     esac
-    echo "$1" >/run/stack
-    mkdir -p /usr/lib/ocf/resource.d/lab /var/log/pacemaker
-    cp "$TESTS"/remote/agents/{machine,service} /usr/lib/ocf/resource.d/lab/
-    cp "$TESTS/remote/agents/fence_lab" /usr/sbin/
-    set_key right
+    echo "$1" >"$RUN/stack"
+    mkdir -p "${LOG%/*}"
+    for name in machine service timed; do install_agent "$name" "$ocf/resource.d/lab/$name"; done
+    install_agent fence_lab "$sbin/fence_lab"
+    [ "$HOSTS" = processes ] || set_key right
 }
 
-is_systole() { [ "$(</run/stack)" = systole ]; }
+is_systole() { [[ -e $RUN/stack && $(<"$RUN/stack") == systole ]]; }
 
 # set_key WORD: for remote nodes, as long as those that crmsh writes
 set_key() {
     mkdir -p /etc/pacemaker
-    yes "$1" | head -c 4096 >/etc/pacemaker/authkey
+    head -c 4096 <(yes "$1") >/etc/pacemaker/authkey
     chmod 644 /etc/pacemaker/authkey
 }
 
-# background NAME COMMAND...: with the settings in /run/settings; its process id is in /run/NAME.pid
+# background NAME COMMAND...: with the settings in $RUN/settings. Its process id is in $RUN/NAME.pid, and its output
+# goes to OUTPUT or to the log.
 background() (
     set -a
     is_systole || export PCMK_logfile=$LOG
     # shellcheck source=/dev/null
-    [ ! -e /run/settings ] || . /run/settings
-    setsid "${@:2}" </dev/null >>"$LOG" 2>&1 &
-    echo $! >"/run/$1.pid"
+    [ ! -e "$RUN/settings" ] || . "$RUN/settings"
+    # the shell's '&' ignores SIGINT and SIGQUIT, and agents would inherit that
+    env --default-signal setsid "${@:2}" </dev/null >>"${OUTPUT:-$LOG}" 2>&1 &
+    echo $! >"$RUN/$1.pid"
 )
 
-signal() { kill "-$1" "$(<"/run/$2.pid")"; }
-has_ended() { [ -s "/run/$1.pid" ] && ! signal 0 "$1" 2>/dev/null; }
+signal() { kill "-$1" "$(<"$RUN/$2.pid")"; }
+has_ended() { [ -s "$RUN/$1.pid" ] && test ! -e "/proc/$(<"$RUN/$1.pid")"; }
 
 # record RESOURCE ACTION NODE: test agents note what they did. 'story RESOURCE' prints that in one line, with the fencings.
-record() { echo "$(date +%s%3N) $*" >>"$SHARED/record"; }
+record() { echo "$((${EPOCHREALTIME/[.,]/} / 1000)) $*" >>"$SHARED/record"; }
 story() { awk -v name="$1" '$2 == name || $2 == "-" { printf "%s %s; ", $3, $4 } END { print "end" }' "$SHARED/record"; }
 forget_story() { : >"$SHARED/record"; }
 
-# switch_off HOST: returns when the power switch has done it
-switch_off() {
-    : >"$SHARED/off/$1"
-    while [ -e "$SHARED/off/$1" ]; do sleep 0.005; done
-    record - fence "$1"
+# use_switch off|cycle HOST: returns when the host is off. After 'cycle' it boots again.
+use_switch() {
+    : >"$SHARED/$1/$2"
+    while [ -e "$SHARED/$1/$2" ]; do sleep 0.005; done
+}
+switch_off() { use_switch off "$1"; record - fence "$1"; }
+
+# name ALIAS HOST: scripts can then use the alias as a host.
+name() { mkdir -p "$SHARED/names"; echo "${2:?}" >"$SHARED/names/$1"; }
+named() { cat "$SHARED/names/$1"; }
+
+# name_roles NODE: that one of three nodes becomes 'old', and the two others 'next' and 'third'.
+name_roles() {
+    name old "$1"
+    name next "node$((${1#node} % 3 + 1))"
+    name third "node$(((${1#node} + 1) % 3 + 1))"
 }
 
 show_state() {

@@ -15,8 +15,8 @@ install_stopped() {
 
 # apt_keeps PACKAGE...: asking apt for them, or for an upgrade, succeeds and changes nothing.
 apt_keeps() {
-    { apt-get -s install "$@"; apt-get -s dist-upgrade; } >/tmp/apt-plan
-    ! grep -E '^(Inst|Remv) ' /tmp/apt-plan
+    lacks '^(Inst|Remv) ' apt-get -s install "$@"
+    lacks '^(Inst|Remv) ' apt-get -s dist-upgrade
 }
 
 # Fails if one of the built packages has a file that a neighbour has too.
@@ -67,7 +67,7 @@ website() {
     served
 }
 
-served() { curl -sSf -m 5 -o /dev/null --retry 120 --retry-all-errors --retry-delay 1 http://192.168.0.120/; }
+served() { curl -sSf -m 5 -o /dev/null --retry "${PATIENCE:-120}" --retry-all-errors --retry-delay 1 http://192.168.0.120/; }
 
 # What Corosync needs in a container; Systole writes it by itself, Debian's pcs does not.
 for_containers() {
@@ -80,7 +80,7 @@ watching() { systole why "$1" | grep -F "fast detection watches $2"; }
 # recovered RESOURCE COUNT: it has failed so often on this node, and is watched again.
 recovered() {
     test "$(crm_failcount -r "$1" -N "$(hostname)" -G -q)" = "$2"
-    crm_resource --wait --timeout=60s
+    PATIENCE=${PATIENCE:-60} settle
     watching "$1"
 }
 
@@ -97,15 +97,6 @@ add_users() {
 # as_user USER COMMAND...
 as_user() { (cd / && runuser -u "$1" -- "${@:2}"); }
 
-# refused TEXT COMMAND...: it fails and prints this.
-refused() {
-    if "${@:2}" >/tmp/refusal 2>&1 || ! grep -qF "$1" /tmp/refusal; then
-        echo "not refused with '$1': ${*:2}"
-        cat /tmp/refusal
-        return 1
-    fi
-}
-
 # The users of this host have the access that docs/rights.md describes, and the files give them no more.
 check_access() {
     local user files=(/run/systole /var/lib/systole /var/lib/pacemaker)
@@ -118,8 +109,11 @@ check_access() {
     for user in admin outsider; do
         as_user $user find "${files[@]}" /run/crm ! -type l ! -type s -writable 2>/dev/null || true
         as_user $user find "${files[@]}" -type f -readable 2>/dev/null || true
-    done | { ! grep -vE '^/var/lib/systole/(agents/|daemon\.(pid|exit)$|supervisor\.lock$|quorum-round$)|^/var/lib/pacemaker/[a-z]+/[a-z-]+\.last$'; }
-    test -z "$(find "${files[@]}" ! -type l ! -type s -perm /022 | tee /dev/stderr)"
+    done >/tmp/accessible
+    # these are public, and prove that the search works
+    grep -q ^/var/lib/systole/agents/ /tmp/accessible
+    not grep -vE '^/var/lib/systole/(agents/|daemon\.(pid|exit)$|supervisor\.lock$|quorum-round$)|^/var/lib/pacemaker/[a-z]+/[a-z-]+\.last$' /tmp/accessible
+    silent find "${files[@]}" -ignore_readdir_race ! -type l ! -type s -perm /022
 }
 
 # read_only USER: turns ACLs on, with a role that only reads.
@@ -148,6 +142,6 @@ console() {
 
 # sign_in USER: signs in to the console as a browser does, and prints the nodes' page.
 sign_in() {
-    console /session/user -c /tmp/cookies --json "{\"user\": \"$1\", \"password\": \"secret\"}" | tee /tmp/session
-    test "${PIPESTATUS[0]}" = 0 && console /data/nodes -b /tmp/cookies -H "x-systole-key: $(cut -d'"' -f4 /tmp/session)"
+    console /session/user -c /tmp/cookies --json "{\"user\": \"$1\", \"password\": \"secret\"}" | tee /tmp/session &&
+        console /data/nodes -b /tmp/cookies -H "x-systole-key: $(cut -d'"' -f4 /tmp/session)"
 }

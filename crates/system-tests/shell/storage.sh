@@ -13,7 +13,7 @@
 
 add_fence_device() {
     pcs property set load-threshold=2000% stonith-timeout=180s
-    pcs stonith create power fence_vms pcmk_host_list='node1 node2' "$@" op start timeout=601s monitor interval=1h timeout=601s
+    pcs stonith create power fence_lab pcmk_host_list='node1 node2' "$@" op start timeout=601s monitor interval=1h timeout=601s
 }
 
 # wizard_cib RESOURCE...: later commands edit new.xml, a copy of the CIB without these resources.
@@ -27,7 +27,7 @@ file_writer() { exec python3 -IS "$TESTS/vms/writer.py" "$@"; }
 mounted() { [[ $(</proc/mounts) == *" $1 "* ]]; }
 
 drbd_is() { [[ -e /proc/drbd && $(</proc/drbd) == *"$1"* ]]; }
-no_fence_constraint() { [[ $(cibadmin -Q -o constraints) != *drbd-fence-by-handler* ]]; }
+no_fence_constraint() { lacks drbd-fence-by-handler cibadmin -Q -o constraints; }
 can_promote() { [[ $(crm_attribute -N "$1" -n master-disk -l reboot -Gq) == 10000 ]]; }
 
 # The last exit code of the fence handler: 4 if it found the peer alive, 7 if fenced, 5 if it gave up waiting.
@@ -35,7 +35,7 @@ handler_result() { dmesg | grep 'fence-peer helper returned' | tail -n 1; }
 
 dlm_members() {
     local members=(/sys/kernel/config/dlm/cluster/spaces/data/nodes/*)
-    [[ ${#members[@]} == "$1" ]]
+    [[ -e ${members[0]} && ${#members[@]} == "$1" ]]
 }
 
 # These use dpkg, because apt is slow here.

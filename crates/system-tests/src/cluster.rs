@@ -8,7 +8,7 @@ use std::thread::JoinHandle;
 use std::{fs, io};
 
 use test_support::hosts::switch::Switch;
-use test_support::hosts::{self, Containers, Hosts, Namespaces};
+use test_support::hosts::{self, Containers, Hosts, Namespaces, Processes};
 use test_support::program;
 use test_support::trees::{Kind, NEIGHBOURS};
 use test_support::vms::{self, Vms};
@@ -19,6 +19,7 @@ pub const SYSTOLE: &str = "systole";
 /// What hosts are made of.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Backend {
+    Processes,
     Namespaces,
     Containers(Kind),
     Vms,
@@ -49,6 +50,7 @@ impl Cluster {
     pub fn boot(setup: Setup<'_>) -> io::Result<Cluster> {
         let unsupported = |why: String| io::Error::new(io::ErrorKind::Unsupported, why);
         let hosts: Arc<dyn Hosts> = match setup.backend {
+            Backend::Processes => Arc::new(Processes::boot(setup.count, setup.binary)?),
             Backend::Namespaces => Arc::new(Namespaces::boot(setup.count)?),
             Backend::Containers(image) => Arc::new(
                 Containers::boot(image, setup.count)
@@ -59,7 +61,7 @@ impl Cluster {
                 Arc::new(Vms::create(setup.count)?)
             }
         };
-        if setup.backend != Backend::Namespaces {
+        if matches!(setup.backend, Backend::Containers(_) | Backend::Vms) {
             pack(setup.binary, &hosts.shared().join("dist"), setup.with_rpm)?;
             fs::write(hosts.shared().join("neighbours"), NEIGHBOURS)?;
         }
@@ -174,7 +176,7 @@ pub fn folder() -> &'static Path {
 }
 
 /// Builds the packages of a program into a folder.
-pub fn pack(binary: &Path, folder: &Path, with_rpm: bool) -> io::Result<()> {
+fn pack(binary: &Path, folder: &Path, with_rpm: bool) -> io::Result<()> {
     fs::create_dir_all(folder)?;
     let mut pack = program::cargo(&test_support::workspace_root(), &["xtask", "pack"]);
     program::succeed(pack.arg(binary).arg(folder).args(with_rpm.then_some("--rpm"))).map_err(io::Error::other)

@@ -2,6 +2,7 @@
 
 pub mod api;
 pub mod cluster;
+pub mod corosync;
 pub mod figures;
 pub mod lab;
 pub mod live;

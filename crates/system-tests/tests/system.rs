@@ -11,15 +11,19 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::LazyLock;
 
+use system_tests::cluster::Backend;
 use system_tests::lab::cluster::{Cluster, Programs, Stack};
 use system_tests::lab::scenarios::{self, Scenario};
-use system_tests::live::{agents, clients, systemd, tools, tutorial};
 use system_tests::script::{self, play};
 use test_support::harness::{self, Completion, Trial};
 use test_support::report::Report;
 use test_support::{program, workspace_root};
 
-static READY: LazyLock<Result<(), String>> = LazyLock::new(harness::live);
+/// Why tests cannot run, if they cannot.
+type Readiness = LazyLock<Result<(), String>>;
+
+static WANTED: Readiness = LazyLock::new(harness::wanted);
+static READY: Readiness = LazyLock::new(harness::live);
 static BINARY: LazyLock<Result<PathBuf, String>> = LazyLock::new(|| program::binary(&workspace_root()));
 
 thread_local! {
@@ -37,23 +41,15 @@ fn main() -> ExitCode {
 }
 
 fn tests() -> Vec<Trial> {
-    let mut tests = vec![
-        test("live::tutorial", true, tutorial::run),
-        test("live::agents", true, agents::run),
-        test("live::tools", true, tools::run),
-        test("live::crmsh", true, clients::crmsh),
-        test("live::pcs", true, clients::pcs),
-        test("machines::systemd", true, |binary, report| systemd::run(&workspace_root(), binary, report)),
-    ];
-    match script::all() {
-        Ok(scripts) => tests.extend(scripts.into_iter().map(|one| {
-            let run = if one.name.starts_with("twin::") { story } else { play::run };
-            test(&one.name.clone(), one.is_in_ci, move |binary, report| run(&one, binary, report))
-        })),
-        Err(error) => panic!("{error}"),
-    }
+    let scripts = script::all().unwrap_or_else(|error| panic!("{error}"));
+    let of_script = |one: script::Test| {
+        let ready = if one.backend == Backend::Processes { &WANTED } else { &READY };
+        let run = if one.name.starts_with("twin::") { story } else { play::run };
+        test(&one.name.clone(), one.is_in_ci, ready, move |binary, report| run(&one, binary, report))
+    };
+    let mut tests: Vec<Trial> = scripts.into_iter().map(of_script).collect();
     tests.extend(scenarios::ALL.map(|scenario| {
-        test(&format!("lab::{}", scenario.name), scenario.short, move |binary, report| {
+        test(&format!("lab::{}", scenario.name), scenario.short, &READY, move |binary, report| {
             lab(scenario, binary, report)
         })
     }));
@@ -61,9 +57,14 @@ fn tests() -> Vec<Trial> {
 }
 
 /// A test passes if it has run at least one step, and no step has failed or was skipped.
-fn test(name: &str, is_in_ci: bool, steps: impl FnOnce(&Path, &mut Report) + Send + 'static) -> Trial {
+fn test(
+    name: &str,
+    is_in_ci: bool,
+    ready: &'static Readiness,
+    steps: impl FnOnce(&Path, &mut Report) + Send + 'static,
+) -> Trial {
     let run = move || {
-        if let Err(why) = &*READY {
+        if let Err(why) = &**ready {
             return Ok(Completion::ignored_with(why));
         }
         println!();

@@ -58,21 +58,12 @@ struct Running {
 }
 
 impl Container {
-    /// Boots one; `options` are those of `systemd-nspawn` for what it shares with this machine, `folder` is for its disk
-    /// and its console's output.
-    pub fn boot(name: &str, folder: &Path, options: &[String]) -> io::Result<Container> {
-        Container::boot_from(Kind::Fresh, name, folder, [&["--private-network".to_owned()], options].concat())
-    }
-
-    /// One in a network namespace that is there already.
-    pub fn boot_node(kind: Kind, network: &str, folder: &Path, options: &[String]) -> io::Result<Container> {
-        let space = format!("--network-namespace-path=/run/netns/{network}");
+    /// Boots one in the network namespace with its name. `options` are those of `systemd-nspawn` for what it shares with this
+    /// machine, `folder` is for its disk and its console's output.
+    pub fn boot(kind: Kind, name: &str, folder: &Path, options: &[String]) -> io::Result<Container> {
+        let space = format!("--network-namespace-path=/run/netns/{name}");
         // resources are addresses, too
-        let own = [space, "--capability=CAP_NET_ADMIN".to_owned()];
-        Container::boot_from(kind, network, folder, [&own, options].concat())
-    }
-
-    fn boot_from(kind: Kind, name: &str, folder: &Path, options: Vec<String>) -> io::Result<Container> {
+        let options = [&[space, "--capability=CAP_NET_ADMIN".to_owned()], options].concat();
         let (tree, disk) = (trees::tree(kind)?, folder.join("disk"));
         let guard = Guard::new(UNMOUNT, [&disk])?;
         run("sh", &["-c", MOUNT, "disk", &tree.to_string_lossy(), &disk.to_string_lossy()])?;
@@ -144,17 +135,14 @@ impl Container {
             let _ = running.child.wait();
         }
         // its first process ends after all others; a fence agent that answered before would lie
-        let lives =
-            || fs::read_to_string(format!("/proc/{leader}/stat")).is_ok_and(|stat| !stat.contains(") Z "));
         let begun = Instant::now();
-        while lives() && begun.elapsed() < Duration::from_secs(10) {
+        while lives(leader) && begun.elapsed() < Duration::from_secs(10) {
             sleep(Duration::from_millis(10));
         }
     }
 
     pub fn is_on(&self) -> bool {
-        let leader = self.leader.load(Ordering::SeqCst);
-        leader != 0 && Path::new(&format!("/proc/{leader}")).exists()
+        lives(self.leader.load(Ordering::SeqCst))
     }
 
     /// Stops all its processes, at most until its next boot, or lets them continue. The kernel still answers on its network.
@@ -205,10 +193,8 @@ impl Container {
     /// Waits until it has powered itself off.
     pub fn wait_until_off(&self) -> io::Result<()> {
         let begun = Instant::now();
-        let mut running = self.running.lock().unwrap_or_else(PoisonError::into_inner);
-        while let Some(one) = running.as_mut()
-            && one.child.try_wait()?.is_none()
-        {
+        // systemd-nspawn proves nothing: it ends with the thread that started it
+        while self.is_on() {
             if begun.elapsed() > PATIENCE {
                 return Err(self.trouble("it did not power off"));
             }
@@ -222,6 +208,10 @@ impl Drop for Container {
     fn drop(&mut self) {
         self.cut();
     }
+}
+
+fn lives(pid: u32) -> bool {
+    fs::read_to_string(format!("/proc/{pid}/stat")).is_ok_and(|stat| !stat.contains(") Z "))
 }
 
 /// A container's own cgroups, below those of this process in the hierarchies that systemd uses. In shared ones, each

@@ -33,10 +33,15 @@ pub fn test_if<T: 'static>(
     })
 }
 
-/// The requirement of tests that start hosts. Installs the packages that hosts need.
-pub fn live() -> Result<(), String> {
+/// The requirement of system tests that need no root.
+pub fn wanted() -> Result<(), String> {
     match std::env::var(crate::LIVE).as_deref() {
-        Ok("1") => crate::packages::ready(&[]),
+        Ok("1") => Ok(()),
         _ => Err(crate::NOT_LIVE.to_owned()),
     }
+}
+
+/// The requirement of tests that start hosts. Installs the packages that hosts need.
+pub fn live() -> Result<(), String> {
+    wanted().and_then(|()| crate::packages::ready(&[]))
 }

@@ -2,15 +2,14 @@
 //!
 //! | [`hosts::Hosts`] | a host is | use it for |
 //! | --- | --- | --- |
+//! | [`hosts::Processes`] | a folder, and processes on the embedded bus | the daemon without root |
 //! | [`hosts::Namespaces`] | namespaces around this machine's programs | Corosync, agents, network faults |
 //! | [`hosts::Containers`] | a Debian [`container`] with systemd | packages and services |
 //! | [`vms::Vms`] | an emulated machine with its own kernel | disks, watchdogs, reboots |
 //!
-//! All need root. Their networks have no uplink, and they are removed however the test ends.
+//! All but the first need root. Their networks have no uplink, and they are removed however the test ends.
 
 pub mod container;
-pub mod corosync;
-pub mod fence_agent;
 pub mod guard;
 #[cfg(feature = "harness")]
 pub mod harness;

@@ -9,10 +9,10 @@ use std::thread::sleep;
 use std::time::Duration;
 
 use serde_json::{Value, json};
+use system_tests::corosync::Settings;
 use system_tests::figures::median;
 use system_tests::lab::cluster::{Cluster, Programs, Stack};
 use system_tests::lab::early::{self, Outcome};
-use test_support::corosync::Settings;
 
 pub const HELP: &str = "
 cargo xtask lab series losses|pauses [--count N] [--token MS] [--hosts N] [--links N] [--ping MS] [--reference]
@@ -107,12 +107,11 @@ impl Series {
 
     fn on_one_cluster(&self, binary: &Path) -> io::Result<()> {
         let quorum = if self.hosts == 2 { vec!["two_node: 1".to_owned()] } else { Vec::new() };
-        let settings =
-            Settings { token: Some(self.token), quorum, quick_links: self.links, ping: Some(self.ping) };
+        let settings = Settings { token: self.token, quorum, quick_links: self.links, ping: self.ping };
         let programs = Programs { own: binary, other: None };
         let mut cluster = Cluster::start_with(self.stack, programs, self.hosts as usize, settings)?;
         cluster.watch_every(Duration::from_millis(100));
-        early::prepare(&cluster).inspect_err(|_| cluster.show_state())?;
+        early::prepare(&cluster).inspect_err(|_| print!("{}", cluster.fixture.state()))?;
         fs::create_dir_all(&self.folder)?;
         let mut file = fs::OpenOptions::new().create(true).append(true).open(self.file())?;
         for _ in (0..PER_CLUSTER).take_while(|_| !self.is_complete()) {
@@ -124,7 +123,7 @@ impl Series {
             file.write_all(format!("{line}\n").as_bytes())?;
             println!("{line}");
             if !wrong.is_empty() {
-                cluster.show_state();
+                print!("{}", cluster.fixture.state());
                 break;
             }
         }

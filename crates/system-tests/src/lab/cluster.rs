@@ -1,26 +1,29 @@
-//! A cluster on hosts made on this machine: Corosync with Systole, or with the reference stack.
+//! The test [fixture](crate::cluster) with Systole or the reference stack running, and what measuring needs: timed commands, and
+//! looks at the hosts from outside.
 
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
-use std::process::{Output, Stdio};
+use std::process::Output;
+use std::sync::Arc;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use test_support::corosync::{self, Settings};
-use test_support::hosts::{Hosts, Namespaces};
+use test_support::hosts::{Hosts, Namespaces, at_once};
 use test_support::packages;
 
 use super::agents::Agents;
 use super::watcher::{Roots, Watcher};
 use super::witness;
+use crate::cluster::{self, SYSTOLE};
+use crate::corosync::Settings;
 
 /// Everything is awaited for at most this long.
 pub const PATIENCE: Duration = Duration::from_secs(120);
 
-/// Lines that are shown of each console after a failure.
-const LAST_WORDS: usize = 20;
+/// Where the manager of a host writes, on that host. Corosync does not write there.
+const CONSOLE: &str = "var/log/pacemaker/console";
 
 /// Which cluster manager runs on top of Corosync.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -48,15 +51,14 @@ pub struct Programs<'a> {
 
 /// A running cluster.
 pub struct Cluster {
-    pub hosts: Namespaces,
+    pub fixture: cluster::Cluster<Namespaces>,
+    /// Those of the fixture.
+    pub hosts: Arc<Namespaces>,
     pub stack: Stack,
     binary: PathBuf,
     /// What every second host runs instead.
     other: Option<PathBuf>,
-    /// Corosync is configured for a quorum device.
-    device: bool,
-    /// See [`Settings::quick_links`].
-    links: u32,
+    pub settings: Settings,
     pub agents: Agents,
     /// Which of several runs this is; the same for both stacks.
     pub run: usize,
@@ -67,7 +69,7 @@ pub struct Cluster {
 impl Cluster {
     /// Boots hosts and starts everything on them; returns when all nodes are online and at rest.
     pub fn start(stack: Stack, programs: Programs<'_>, count: usize, quorum: &[&str]) -> io::Result<Cluster> {
-        Cluster::start_with(stack, programs, count, settings(quorum))
+        Cluster::start_with(stack, programs, count, Settings::new(quorum))
     }
 
     /// The same with other settings of Corosync.
@@ -81,33 +83,25 @@ impl Cluster {
             let why = format!("it is not installed: apt-get install {}", packages::REFERENCE.join(" "));
             return Err(io::Error::other(why));
         }
-        let hosts = Namespaces::boot(count)?;
-        let device = settings.quorum.iter().any(|line| line.starts_with("device"));
-        corosync::configure(&hosts, &settings)?;
-        if device {
-            witness::start(&hosts)?;
-        }
+        let hosts = Arc::new(Namespaces::boot(count)?);
         let roots = Roots::default();
-        let agents = Agents::install(&hosts)?;
-        let watcher = Watcher::start(roots.clone(), Duration::from_millis(10));
-        let (binary, other) = (programs.own.to_path_buf(), programs.other.map(Path::to_path_buf));
-        let mut cluster = Cluster {
+        let cluster = Cluster {
+            fixture: cluster::Cluster::on(Arc::clone(&hosts), programs.own, SYSTOLE)?,
+            agents: Agents { shared: hosts.shared().to_owned() },
             hosts,
             stack,
-            binary,
-            other,
-            device,
-            links: settings.quick_links,
-            agents,
+            binary: programs.own.to_owned(),
+            other: programs.other.map(Path::to_path_buf),
+            settings,
             run: 0,
+            watcher: Watcher::start(roots.clone(), Duration::from_millis(10)),
             roots,
-            watcher,
         };
-        for name in cluster.names() {
-            forget(&cluster.hosts.disk(&name).join("var/lib/pacemaker/cib"))?;
-            cluster.note_root(&name)?;
-            cluster.start_node(&name)?;
+        cluster.settings.configure(&cluster.fixture, &cluster.names())?;
+        if cluster.has_device() {
+            witness::start(&cluster.hosts)?;
         }
+        at_once(&cluster.names(), |name| cluster.boot(name).and_then(|()| cluster.start_node(name)))?;
         cluster.wait_online(count)?;
         cluster.property("stonith-enabled", "false")?;
         // the reference slows itself down by the machine's load, which has other causes here
@@ -120,21 +114,34 @@ impl Cluster {
         self.hosts.names()
     }
 
-    /// Starts Corosync and the cluster manager on a host that is on.
-    pub fn start_node(&mut self, name: &str) -> io::Result<()> {
-        for link in 1..self.links {
-            let address = format!("10.77.{link}.{}/24", name.trim_start_matches("node"));
-            let words = ["addr", "replace", &address, "dev", "eth0"];
-            checked(name, &words, &self.hosts.command(name, "ip")?.args(words).output()?)?;
+    fn has_device(&self) -> bool {
+        self.settings.quorum.iter().any(|line| line.starts_with("device"))
+    }
+
+    /// Powers a host on, if it is off, and installs the stack.
+    pub fn boot(&self, name: &str) -> io::Result<()> {
+        self.hosts.power_on(name)?;
+        self.roots.set(name, self.hosts.inside(name, "/")?);
+        let mut line =
+            format!("install_stack {}", if self.stack == Stack::Systole { SYSTOLE } else { "installed" });
+        for link in 1..self.settings.quick_links {
+            line += &format!("; ip addr add 10.77.{link}.${{HOSTNAME#node}}/24 dev eth0");
         }
-        corosync::start(&self.hosts, name)?;
-        if self.device {
-            witness::start_device(&self.hosts, name)?;
+        self.fixture.run(name, &line).map(drop)
+    }
+
+    /// Starts Corosync and the cluster manager on a host that has booted.
+    pub fn start_node(&self, name: &str) -> io::Result<()> {
+        self.fixture.run(name, "launch_corosync")?;
+        if self.has_device() {
+            let line =
+                "await_corosync; mkdir -p /run/corosync-qdevice; background device corosync-qdevice -f";
+            self.fixture.run(name, line)?;
         }
         self.start_manager(name)
     }
 
-    pub fn start_manager(&mut self, name: &str) -> io::Result<()> {
+    pub fn start_manager(&self, name: &str) -> io::Result<()> {
         let is_other =
             self.names().iter().position(|known| known == name).is_some_and(|index| index % 2 == 1);
         let other = self.other.clone().filter(|_| is_other);
@@ -150,28 +157,12 @@ impl Cluster {
     }
 
     /// `program`: Systole's, on the host.
-    pub fn start_manager_from(&mut self, name: &str, program: &Path) -> io::Result<()> {
-        let console = fs::File::create(self.console(name))?;
-        let errors = console.try_clone()?;
-        let mut command = match self.stack {
-            Stack::Systole => {
-                let mut command = self.hosts.command(name, &program.to_string_lossy())?;
-                command.arg("daemon");
-                command
-            }
-            Stack::Reference => {
-                let mut command = self.hosts.command(name, "sh")?;
-                command.args([
-                    "-c",
-                    "n=0; until corosync-cfgtool -s >/dev/null 2>&1; do n=$((n+1)); [ $n -gt 500 ] && exit 1; \
-                     sleep 0.02; done; PCMK_logfile=/var/log/pacemaker/pacemaker.log exec pacemakerd",
-                ]);
-                command
-            }
+    pub fn start_manager_from(&self, name: &str, program: &Path) -> io::Result<()> {
+        let start = match self.stack {
+            Stack::Systole => format!("start_manager {program:?} daemon"),
+            Stack::Reference => "await_corosync; start_manager".to_owned(),
         };
-        let child = command.stdin(Stdio::null()).stdout(console).stderr(errors).spawn()?;
-        self.hosts.keep(child);
-        Ok(())
+        self.fixture.run(name, &format!("OUTPUT=/{CONSOLE}; : >$OUTPUT; {start}")).map(drop)
     }
 
     pub fn power_off(&mut self, name: &str) -> io::Result<()> {
@@ -194,14 +185,8 @@ impl Cluster {
     /// Powers a host off and on and starts everything on it.
     pub fn restart(&mut self, name: &str) -> io::Result<()> {
         self.hosts.power_off(name)?;
-        self.hosts.power_on(name)?;
-        self.note_root(name)?;
+        self.boot(name)?;
         self.start_node(name)
-    }
-
-    pub fn note_root(&self, name: &str) -> io::Result<()> {
-        self.roots.set(name, self.hosts.inside(name, "/")?);
-        Ok(())
     }
 
     /// Runs one of the classic tools on a host.
@@ -288,9 +273,8 @@ impl Cluster {
             .map(|(name, value)| format!("<nvpair id=\"{id}-{name}\" name=\"{name}\" value=\"{value}\"/>"))
             .collect();
         format!(
-            "<primitive id=\"{id}\" class=\"stonith\" type=\"{}\"><instance_attributes id=\"{id}-i\">{pairs}\
-             </instance_attributes></primitive>",
-            self.agents.fence()
+            "<primitive id=\"{id}\" class=\"stonith\" type=\"fence_lab\"><instance_attributes id=\"{id}-i\">{pairs}\
+             </instance_attributes></primitive>"
         )
     }
 
@@ -321,34 +305,22 @@ impl Cluster {
 
     /// Until that many nodes are online as one of them sees it.
     pub fn wait_online_on(&self, host: &str, count: usize) -> io::Result<()> {
-        poll("all nodes online", || self.online_on(host) == count)
+        self.fixture.run(host, &format!("online {}", any_nodes(count))).map(drop)
     }
 
     /// Until all nodes are online, or there is a reason not to wait any more.
     pub fn wait_online_unless(&self, reason: impl Fn() -> bool) -> io::Result<()> {
-        let count = self.names().len();
-        poll("all nodes online", || reason() || self.online() == count)
+        poll("all nodes online", || reason() || self.has_online(self.names().len()))
     }
 
-    /// How many nodes are online as the first that lives sees it.
-    pub fn online(&self) -> usize {
-        self.online_on(&self.living())
-    }
-
-    /// How many nodes are online as one of them sees it; none as long as there is no DC.
-    fn online_on(&self, host: &str) -> usize {
-        let output = self.tool(host, &["crm_mon", "-1"]).map(|output| output.stdout);
-        let text = String::from_utf8_lossy(&output.unwrap_or_default()).into_owned();
-        if text.contains("Current DC: NONE") {
-            return 0;
-        }
-        let online = text.lines().find_map(|line| line.trim().strip_prefix("* Online: [ "));
-        online.map_or(0, |line| line.trim_end_matches(" ]").split_whitespace().count())
+    /// Whether that many nodes are online as the first that lives sees it.
+    pub fn has_online(&self, count: usize) -> bool {
+        self.fixture.run(&self.living(), &format!("is_online {}", any_nodes(count))).is_ok()
     }
 
     /// Until the cluster has nothing left to do.
     pub fn settle(&self) -> io::Result<()> {
-        self.ask(&["crm_resource", "--wait", "--timeout=120s"]).map(drop)
+        self.fixture.run(&self.living(), "settle").map(drop)
     }
 
     /// Hosts on which a Dummy runs.
@@ -405,23 +377,9 @@ impl Cluster {
         self.watcher.take()
     }
 
-    /// What helps to understand a failure.
-    pub fn show_state(&self) {
-        match self.ask(&["crm_mon", "-1", "-r", "-f"]) {
-            Ok(text) => println!("{text}"),
-            Err(error) => println!("{error}"),
-        }
-        for name in self.names() {
-            println!("last words on the console of {name}:");
-            let text = fs::read_to_string(self.console(&name)).unwrap_or_default();
-            let lines: Vec<&str> = text.lines().collect();
-            lines[lines.len().saturating_sub(LAST_WORDS)..].iter().for_each(|line| println!("  {line}"));
-        }
-    }
-
     /// Where a host's manager says what it has to say, outside the host.
     pub fn console(&self, host: &str) -> PathBuf {
-        self.hosts.disk(host).join("var/log/pacemaker/console")
+        self.hosts.disk(host).join(CONSOLE)
     }
 
     /// Ends all resources and takes everything out of the configuration.
@@ -435,10 +393,9 @@ impl Cluster {
     }
 }
 
-/// The lab's usual settings of Corosync, with these lines in its quorum section.
-pub fn settings(quorum: &[&str]) -> Settings {
-    let quorum = quorum.iter().map(|line| (*line).to_owned()).collect();
-    Settings { token: Some(1000), quorum, ..Settings::default() }
+/// The arguments of `online` for so many nodes, whichever they are.
+fn any_nodes(count: usize) -> String {
+    vec!["'node?'"; count].join(" ")
 }
 
 /// One Dummy.
@@ -482,14 +439,4 @@ fn look(limit: Duration, pause: Duration, what: &str, condition: impl Fn() -> bo
         sleep(pause);
     }
     Err(io::Error::other(format!("waited in vain for {what}")))
-}
-
-fn forget(directory: &Path) -> io::Result<()> {
-    for entry in fs::read_dir(directory)? {
-        let path = entry?.path();
-        if path.is_file() {
-            fs::remove_file(path)?;
-        }
-    }
-    Ok(())
 }

@@ -27,7 +27,7 @@ pub struct Outcome {
 /// A resource on each host, named like it, and a power switch with these parameters that takes 0.3 s for every answer.
 pub fn load(cluster: &Cluster, parameters: &[(&str, &str)]) -> io::Result<()> {
     let names = cluster.names();
-    cluster.agents.set_switch(&cluster.hosts, "delay=0.3")?;
+    cluster.agents.set_switch("delay=0.3")?;
     let device = cluster.fence_device_with("fence", parameters);
     let resources: String = names.iter().map(|name| cluster.agents.timed(&resource(name))).collect();
     cluster.replace("resources", &(resources + &device))?;
@@ -120,7 +120,7 @@ pub fn pause(cluster: &Cluster, victim: &str, length: Duration, earliest: f64) -
         status["settled"] == true && fencing.all(|one| one["state"] == "done" || one["state"] == "failed")
     })?;
     let mut outcome = before.compare(cluster, victim);
-    let fenced = cluster.agents.noted(&cluster.hosts, "fence-begun", before.at).map(|at| at - before.at);
+    let fenced = cluster.agents.noted("fence-begun", before.at).map(|at| at - before.at);
     if fenced.map_or(outcome.outage.is_some(), |after| after < earliest) {
         outcome.wrong.push(format!("{victim} was fenced early"));
     }
@@ -151,7 +151,7 @@ impl Before {
     }
 
     fn compare(&self, cluster: &Cluster, victim: &str) -> Outcome {
-        let noted = |what| cluster.agents.noted(&cluster.hosts, what, self.at);
+        let noted = |what| cluster.agents.noted(what, self.at);
         let outage = noted("start-begun").map(|at| at - self.at);
         let mut wrong = cluster.violations();
         for Survivor { name, started: before } in &self.survivors {

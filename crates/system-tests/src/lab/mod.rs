@@ -30,7 +30,7 @@ pub fn play_one(
             list => Err(io::Error::other(list.join("; "))),
         });
         if outcome.is_err() {
-            fresh.show_state();
+            print!("{}", fresh.fixture.state());
         }
         // a cluster that failed is not used again
         *cluster = outcome.is_ok().then_some(fresh);

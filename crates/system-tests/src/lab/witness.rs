@@ -1,4 +1,4 @@
-//! A quorum device: a witness outside the hosts, and their parts of it.
+//! A quorum device: its witness, outside the hosts.
 
 use std::fs;
 use std::io;
@@ -22,18 +22,6 @@ pub fn start(hosts: &Namespaces) -> io::Result<()> {
     let errors = console.try_clone()?;
     let mut command = hosts.client_command(Path::new("unshare"));
     let child = command.args(["--mount", "sh", "-c", script]).stdout(console).stderr(errors).spawn()?;
-    hosts.keep(child);
-    Ok(())
-}
-
-/// Starts a host's part of its quorum device as soon as its Corosync answers.
-pub fn start_device(hosts: &Namespaces, name: &str) -> io::Result<()> {
-    let console = fs::File::create(hosts.disk(name).join("var/log/corosync/device"))?;
-    let errors = console.try_clone()?;
-    let mut command = hosts.command(name, "sh")?;
-    let script = "mkdir -p /run/corosync-qdevice; until corosync-cfgtool -s >/dev/null 2>&1; do sleep 0.05; \
-                  done; exec /usr/sbin/corosync-qdevice -f";
-    let child = command.args(["-c", script]).stdout(console).stderr(errors).spawn()?;
     hosts.keep(child);
     Ok(())
 }

@@ -26,12 +26,14 @@
 //! | `- TEXT` | also does not print this |
 //!
 //! A command may have several expectations of one kind. Texts match whole words. Output that begins with `figure: ` is shown.
-//! Commands run in `bash -e` with the functions of `shell/`. A host may also be `all`, `here` for this machine, an
+//! Commands run in `bash -e -o pipefail` with the functions of `shell/`. A host may also be `all`, `here` for this machine, an
 //! [alias](crate::cluster::Cluster::resolve), or `qemu:HOST` for the monitor of a VM. Any other line is a directive: see
 //! [`play`]. [`guide`] describes `include` and the steps that come from the manual.
 
 mod command;
 pub mod guide;
+#[cfg(test)]
+mod lint;
 mod parse;
 pub mod play;
 

@@ -73,6 +73,7 @@ impl Script {
 
 fn backend(kind: &str, image: &[&str]) -> Option<Backend> {
     Some(match (kind, image) {
+        ("processes", _) => Backend::Processes,
         ("namespaces", _) => Backend::Namespaces,
         ("vms", _) => Backend::Vms,
         ("containers", []) => Backend::Containers(Kind::Fresh),

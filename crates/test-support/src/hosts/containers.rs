@@ -8,9 +8,8 @@ use std::process::Command;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 
-use super::{Hosts, make_executable, run, unknown};
+use super::{Hosts, run, unknown};
 use crate::container::Container;
-use crate::fence_agent;
 use crate::guard::Guard;
 use crate::trees::Kind;
 
@@ -22,19 +21,6 @@ const END: &str = r#"
 for space in "/run/netns/$1"-*; do ip netns del "${space##*/}"; done
 rm -rf --one-file-system -- "$2"
 "#;
-
-/// What a fence agent does that has the switch of these machines: a file for each that is to be reset.
-const SWITCH: &str = "  off|reboot) node=node${node#node}; : >/shared/cycle/$node
-    until [ ! -e /shared/cycle/$node ]; do sleep 0.05; done ;;
-  on|status|monitor) [ -z \"$manner\" ] ;;
-  list) printf '1,\\n2,\\n3,\\n' ;;
-";
-
-/// What the agents have whose names these take.
-const PARAMETERS: &str = r#"<parameters>
- <parameter name="ip"><content type="string"/></parameter>
- <parameter name="username"><content type="string"/></parameter>
- <parameter name="password"><content type="string"/></parameter>"#;
 
 /// Machines that run. Everything ends when this is dropped, or this process.
 pub struct Containers {
@@ -53,7 +39,7 @@ impl Containers {
             (format!("sysm{set}"), PathBuf::from(format!("/var/tmp/systole-machines-{set}")));
         let shared = folder.join("shared");
         let guard = Guard::new(END, [prefix.as_ref(), folder.as_os_str()])?;
-        furnish(&shared)?;
+        fs::create_dir_all(shared.join("dist"))?;
         let lan = format!("{prefix}-lan");
         run("ip", &["netns", "add", &lan])?;
         run("ip", &["-n", &lan, "link", "add", "br0", "type", "bridge", "forward_delay", "0"])?;
@@ -150,17 +136,6 @@ impl Hosts for Containers {
     }
 }
 
-/// Fence agents with a switch.
-fn furnish(shared: &Path) -> io::Result<()> {
-    fs::create_dir_all(shared.join("dist"))?;
-    for name in ["fence_apc_snmp", "fence_ipmilan"] {
-        let agent = shared.join(name);
-        fs::write(&agent, fence_agent::script(name, SWITCH).replace("<parameters>", PARAMETERS))?;
-        make_executable(&agent)?;
-    }
-    Ok(())
-}
-
 fn number(name: &str) -> &str {
     name.trim_start_matches("node")
 }
@@ -190,5 +165,5 @@ fn boot(kind: Kind, prefix: &str, folder: &Path, number: usize) -> io::Result<Co
         format!("--bind={}:/shared", shared.display()),
         format!("--bind={}:/root/target/dist", shared.join("dist").display()),
     ];
-    Container::boot_node(kind, &own, &folder, &options)
+    Container::boot(kind, &own, &folder, &options)
 }

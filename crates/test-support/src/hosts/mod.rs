@@ -2,18 +2,18 @@
 
 mod containers;
 mod namespaces;
+mod processes;
 pub mod relay;
 pub mod switch;
 
 use std::any::Any;
-use std::fs;
 use std::io;
-use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
 pub use containers::Containers;
 pub use namespaces::{HIDDEN, Namespaces};
+pub use processes::Processes;
 use switch::Switch;
 
 /// The hosts `node1`, `node2` and so on. They end when this is dropped, or with this process.
@@ -83,11 +83,6 @@ pub fn at_once<H: Sync>(hosts: &[H], work: impl Fn(&H) -> io::Result<()> + Sync)
             .into_iter()
             .try_for_each(|one| one.join().unwrap_or_else(|_| Err(io::Error::other("a thread panicked"))))
     })
-}
-
-/// Lets everybody run a file.
-pub fn make_executable(path: &Path) -> io::Result<()> {
-    fs::set_permissions(path, fs::Permissions::from_mode(0o755))
 }
 
 /// Runs a command to its end; its words are part of the error.

@@ -105,6 +105,8 @@ struct Host {
     name: String,
     number: usize,
     processes: Mutex<Processes>,
+    /// Held while it is powered off: the test and the power switch may both do that.
+    switching: Mutex<()>,
 }
 
 impl Host {
@@ -134,8 +136,13 @@ impl Namespaces {
         let guard = Some(Guard::new(END, [folder.as_os_str(), prefix.as_ref()])?);
         run("mount", &["-t", "cgroup2", "none", &text(&cgroups)])?;
         let shared = folder.join("shared");
-        fs::create_dir_all(&shared)?;
-        let host = |number| Host { name: format!("node{number}"), number, processes: Mutex::default() };
+        fs::create_dir_all(shared.join("on"))?;
+        let host = |number| Host {
+            name: format!("node{number}"),
+            number,
+            processes: Mutex::default(),
+            switching: Mutex::default(),
+        };
         let hosts = (1..=count).map(host).collect();
         let hosts = Namespaces { folder, shared, prefix, cgroups, hosts, clients: Mutex::default(), guard };
         fs::create_dir_all(hosts.cgroup(CLIENTS))?;
@@ -172,9 +179,9 @@ impl Namespaces {
         self.cgroups.join(self.namespace(host))
     }
 
-    /// Path of a host's cgroup without `-HOST`, the same inside every host.
-    pub fn cgroup_prefix(&self) -> String {
-        text(&self.cgroups.join(&self.prefix))
+    /// The file that exists while a host is on.
+    fn mark(&self, host: &str) -> PathBuf {
+        self.shared.join("on").join(host)
     }
 
     fn host(&self, name: &str) -> io::Result<&Host> {
@@ -302,7 +309,7 @@ impl Hosts for Namespaces {
     }
 
     fn is_on(&self, name: &str) -> bool {
-        self.init(name).is_ok() && self.folder.join(name).join("ready").exists()
+        self.init(name).is_ok() && self.mark(name).exists()
     }
 
     fn power_on(&self, name: &str) -> io::Result<()> {
@@ -310,7 +317,7 @@ impl Hosts for Namespaces {
         if self.is_on(name) {
             return Ok(());
         }
-        // a fence agent may have ended its processes
+        // waits for the power switch
         self.power_off(name)?;
         let disk = self.disk(name);
         for own in OWN_DIRECTORIES {
@@ -326,7 +333,7 @@ impl Hosts for Namespaces {
         fs::write(disk.join("hosts"), self.addresses())?;
         let cgroup = self.cgroup(name);
         fs::create_dir_all(&cgroup)?;
-        let ready = self.folder.join(name).join("ready");
+        let ready = self.mark(name);
         let _ = fs::remove_file(&ready);
         let namespace = self.namespace(name);
         run("ip", &["netns", "add", &namespace])?;
@@ -372,11 +379,12 @@ impl Hosts for Namespaces {
     /// Power loss: the link goes first, so that no goodbye gets out; then everything in the host is killed.
     fn power_off(&self, name: &str) -> io::Result<()> {
         let host = self.host(name)?;
+        let _alone = host.switching.lock().unwrap_or_else(PoisonError::into_inner);
         if host.processes().init.take().is_none() {
             return Ok(());
         }
-        // the lab's power switch goes by this file: on a busy machine the kernel takes seconds to clear a host away
-        let _ = fs::remove_file(self.folder.join(name).join("ready"));
+        // first, for the fence agent: on a busy machine the kernel takes seconds to clear a host away
+        let _ = fs::remove_file(self.mark(name));
         let _ = self.in_lan(&["ip", "link", "set", &format!("p{}", host.number), "down"]);
         let cgroup = self.cgroup(name);
         if cgroup.exists() {

@@ -1,7 +1,7 @@
 //! The power switch that fence agents use.
 //!
 //! An agent creates the file `off/HOST` or `cycle/HOST` in the shared folder, and waits until it is gone: the host is off
-//! then. After `cycle` it boots again.
+//! then. After `cycle` it boots again. Hosts without an init system have the file `on/HOST` while they are on.
 
 use std::fs;
 use std::io;
@@ -38,7 +38,7 @@ impl Switch {
 
     /// Pauses between two looks for requests. False when the switch is closed.
     pub(crate) fn stays_open(&self) -> bool {
-        sleep(Duration::from_millis(20));
+        sleep(Duration::from_millis(5));
         !self.is_closed.load(Ordering::Relaxed)
     }
 

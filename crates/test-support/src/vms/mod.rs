@@ -11,6 +11,7 @@ mod switch;
 
 use std::fs::{self, File};
 use std::io;
+use std::os::unix::fs::PermissionsExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
@@ -61,7 +62,8 @@ pub fn ready() -> Result<(), String> {
         return Err("needs an x86-64 machine".to_owned());
     }
     crate::trees::suite().map_err(|error| error.to_string())?;
-    crate::packages::ready(&["qemu-system-x86", "openssh-client", "e2fsprogs", "xz-utils"])
+    crate::packages::ready(&["openssh-client", "e2fsprogs", "xz-utils"])?;
+    crate::program::succeed(&mut Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/src/vms/qemu.sh")))
 }
 
 /// A set of machines; a process has one at a time. Everything ends when this is dropped, or this process.
@@ -94,7 +96,6 @@ impl Vms {
             .collect::<io::Result<Vec<_>>>()?;
         let vms = Vms { vms, network, shared: folder.join("shared"), folder, _guard: guard };
         fs::create_dir(&vms.shared)?;
-        vms.install_fence_agent()?;
         Ok(vms)
     }
 
@@ -206,7 +207,7 @@ impl Vm {
         };
         let shell = vm.folder.join("shell");
         fs::write(&shell, format!("#!/bin/sh\n{:?} \"$@\"\n", vm.ssh()))?;
-        crate::hosts::make_executable(&shell)?;
+        fs::set_permissions(&shell, fs::Permissions::from_mode(0o755))?;
         Ok(vm)
     }
 

@@ -1,35 +1,18 @@
-//! The power switch of the virtual machines, and their fence agent `fence_vms`.
+//! The power switch of the virtual machines. The agent `fence_lab` sends it a line with an action and a host.
 
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{self, BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream};
 use std::os::fd::AsFd;
 use std::time::Duration;
 
 use super::Vms;
-use crate::fence_agent;
-use crate::hosts::Hosts;
 use crate::hosts::switch::Switch;
 
 /// On the network `admin`.
 const ADDRESS: (&str, u16) = ("10.88.0.254", 7000);
 
 impl Vms {
-    pub(super) fn install_fence_agent(&self) -> io::Result<()> {
-        let (address, port) = ADDRESS;
-        let ask = format!(
-            "exec 3<>/dev/tcp/{address}/{port}; echo \"$action $node\" >&3; read -r code <&3
-    case $action$code in status0) echo Status: ON ;; status2) echo Status: OFF ;; esac; exit ${{code:-1}}"
-        );
-        let cases = format!(
-            "  monitor) ;;\n  list) printf '%s\\n' {} ;;\n  on|off|reboot|status) {ask} ;;\n",
-            self.names().join(" ")
-        );
-        let agent = self.folder.join("fence_vms");
-        fs::write(&agent, fence_agent::script("fence_vms", &cases).replacen("/bin/sh", "/bin/bash", 1))?;
-        self.vms.iter().try_for_each(|vm| vm.feed(&agent, "install /dev/stdin /usr/sbin/fence_vms"))
-    }
-
     /// Moves the calling thread into the machines' network.
     pub(super) fn serve_network(&self, switch: &Switch) -> io::Result<()> {
         rustix::thread::move_into_link_name_space(

@@ -1,18 +1,20 @@
-//! Three daemons of the release binary on an embedded bus in a fresh directory, and what they use.
+//! The test fixture with three daemons on the embedded bus, and what measuring needs: their API, and what they use.
 
 use std::fs;
-use std::io;
-use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use rustix::process::{Signal, set_parent_process_death_signal};
 use serde_json::{Value, json};
 use system_tests::api::{self, Api};
+use system_tests::cluster::{self, SYSTOLE};
 use system_tests::figures;
+use test_support::hosts::Processes;
 
 pub const NODES: [usize; 3] = [1, 2, 3];
+
+const START: &str = "start_cluster node1 node2 node3";
 
 /// Everything is awaited for at most this long; no step fails for its speed.
 const PATIENCE: Duration = Duration::from_secs(120);
@@ -20,8 +22,7 @@ const PATIENCE: Duration = Duration::from_secs(120);
 /// A running cluster; ends with all it started when dropped.
 pub struct Cluster {
     binary: PathBuf,
-    directory: tempfile::TempDir,
-    daemons: Vec<Option<Child>>,
+    fixture: cluster::Cluster<Processes>,
 }
 
 /// Seconds of processor time.
@@ -49,53 +50,34 @@ pub fn as_on_a_server(program: &Path) -> Command {
 }
 
 impl Cluster {
-    /// Starts three daemons; returns at once.
-    pub fn start(binary: &Path) -> Result<Cluster, String> {
-        let directory = tempfile::Builder::new().prefix("systole-bench-").tempdir();
-        let directory = directory.map_err(|error| error.to_string())?;
-        let bus = directory.path().join("bus");
-        let mut make = Command::new(binary);
-        make.args(["bus", "create"]).arg(&bus).args(["bench", "node1", "node2", "node3"]);
-        let made = make.stdout(Stdio::null()).status().map_err(|error| error.to_string())?;
-        if !made.success() {
-            return Err(format!("{make:?}: {made}"));
-        }
-        let daemons = NODES.iter().map(|_| None).collect();
-        let mut cluster = Cluster { binary: binary.to_path_buf(), directory, daemons };
-        NODES.into_iter().try_for_each(|node| cluster.start_daemon(node))?;
-        Ok(cluster)
+    /// Makes three hosts, whose daemons do not run yet.
+    pub fn boot(binary: &Path) -> Result<Cluster, String> {
+        let fixture = Processes::boot(NODES.len(), binary)
+            .and_then(|hosts| cluster::Cluster::on(Arc::new(hosts), binary, SYSTOLE))
+            .and_then(|fixture| fixture.everywhere("install_stack systole").map(|()| fixture));
+        Ok(Cluster { binary: binary.to_owned(), fixture: fixture.map_err(|error| error.to_string())? })
     }
 
-    /// Starts the daemon of a node.
-    pub fn start_daemon(&mut self, node: usize) -> Result<(), String> {
-        let state = self.state(node);
-        let start = || -> io::Result<Child> {
-            fs::create_dir_all(&state)?;
-            let log = fs::File::create(state.join("console.log"))?;
-            let mut command = as_on_a_server(&self.binary);
-            command.args(["daemon", "--node", &format!("node{node}"), "--bus"]);
-            command.arg(self.directory.path().join("bus")).arg("--state-dir").arg(&state);
-            command.env("SYSTOLE_STATE_DIR", &state).env("SYSTOLE_AGENTS", state.join("agents"));
-            // SAFETY: one system call, which touches no memory
-            unsafe { command.pre_exec(|| Ok(set_parent_process_death_signal(Some(Signal::KILL))?)) };
-            command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).process_group(0).spawn()
-        };
-        let child = start().map_err(|error| format!("{}: {error}", state.display()))?;
-        self.daemons[node - 1] = Some(child);
-        Ok(())
+    /// Starts all daemons; returns at once.
+    pub fn start(&self) -> Result<(), String> {
+        self.fixture.everywhere(START).map_err(|error| error.to_string())
+    }
+
+    pub fn start_daemon(&self, node: usize) -> Result<(), String> {
+        self.run(node, START)
     }
 
     /// Ends the daemon of a node as a crash would.
-    pub fn kill_daemon(&mut self, node: usize) {
-        if let Some(mut daemon) = self.daemons[node - 1].take() {
-            // it may have ended by itself
-            let _ = daemon.kill();
-            let _ = daemon.wait();
-        }
+    pub fn kill_daemon(&self, node: usize) -> Result<(), String> {
+        self.run(node, "signal KILL manager")
+    }
+
+    fn run(&self, node: usize, line: &str) -> Result<(), String> {
+        self.fixture.run(&format!("node{node}"), line).map(drop).map_err(|error| error.to_string())
     }
 
     pub fn state(&self, node: usize) -> PathBuf {
-        self.directory.path().join(format!("node{node}"))
+        self.fixture.hosts.disk(&format!("node{node}"))
     }
 
     pub fn socket(&self, node: usize) -> PathBuf {
@@ -168,20 +150,19 @@ impl Cluster {
 
     /// The same of one node.
     pub fn cpu_of(&self, node: usize) -> Cpu {
-        let Some(pid) = self.daemons[node - 1].as_ref().map(Child::id) else { return Cpu::default() };
+        let pid = self.pid(node);
         Cpu { daemons: threads_cpu(pid), agents: figures::children_cpu(&pid.to_string()) }
     }
 
     /// MiB of memory of a node's daemon, shared pages counted in part.
     pub fn memory(&self, node: usize) -> f64 {
-        let pid = self.daemons[node - 1].as_ref().map_or(0, Child::id);
-        figures::memory(pid)
+        figures::memory(self.pid(node))
     }
-}
 
-impl Drop for Cluster {
-    fn drop(&mut self) {
-        NODES.into_iter().for_each(|node| self.kill_daemon(node));
+    /// 0 if the daemon has not started.
+    fn pid(&self, node: usize) -> u32 {
+        let text = fs::read_to_string(self.state(node).join("daemon.pid")).unwrap_or_default();
+        text.trim().parse().unwrap_or(0)
     }
 }
 

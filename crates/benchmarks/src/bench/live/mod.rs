@@ -162,7 +162,7 @@ fn measure(binary: &Path, options: &Options, print: &mut dyn FnMut(Vec<Row>)) ->
     let is_wanted = options.reference && options.wants("rates");
     let reference =
         is_wanted.then(reference).transpose().map_err(|error| format!("the reference: {error}"))?;
-    let mut cluster = quiet(binary)?;
+    let cluster = quiet(binary)?;
     if options.wants("load") {
         print(load::measure(&cluster, RESOURCES, options.runs)?);
     }
@@ -171,7 +171,7 @@ fn measure(binary: &Path, options: &Options, print: &mut dyn FnMut(Vec<Row>)) ->
         fill(&cluster)?;
     }
     if options.wants("reaction") {
-        print(reaction::measure(&mut cluster)?);
+        print(reaction::measure(&cluster)?);
     }
     if wants_commands {
         let [rows] = commands::measure([&cluster])?;
@@ -189,7 +189,8 @@ fn measure(binary: &Path, options: &Options, print: &mut dyn FnMut(Vec<Row>)) ->
 
 /// A cluster without fencing, of which this one has no means.
 fn quiet(binary: &Path) -> Result<Cluster, String> {
-    let cluster = Cluster::start(binary)?;
+    let cluster = Cluster::boot(binary)?;
+    cluster.start()?;
     cluster.wait_online()?;
     let xml = "<crm_config><cluster_property_set id=\"cib-bootstrap-options\"><nvpair \
                id=\"cib-bootstrap-options-stonith-enabled\" name=\"stonith-enabled\" value=\"false\"/>\

@@ -10,7 +10,7 @@ const FAILURES: usize = 9;
 const LOSSES: usize = 3;
 
 /// Of a cluster with resources that has nothing to do.
-pub fn measure(cluster: &mut Cluster) -> Result<Vec<Row>, String> {
+pub fn measure(cluster: &Cluster) -> Result<Vec<Row>, String> {
     let mut failures = Vec::new();
     for number in 1..=FAILURES {
         failures.push(fail(cluster, &format!("D{number}"))?);
@@ -41,12 +41,12 @@ fn fail(cluster: &Cluster, resource: &str) -> Result<f64, String> {
     Ok(taken)
 }
 
-fn lose(cluster: &mut Cluster) -> Result<f64, String> {
+fn lose(cluster: &Cluster) -> Result<f64, String> {
     let dc = cluster.wait_online()?;
     let newest = cluster.newest_event(dc)?;
     let events = cluster.events(dc, newest)?;
     let lost = if dc == 3 { 2 } else { 3 };
-    cluster.kill_daemon(lost);
+    cluster.kill_daemon(lost)?;
     let taken =
         first_action(events, |event| event["message"].as_str().is_some_and(|text| text.contains("lost: ")))?;
     cluster.start_daemon(lost)?;

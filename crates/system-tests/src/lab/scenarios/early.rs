@@ -25,7 +25,7 @@ fn ensure(holds: bool, problem: &str) -> io::Result<()> {
 /// Brings the host back; gives the outage.
 fn conclude(cluster: &mut Cluster, victim: &str, outcome: &Outcome) -> io::Result<f64> {
     ensure(outcome.wrong.is_empty(), &outcome.wrong.join("; "))?;
-    cluster.agents.set_switch(&cluster.hosts, "delay=0.3")?;
+    cluster.agents.set_switch("delay=0.3")?;
     cluster.restart(victim)?;
     await_ready(cluster)?;
     Ok(outcome.outage.unwrap_or_default())
@@ -53,7 +53,7 @@ pub fn unclear(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
         ("fail", "power loss to starting elsewhere, status fails"),
         ("on", "power loss to starting elsewhere, status says on"),
     ] {
-        cluster.agents.set_switch(&cluster.hosts, &format!("delay=0.3 about=node3 answer={answer}"))?;
+        cluster.agents.set_switch(&format!("delay=0.3 about=node3 answer={answer}"))?;
         let outcome = lose(cluster, "node3", |_| Ok(()))?;
         ensure(outcome.was_switched, "the host was not fenced")?;
         figures.push((what, conclude(cluster, "node3", &outcome)?));
@@ -64,7 +64,7 @@ pub fn unclear(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
 /// A switch that says "off" about a running host is named, and not believed when that host stands still.
 pub fn wrong_plug(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     prepare_own(cluster)?;
-    cluster.agents.set_switch(&cluster.hosts, "about=node3 answer=off")?;
+    cluster.agents.set_switch("about=node3 answer=off")?;
     // the switch is checked when early fencing is turned on
     cluster.property("early-fencing", "no")?;
     cluster.property("early-fencing", "if-off")?;
@@ -94,7 +94,7 @@ pub fn asker_killed(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     for after in [0, 60, 120, 180, 240] {
         let begun = now();
         let outcome = lose(cluster, "node3", |cluster| {
-            wait("the answer", || cluster.agents.noted(&cluster.hosts, "said-off", begun).is_some())?;
+            wait("the answer", || cluster.agents.noted("said-off", begun).is_some())?;
             sleep(Duration::from_millis(after));
             cluster.hosts.signal("node1", "systole", "-KILL")?;
             cluster.start_manager("node1")
@@ -112,7 +112,7 @@ pub fn second_pause(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     for after in [0, 50, 100, 150, 200] {
         let begun = now();
         let outcome = lose(cluster, "node3", |cluster| {
-            wait("the answer", || cluster.agents.noted(&cluster.hosts, "said-off", begun).is_some())?;
+            wait("the answer", || cluster.agents.noted("said-off", begun).is_some())?;
             sleep(Duration::from_millis(after));
             cluster.hosts.freeze("node2", true)?;
             sleep(Duration::from_millis(600));
@@ -131,7 +131,7 @@ pub fn cut(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     let begun = now();
     cluster.hosts.cut("node2")?;
     cluster.wait_place(&resource("node2"), |place| place == "node1")?;
-    let fenced = cluster.agents.noted(&cluster.hosts, "fence-begun", begun).map_or(0.0, |at| at - begun);
+    let fenced = cluster.agents.noted("fence-begun", begun).map_or(0.0, |at| at - begun);
     ensure(fenced >= 2.0, "the other node was given up before Corosync's timeout")?;
     cluster.bring_back("node2")?;
     Ok(vec![("cable of two nodes cut to fencing, early fencing", fenced)])
@@ -146,7 +146,7 @@ pub fn slow_switch(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
         ("if-off", "fencing of a member by a switch of 1 s, early fencing"),
     ] {
         cluster.property("early-fencing", early)?;
-        cluster.agents.set_switch(&cluster.hosts, "lag=1")?;
+        cluster.agents.set_switch("lag=1")?;
         let begun = Instant::now();
         cluster.ask(&["fence", "test", "node3", "--yes"])?;
         figures.push((what, begun.elapsed().as_secs_f64()));

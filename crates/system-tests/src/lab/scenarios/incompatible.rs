@@ -6,7 +6,6 @@ use std::io;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
-use test_support::hosts::run;
 use test_support::program;
 
 use super::super::cluster::{Cluster, Stack, dummy, wait};
@@ -92,7 +91,7 @@ const MISTAKES: [(&str, fn(&str) -> String, &str); 6] = [
         |text| text.replace("10.77.0.3\n", "10.77.0.33\n").replace("name: node3", "name: node33"),
         "No valid name found for local host",
     ),
-    ("no quorum", |text| text.replace("  provider: corosync_votequorum\n", ""), "has no quorum provider"),
+    ("no quorum", |text| text.replace("provider: corosync_votequorum\n", ""), "has no quorum provider"),
 ];
 
 /// A host whose Corosync has a wrong configuration: its manager says what is wrong, and the others go on.
@@ -161,10 +160,7 @@ pub fn bad_peer(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
         return Err(io::Error::other(format!("one peer's rubbish gave {longest} lines in a log")));
     }
     // from here on the host's own manager is away, and its place is taken
-    let pids = load::processes(cluster, "node3", "systole");
-    let supervisor = pids.first().ok_or_else(|| io::Error::other("there is no manager on node3"))?;
-    run("kill", &["-TERM", &supervisor.to_string()])?;
-    wait("the manager's end", || load::processes(cluster, "node3", "systole").is_empty())?;
+    cluster.fixture.run("node3", "stop_manager")?;
     cluster.wait_online_on("node1", 2)?;
     cluster.settle()?;
     let witness = Witness::new(cluster)?;
@@ -238,7 +234,7 @@ impl Witness {
         let mut was_there = self.managers.iter().filter(|(_, pids)| !pids.is_empty());
         let problem = if was_there.any(|(host, pids)| now.get(host) != Some(pids)) {
             "a daemon was started again"
-        } else if cluster.agents.noted(&cluster.hosts, "fence", self.since).is_some() {
+        } else if cluster.agents.noted("fence-begun", self.since).is_some() {
             "a host was fenced"
         } else if kills::started(cluster, "quiet", &self.quiet.0) != self.quiet.1 {
             "a resource was restarted or moved"

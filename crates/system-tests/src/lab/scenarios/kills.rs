@@ -45,11 +45,7 @@ pub fn after_upgrade(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     }
     let victim = cluster.bystander()?;
     let program = cluster.install_program(&victim)?;
-    let supervisor =
-        processes(cluster, &victim).into_iter().find(|(kind, _)| !kind.contains("--supervisor="));
-    let (_, supervisor) = supervisor.ok_or_else(|| io::Error::other("nobody looks after the manager"))?;
-    run("kill", &["-TERM", &supervisor.to_string()])?;
-    wait("the manager's end", || processes(cluster, &victim).is_empty())?;
+    cluster.fixture.run(&victim, "stop_manager")?;
     cluster.start_manager_from(&victim, &program)?;
     cluster.wait_online(cluster.names().len())?;
     cluster.install_program(&victim)?;
@@ -99,7 +95,7 @@ fn kill(cluster: &mut Cluster, victim: &str, kind: &str, harm: &mut Harm) -> io:
         // systemd would start it again
         cluster.start_manager(victim)?;
     }
-    let fenced = || cluster.agents.noted(&cluster.hosts, "fence-ended", since).is_some();
+    let fenced = || cluster.agents.noted("fence-ended", since).is_some();
     let again = || processes(cluster, victim).get(kind).is_some_and(|now| now != pid);
     wait("the process again, or the node fenced", || fenced() || again())?;
     let mut normal = Instant::now();

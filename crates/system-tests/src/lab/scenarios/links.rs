@@ -92,8 +92,7 @@ pub fn lossy(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     }
     println!("    Corosync gave a host up meanwhile");
     wait("every host in the membership, or fenced", || {
-        let online = cluster.online();
-        online > 0 && online + off(cluster).len() == cluster.names().len()
+        cluster.has_online(cluster.names().len() - off(cluster).len())
     })?;
     let fenced = off(cluster);
     cluster.bring_all_back(&fenced.iter().map(String::as_str).collect::<Vec<_>>())?;

@@ -44,7 +44,7 @@ impl Timeline {
     fn read(cluster: &Cluster, victim: &str, lost: f64) -> Option<Timeline> {
         let survivors = cluster.names().into_iter().filter(|name| name != victim);
         let seen = survivors.flat_map(|name| memberships(&cluster.hosts, &name, ""));
-        let noted = |what: &str| Some(cluster.agents.noted(&cluster.hosts, what, lost)? - lost);
+        let noted = |what: &str| Some(cluster.agents.noted(what, lost)? - lost);
         Some(Timeline {
             membership: seen.filter(|time| *time > lost).min_by(f64::total_cmp)? - lost,
             fence_begun: noted("fence-begun")?,

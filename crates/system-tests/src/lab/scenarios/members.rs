@@ -2,7 +2,6 @@
 
 use std::io;
 
-use test_support::corosync;
 use test_support::hosts::run;
 
 use super::super::cluster::{Cluster, Stack, wait};
@@ -14,7 +13,7 @@ use crate::live::client::now;
 pub fn taken_out(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     cluster.power_off("node3")?;
     cluster.wait_online(2)?;
-    let before = corosync::take_out(&cluster.hosts, "node3")?;
+    cluster.settings.reload(&cluster.fixture, &cluster.names()[..2])?;
     cluster.ask(&["crm_node", "-R", "node3", "--force"])?;
     cluster.replace("resources", &cluster.fence_device(""))?;
     cluster.fencing(true)?;
@@ -28,11 +27,11 @@ pub fn taken_out(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
             return Err(io::Error::other(format!("node3 is back after {host} joined anew: {nodes}")));
         }
     }
-    if cluster.agents.noted(&cluster.hosts, "fence-begun", since).is_some() {
+    if cluster.agents.noted("fence-begun", since).is_some() {
         return Err(io::Error::other("a host was fenced"));
     }
     cluster.fencing(false)?;
-    corosync::reload(&cluster.hosts, &before)?;
+    cluster.settings.reload(&cluster.fixture, &cluster.names())?;
     cluster.bring_back("node3")?;
     Ok(Vec::new())
 }

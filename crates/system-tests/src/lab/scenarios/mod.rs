@@ -15,10 +15,10 @@ mod survive;
 use std::io;
 use std::time::Instant;
 
-use test_support::corosync::Settings;
-use test_support::hosts::Hosts;
+use test_support::hosts::{Hosts, at_once};
 
-use super::cluster::{Cluster, Stack, dummy, settings, wait};
+use super::cluster::{Cluster, dummy, wait};
+use crate::corosync::Settings;
 
 /// A scenario: plays on a cluster that is at rest and empty, and gives its figures.
 pub struct Scenario {
@@ -43,7 +43,7 @@ impl Scenario {
 
     /// Hosts and Corosync's settings; neighbours in [`ALL`] with the same ones share a cluster.
     pub fn setup(&self) -> (usize, Settings) {
-        (self.hosts, Settings { quick_links: u32::from(self.has_quick_pings), ..settings(self.quorum) })
+        (self.hosts, Settings { quick_links: u32::from(self.has_quick_pings), ..Settings::new(self.quorum) })
     }
 }
 
@@ -128,14 +128,9 @@ fn cold_start(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     for name in cluster.names() {
         cluster.power_off(&name)?;
     }
-    for name in cluster.names() {
-        cluster.hosts.power_on(&name)?;
-        cluster.note_root(&name)?;
-    }
+    at_once(&cluster.names(), |name| cluster.boot(name))?;
     let begun = Instant::now();
-    for name in cluster.names() {
-        cluster.start_node(&name)?;
-    }
+    at_once(&cluster.names(), |name| cluster.start_node(name))?;
     let running = cluster.wait_place("d1", |_| true)?;
     cluster.wait_online(cluster.names().len())?;
     cluster.settle()?;
@@ -270,13 +265,6 @@ fn hanging_agent(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     Ok(Vec::new())
 }
 
-fn stop_manager(cluster: &Cluster, name: &str) -> io::Result<()> {
-    let manager = if cluster.stack == Stack::Systole { "systole" } else { "pacemakerd" };
-    cluster.hosts.signal(name, manager, "-TERM")?;
-    wait("the manager's end", || !cluster.hosts.processes(name).iter().any(|(_, process)| process == manager))
-        .map(drop)
-}
-
 /// In maintenance mode all hosts change from the program of `--this` to this checkout's, and the service is not touched.
 fn all_at_once(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     let newer = test_support::program::binary(&test_support::workspace_root()).map_err(io::Error::other)?;
@@ -286,14 +274,12 @@ fn all_at_once(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     cluster.property("maintenance-mode", "true")?;
     cluster.settle()?;
     let since = crate::live::client::now();
-    cluster.names().iter().try_for_each(|name| stop_manager(cluster, name))?;
+    cluster.names().iter().try_for_each(|name| cluster.fixture.run(name, "stop_manager").map(drop))?;
     cluster.names().iter().try_for_each(|name| cluster.start_manager_from(name, &newer))?;
     cluster.wait_online(cluster.names().len())?;
     cluster.property("maintenance-mode", "false")?;
     cluster.settle()?;
-    match ["start-begun", "fence-begun"]
-        .into_iter()
-        .find(|what| cluster.agents.noted(&cluster.hosts, what, since).is_some())
+    match ["start-begun", "fence-begun"].into_iter().find(|what| cluster.agents.noted(what, since).is_some())
     {
         None if cluster.places("d1").len() == 1 => Ok(Vec::new()),
         noted => Err(io::Error::other(format!("the upgrade disturbed the service: {noted:?}"))),
@@ -305,7 +291,7 @@ fn rolling_restart(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     place_with_fencing(cluster, "node1", "")?;
     let begun = Instant::now();
     for name in cluster.names() {
-        stop_manager(cluster, &name)?;
+        cluster.fixture.run(&name, "stop_manager")?;
         if cluster.places("d1").len() != 1 {
             wait("d1 elsewhere", || cluster.places("d1").len() == 1)?;
         }

@@ -40,7 +40,7 @@ pub fn forecast(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
     for _ in 0..REPEATS {
         let since = now();
         seen.push(play(cluster, kind, name)?);
-        let noted = |what| cluster.agents.noted(&cluster.hosts, what, since);
+        let noted = |what| cluster.agents.noted(what, since);
         switched.extend(noted("fence-begun").zip(noted("fence-ended")).map(|(begun, ended)| ended - begun));
     }
     // the lab's switch takes as long as the kernel needs to clear a host away; no configuration tells that
