@@ -1,6 +1,7 @@
 # Functions of figures.txt.
 
 # on two cores, Pacemaker does not start the services of 200 remote nodes within a command's timeout
+REMOTES=$(<"$SHARED/remotes")
 if [ "$PEER" = systole ]; then : "${REMOTES:=200}"; else : "${REMOTES:=20}"; fi
 
 start_many() {

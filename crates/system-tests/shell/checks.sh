@@ -40,10 +40,10 @@ lacks() {
 # silent COMMAND...: it succeeds, and has no standard output.
 silent() { lacks . "$@"; }
 
-# await COMMAND...: repeats it until it succeeds, for up to PATIENCE seconds.
-# Programs are expensive on VMs, so the pause starts none, and there it grows with the command's time.
+# await COMMAND...: repeats it until it succeeds, for up to PATIENCE seconds. The pause grows, unless PAUSE is set.
+# Programs are expensive on VMs, so the pause starts none, and there it follows the command's time.
 await() {
-    local patience=180 pause=0.1 end never begun outcome
+    local patience=180 tries=0 pause end never begun outcome
     [ "$HOSTS" != vms ] || patience=900
     end=$((SECONDS + ${PATIENCE:-$patience}))
     while true; do
@@ -51,6 +51,7 @@ await() {
         attempt "$@"
         ((outcome != 0)) || return 0
         if ((SECONDS > end)); then echo "timeout: $*"; return 1; fi
+        pause=${PAUSE:-0.$((++tries < 9 ? tries : 9))}
         [ "$HOSTS" != vms ] || pause=$((SECONDS - begun > 4 ? 20 : 3 + 4 * (SECONDS - begun)))
         exec {never}<> <(:)
         read -r -t "$pause" -u "$never" || true

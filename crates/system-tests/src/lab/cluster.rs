@@ -160,7 +160,7 @@ impl Cluster {
     pub fn start_manager_from(&self, name: &str, program: &Path) -> io::Result<()> {
         let start = match self.stack {
             Stack::Systole => format!("start_manager {program:?} daemon"),
-            Stack::Reference => "await_corosync; start_manager".to_owned(),
+            Stack::Reference => "PAUSE=0.02 await_corosync; start_manager".to_owned(),
         };
         self.fixture.run(name, &format!("OUTPUT=/{CONSOLE}; : >$OUTPUT; {start}")).map(drop)
     }
@@ -305,7 +305,7 @@ impl Cluster {
 
     /// Until that many nodes are online as one of them sees it.
     pub fn wait_online_on(&self, host: &str, count: usize) -> io::Result<()> {
-        self.fixture.run(host, &format!("online {}", any_nodes(count))).map(drop)
+        self.fixture.run(host, &format!("PAUSE=0.1 online {}", any_nodes(count))).map(drop)
     }
 
     /// Until all nodes are online, or there is a reason not to wait any more.

@@ -9,7 +9,6 @@
 //! | `fenced HOST`, `fenced none` | checks that the power switch has fenced only this host, once, since the last check |
 //! | `writes ...` | see [`crate::reference`] |
 //! | `page FILE`, `other pages` | types the code blocks of a page of the manual, or of all that no script names |
-//! | `start pacemaker` | starts the cluster that `page docs/upgrading.md` changes over |
 //! | `release COMMIT` | puts the packages of that release into `$SHARED/COMMIT` |
 
 use std::io::{self, ErrorKind};
@@ -29,9 +28,9 @@ use crate::live::{adopt, documents};
 use crate::reference::Writes;
 
 /// The first word of each directive.
-pub const DIRECTIVES: [&str; 16] = [
+pub const DIRECTIVES: [&str; 15] = [
     "off", "on", "reboot", "freeze", "thaw", "cut", "heal", "boot", "wait", "is-off", "fenced", "writes",
-    "page", "other", "start", "release",
+    "page", "other", "release",
 ];
 
 /// Boots the hosts of a test and runs its steps, up to the first that fails.
@@ -124,7 +123,6 @@ impl<'a> Player<'a> {
             ["page", adopt::PAGE] => adopt::change_over(cluster),
             ["page", page] => documents::read(cluster, page),
             ["other", "pages"] => documents::read_others(cluster),
-            ["start", "pacemaker"] => adopt::start(cluster),
             ["release", commit] => {
                 let script = cluster::folder().join("machines/release.sh");
                 let mut script = program::in_workspace(&workspace_root(), script);
