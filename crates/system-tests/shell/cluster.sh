@@ -35,7 +35,7 @@ configure_corosync() {
 }
 
 # It does not wait.
-launch_corosync() { if has_systemd; then systemctl restart corosync; else background layer corosync -f; fi; }
+launch_corosync() { if has_systemd; then systemctl restart corosync; else OUTPUT=/var/log/corosync/console background layer corosync -f; fi; }
 await_corosync() { await corosync-cmapctl -g totem.version &>/dev/null; }
 
 stop_corosync() { if has_systemd; then systemctl stop corosync; else signal TERM layer; await has_ended layer; fi; }

@@ -132,7 +132,10 @@ name_roles() {
 show_state() {
     set +e
     timeout 20 crm_mon -1 -r -f | head -60
-    if has_systemd; then journalctl -b -o cat --no-pager -n "${LOG_LINES:-60}"; else tail -n "${LOG_LINES:-25}" "$LOG" | cut -c 1-260; fi
+    if has_systemd; then journalctl -b -o cat --no-pager -n "${LOG_LINES:-60}"; return; fi
+    local logs=("$LOG")
+    [ "$HOSTS" = processes ] || logs+=(/var/log/{pacemaker,corosync}/console)
+    tail -n "${LOG_LINES:-25}" "${logs[@]}" 2>/dev/null | cut -c 1-260 || true
 }
 
 # The rest runs on this machine, because hosts have no way to Debian's archive.
