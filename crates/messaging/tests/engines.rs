@@ -576,7 +576,7 @@ fn a_border_is_at_once_and_outlives_the_switch() {
 }
 
 fn a_frozen_corosync_is_lost_and_a_killed_one_too() {
-    let mut world = World::corosync(&[], 3);
+    let world = World::corosync(&[], 3);
     for signal in ["-STOP", "-KILL"] {
         let mut members = world.three();
         let World::Corosync(cluster) = &world else { unreachable!() };
