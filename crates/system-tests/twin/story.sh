@@ -84,6 +84,14 @@ modify() { cibadmin --modify --xml-text "$1"; }
 # delete ID: deletes this element of the configuration and the constraints that place it, in one change.
 delete() { cibadmin --delete-all --force --xpath "//configuration//*[@id='$1' or @rsc='$1']"; }
 
+# erase_history ARGUMENT...: runs crm_resource with --refresh or --cleanup, and returns when its requests are sent. Pacemaker does not
+# answer them while an action of the resource is held.
+erase_history() {
+  : >/run/erasing
+  setsid -f sh -c 'stdbuf -oL crm_resource "$@" && echo Done' sh "$@" </dev/null >/run/erasing 2>&1
+  await grep -qE '^(Waiting for|Done)' /run/erasing
+}
+
 ## The status
 
 # runs_on RESOURCE NODE [Promoted]

@@ -54,7 +54,26 @@ pub struct Facts {
     pub varying: Vec<String>,
 }
 
+/// The word and the input of each call, by lane.
+type Lanes = BTreeMap<String, Vec<(String, Fields)>>;
+
 impl Facts {
+    fn take_lanes(&mut self) -> Lanes {
+        let take = |(lane, inputs): (String, Vec<Fields>)| {
+            let words = self.facts.remove(&format!("calls {lane}")).unwrap_or_default();
+            (lane, words.split(' ').map(str::to_owned).zip(inputs).collect())
+        };
+        std::mem::take(&mut self.inputs).into_iter().map(take).collect()
+    }
+
+    fn put_lanes(&mut self, lanes: Lanes) {
+        for (lane, calls) in lanes.into_iter().filter(|(_, calls)| !calls.is_empty()) {
+            let (words, inputs): (Vec<_>, Vec<_>) = calls.into_iter().unzip();
+            self.facts.insert(format!("calls {lane}"), words.join(" "));
+            self.inputs.insert(lane, inputs);
+        }
+    }
+
     pub fn add_calls(&mut self, calls: &[Call]) {
         let mut lanes: BTreeMap<String, Vec<&Call>> = BTreeMap::new();
         for call in calls.iter().filter(|call| counts(call)) {
@@ -111,6 +130,34 @@ impl Facts {
     }
 }
 
+/// A transition that is aborted while an agent is held may or may not have begun its recurring monitors. So a successful monitor
+/// that ends a lane of a step without a state counts in the next step, and there only if no other action follows it.
+pub fn with_deferred_monitors(steps: &[Facts]) -> Vec<Facts> {
+    let is_monitor = |(word, _): &&(String, Fields)| {
+        word.strip_prefix("monitor/").is_some_and(|rest| !rest.trim_end_matches("=8").contains('='))
+    };
+    let mut steps = steps.to_vec();
+    let mut deferred: Option<Lanes> = None;
+    for step in &mut steps {
+        let mut lanes = step.take_lanes();
+        if let Some(deferred) = deferred {
+            for (lane, monitors) in deferred {
+                lanes.entry(lane).or_default().splice(..0, monitors);
+            }
+            for calls in lanes.values_mut() {
+                calls.drain(..calls.iter().position(|call| !is_monitor(&call)).unwrap_or(0));
+            }
+        }
+        let last_monitors = |(lane, calls): (&String, &mut Vec<_>)| {
+            (lane.clone(), calls.split_off(calls.len() - calls.iter().rev().take_while(is_monitor).count()))
+        };
+        deferred =
+            (!step.facts.contains_key("state idle")).then(|| lanes.iter_mut().map(last_monitors).collect());
+        step.put_lanes(lanes);
+    }
+    steps
+}
+
 fn counts(call: &Call) -> bool {
     let is_cancelled =
         call.field("env.CRM_alert_status") == "1" || call.op == "monitor" && call.end.is_none();
@@ -145,7 +192,7 @@ fn input(call: &Call) -> Fields {
             Some("desc") if call.op == "fencing" => value.split(" by ").next()?.to_owned(),
             Some("clone") if is_anonymous => "N".to_owned(),
             Some("uname" | "resource") if is_anonymous => without_numbers(value),
-            Some("node" | "target") if *value == call.node => "$NODE".to_owned(),
+            Some("node" | "target") if *value == call.node && call.op != "attribute" => "$NODE".to_owned(),
             Some("uuid") if call.node.strip_prefix("node") == Some(value) || *value == call.node => {
                 "$ID".to_owned()
             }
@@ -185,6 +232,25 @@ pub fn without_times(text: &str) -> String {
 mod tests {
     use super::super::calls::End;
     use super::*;
+
+    #[test]
+    fn a_monitor_may_begin_before_or_after_a_release() {
+        let story = |held: &str, released: &str| {
+            let mut steps = [held, released].map(|words| {
+                let calls = words.split_whitespace().map(|word| (word.to_owned(), Fields::new()));
+                let mut step = Facts::default();
+                step.put_lanes([("A@node1".to_owned(), calls.collect())].into());
+                step
+            });
+            steps[1].facts.insert("state idle".to_owned(), "true".to_owned());
+            with_deferred_monitors(&steps)
+        };
+        assert_eq!(story("start monitor/2000", ""), story("start", "monitor/2000"));
+        assert_eq!(story("start monitor/2000", "stop"), story("start", "stop"));
+        assert_ne!(story("start", ""), story("start", "monitor/2000"));
+        assert_ne!(story("start monitor/2000=7", ""), story("start", "monitor/2000=7"));
+        assert_ne!(story("start stop", ""), story("start", "stop"));
+    }
 
     #[test]
     fn an_action_that_begins_too_early_changes_the_order() {

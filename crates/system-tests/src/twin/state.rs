@@ -41,7 +41,9 @@ impl Snapshot {
         for node in self.status("nodes", "node") {
             add(format!("node {}", value(node, "name")), flags(node, &NODE_FLAGS).join(","));
         }
-        for resource in self.status("resources", "resource") {
+        // whether a clone lists a stopped instance beyond clone-max depends on the order of the nodes in the status section
+        let is_spare = |one: &Element<'_>| instance(*one).starts_with("Stopped orphaned");
+        for resource in self.status("resources", "resource").filter(|one| !is_spare(one)) {
             add(format!("resource {}", value(resource, "id")), instance(resource));
         }
         for failure in self.status("failures", "failure") {

@@ -19,7 +19,7 @@ use std::{fmt, fs, io};
 
 use super::VERSIONS;
 use super::answers::Answers;
-use super::facts::Facts;
+use super::facts::{Facts, with_deferred_monitors};
 
 const ALL_STEPS: &str = "all steps";
 
@@ -48,9 +48,11 @@ impl fmt::Display for Difference {
 
 /// Where the play agrees with neither version.
 pub fn compare(played: &[Facts], [old, new]: &Answers) -> Vec<Difference> {
+    let [played, old, new] = &[played, old, new].map(with_deferred_monitors);
     let (mut differences, mut lasting) = (Vec::new(), Vec::new());
+    let disputed = disputed_inputs(old, new);
     for ((own, old), new) in played.iter().zip(old).zip(new) {
-        let mut found = of_step(own, [old, new]);
+        let mut found = of_step(own, [old, new], &disputed);
         found.retain(|difference| !own.varying.iter().any(|pattern| matches(pattern, &difference.fact)));
         let (state, others): (Vec<_>, Vec<_>) = found
             .into_iter()
@@ -73,7 +75,23 @@ pub fn compare(played: &[Facts], [old, new]: &Answers) -> Vec<Difference> {
     differences
 }
 
-fn of_step(own: &Facts, recorded: [&Facts; 2]) -> Vec<Difference> {
+/// The inputs in which the two versions differ somewhere in the story, although they make the same calls there.
+fn disputed_inputs<'a>(old: &'a [Facts], new: &'a [Facts]) -> BTreeSet<&'a String> {
+    let mut names = BTreeSet::new();
+    for (old, new) in old.iter().zip(new) {
+        for (lane, inputs) in &old.inputs {
+            let key = format!("calls {lane}");
+            let others = new.inputs.get(lane).filter(|_| old.facts.get(&key) == new.facts.get(&key));
+            for (one, other) in inputs.iter().zip(others.into_iter().flatten()) {
+                names
+                    .extend(one.keys().chain(other.keys()).filter(|name| one.get(*name) != other.get(*name)));
+            }
+        }
+    }
+    names
+}
+
+fn of_step(own: &Facts, recorded: [&Facts; 2], disputed: &BTreeSet<&String>) -> Vec<Difference> {
     let differ = |fact: String, value: Option<&String>, others: [Option<&String>; 2]| {
         let recorded = others.map(Option::<&String>::cloned);
         (!others.contains(&value)).then(|| Difference {
@@ -107,7 +125,10 @@ fn of_step(own: &Facts, recorded: [&Facts; 2]) -> Vec<Difference> {
         for (word, (input, (old, new))) in
             calls.into_iter().flat_map(|calls| calls.split(' ')).zip(inputs.iter().zip(old.iter().zip(new)))
         {
-            for name in [input, old, new].into_iter().flat_map(BTreeMap::keys).collect::<BTreeSet<_>>() {
+            let mut names: BTreeSet<_> = [input, old, new].into_iter().flat_map(BTreeMap::keys).collect();
+            // the version that made other calls might have agreed in these
+            names.retain(|name| alike.iter().all(Option::is_some) || !disputed.contains(name));
+            for name in names {
                 found.extend(differ(
                     format!("{name} in {word} of {lane}"),
                     input.get(name),
@@ -295,6 +316,16 @@ mod tests {
         assert_eq!(differences(&story("start", "Started@node1", "1")), []);
         assert_eq!(differences(&story("probe=7 start", "Started@node1", "2")), []);
         assert_eq!(differences(&story("start", "Started@node1", "2"))[0].fact, "param.a in start of A@node1");
+    }
+
+    #[test]
+    fn one_version_does_not_judge_an_input_in_which_the_versions_differ() {
+        let steps = |calls, first, second| {
+            [story("start", "Started@node1", first), story(calls, "Started@node1", second)].concat()
+        };
+        let recorded = [steps("start", "1", "1"), steps("probe=7 start", "2", "2")];
+        assert_eq!(compare(&steps("start", "2", "2"), &recorded), []);
+        assert_eq!(compare(&steps("start", "3", "2"), &recorded).len(), 1);
     }
 
     #[test]
