@@ -94,6 +94,14 @@ erase_history() {
 
 ## The status
 
+# Makes another node the DC, if this one is. Any node may win the first election, and the loss of the DC takes a different course.
+resign() {
+  shows "Current DC: $HOSTNAME " || return 0
+  stop_manager
+  start_manager
+  online node1 node2 node3
+}
+
 # runs_on RESOURCE NODE [Promoted]
 runs_on() { crm_resource --locate -r "$1" 2>/dev/null | grep -q "running on: $2 *${3-}"; }
 
