@@ -1,5 +1,7 @@
 # shellcheck shell=bash
 # How the hosts of a twin story start. The stack is $PEER, and the file $SHARED/members names the cluster nodes.
+# The stories compare the answers of pipelines as an administrator's shell gives them.
+set +o pipefail
 
 # On this machine, before the hosts are used.
 prepare_story() {
