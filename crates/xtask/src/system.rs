@@ -16,8 +16,14 @@ pub const PROGRAMS: [&str; 2] = ["system", "engines"];
 const LANES: [&[(&str, &[&str])]; 3] = [
     &[("system", &["[ci] lab::"]), ("engines", &["on_corosync::"])],
     &[("system", &["[ci] machines::"])],
-    &[("system", &["[ci] ", "--skip", "[ci] lab::", "--skip", "[ci] machines::"])],
+    &[("system", &["[ci] ", "--skip", "[ci] lab::", "--skip", "[ci] machines::", "--skip", TWIN])],
 ];
+
+/// The twin stories run afterwards, because so many clusters at once would disturb the lab's short timeouts.
+const TWIN: &str = "[ci] twin::";
+
+/// Stories mostly wait.
+pub const STORIES_AT_ONCE: &str = "--test-threads=8";
 
 /// The step `live`: the tests marked `[ci]`, or the one that `LIVE_ONLY` names.
 pub fn test(root: &Path, report: &mut Report) {
@@ -40,6 +46,7 @@ pub fn test(root: &Path, report: &mut Report) {
             }
         }
     });
+    report.add(run(root, "system", &[TWIN, STORIES_AT_ONCE], "tested"));
 }
 
 /// Runs one system test on the program of this profile.
