@@ -239,6 +239,7 @@ impl World {
         let fixed = self.agents.fixed_duration(&run.resource, run.action.as_str());
         let duration = fixed.unwrap_or_else(|| self.ordinary_duration());
         let duration = self.agents.limit(duration, run.timeout);
+        self.begin_agent(name, &run, duration);
         let code = self.agents.fixed_code(&run.resource, run.action.as_str(), name).unwrap_or(0);
         if run.action == Op::Start
             && !run.parameters.contains_key("CRM_meta_clone")

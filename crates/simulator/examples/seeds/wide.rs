@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use simulator::sabotage::Sabotage;
 use simulator::scenario::{Failure, Story, no_files, play_with, timeline};
-use simulator::wide::{generate, shrink, without_faults};
+use simulator::wide::{KnownFaults, generate, shrink, without_faults};
 
 use super::PAUSE;
 
@@ -25,15 +25,30 @@ seeds play FILE...       print scenario files with their traces
     --out FOLDER         shrink one scenario for each kind of failure, and write it there
     --with LINE          add a line before the start, such as 'property batch-limit=1'
     --bug NAME           inject a bug, such as RandomActions; recovery is not checked then
-    --every N            stories: only every Nth delivery";
+    --every N            stories: only every Nth delivery
+    --known runs         wide, routine: results must be those in tests/known-faults.txt (the default)
+    --known kinds        only a kind of failure that is not in that list is an error
+    --known record       the same, and the list's runs are brought up to date";
 
 /// After this time a scenario is written as it is; `seeds play FILE --out FOLDER` shrinks it further.
 const SHRINK_TIMEOUT: Duration = Duration::from_secs(30);
 
 type Outcome<T> = Result<T, Box<dyn Error>>;
 
+/// How results are compared with the known faults.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+enum Known {
+    #[default]
+    Runs,
+    Kinds,
+    Record,
+}
+
 #[derive(Default)]
 struct Search {
+    known: Known,
+    /// The kind of failure of each seed, by its name among the known faults.
+    seeds: BTreeMap<String, Option<String>>,
     out: Option<PathBuf>,
     extra_lines: String,
     bug: Option<Sabotage>,
@@ -61,6 +76,14 @@ fn run(mut arguments: &[&str]) -> Outcome<ExitCode> {
             "--out" => search.out = Some(value.into()),
             "--with" => search.extra_lines.insert_str(0, &format!("\n{value}")),
             "--every" => search.every = number(value)?,
+            "--known" => {
+                search.known = match *value {
+                    "runs" => Known::Runs,
+                    "kinds" => Known::Kinds,
+                    "record" => Known::Record,
+                    _ => return Err(format!("--known is runs, kinds or record, not '{value}'").into()),
+                }
+            }
             "--bug" => {
                 let bug = Sabotage::ALL.iter().find(|bug| format!("{bug:?}") == *value);
                 search.bug = Some(*bug.ok_or_else(|| format!("no bug '{value}' among {:?}", Sabotage::ALL))?);
@@ -91,7 +114,8 @@ fn run(mut arguments: &[&str]) -> Outcome<ExitCode> {
         _ => return Err(format!("usage:\n{USAGE}").into()),
     }
     search.report()?;
-    Ok(ExitCode::from(u8::from(!search.failures.is_empty())))
+    let has_passed = if search.seeds.is_empty() { search.failures.is_empty() } else { search.compare()? };
+    Ok(ExitCode::from(u8::from(!has_passed)))
 }
 
 fn save_input(input: &cluster::PlanInput) {
@@ -131,12 +155,39 @@ impl Search {
 
     fn show(&mut self, name: &str, scenario: &str) -> Outcome<()> {
         print!("{}", self.traced(&self.extended(scenario)));
-        self.play(name, scenario)
+        self.play(name, scenario).map(drop)
     }
 
     fn seeds(&mut self, first: u64, count: usize) -> Outcome<()> {
         let generate = if self.is_routine { without_faults } else { generate };
-        (first..).take(count).try_for_each(|seed| self.play(&seed.to_string(), &generate(seed)))
+        for seed in (first..).take(count) {
+            let kind = self.play(&seed.to_string(), &generate(seed))?;
+            // with other lines or a bug it is not the run that the list means
+            if self.extra_lines.is_empty() && self.bug.is_none() {
+                self.seeds
+                    .insert(format!("{}-{seed}", if self.is_routine { "routine" } else { "wide" }), kind);
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether the seeds' results agree with the known faults.
+    fn compare(&self) -> Outcome<bool> {
+        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/known-faults.txt");
+        let text = read(&file)?;
+        let known = KnownFaults::parse(&text).map_err(|error| format!("{}: {error}", file.display()))?;
+        if self.known == Known::Record {
+            fs::write(&file, known.record(&text, &self.seeds))?;
+        }
+        let counts = |kind: &Option<String>| {
+            self.known == Known::Runs || kind.as_ref().is_some_and(|it| !known.has_kind(it))
+        };
+        let results = self.seeds.iter().filter(|(_, kind)| counts(kind));
+        let errors: Vec<String> =
+            results.filter_map(|(name, kind)| known.check(name, kind.as_deref()).err()).collect();
+        errors.iter().for_each(|error| eprintln!("error: {error}"));
+        eprintln!("{} results differ from {}", errors.len(), file.display());
+        Ok(errors.is_empty())
     }
 
     /// Each bug gets its own seeds.
@@ -153,11 +204,13 @@ impl Search {
         Ok(())
     }
 
-    fn play(&mut self, name: &str, scenario: &str) -> Outcome<()> {
+    /// Returns the kind of failure.
+    fn play(&mut self, name: &str, scenario: &str) -> Outcome<Option<String>> {
         let scenario = self.extended(scenario);
         let failure = self.judge(&scenario).map_err(|fault| format!("{name}: {fault}"))?;
+        let kind = failure.as_ref().map(Failure::kind);
         self.count(name, scenario, failure);
-        Ok(())
+        Ok(kind)
     }
 
     fn stories(&mut self, names: &[&str]) -> Outcome<()> {

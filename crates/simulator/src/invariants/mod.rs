@@ -4,6 +4,7 @@
 mod attributes;
 pub mod bounds;
 mod cause;
+pub mod causes;
 mod changes;
 pub mod copies;
 pub mod exclusive;
@@ -12,6 +13,7 @@ mod fixed_point;
 mod order;
 mod overlap;
 mod placement;
+pub mod progress;
 mod quorum;
 pub(crate) mod recovery;
 mod replay;
@@ -22,6 +24,7 @@ mod whereabouts;
 mod wishes;
 
 use cluster::{Event, NodeId};
+use scheduler::model::{Model, PlanOptions, Resource};
 
 pub use attributes::{Counters, attributes_converge};
 pub use changes::{Changes, changes_are_kept};
@@ -55,6 +58,8 @@ pub struct Watch {
     pub ticket: Ticket,
     /// Replaces the checks of single starts and promotions, which know no limits or waivers.
     pub copies: Option<copies::Copies>,
+    /// With `check all`, which also checks progress.
+    pub causes: Option<causes::Causes>,
     /// Only in some runs: it takes several times as long.
     pub replays: Option<Replays>,
 }
@@ -83,7 +88,36 @@ pub fn on_event(world: &mut World, id: NodeId, event: &Event) {
     let broken = cause::broken_by(id, event).into_iter().chain(quorum::broken_by(world, id, event));
     let broken: Vec<String> = broken.chain(fencing::broken_by(world, event)).collect();
     world.violations.extend(broken);
-    copies::learn(world, event);
+    copies::learn(world, id, event);
+    causes::learn(world, id, event);
     order::learn(world, event);
     whereabouts::learn(world, event);
+}
+
+/// The cluster has been idle for a while.
+pub(crate) fn when_idle(world: &mut World) {
+    copies::when_idle(world);
+    causes::when_idle(world);
+}
+
+/// What the scheduler makes of a CIB now.
+fn plan<'a>(world: &World, cib: &'a cib::Cib) -> scheduler::Plan<'a> {
+    scheduler::plan(cib, world.now(0).local().into(), PlanOptions::default())
+}
+
+/// Whether the cluster must leave this primitive as it is: it is unmanaged, blocked, or locked to a node that has shut down.
+fn is_held(model: &Model<'_>, resource: &Resource) -> bool {
+    !resource.managed
+        || resource.blocked
+        || resource.lock_node.is_some()
+        || is_on_node_in_maintenance(model, resource)
+}
+
+fn is_on_node_in_maintenance(model: &Model<'_>, resource: &Resource) -> bool {
+    resource.active_on.iter().any(|node| model.nodes[*node].maintenance)
+}
+
+fn has_held(model: &Model<'_>) -> bool {
+    model.nodes.values().any(|node| node.maintenance)
+        || model.resources.values().any(|it| it.is_primitive() && is_held(model, it))
 }

@@ -1,29 +1,31 @@
 //! Once faults have ended, the cluster becomes idle and really runs the services that a new cluster would start on the same nodes.
 
-use cib::config::{Operation, ResourceKind};
+use std::collections::BTreeSet;
+
+use cib::config::{Operation, Primitive, Resource, ResourceKind};
 use cib::status::{MemberState, PeerState};
 use cib::{Cib, base_name};
 use cluster::{FenceState, Node, Planner, SchedulerPlanner};
-use transition::Work;
+use scheduler::model::Model;
 
 use super::copies::{Policy, is_service, pairs, primitives};
-use super::{fixed_point, is_at_fixed_point, replicas_agree};
+use super::progress::operations;
+use super::{fixed_point, is_at_fixed_point, is_held, is_on_node_in_maintenance, plan, replicas_agree};
 use crate::world::World;
 
-fn quorate_node(world: &World) -> Option<&Node> {
-    world.hosts.values().filter_map(|host| host.node.as_ref()).find(|node| node.status().view.quorate)
-}
+/// How each violation of this invariant begins.
+pub const NO_RECOVERY: &str = "no recovery";
 
 /// Whether fencing has failed so often that the cluster waits for its next recheck.
 pub fn waits_for_fencing(world: &World) -> bool {
-    quorate_node(world).is_some_and(|node| {
+    world.quorate_node().is_some_and(|node| {
         fixed_point::has_given_up(node, &SchedulerPlanner.plan(&node.cib(), world.now(0).local()))
     })
 }
 
 /// A node with quorum, and the remote nodes that it has failed to fence and for which no device is configured.
 pub fn remotes_without_device(world: &World) -> Option<(String, Vec<String>)> {
-    let node = quorate_node(world).filter(|_| waits_for_fencing(world))?;
+    let node = world.quorate_node().filter(|_| waits_for_fencing(world))?;
     let (status, mut policy) = (node.status(), Policy::default());
     policy.add(&node.cib(), world.now(0));
     let has_failed =
@@ -33,7 +35,7 @@ pub fn remotes_without_device(world: &World) -> Option<(String, Vec<String>)> {
 
 /// Whether the interlock waits for a remote node whose connection is unmanaged: only an administrator can end that.
 pub fn waits_for_unmanaged_remote(world: &World) -> bool {
-    quorate_node(world).is_some_and(|node| {
+    world.quorate_node().is_some_and(|node| {
         let unmanaged = SchedulerPlanner.plan(&node.cib(), world.now(0).local()).unmanaged.resources;
         let is_left_alone = |host: &str| unmanaged.contains(host) && world.connected_to(host).is_empty();
         let refusals = node.status().refusals;
@@ -54,25 +56,49 @@ pub fn has_failures(cib: &Cib) -> bool {
 /// Whether the cluster notices the failure of any service in any role, and acts on it.
 pub fn notices_failures(cib: &Cib) -> bool {
     primitives(&cib.configuration).iter().all(|(primitive, lineage)| {
-        let operations = || primitive.operations.iter().flatten();
-        let monitors = |role| {
-            operations()
-                .any(|it: &Operation| it.interval > 0 && it.is_enabled() && it.attributes.get("role") == role)
-        };
-        let has_roles = lineage.iter().any(|it| {
-matches!(&it.kind, ResourceKind::Bundle(bundle) if bundle.container.iter().any(|it| it.promoted_max > 0))
-                || pairs(&it.meta).any(|(name, _)| name == "promotable")
-        });
-        primitive.class.as_deref() == Some("stonith")
-            || monitors(None)
-                && (!has_roles || monitors(Some("Promoted")))
-                && operations().all(|it| it.attributes.get("on-fail") != Some("ignore"))
+        primitive.class.as_deref() == Some("stonith") || is_monitored(primitive, lineage, u64::MAX)
+    })
+}
+
+/// The same for one service, within so many milliseconds.
+pub(super) fn is_monitored(primitive: &Primitive, lineage: &[&Resource], within: u64) -> bool {
+    let operations = || primitive.operations.iter().flatten();
+    let monitors = |role| {
+        operations().any(|it: &Operation| {
+            (1..=within).contains(&u64::from(it.interval))
+                && it.is_enabled()
+                && it.attributes.get("role") == role
+        })
+    };
+    let has_roles = lineage.iter().any(|it| {
+        matches!(&it.kind, ResourceKind::Bundle(bundle) if bundle.container.iter().any(|it| it.promoted_max > 0))
+            || pairs(&it.meta).any(|(name, _)| name == "promotable")
+    });
+    monitors(None)
+        && (!has_roles || monitors(Some("Promoted")))
+        && operations().all(|it| it.attributes.get("on-fail") != Some("ignore"))
+}
+
+/// The host of each copy of a primitive that really runs, or is promoted.
+pub(super) fn real_copies<'a>(
+    world: &'a World,
+    id: &'a str,
+    is_promoted: bool,
+) -> impl Iterator<Item = &'a str> {
+    world.services().flat_map(move |(host, active, promoted)| {
+        let copies = if is_promoted { promoted } else { active };
+        copies
+            .iter()
+            .collect::<BTreeSet<_>>()
+            .into_iter()
+            .filter(move |one| base_name(one) == id)
+            .map(move |_| host)
     })
 }
 
 /// The cluster is idle, and rightly so. Nothing is expected without quorum.
 pub fn is_idle(world: &World) -> Result<(), String> {
-    if quorate_node(world).is_none() {
+    if world.quorate_node().is_none() {
         return Ok(());
     }
     if !world.is_settled() {
@@ -82,59 +108,49 @@ pub fn is_idle(world: &World) -> Result<(), String> {
     is_at_fixed_point(world)
 }
 
-/// Every service runs and is promoted if it can be, and none more often than it may.
+/// Every service has as many running and promoted copies as a new cluster would give it, and none has more than it may.
 pub fn services_run(world: &World) -> Result<(), String> {
-    let Some(cib) = quorate_node(world).map(Node::cib).filter(|cib| !is_held_back(world, cib)) else {
-        return Ok(());
-    };
-    if let Some(excess) = world.watch.copies.as_ref().and_then(|copies| copies.excess()) {
-        return Err(format!("there are still {excess}"));
+    let Some(cib) = world.quorate_node().map(Node::cib) else { return Ok(()) };
+    let held = held_places(&plan(world, &cib).model);
+    let is_free = |id: &str| !held.iter().any(|(resource, _)| resource == id);
+    if let Some(excess) = world.watch.copies.as_ref().and_then(|copies| copies.excess(is_free)) {
+        return Err(format!("a limit stays exceeded: {excess}"));
     }
+    let fresh = without_past(cib.clone(), &held);
+    let planned = plan(world, &fresh);
     // not the containers of bundles: any replica will do
     let services = primitives(&cib.configuration)
         .into_iter()
         .filter(|(it, _)| is_service(it.class.as_deref(), it.agent_type.as_deref()));
-    let services: Vec<String> = services.map(|(_, lineage)| lineage[0].id.to_string()).collect();
-    let planned = SchedulerPlanner.plan(&without_past(cib), world.now(0).local());
-    for action in planned.graph.actions().filter(|action| action.work() == Work::Operation) {
-        let service =
-            action.primitive.as_ref().filter(|it| services.iter().any(|id| id == base_name(&it.id)));
-        let Some(id) = service.map(|it| base_name(&it.id)) else { continue };
-        let is_in = |resources: &[String]| resources.iter().any(|one| base_name(one) == id);
-        match &*action.operation {
-            "start" if !world.services().any(|(_, active, _)| is_in(active)) => {
-                return Err(format!("{id} is not running on any node"));
+    for id in services.map(|(_, lineage)| &*lineage[0].id) {
+        for (is_promotion, begin, state) in [(false, "start", "running"), (true, "promote", "promoted")] {
+            let is_free = |host: &&str| is_promotion || !held.contains(&(id.to_owned(), (*host).to_owned()));
+            let real = real_copies(world, id, is_promotion).filter(is_free).count();
+            let wanted = operations(&planned, id, begin).count();
+            if real < wanted {
+                return Err(format!("a service lacks {state} copies: {id} has {real} of {wanted}"));
             }
-            "promote" if !world.services().any(|(_, _, promoted)| is_in(promoted)) => {
-                return Err(format!("{id} is not promoted on any node"));
-            }
-            _ => {}
         }
     }
     Ok(())
 }
 
-/// Whether the configuration tells the cluster to leave services as they are.
-fn is_held_back(world: &World, cib: &Cib) -> bool {
-    let configuration = &cib.configuration;
-    let resources = primitives(configuration).into_iter().flat_map(|(_, lineage)| lineage).map(|it| &it.meta);
-    let nodes = configuration.nodes.iter().map(|node| &node.instance_attributes);
-    let blocks =
-        resources.chain(nodes).chain([&configuration.cluster_properties, &configuration.rsc_defaults]);
-    blocks.flat_map(|blocks| pairs(blocks)).any(|(name, value)| {
-        match (name, cib::value::parse_boolean(value)) {
-            ("maintenance" | "maintenance-mode", Some(true)) | ("is-managed", Some(false)) => true,
-            ("shutdown-lock", Some(true)) => world.hosts.values().any(|host| host.node.is_none()),
-            ("multiple-active", _) => matches!(value, "block" | "stop_only"),
-            _ => false,
-        }
-    })
+/// The primitives that the cluster must leave as they are, each with the hosts where that holds.
+fn held_places(model: &Model<'_>) -> BTreeSet<(String, String)> {
+    let mut places = BTreeSet::new();
+    for resource in model.resources.values().filter(|it| it.is_primitive()) {
+        let is_local = is_on_node_in_maintenance(model, resource);
+        let hosts = model.nodes.values().filter(|it| it.maintenance || !is_local && is_held(model, resource));
+        places.extend(hosts.map(|host| (resource.configured_id.to_string(), host.name.to_string())));
+    }
+    places
 }
 
-/// The same cluster before anything ran, with its missing nodes safely down.
-fn without_past(mut cib: Cib) -> Cib {
+/// The same cluster before anything ran but what is held, with its missing nodes safely down.
+fn without_past(mut cib: Cib, held: &BTreeSet<(String, String)>) -> Cib {
     for state in &mut cib.status.nodes {
-        state.history.clear();
+        let host = state.uname.as_deref().unwrap_or(&state.id).to_owned();
+        state.history.retain(|it| held.contains(&(base_name(&it.id).to_owned(), host.clone())));
         if !state.remote_node && state.peer == PeerState::Offline {
             state.member = MemberState::NotMember;
             (state.join, state.expected) = (Some("down".into()), Some("down".into()));

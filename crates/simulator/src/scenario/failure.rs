@@ -14,6 +14,9 @@ use crate::sabotage::Sabotage;
 pub struct Failure(pub String);
 
 impl Failure {
+    /// The kind that only [`Failure::of_routine`] reports.
+    pub const REFUSAL: &str = "a refusal in routine work";
+
     /// Plays a scenario that names no files. The error is a mistake in its text.
     pub fn of(scenario: &str, bug: Option<Sabotage>) -> Result<Option<Failure>, Fault> {
         Failure::of_run(|| play_with(scenario, &no_files, bug).map(|played| played.violations))
@@ -26,9 +29,7 @@ impl Failure {
             let mut player = Player::new(&beginning, None);
             player.play(&steps)?;
             let refusals = player.world.events.iter().filter_map(|(.., event)| match &event.kind {
-                EventKind::Interlock(it) => {
-                    Some(format!("a refused {} of {}: {it}", it.operation, it.resource))
-                }
+                EventKind::Interlock(it) => Some(format!("{}: {it}", Failure::REFUSAL)),
                 _ => None,
             });
             Ok(player.violations().iter().cloned().chain(refusals).collect())
@@ -44,10 +45,12 @@ impl Failure {
         Ok(violations.into_iter().next().map(Failure))
     }
 
-    /// The message without details and numbers, so that the same failure on another node has the same kind.
+    /// The message without details and numbers, so that the same failure of another node or resource has the same kind.
     #[must_use]
     pub fn kind(&self) -> String {
-        self.0.chars().take_while(|one| *one != ':').filter(|one| !one.is_ascii_digit()).collect()
+        let general =
+            self.0.split_once(" of ").filter(|_| self.is_double_start()).map_or(&*self.0, |(it, _)| it);
+        general.chars().take_while(|one| *one != ':').filter(|one| !one.is_ascii_digit()).collect()
     }
 
     /// Whether a resource was started or promoted beyond its limit.

@@ -69,6 +69,13 @@ pub(super) enum Deed {
         node: Option<String>,
         conduct: Conduct,
     },
+    /// The agent sets a node attribute during this action from now on.
+    Writes {
+        resource: String,
+        action: String,
+        name: String,
+        value: String,
+    },
     /// Milliseconds until a host that was fenced is back.
     Boot(u64),
     /// The longest time that a message takes, in milliseconds.
@@ -91,7 +98,10 @@ pub(super) enum Conduct {
 impl Deed {
     /// Whether it only says how things are from now on.
     pub fn is_setting(&self) -> bool {
-        matches!(self, Deed::Agent { .. } | Deed::Boot(_) | Deed::Delay(_) | Deed::Loss(_))
+        matches!(
+            self,
+            Deed::Agent { .. } | Deed::Writes { .. } | Deed::Boot(_) | Deed::Delay(_) | Deed::Loss(_)
+        )
     }
 }
 
@@ -128,7 +138,7 @@ const LINES: [(&str, &str, fn(&mut Line<'_>) -> Parsed<Deed>); 29] = [
     ("status", "status", |_| Ok(Deed::Status)),
     (
         "agent",
-        "agent RESOURCE ACTION takes TIME, or fails [halfway|with CODE]|verifies|retries|works [on NODE], or lies",
+        "agent RESOURCE ACTION takes TIME, or fails [halfway|with CODE]|verifies|retries|works [on NODE], or lies, or writes NAME=VALUE",
         agent,
     ),
     ("boot", "boot takes TIME", boot),
@@ -314,6 +324,12 @@ impl<'a> Line<'a> {
         known(word, "resource", &objects.map(|one| one.id).collect::<Vec<String>>())
     }
 
+    /// `NAME=VALUE`; the value may be empty.
+    fn assignment(&mut self) -> Parsed<(&'a str, &'a str)> {
+        let word = self.word()?;
+        word.text.split_once('=').filter(|(name, _)| !name.is_empty()).ok_or_else(|| self.unexpected(word))
+    }
+
     /// `on NODE`, if the line goes on so.
     fn place(&mut self) -> Parsed<Option<String>> {
         if self.has("on") { self.host().map(Some) } else { Ok(None) }
@@ -386,10 +402,7 @@ fn clean_up(line: &mut Line<'_>, only_failed: bool) -> Parsed<Deed> {
 
 fn attribute(line: &mut Line<'_>) -> Parsed<Deed> {
     let node = line.host()?;
-    let word = line.word()?;
-    let Some((name, value)) = word.text.split_once('=').filter(|(name, _)| !name.is_empty()) else {
-        return Err(line.unexpected(word));
-    };
+    let (name, value) = line.assignment()?;
     ask(Request::UpdateAttribute(match value {
         "" => AttributeUpdate::delete(&node, name),
         value => AttributeUpdate::set(&node, name, value),
@@ -420,6 +433,10 @@ fn agent(line: &mut Line<'_>) -> Parsed<Deed> {
     if line.has("takes") {
         let conduct = Conduct::Takes(line.time()?);
         return Ok(Deed::Agent { resource, action, node: None, conduct });
+    }
+    if line.has("writes") {
+        let (name, value) = line.assignment()?;
+        return Ok(Deed::Writes { resource, action, name: name.to_owned(), value: value.to_owned() });
     }
     if line.has("lies") {
         return Ok(Deed::Agent { resource, action, node: None, conduct: Conduct::Lies });

@@ -4,6 +4,7 @@
 //! A scenario has no chance in it: the same text comes to the same trace on every machine. Agents take a second, messages
 //! no time, and the next event waits until the cluster is at rest unless it says when it happens.
 
+mod checks;
 mod failure;
 mod line;
 mod lines;

@@ -85,7 +85,7 @@ impl Player {
     /// Plays all of it; for each step what followed. It ends where something happens that never must.
     pub fn play(&mut self, steps: &[Step]) -> Result<Vec<Trace>, Fault> {
         self.play_events(steps)?;
-        self.rest();
+        self.settle();
         self.close();
         Ok(std::mem::take(&mut self.traces))
     }
@@ -94,7 +94,7 @@ impl Player {
     pub fn play_events(&mut self, steps: &[Step]) -> Result<(), Fault> {
         for step in steps {
             match step.when {
-                When::Idle => self.rest(),
+                When::Idle => self.settle(),
                 When::After(time) => self.run(time),
                 When::Deliveries(count) => _ = (0..count).all(|_| self.await_delivery()),
             }
@@ -222,6 +222,11 @@ impl Player {
         match deed {
             Deed::Agent { resource, action, node, conduct } => {
                 self.instruct(resource, action, node.as_deref(), *conduct);
+                return Ok(());
+            }
+            Deed::Writes { resource, action, name, value } => {
+                let writes = self.world.agents.writes.entry(format!("{resource}:{action}")).or_default();
+                writes.insert(name.clone(), value.clone());
                 return Ok(());
             }
             Deed::Boot(time) => {

@@ -16,8 +16,8 @@ const RECHECK: u64 = 900_000;
 impl Player {
     /// `down`: nodes that lose their power and stay off.
     pub(super) fn recover(&mut self, down: &[String], place: Place) {
-        let AgentRules { shortest, longest, .. } = self.world.agents;
-        self.world.agents = AgentRules { shortest, longest, ..AgentRules::default() };
+        let AgentRules { shortest, longest, writes, .. } = std::mem::take(&mut self.world.agents);
+        self.world.agents = AgentRules { shortest, longest, writes, ..AgentRules::default() };
         self.world.stay_off = down.iter().map(|name| self.world.id(name)).collect();
         for name in down {
             if self.world.host(name).powered {
@@ -38,7 +38,7 @@ impl Player {
             && self.violations().is_empty()
             && self.world.planted.is_none()
         {
-            self.world.violations.push(format!("no recovery, {problem}"));
+            self.world.violations.push(format!("{}, {problem}", recovery::NO_RECOVERY));
             self.tell();
         }
     }
@@ -77,12 +77,14 @@ impl Player {
             self.run(RECHECK);
             self.keep_up()?;
         }
+        // a cleanup must not be what brings the services back
+        self.check_progress();
         let first = self
             .world
             .hosts
             .values()
             .find_map(|host| Some((host.name.clone(), host.node.as_ref().map(Node::cib)?)));
-        let Some((contact, cib)) = first else { return Ok(()) };
+        let Some((contact, cib)) = first.filter(|_| self.violations().is_empty()) else { return Ok(()) };
         let only_failed = recovery::notices_failures(&cib);
         if !only_failed || recovery::has_failures(&cib) {
             self.say(self.world.time, if only_failed { "cleanup" } else { "refresh" });
@@ -105,14 +107,13 @@ impl Player {
             self.is_at_rest = false;
             let begun = self.world.time;
             self.rest();
-            if self.world.time >= begun + LONGEST {
-                return Err("the cluster keeps acting".to_owned());
-            }
             if let Some(violation) = self.violations().first() {
                 return Err(violation.clone());
             }
+            // a cluster may keep trying to reach a remote node that is off
             if !self.start_hosts() {
-                return Ok(());
+                let is_idle = self.world.time < begun + LONGEST;
+                return if is_idle { Ok(()) } else { Err("the cluster keeps acting".to_owned()) };
             }
         }
         Err("hosts keep going down".to_owned())

@@ -25,6 +25,7 @@ pub(super) struct Setup {
     guests: Vec<Guest>,
     watchdog: Option<u64>,
     counts_copies: bool,
+    checks_all: bool,
     /// As it is after the lines that were read so far.
     pub configuration: Document,
     /// As it was when the cluster was started.
@@ -49,6 +50,7 @@ pub(crate) struct Beginning {
     /// The timeout of each node's watchdog, in milliseconds.
     watchdog: Option<u64>,
     counts_copies: bool,
+    checks_all: bool,
 }
 
 impl Default for Setup {
@@ -60,6 +62,7 @@ impl Default for Setup {
             guests: Vec::new(),
             watchdog: None,
             counts_copies: false,
+            checks_all: false,
             configuration,
             first: None,
         }
@@ -88,7 +91,8 @@ impl Setup {
             },
             "check" => match rest {
                 [what] if what.text == "copies" => self.counts_copies = true,
-                _ => return Err(Fault::new(keyword.place, "expected: check copies")),
+                [what] if what.text == "all" => (self.counts_copies, self.checks_all) = (true, true),
+                _ => return Err(Fault::new(keyword.place, "expected: check copies, or check all")),
             },
             "agent" | "boot" | "messages" => return Ok(false),
             "start" => {
@@ -228,8 +232,8 @@ impl Setup {
         if let Some(error) = errors.iter().find(|finding| finding.severity >= cib::Severity::Error) {
             return Err(Fault::new(place, format!("the cluster would refuse the configuration: {error}")));
         }
-        let Setup { nodes, remotes, guests, watchdog, counts_copies, .. } = self;
-        Ok(Beginning { nodes, remotes, cib: first.to_string(), guests, watchdog, counts_copies })
+        let Setup { nodes, remotes, guests, watchdog, counts_copies, checks_all, .. } = self;
+        Ok(Beginning { nodes, remotes, cib: first.to_string(), guests, watchdog, counts_copies, checks_all })
     }
 }
 
@@ -261,6 +265,7 @@ impl Beginning {
             world.remotes.entry(name.clone()).or_default().address.clone_from(address);
         }
         world.watchdog_bound = self.watchdog;
+        world.watch.causes = self.checks_all.then(Default::default);
         if self.counts_copies {
             world.watch.copies = Some(Copies::default());
             copies::configure(

@@ -7,14 +7,16 @@ use super::options::Setting;
 
 /// Kinds of faults, each with its variants. In a variant `;` separates events that happen at once, and `|` begins those that
 /// follow later. Words in capitals are filled in by [`placeholder`]; a variant that lacks one is not used.
-const FAULTS: [(&str, &[&str]); 31] = [
+const FAULTS: [(&str, &[&str]); 34] = [
     ("power loss", &["power off NODE|power on NODE"]),
     ("blackout", &["power off ALL|power on MOST|power on ALL"]),
     ("killed stack", &["kill NODE|start NODE"]),
     ("crashed daemon", &["crash NODE|start NODE"]),
     ("quick restart", &["kill NODE;start NODE", "crash NODE;start NODE"]),
     ("restart of all daemons", &["kill ALL|start MOST|start ALL", "kill ALL;start ALL"]),
-    ("shutdown", &["stop NODE|start NODE", "stop NODE|start NODE", "stop ALL|start ALL"]),
+    ("shutdown", &["stop NODE|start NODE"]),
+    ("cluster stop", &["stop ALL|start ALL", "stop NODE|stop MOST;stop node1|start ALL"]),
+    ("partial cluster start", &["stop ALL|start MOST|start ALL"]),
     ("hang", &["hang NODE|resume NODE"]),
     ("partition", &["split NODE|heal", "split node1 node2|heal"]),
     (
@@ -79,6 +81,10 @@ const FAULTS: [(&str, &[&str]); 31] = [
     ),
     ("started by hand", &["launch SINGLE on HOST|refresh SINGLE"]),
     (
+        "moved in maintenance",
+        &["property maintenance-mode=true|fail SINGLE;launch SINGLE on HOST|property maintenance-mode=false"],
+    ),
+    (
         "ticket",
         &["grant site-a;rsc_ticket TOP-ticket site-a: TOP loss-policy=LOSS|revoke site-a|grant site-a"],
     ),
@@ -86,8 +92,17 @@ const FAULTS: [(&str, &[&str]); 31] = [
 ];
 
 /// The kinds in [`FAULTS`] in which nothing fails.
-const ROUTINE: [&str; 7] =
-    ["standby", "cleanup", "maintenance", "node maintenance", "unmanaged", "disabled", "connection moves"];
+const ROUTINE: [&str; 9] = [
+    "shutdown",
+    "cluster stop",
+    "standby",
+    "cleanup",
+    "maintenance",
+    "node maintenance",
+    "unmanaged",
+    "disabled",
+    "connection moves",
+];
 
 /// Ordinary work, for faults to interrupt.
 const MOVES: &[&str] =
@@ -176,6 +191,26 @@ fn speeds(cluster: &mut Cluster, random: &mut Random) -> Vec<String> {
     lines
 }
 
+/// Agents that keep promotion scores and other attributes, as those of databases do.
+fn writers(cluster: &Cluster, random: &mut Random) -> Vec<String> {
+    let mut lines = Vec::new();
+    for service in cluster.resources.iter().filter(|it| is_service(it)) {
+        let id = service.id;
+        let (name, values): (String, &[(&str, &str)]) = match service.has_roles() {
+            true => {
+                (format!("master-{id}"), &[("start", "5"), ("promote", "10"), ("demote", "5"), ("stop", "")])
+            }
+            false => (format!("{id}-state"), &[("start", "up"), ("stop", "down")]),
+        };
+        if random.chance(if service.has_roles() { 50 } else { 20 }) {
+            lines.extend(
+                values.iter().map(|(action, value)| format!("agent {id} {action} writes {name}={value}")),
+            );
+        }
+    }
+    lines
+}
+
 /// All lines after the configuration. `late`: options that are set on the way.
 pub(super) fn draw(
     cluster: &mut Cluster,
@@ -184,6 +219,7 @@ pub(super) fn draw(
     random: &mut Random,
 ) -> Vec<String> {
     let mut lines = speeds(cluster, random);
+    lines.extend(writers(cluster, random));
     lines.push("start".to_owned());
     let mut possible: Vec<_> = FAULTS
         .iter()
@@ -194,7 +230,9 @@ pub(super) fn draw(
     let (mut left, mut open) = (random.between(4, 10), Vec::<Sequence>::new());
     let mut deleted: Vec<String> = Vec::new();
     let mut waits = random.chance(80);
-    while left > 0 || !open.is_empty() {
+    // the last faults stay until the cluster has done what it can
+    let faults_stay = has_faults && random.chance(40);
+    while left > 0 || !open.is_empty() && !faults_stay {
         let mut sequence = if !open.is_empty() && (left == 0 || random.chance(40)) {
             open.remove(random.below(open.len()))
         } else if let Some(setting) = late.pop_if(|_| random.chance(30)) {
@@ -217,7 +255,7 @@ pub(super) fn draw(
         }
         open.extend((!sequence.is_empty()).then_some(sequence));
     }
-    let mut when = moment(random);
+    let mut when = if faults_stay { String::new() } else { moment(random) };
     if has_faults && random.chance(50) {
         let mut nodes = cluster.nodes.clone();
         let count = random.count(1, ((nodes.len() - 1) / 2).max(1));

@@ -3,12 +3,14 @@
 
 mod cluster;
 mod events;
+mod known;
 mod options;
 mod shrink;
 
 use random::Random;
 
 use self::cluster::Cluster;
+pub use known::KnownFaults;
 pub use shrink::shrink;
 
 /// The scenario of a seed.
@@ -37,7 +39,7 @@ fn scenario(seed: u64, has_faults: bool) -> String {
         setting.apply(&mut cluster);
     }
     let mut lines = cluster.lines();
-    lines.push("check copies".to_owned());
+    lines.push("check all".to_owned());
     lines.extend(events::draw(&mut cluster, late, has_faults, &mut random));
     lines.join("\n") + "\n"
 }

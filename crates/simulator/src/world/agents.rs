@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::{
-    AgentMetadata, AgentName, AgentRun, ExecutionStatus, ExitCode, FenceRun, Input, NodeId, Op, OperationId,
-    OperationResult,
+    AgentMetadata, AgentName, AgentRun, AttributeUpdate, Client, ExecutionStatus, ExitCode, FenceRun, Input,
+    NodeId, Op, OperationId, OperationResult, Request, RequestId,
 };
 
 use super::World;
@@ -16,6 +16,12 @@ const STORAGE_SWITCH: &str = "fence_simulated_fabric";
 
 /// A resource agent that reloads its parameter `soft`, and needs a restart for `hard`.
 const RELOADABLE: &str = "Reloadable";
+
+/// The actions on which a service depends.
+const ACTIONS: [&str; 7] = ["start", "stop", "monitor", "promote", "demote", "migrate_to", "migrate_from"];
+
+/// Of an action, in milliseconds.
+const DEFAULT_TIMEOUT: u64 = 20_000;
 
 /// An agent that runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -103,6 +109,8 @@ pub struct AgentRules {
     /// With the same keys as `codes`.
     pub habits: BTreeMap<String, Habit>,
     pub quirks: BTreeMap<NodeId, Quirk>,
+    /// By `resource:action`: the node attributes that the agent sets while it runs. An empty value deletes one.
+    pub writes: BTreeMap<String, BTreeMap<String, String>>,
 }
 
 impl AgentRules {
@@ -124,6 +132,16 @@ impl AgentRules {
 
     pub(crate) fn habit(&self, resource: &str, action: &str, host: &str) -> Option<Habit> {
         rule(&self.habits, resource, action, host)
+    }
+
+    /// Whether some action of the resource may fail on this host. `timeout`: in milliseconds, if it is known.
+    pub(crate) fn is_broken(&self, id: NodeId, host: &str, resource: &str, timeout: Option<u64>) -> bool {
+        let fails = |action: &&str| {
+            self.fixed_code(resource, action, host).is_some()
+                || self.habit(resource, action, host) == Some(Habit::FailsHalfway)
+                || self.fixed_duration(resource, action) > timeout.or(Some(DEFAULT_TIMEOUT))
+        };
+        self.hangs > 0 || self.fails > 0 || self.quirk(id) != Quirk::None || ACTIONS.iter().any(fails)
     }
 }
 
@@ -147,10 +165,32 @@ impl World {
         self.random.between(shortest, self.agents.longest.max(shortest))
     }
 
+    /// An agent begins on a host of any kind, and will take so many milliseconds. It writes its attributes halfway.
+    pub(crate) fn begin_agent(&mut self, host: &str, run: &AgentRun, duration: u64) {
+        invariants::causes::before_agent(self, host, run);
+        if self.agents.writes.is_empty() {
+            return;
+        }
+        let key = format!("{}:{}", cib::base_name(&run.resource), run.action);
+        // the tools of a remote host reach the cluster through its connection
+        let daemon = self.id(self.connected_to(host).first().map_or(host, String::as_str));
+        for (name, value) in self.agents.writes.get(&key).cloned().unwrap_or_default() {
+            let request = Request::UpdateAttribute(match value.as_str() {
+                "" => AttributeUpdate::delete(host, &name),
+                value => AttributeUpdate::set(host, &name, value),
+            });
+            self.next_request += 1;
+            let input =
+                Input::Request { id: RequestId(self.next_request), client: Client::default(), request };
+            self.after(daemon, duration.min(run.timeout) / 2, input);
+        }
+    }
+
     pub(super) fn run_agent(&mut self, id: NodeId, operation: AgentRun) {
         self.follow_run(&self.hosts[&id].name.clone(), &operation);
         let duration = self.duration(id, &operation.resource, operation.action.as_str());
         let duration = self.agents.limit(duration, operation.timeout);
+        self.begin_agent(&self.hosts[&id].name.clone(), &operation, duration);
         let name = self.hosts.get(&id).map_or("", |host| &host.name);
         let fixed = self.agents.fixed_code(&operation.resource, operation.action.as_str(), name);
         let may_fail = matches!(operation.action.as_str(), "start" | "stop" | "migrate_to" | "migrate_from");

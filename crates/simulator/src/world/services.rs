@@ -1,8 +1,17 @@
 //! What really runs, on hosts of all kinds.
 
+use cluster::Node;
+
 use super::{Habit, World};
+use crate::invariants::copies;
 
 impl World {
+    /// A daemon that has quorum and does not hang.
+    pub(crate) fn quorate_node(&self) -> Option<&Node> {
+        let awake = self.hosts.values().filter(|host| !self.bus.frozen.contains(&host.id));
+        awake.filter_map(|host| host.node.as_ref()).find(|node| node.status().view.quorate)
+    }
+
     /// Each host with its active and its promoted resources.
     pub(crate) fn services(&self) -> impl Iterator<Item = (&str, &[String], &[String])> {
         let nodes = self.hosts.values().map(|host| (&*host.name, &*host.active, &*host.promoted));
@@ -29,8 +38,8 @@ impl World {
     /// A person starts a service behind the cluster's back. False if the host has no power.
     pub(crate) fn launch(&mut self, resource: &str, host: &str) -> bool {
         let runs = self.receive(host, resource, u64::MAX);
-        if let Some(copies) = self.watch.copies.as_mut().filter(|_| runs) {
-            copies.started_by_hand(resource, host);
+        if runs {
+            copies::started_by_hand(self, resource, host);
         }
         runs
     }

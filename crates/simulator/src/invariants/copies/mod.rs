@@ -7,7 +7,7 @@ mod waiver;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cluster::{Event, EventKind};
+use cluster::{Event, EventKind, Node, NodeId};
 
 use crate::world::World;
 pub(crate) use policy::{Policy, is_service, pairs, primitives};
@@ -117,20 +117,18 @@ impl Copies {
         })
     }
 
-    /// A limit that is exceeded at this moment.
-    pub(crate) fn excess(&self) -> Option<String> {
-        self.instances.keys().find_map(|place| self.violation(place))
+    /// A limit that is exceeded at this moment, among the primitives that are meant.
+    pub(crate) fn excess(&self, is_meant: impl Fn(&str) -> bool) -> Option<String> {
+        self.instances
+            .keys()
+            .filter(|place| is_meant(cib::base_name(&place.resource)))
+            .find_map(|place| self.violation(place))
     }
 
     /// Adds a copy that the cluster did not start.
     fn add(&mut self, resource: &str, host: &str, instance: Instance) {
         let place = Place { resource: resource.to_owned(), role: Role::Started, host: host.to_owned() };
         self.instances.entry(place).or_insert(instance);
-    }
-
-    /// A person has started the resource.
-    pub(crate) fn started_by_hand(&mut self, resource: &str, host: &str) {
-        self.add(resource, host, Instance { waiver: Some(Waiver::StartedByHand), ..Instance::default() });
     }
 
     /// A failed migration has left a second copy. That is not the cluster's fault, but both count against the next start.
@@ -148,8 +146,9 @@ pub(crate) fn configure(world: &mut World, document: &xml::Document) {
     }
 }
 
-/// Counts, if the world is set to.
+/// Counts, if the world is set to, and looks for new faults.
 pub fn after_step(world: &mut World) {
+    super::causes::after_step(world);
     let Some(mut copies) = world.watch.copies.take() else { return };
     let added = copies.update(world);
     copies.update_waivers(world);
@@ -157,11 +156,37 @@ pub fn after_step(world: &mut World) {
     world.watch.copies = Some(copies);
 }
 
-/// Notes the results that begin or end a waiver.
-pub(super) fn learn(world: &mut World, event: &Event) {
-    if let Some(copies) = &mut world.watch.copies
-        && let EventKind::OperationDone { node, resource, action, failed, .. } = &event.kind
-    {
-        copies.note_result(resource, node, action.as_str(), *failed);
+/// A person has started the resource.
+pub(crate) fn started_by_hand(world: &mut World, resource: &str, host: &str) {
+    let Some(mut copies) = world.watch.copies.take() else { return };
+    copies.add(
+        resource,
+        host,
+        Instance { waiver: Waiver::by_hand(world, resource, host), ..Instance::default() },
+    );
+    world.watch.copies = Some(copies);
+}
+
+/// Nothing is pending any more, so only the limits and waivers of the running daemons' configurations are in force.
+pub(super) fn when_idle(world: &mut World) {
+    let Some(mut copies) = world.watch.copies.take() else { return };
+    let cibs: Vec<_> = world.hosts.values().filter_map(|host| host.node.as_ref()).map(Node::cib).collect();
+    copies.policy.replace(&cibs, world.now(0));
+    copies.withdraw_waivers(world);
+    world.watch.copies = Some(copies);
+}
+
+/// Notes the results that end a waiver, and the configuration that a node brings from its disk.
+pub(super) fn learn(world: &mut World, id: NodeId, event: &Event) {
+    let now = world.now(0);
+    let Some(copies) = &mut world.watch.copies else { return };
+    match (&event.kind, &world.hosts[&id].node) {
+        (EventKind::OperationDone { node, resource, action, .. }, _) if action == "monitor" => {
+            copies.note_monitor(resource, node);
+        }
+        (EventKind::Joined { dc, .. }, Some(node)) if *dc == world.hosts[&id].name => {
+            copies.policy.add(&node.cib(), now)
+        }
+        _ => {}
     }
 }

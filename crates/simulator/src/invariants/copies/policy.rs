@@ -1,6 +1,7 @@
 //! Limits and waiving settings, read from the configuration without the scheduler's help.
 //!
-//! Partitions and pending actions may follow an older configuration, so the most permissive value of a run stays in force.
+//! Partitions and pending actions may follow an older configuration, so the most permissive value stays in force until the
+//! cluster is idle.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,9 +33,15 @@ pub(super) struct ResourcePolicy {
     promoted: usize,
     is_unique: bool,
     pub needs_no_fencing: bool,
-    pub limits_discovery: bool,
-    /// Actions with `on-fail=ignore`.
-    pub ignored_failures: BTreeSet<String>,
+    /// One for each configuration.
+    discoveries: BTreeSet<Discovery>,
+}
+
+/// The hosts of a resource's `resource-discovery` constraints. `None` is a rule, which may match any host.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Discovery {
+    never: BTreeSet<Option<String>>,
+    exclusive: BTreeSet<Option<String>>,
 }
 
 /// All names and values of these blocks.
@@ -84,8 +91,27 @@ impl Policy {
             {
                 self.without_device.insert(id.clone());
             }
-            self.resources.entry(id).or_default().add(primitive, lineage, &cib.configuration);
+            self.resources.entry(id).or_default().add(lineage, &cib.configuration);
         }
+    }
+
+    /// Forgets what earlier configurations permitted. A deleted resource may still run, and keeps its limits.
+    pub(super) fn replace(&mut self, cibs: &[Cib], now: Now) {
+        let earlier = std::mem::take(self).resources;
+        cibs.iter().for_each(|cib| self.add(cib, now));
+        for (id, policy) in earlier {
+            self.resources.entry(id).or_insert(policy);
+        }
+    }
+
+    pub(super) fn is_probed(&self, resource: &str, host: &str) -> bool {
+        let host = Some(host.to_owned());
+        let skips = |it: &Discovery| {
+            it.never.contains(&None)
+                || it.never.contains(&host)
+                || !it.exclusive.is_empty() && !it.exclusive.contains(&host)
+        };
+        !self.probes_off && !self.of(resource).is_some_and(|it| it.discoveries.iter().any(skips))
     }
 
     pub(super) fn of(&self, resource: &str) -> Option<&ResourcePolicy> {
@@ -111,7 +137,7 @@ fn covers(device: &Resource, host: &str) -> bool {
 }
 
 impl ResourcePolicy {
-    fn add(&mut self, primitive: &Primitive, lineage: &[&Resource], configuration: &Configuration) {
+    fn add(&mut self, lineage: &[&Resource], configuration: &Configuration) {
         let meta = |name: &str| {
             let own = lineage.iter().find_map(|resource| value(&resource.meta, name));
             own.or_else(|| value(&configuration.rsc_defaults, name))
@@ -135,13 +161,18 @@ impl ResourcePolicy {
         self.copies = self.copies.max(copies);
         self.promoted = self.promoted.max(promoted);
         self.needs_no_fencing |= matches!(meta("requires"), Some("quorum" | "nothing"));
-        self.limits_discovery |= configuration.constraints.iter().any(|constraint| {
-            matches!(constraint, Constraint::Location(location)
-                if matches!(location.resource_discovery.as_deref(), Some("never" | "exclusive"))
-                    && location.rsc.as_ref().is_none_or(|id| lineage.iter().any(|it| it.id == *id)))
-        });
-        let operations = primitive.operations.iter().flatten();
-        let ignored = operations.filter(|operation| operation.attributes.get("on-fail") == Some("ignore"));
-        self.ignored_failures.extend(ignored.map(|operation| operation.name.to_string()));
+        let mut discovery = Discovery::default();
+        for constraint in &configuration.constraints {
+            let Constraint::Location(location) = constraint else { continue };
+            if location.rsc.as_ref().is_none_or(|id| lineage.iter().any(|it| it.id == *id)) {
+                let host = location.node.as_ref().map(ToString::to_string);
+                match location.resource_discovery.as_deref() {
+                    Some("never") => discovery.never.insert(host),
+                    Some("exclusive") => discovery.exclusive.insert(host),
+                    _ => false,
+                };
+            }
+        }
+        self.discoveries.insert(discovery);
     }
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use cluster::{NodeId, Phase};
 
 use super::{Copies, Instance, Place};
+use crate::invariants::{is_on_node_in_maintenance, plan};
 use crate::world::{Host, World};
 
 /// A host is *absent* while some daemon has no contact with it. A copy is *unknown* while some partition has no daemon that
@@ -27,17 +28,32 @@ pub(super) enum Waiver {
     Launcher,
     /// `resource-discovery` or `enable-startup-probes=false`: an unknown copy, until a monitor finds it.
     NotProbed,
-    /// A person started the copy; until a monitor finds it.
+    /// A person started the copy, other than in maintenance on an online node; until a monitor finds it.
     StartedByHand,
-    /// Its stop, demotion or migration failed with `on-fail=ignore`; until a monitor finds it.
-    FailureIgnored,
+    /// A person started the copy on a node in maintenance; until a monitor finds it, or that maintenance has ended.
+    NodeInMaintenance,
     /// A monitor has found a copy with one of the last three waivers, and the cluster has yet to react.
     JustFound,
 }
 
 impl Waiver {
     fn lasts_until_found(self) -> bool {
-        matches!(self, Waiver::NotProbed | Waiver::StartedByHand | Waiver::FailureIgnored)
+        matches!(self, Waiver::NotProbed | Waiver::StartedByHand | Waiver::NodeInMaintenance)
+    }
+
+    /// For a copy that a person starts now. The guarantee covers it if maintenance has taken effect, and the host is online.
+    pub fn by_hand(world: &World, resource: &str, host: &str) -> Option<Waiver> {
+        let node = world.quorate_node().filter(|_| world.is_settled() && !is_absent(world, host));
+        let Some(cib) = node.map(cluster::Node::cib) else { return Some(Waiver::StartedByHand) };
+        let model = plan(world, &cib).model;
+        let mut own = model.resources.values().filter(|it| *it.configured_id == *resource);
+        match model.nodes.values().find(|it| *it.name == *host && it.online && !it.shutdown) {
+            Some(_) if own.any(|it| !it.managed && !it.blocked && !is_on_node_in_maintenance(&model, it)) => {
+                None
+            }
+            Some(node) if node.maintenance => Some(Waiver::NodeInMaintenance),
+            _ => Some(Waiver::StartedByHand),
+        }
     }
 }
 
@@ -131,7 +147,7 @@ impl Copies {
             instance.witnesses = Witnesses::of(world, host);
         }
         let mut is_unknown = || !instance.witnesses.spread(world);
-        let is_unprobed = policy.probes_off || resource.is_some_and(|it| it.limits_discovery);
+        let is_unprobed = !policy.is_probed(&place.resource, host);
         let launcher = world.remotes.get(host).and_then(|remote| remote.launcher.as_ref());
         let conditions = [
             (Waiver::NotProbed, is_unprobed && is_unknown()),
@@ -146,20 +162,31 @@ impl Copies {
         conditions.into_iter().find(|(_, holds)| *holds).map(|(waiver, _)| waiver)
     }
 
-    pub(super) fn note_result(&mut self, resource: &str, host: &str, action: &str, failed: bool) {
-        let is_ignored =
-            failed && self.policy.of(resource).is_some_and(|it| it.ignored_failures.contains(action));
+    /// Ends the waivers whose settings are gone.
+    pub(super) fn withdraw_waivers(&mut self, world: &World) {
+        let Some(cib) = world.quorate_node().map(cluster::Node::cib) else { return };
+        let is_in_maintenance =
+            |host: &str| plan(world, &cib).model.nodes.values().any(|it| *it.name == *host && it.maintenance);
+        let policy = &self.policy;
+        for (Place { resource, host, .. }, instance) in &mut self.instances {
+            instance.waiver.take_if(|waiver| match waiver {
+                Waiver::FencingOff => !policy.fencing_off,
+                Waiver::FencingNotRequired => !policy.of(resource).is_some_and(|it| it.needs_no_fencing),
+                Waiver::QuorumIgnored => !policy.quorum_ignored,
+                Waiver::StartupFencingOff => !policy.startup_fencing_off,
+                Waiver::RemoteWithoutDevice => !policy.without_device.contains(host),
+                Waiver::NotProbed => policy.is_probed(resource, host),
+                Waiver::NodeInMaintenance => !is_in_maintenance(host),
+                Waiver::StorageFenced | Waiver::Launcher | Waiver::StartedByHand | Waiver::JustFound => false,
+            });
+        }
+        self.update_waivers(world);
+    }
+
+    pub(super) fn note_monitor(&mut self, resource: &str, host: &str) {
         let here = self.instances.iter_mut().filter(|(at, _)| at.resource == resource && at.host == host);
-        for (_, instance) in here {
-            match action {
-                "stop" | "demote" | "migrate_to" | "migrate_from" if is_ignored => {
-                    instance.waiver = Some(Waiver::FailureIgnored);
-                }
-                "monitor" if instance.waiver.is_some_and(Waiver::lasts_until_found) => {
-                    instance.waiver = Some(Waiver::JustFound);
-                }
-                _ => {}
-            }
+        for (_, instance) in here.filter(|(_, it)| it.waiver.is_some_and(Waiver::lasts_until_found)) {
+            instance.waiver = Some(Waiver::JustFound);
         }
     }
 }

@@ -1,0 +1,292 @@
+//! Each fencing answers a fault of its target, and each fault is answered once.
+//!
+//! The exceptions are those of `docs/interlock.md`: a host of whose end nobody knows, a host that left while services may
+//! have run there, a migration that could have reached it, and a membership change during startup fencing.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use cib::config::Constraint;
+use cib::options::NoQuorumPolicy;
+use cib::rule::RuleInput;
+use cib::{Cib, base_name};
+use cluster::{EventKind, FenceRecord, FenceState, NodeId};
+use scheduler::model::Model;
+
+use crate::invariants::copies::{pairs, primitives};
+use crate::invariants::{has_held, plan};
+use crate::world::{Host, World};
+
+/// How each violation of this invariant begins.
+pub const FENCING: &str = "a fencing without a cause";
+
+/// The client of the fencings that the DC requests.
+const CLUSTER: &str = "systole";
+
+#[derive(Clone, Debug, Default)]
+pub(in crate::invariants) struct Accounts {
+    hosts: BTreeMap<String, Account>,
+    /// All members report a fencing; these have been judged, and these have succeeded.
+    started: BTreeSet<String>,
+    done: BTreeSet<String>,
+    /// From the start of the cluster until it is idle with quorum.
+    startup: Option<Startup>,
+    /// A service was told to migrate since the cluster was last idle.
+    has_migration: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Startup {
+    Begun,
+    Fencing,
+    MembershipChanged,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Account {
+    /// No fencing has answered it yet.
+    has_fault: bool,
+    /// The incarnation whose request to shut down has reached the cluster.
+    leaving: Option<u32>,
+    /// Until the host is back.
+    end: Option<End>,
+    /// Of a remote node: the cluster node that connected last.
+    holder: Option<String>,
+}
+
+#[derive(Clone, Debug)]
+struct End {
+    how: How,
+    /// Of a cluster node: the incarnation that ended.
+    run: u32,
+    /// The incarnations of daemons that can have heard of it.
+    witnesses: BTreeSet<(NodeId, u32)>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum How {
+    Left,
+    /// Services may still run there.
+    LeftInMaintenance,
+    Fenced,
+    Confirmed,
+}
+
+impl End {
+    fn new(how: How, world: &World, host: &str, witnesses: impl IntoIterator<Item = NodeId>) -> End {
+        let run = world.hosts.get(&world.id(host)).map_or(0, |host| host.runs);
+        End { how, run, witnesses: witnesses.into_iter().map(|id| incarnation(world, id)).collect() }
+    }
+
+    fn of_leave(world: &World, host: &str, witnesses: Vec<NodeId>) -> End {
+        let cib = witnesses.first().and_then(|id| Some(world.hosts[id].node.as_ref()?.cib()));
+        let is_held = cib.is_some_and(|cib| has_held(&plan(world, &cib).model));
+        let has_services = world.services().any(|(name, active, _)| name == host && !active.is_empty());
+        End::new(
+            if is_held || has_services { How::LeftInMaintenance } else { How::Left },
+            world,
+            host,
+            witnesses,
+        )
+    }
+}
+
+fn incarnation(world: &World, id: NodeId) -> (NodeId, u32) {
+    (id, world.hosts.get(&id).map_or(0, |host| host.runs))
+}
+
+fn daemons(world: &World) -> impl Iterator<Item = &Host> {
+    world.hosts.values().filter(|host| host.node.is_some())
+}
+
+/// Whether a running daemon hangs, or is cut off from another one.
+fn is_out_of_contact(world: &World, id: NodeId) -> bool {
+    world.bus.frozen.contains(&id)
+        || daemons(world).any(|other| world.bus.part(other.id) != world.bus.part(id))
+}
+
+impl Accounts {
+    fn of(&mut self, host: &str) -> &mut Account {
+        self.hosts.entry(host.to_owned()).or_default()
+    }
+
+    fn how(&self, host: &str) -> Option<How> {
+        Some(self.hosts.get(host)?.end.as_ref()?.how)
+    }
+
+    /// An administrator has confirmed that the host is off, and it has not been back since.
+    pub fn is_confirmed(&self, host: &str) -> bool {
+        self.how(host) == Some(How::Confirmed)
+    }
+
+    pub fn has_left_in_maintenance(&self, host: &str) -> bool {
+        self.how(host) == Some(How::LeftInMaintenance)
+    }
+
+    pub(super) fn look_for_faults(&mut self, world: &World) {
+        if daemons(world).next().is_none() || self.hosts.is_empty() {
+            self.startup = Some(Startup::Begun);
+        }
+        let mut gone = Vec::new();
+        for host in world.hosts.values() {
+            let account = self.of(&host.name);
+            account.end.take_if(|end| end.run != host.runs);
+            let has_left =
+                account.leaving == Some(host.runs) && host.ended.as_ref().is_some_and(|(code, _)| *code == 0);
+            if account.end.is_none() && has_left {
+                let near = daemons(world).filter(|it| world.bus.part(it.id) == world.bus.part(host.id));
+                account.end = Some(End::of_leave(world, &host.name, near.map(|it| it.id).collect()));
+            }
+            let is_faulty =
+                if host.node.is_some() { is_out_of_contact(world, host.id) } else { account.end.is_none() };
+            account.has_fault |= is_faulty;
+            gone.extend((is_faulty || host.node.is_none()).then_some(&host.name));
+        }
+        for (name, host) in &world.remotes {
+            let account = self.of(name);
+            // its connection may have nowhere else to go
+            let is_orphaned = account.holder.as_ref().is_some_and(|holder| gone.contains(&holder));
+            account.has_fault |= account.end.is_none() && (is_orphaned || host.cut || !host.has_daemon());
+        }
+    }
+
+    pub(super) fn learn(&mut self, world: &World, id: NodeId, event: &EventKind) -> Option<String> {
+        match event {
+            EventKind::View { .. } if self.startup == Some(Startup::Fencing) => {
+                self.startup = Some(Startup::MembershipChanged);
+            }
+            EventKind::ShutdownRequested { node, .. } => {
+                self.of(node).leaving = Some(incarnation(world, world.id(node)).1)
+            }
+            EventKind::Joined { members, .. } => {
+                let members = || members.iter().map(|name| incarnation(world, world.id(name)));
+                for end in self.hosts.values_mut().filter_map(|account| account.end.as_mut()) {
+                    if members().any(|member| end.witnesses.contains(&member)) {
+                        end.witnesses.insert(incarnation(world, id));
+                    }
+                }
+            }
+            EventKind::ActionStarted { operation, resource: Some(resource), .. } => {
+                self.has_migration |= operation == "migrate_to" && !world.remotes.contains_key(resource);
+            }
+            EventKind::OperationDone { node, resource, action, failed, .. } => {
+                if world.remotes.contains_key(resource) {
+                    self.note_connection(world, id, (resource, node), action, *failed);
+                }
+                if *failed && (action == "stop" || fences_on_failure(world, id, resource)) {
+                    self.of(node).has_fault = true;
+                }
+            }
+            EventKind::FenceStarted(record) if record.takes_down() && record.client == CLUSTER => {
+                if self.startup == Some(Startup::Begun) {
+                    self.startup = Some(Startup::Fencing);
+                }
+                self.look_for_faults(world);
+                return self.started.insert(record.id.clone()).then(|| self.judge(world, record))?;
+            }
+            EventKind::FenceDone(record) if record.takes_down() && record.state == FenceState::Done => {
+                self.note_success(world, id, record);
+            }
+            _ => {}
+        }
+        None
+    }
+
+    /// A result of the connection to `remote` on the cluster node `node`, as the daemon `id` reports it.
+    fn note_connection(
+        &mut self,
+        world: &World,
+        id: NodeId,
+        (remote, node): (&str, &str),
+        action: &str,
+        failed: bool,
+    ) {
+        let account = self.of(remote);
+        match action {
+            _ if failed => account.has_fault = true,
+            "start" | "migrate_from" => (account.end, account.holder) = (None, Some(node.to_owned())),
+            "stop" if account.holder.as_deref() == Some(node) => {
+                account.holder = None;
+                account.end.get_or_insert_with(|| End::of_leave(world, remote, vec![id]));
+            }
+            "stop" => account.end.iter_mut().for_each(|end| _ = end.witnesses.insert(incarnation(world, id))),
+            _ => {}
+        }
+    }
+
+    fn note_success(&mut self, world: &World, id: NodeId, record: &FenceRecord) {
+        let is_news = self.done.insert(record.id.clone());
+        let account = self.of(&record.target);
+        // a host may be back before the device has answered
+        let is_current = world.hosts.get(&world.id(&record.target)).is_none_or(|host| {
+            record.is_about(Some(&host.incarnation().into())) || record.is_about(None) && host.node.is_none()
+        });
+        if is_news && is_current {
+            let how =
+                if record.executor.as_deref() == Some("a human") { How::Confirmed } else { How::Fenced };
+            (account.has_fault, account.end) = (false, Some(End::new(how, world, &record.target, [id])));
+        } else if let Some(end) = &mut account.end {
+            end.witnesses.insert(incarnation(world, id));
+        }
+    }
+
+    fn judge(&mut self, world: &World, record: &FenceRecord) -> Option<String> {
+        let (target, requester) = (&*record.target, world.id(&record.origin));
+        let daemon = world.hosts.get(&requester)?;
+        let cib = daemon.node.as_ref()?.cib();
+        let policy = cib.cluster_options(&RuleInput::at(world.now(0).local())).options.no_quorum_policy;
+        if policy == NoQuorumPolicy::Fence && daemon.without_quorum_since.is_some() {
+            return None;
+        }
+        let is_repeat_allowed = self.has_migration
+            || self.startup == Some(Startup::MembershipChanged)
+            || self.startup.is_some() && allows_migration(&cib);
+        let account = self.of(target);
+        let problem = match &account.end {
+            _ if account.has_fault => return None,
+            None if world.remotes.contains_key(target) && account.holder.is_none() => return None,
+            None if has_lost_ticket(&cib) => return None,
+            None => "has no fault",
+            Some(end) if is_repeat_allowed || !end.witnesses.contains(&incarnation(world, requester)) => {
+                return None;
+            }
+            Some(End { how: How::LeftInMaintenance, .. }) => return None,
+            Some(End { how: How::Left, .. }) => "has left cleanly",
+            Some(End { how: How::Fenced | How::Confirmed, .. }) => "was fenced already",
+        };
+        let kind = if world.remotes.contains_key(target) { "remote" } else { "cluster" };
+        Some(format!("{FENCING}, of a {kind} node that {problem}: {target}"))
+    }
+
+    /// A fault that the cluster has got over is not a cause for later fencings.
+    pub(super) fn when_idle(&mut self, model: &Model<'_>, is_held: bool) {
+        if is_held || model.nodes.values().any(|node| node.unclean) {
+            return;
+        }
+        (self.startup, self.has_migration) = (None, false);
+        for node in model.nodes.values().filter(|node| node.online) {
+            self.of(&node.name).has_fault = false;
+        }
+    }
+}
+
+fn fences_on_failure(world: &World, id: NodeId, resource: &str) -> bool {
+    let Some(cib) = world.hosts[&id].node.as_ref().map(cluster::Node::cib) else { return false };
+    let all = primitives(&cib.configuration);
+    let own = all.iter().filter(|(_, lineage)| *lineage[0].id == *base_name(resource));
+    let mut operations = own.flat_map(|(primitive, _)| primitive.operations.iter().flatten());
+    operations.any(|it| it.attributes.get("on-fail") == Some("fence"))
+        || pairs(&cib.configuration.op_defaults).any(|pair| pair == ("on-fail", "fence"))
+}
+
+fn allows_migration(cib: &Cib) -> bool {
+    let resources = primitives(&cib.configuration).into_iter().flat_map(|(_, lineage)| lineage);
+    let mut settings =
+        resources.map(|it| &it.meta).chain([&cib.configuration.rsc_defaults]).flat_map(|it| pairs(it));
+    settings.any(|(name, value)| name == "allow-migrate" && cib::value::is_true(Some(value)))
+}
+
+fn has_lost_ticket(cib: &Cib) -> bool {
+    cib.configuration.constraints.iter().any(|constraint| {
+        matches!(constraint, Constraint::Ticket(it) if it.loss_policy.as_deref() == Some("fence"))
+    }) && cib.status.tickets.iter().any(|ticket| !ticket.granted || ticket.standby)
+}

@@ -1,0 +1,154 @@
+//! With the faults still in place, a service that can run does run, unless it waits for a cause that the manual names.
+//!
+//! The scheduler says what can run; it is compared with Pacemaker's elsewhere. The hosts say what does.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use cib::base_name;
+use cib::value::Role;
+use cluster::{ExecutionStatus, FenceState, Node};
+use scheduler::Plan;
+use scheduler::model::{Model, Resource};
+use transition::{Action, Work};
+
+use super::copies::{is_service, primitives};
+use super::recovery::{is_monitored, real_copies};
+use super::{is_held, plan};
+use crate::world::World;
+
+/// How each violation of this invariant begins.
+pub const NO_PROGRESS: &str = "no progress";
+
+/// Milliseconds for which a service may be overdue: one default `cluster-recheck-interval`, and time to act after it.
+pub const BOUND: u64 = 1_200_000;
+
+/// What is overdue at this moment. Nothing is expected without quorum.
+pub fn overdue(world: &World) -> BTreeSet<String> {
+    let Some(node) = world.quorate_node() else { return BTreeSet::new() };
+    let cib = node.cib();
+    let plan = plan(world, &cib);
+    let unfenced = failed_fencings(world, node);
+    // "A node cannot be fenced": nothing starts while it is absent
+    if unfenced
+        .iter()
+        .any(|host| !plan.model.nodes.values().any(|it| *it.name == **host && it.online && !it.unclean))
+    {
+        return BTreeSet::new();
+    }
+    let hindered = hindered(world, node, &plan, &unfenced);
+    let mut found = BTreeSet::new();
+    for (primitive, lineage) in primitives(&cib.configuration) {
+        let id = &*lineage[0].id;
+        if !is_service(primitive.class.as_deref(), primitive.agent_type.as_deref()) {
+            continue;
+        }
+        let is_watched = is_monitored(primitive, &lineage, BOUND);
+        for (is_promotion, begin, problem) in
+            [(false, "start", "does not run"), (true, "promote", "is not promoted")]
+        {
+            let begun = operations(&plan, id, begin).filter(|it| !hindered.contains(&it.id)).count();
+            let kept = if is_watched { kept(world, &plan, id, is_promotion) } else { 0 };
+            let (real, wanted) = (real_copies(world, id, is_promotion).count(), kept + begun);
+            if real < wanted {
+                found.insert(format!("a service {problem}: {id}"));
+            }
+        }
+    }
+    let may_stay = |id: &str| {
+        let mut own = plan.model.resources.values().filter(|it| *it.configured_id == *id);
+        own.any(|it| is_held(&plan.model, it))
+            || world.services().any(|(host, ..)| world.agents.is_broken(world.id(host), host, id, None))
+            || ["stop", "demote"]
+                .iter()
+                .any(|end| operations(&plan, id, end).any(|it| hindered.contains(&it.id)))
+    };
+    let excess = world.watch.copies.as_ref().and_then(|copies| copies.excess(|id| !may_stay(id)));
+    found.extend(excess.map(|excess| format!("a limit stays exceeded: {excess}")));
+    found
+}
+
+/// The actions of this name for any instance of a primitive.
+pub(super) fn operations<'a>(
+    plan: &'a Plan<'_>,
+    id: &'a str,
+    name: &'a str,
+) -> impl Iterator<Item = &'a Action> {
+    plan.graph.actions().filter(move |action| {
+        action.work() == Work::Operation
+            && *action.operation == *name
+            && action.primitive.as_ref().is_some_and(|it| base_name(&it.id) == id)
+    })
+}
+
+/// The copies that the cluster believes to be in order, and whose failure it would notice.
+fn kept(world: &World, plan: &Plan<'_>, id: &str, is_promoted: bool) -> usize {
+    let model = &plan.model;
+    let is_sound = |it: &&Resource| {
+        *it.configured_id == *id
+            && !(it.failed || it.removed || is_held(model, it))
+            && (!is_promoted || it.current_role == Role::Promoted)
+    };
+    let ends: &[&str] = if is_promoted { &["demote", "stop"] } else { &["stop", "migrate_to"] };
+    let is_left = |host: &str| {
+        let mut ending = ends.iter().flat_map(|end| operations(plan, id, end));
+        ending.any(|action| action.node.as_ref().is_some_and(|node| *node.name == *host))
+    };
+    let places = model.resources.values().filter(is_sound).flat_map(|it| &it.active_on);
+    let places = places.map(|node| &model.nodes[*node]).filter(|node| node.online && !node.unclean);
+    places
+        .filter(|it| !is_left(&it.name) && !world.agents.is_broken(world.id(&it.name), &it.name, id, None))
+        .count()
+}
+
+/// The hosts whose last fencing or unfencing has failed. A confirmation ends that until the host is back.
+fn failed_fencings(world: &World, node: &Node) -> Vec<String> {
+    let mut records = node.status().fencing;
+    records.retain(|it| !it.state.is_pending() && it.status != ExecutionStatus::Cancelled.number());
+    records.sort_by_key(|it| it.at);
+    let last: BTreeMap<String, FenceState> =
+        records.iter().map(|it| (it.target.to_string(), it.state)).collect();
+    let is_confirmed =
+        |host: &str| world.watch.causes.as_ref().is_some_and(|it| it.fencings.is_confirmed(host));
+    let failed = last.into_iter().filter(|(host, state)| *state == FenceState::Failed && !is_confirmed(host));
+    failed.map(|(host, _)| host).collect()
+}
+
+/// The actions that cannot succeed while the faults last, and those that are ordered after them.
+fn hindered(world: &World, node: &Node, plan: &Plan<'_>, unfenced: &[String]) -> BTreeSet<u32> {
+    let refusals = node.status().refusals;
+    let waiting =
+        refusals.iter().filter(|it| it.missing.iter().any(|(host, _)| is_awaited(world, &plan.model, host)));
+    let waiting: Vec<&str> = waiting.map(|it| base_name(&it.resource)).collect();
+    let cannot_succeed = |action: &Action| {
+        let host = action.node.as_ref().map_or("", |node| &node.name);
+        match (action.work(), &action.primitive) {
+            (Work::Fence, _) => unfenced.iter().any(|it| it == host),
+            // a failed probe is a result like any other
+            (Work::Operation, Some(it)) if *action.operation != *"monitor" => {
+                waiting.contains(&base_name(&it.id))
+                    || world.agents.is_broken(world.id(host), host, &it.id, action.timeout().map(u64::from))
+            }
+            _ => false,
+        }
+    };
+    let mut found: BTreeSet<u32> =
+        plan.graph.actions().filter(|it| cannot_succeed(it)).map(|it| it.id).collect();
+    loop {
+        let later = plan.graph.synapses.iter().filter(|synapse| {
+            !found.contains(&synapse.action.id) && synapse.triggers.iter().any(|it| found.contains(&it.id))
+        });
+        let later: Vec<u32> = later.map(|synapse| synapse.action.id).collect();
+        if later.is_empty() {
+            return found;
+        }
+        found.extend(later);
+    }
+}
+
+/// Whether the manual lets the interlock wait for this host: it left while resources may have run there, or it is a remote node
+/// whose connection is unmanaged and down.
+fn is_awaited(world: &World, model: &Model<'_>, host: &str) -> bool {
+    let connection = model.nodes.values().find(|it| *it.name == *host).and_then(|it| it.connection);
+    world.watch.causes.as_ref().is_some_and(|it| it.fencings.has_left_in_maintenance(host))
+        || connection.is_some_and(|it| !model.resources[it].managed) && world.connected_to(host).is_empty()
+}
