@@ -1,12 +1,13 @@
 //! `seeds wide`, `seeds stories` and `seeds play`: generated scenarios, with their failures grouped by kind.
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use simulator::sabotage::Sabotage;
 use simulator::scenario::{Failure, Story, no_files, play_with, timeline};
@@ -30,8 +31,8 @@ seeds play FILE...       print scenario files with their traces
     --known kinds        only a kind of failure that is not in that list is an error
     --known record       the same, and the list's runs are brought up to date";
 
-/// After this time a scenario is written as it is; `seeds play FILE --out FOLDER` shrinks it further.
-const SHRINK_TIMEOUT: Duration = Duration::from_secs(30);
+/// After this many attempts a scenario is written as it is; `seeds play FILE --out FOLDER` shrinks it further.
+const SHRINK_ATTEMPTS: usize = 300;
 
 type Outcome<T> = Result<T, Box<dyn Error>>;
 
@@ -264,9 +265,10 @@ impl Search {
         // shrinking repeats a panic many times
         std::panic::set_hook(Box::new(|_| {}));
         for (kind, (scenario, names)) in &self.failures {
-            let end = Instant::now() + SHRINK_TIMEOUT;
+            let attempts = Cell::new(0);
             let fails = |text: &str| {
-                Instant::now() < end && matches!(self.judge(text), Ok(Some(it)) if it.kind() == *kind)
+                attempts.replace(attempts.get() + 1) < SHRINK_ATTEMPTS
+                    && matches!(self.judge(text), Ok(Some(it)) if it.kind() == *kind)
             };
             let words: Vec<&str> =
                 kind.split(|one: char| !one.is_alphabetic()).filter(|it| !it.is_empty()).take(8).collect();

@@ -48,3 +48,110 @@ impl Player {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use cib::Cib;
+    use cib::iso8601::DateTime;
+    use cib::status::{MemberState, PeerState};
+    use cluster::planner::Planned;
+    use cluster::{Planner, SchedulerPlanner};
+
+    use super::super::{no_files, parse};
+    use super::*;
+    use crate::world::{MakePlanner, START};
+
+    /// The scheduler, whose input is falsified from the tenth minute on.
+    #[derive(Clone, Copy, Debug)]
+    struct Misled(fn(&mut Cib));
+
+    impl Planner for Misled {
+        fn plan(&mut self, cib: &Cib, now: DateTime) -> Planned {
+            let mut cib = cib.clone();
+            if now.timestamp() >= START + 600 {
+                self.0(&mut cib);
+            }
+            SchedulerPlanner.plan(&cib, now)
+        }
+
+        fn another(&self) -> Box<dyn Planner> {
+            Box::new(*self)
+        }
+    }
+
+    /// `web` runs on c, `other` on b. `events` come after ten minutes, and are separated by semicolons.
+    fn violation(planner: MakePlanner, events: &str) -> Option<String> {
+        let text = format!(
+            "nodes a b c;check all;primitive pdu stonith:fence_pdu params pcmk_host_list=a,b,c;\
+             primitive web Dummy op monitor interval=20s;primitive other Dummy op monitor interval=20s;\
+             location l web 9: c;location m other 9: b;start;wait 10m;{events};"
+        );
+        let (beginning, steps) = parse(&text.replace(';', "\n"), &no_files).unwrap();
+        let mut player = Player::new(&beginning, None);
+        player.world = beginning.world(planner);
+        player.play(&steps).unwrap();
+        player.violations().first().cloned()
+    }
+
+    /// Asserts the violation with the misled planner, and that the real one has none.
+    #[track_caller]
+    fn expect(planner: MakePlanner, events: &str, expected: &str) {
+        assert_eq!(violation(planner, events).as_deref(), Some(expected));
+        assert_eq!(violation(super::super::planner, events), None);
+    }
+
+    /// Causes a transition, and requests nothing.
+    const REPLAN: &str = "property maintenance-mode=false";
+
+    fn forget_web(cib: &mut Cib) {
+        std::sync::Arc::make_mut(&mut cib.configuration).resources.retain(|it| *it.id != *"web");
+    }
+
+    fn lose_c(cib: &mut Cib) {
+        for state in cib.status.nodes.iter_mut().filter(|it| it.uname.as_deref() == Some("c")) {
+            (state.member, state.peer) = (MemberState::NotMember, PeerState::Offline);
+            (state.join, state.expected) = (Some("down".into()), Some("member".into()));
+        }
+    }
+
+    /// Its monitor seems to have failed.
+    fn accuse_web(cib: &mut Cib) {
+        let histories =
+            cib.status.nodes.iter_mut().flat_map(|it| &mut it.history).filter(|it| *it.id == *"web");
+        for entry in histories.flat_map(|it| &mut it.entries).filter(|it| it.interval > 0) {
+            entry.rc_code = Some(7);
+        }
+    }
+
+    #[test]
+    fn a_service_that_is_not_recovered_is_reported_with_the_fault_in_place() {
+        expect(|| Box::new(Misled(forget_web)), "power off c", "no progress, a service does not run: web");
+    }
+
+    #[test]
+    fn a_fencing_needs_a_fault_of_its_target_that_is_not_yet_answered() {
+        let planner: MakePlanner = || Box::new(Misled(lose_c));
+        let expected = |problem| format!("a fencing without a cause, of a cluster node that {problem}: c");
+        expect(planner, REPLAN, &expected("has no fault"));
+        expect(planner, "power off c", &expected("was fenced already"));
+    }
+
+    #[test]
+    fn a_stop_needs_a_fault_or_a_request() {
+        let expected = "a stop without a cause, with no fault and no request: stop of web on c";
+        expect(|| Box::new(Misled(forget_web)), REPLAN, expected);
+    }
+
+    #[test]
+    fn a_failure_does_not_excuse_the_restart_of_an_unrelated_service() {
+        let expected = "a stop without a cause, for the failure of an unrelated service: restart of web on c";
+        expect(|| Box::new(Misled(accuse_web)), "fail other", expected);
+    }
+
+    #[test]
+    fn a_request_does_not_excuse_a_loop() {
+        let expected = "a stop without a cause, again and again: stop of web on c";
+        let events = format!("standby a;after 10s {REPLAN};after 10s property is-managed=true");
+        expect(|| Box::new(Misled(accuse_web)), &events, expected);
+    }
+}

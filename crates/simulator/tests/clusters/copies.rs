@@ -1,4 +1,4 @@
-//! The simulator's own checks: what `check copies` and `recover` report, and what they let pass.
+//! The simulator's own checks: what `check copies`, `check all` and `recover` report, and what they let pass.
 
 use simulator::sabotage::Sabotage;
 use simulator::scenario::{Played, no_files, play_with};
@@ -64,7 +64,91 @@ fn a_migration_that_fails_halfway_leaves_two_copies_until_the_recovery() {
 }
 
 #[test]
+fn a_waiver_covers_no_more_than_the_manual_says() {
+    const HIDDEN: &str = "agent web monitor fails with 7 on b;fail web;after 0s launch web on b";
+    const RESTART: &str = "agent pdu reboot lies;start;kill a b c;start a b";
+    const LOSS: &str = "agent pdu reboot lies;kill c";
+    const PROMOTABLE: &str = "clone webs web meta promotable=true";
+    let two_promoted =
+        format!("{PROMOTABLE} promoted-max=2;location r webs rule role=Promoted 10: defined #uname;start");
+    // each with its twin that is within the waiver
+    let cases = [
+        (
+            format!("start;property maintenance-mode=true;{HIDDEN};property maintenance-mode=false"),
+            format!("start;{HIDDEN}"),
+        ),
+        (
+            format!("location d web resource-discovery=never 0: a;{RESTART}"),
+            format!("location d web resource-discovery=never 0: c;{RESTART}"),
+        ),
+        (
+            format!("location d web resource-discovery=exclusive 0: a;location e web resource-discovery=exclusive 0: c;{RESTART}"),
+            "agent pdu reboot lies;start;location d web resource-discovery=exclusive 0: a;after 0s kill a b c;start a b".to_owned(),
+        ),
+        (
+            format!("property fencing-enabled=false;start;property fencing-enabled=true;{LOSS}"),
+            format!("property fencing-enabled=false;start;{LOSS}"),
+        ),
+        (
+            format!("{two_promoted};{PROMOTABLE} promoted-max=1;{LOSS}"),
+            format!("{two_promoted};after 0s {PROMOTABLE} promoted-max=1"),
+        ),
+    ];
+    for (outside, within) in cases {
+        for (lines, count) in [(outside, 1), (within, 0)] {
+            let played = played(&format!("location l web 9: c;{lines}"), None);
+            let found = played.violations.iter().filter(|it| it.starts_with("too many")).count();
+            assert_eq!(found, count, "{}", played.text);
+        }
+    }
+}
+
+#[test]
+fn an_ignored_failure_to_stop_waives_nothing() {
+    let lines = "property interlock=warn;primitive web Dummy op stop interval=0 on-fail=ignore;location l web 9: c;\
+                 agent web stop fails;start;standby c";
+    let played = played(lines, None);
+    assert!(played.violations.iter().any(|it| it.starts_with("too many copies of web")), "{}", played.text);
+}
+
+#[test]
 fn recovery_is_judged_by_what_really_runs() {
-    let lines = "primitive web Dummy op monitor interval=24h;start;fail web;recover";
-    assert_eq!(played(lines, None).violations, ["no recovery, web is not running on any node"]);
+    for (more, count) in [
+        ("start", "0 of 1"),
+        ("primitive other Dummy meta is-managed=false op monitor interval=20s;start", "0 of 1"),
+        ("location l web 9: c;start;node a attributes maintenance=true", "0 of 1"),
+        ("clone webs web;start", "2 of 3"),
+    ] {
+        let played =
+            played(&format!("primitive web Dummy op monitor interval=24h;{more};fail web;recover"), None);
+        let expected = format!("no recovery, a service lacks running copies: web has {count}");
+        assert_eq!(played.violations, [expected], "{}", played.text);
+    }
+}
+
+#[test]
+fn the_waits_that_the_manual_names_are_not_failures() {
+    for lines in [
+        "agent pdu reboot fails;start;kill c",
+        "start;split a | b",
+        "property start-failure-is-fatal=false;agent web start fails;start",
+        "primitive web Dummy op monitor interval=20s on-fail=block;start;fail web",
+        "start;property maintenance-mode=true;fail web",
+        "start;hang a;after 0s fail web",
+        "remotes far;primitive far ocf:pacemaker:remote op monitor interval=20s params reconnect_interval=40s;\
+         property stonith-action=off;start;power off far;after 0s recover",
+    ] {
+        let played = played(&format!("check all;location l web 9: c;{lines};status"), None);
+        assert_eq!(played.violations, [""; 0], "{}", played.text);
+    }
+}
+
+#[test]
+fn agents_write_attributes_while_they_run() {
+    let lines = "clone webs web meta promotable=true;agent web start takes 4s;agent web start writes master-web=5;\
+                 agent web stop writes master-web=;start;standby a";
+    let text = played(lines, None).text;
+    for expected in [" 3.0 attribute a master-web=5\n", " promote web on ", " attribute a master-web=\n"] {
+        assert!(text.contains(expected), "{expected}\n{text}");
+    }
 }

@@ -2,13 +2,14 @@
 
 #![allow(clippy::disallowed_methods, reason = "scenarios are files")]
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::ops::Range;
 use std::path::Path;
 
 use simulator::sabotage::Sabotage;
 use simulator::scenario::{Failure, Story};
-use simulator::wide::{generate, without_interlock};
+use simulator::wide::{KnownFaults, generate, without_interlock};
 
 pub const SEEDS: Range<u64> = 1..21;
 
@@ -24,10 +25,30 @@ fn kind(scenario: &str) -> Option<String> {
     Failure::of(scenario, None).unwrap_or_else(|fault| panic!("{fault}\n{scenario}")).map(|it| it.kind())
 }
 
+pub fn known_faults() -> KnownFaults {
+    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/known-faults.txt");
+    KnownFaults::parse(&fs::read_to_string(file).expect("it can be read")).expect("the list is well-formed")
+}
+
 #[test]
-fn the_first_seeds_pass() {
-    let found: Vec<_> = SEEDS.filter_map(|seed| Some((seed, kind(&generate(seed))?))).collect();
-    assert_eq!(found, [], "`seeds wide SEED` shows one");
+fn the_first_seeds_pass_or_are_known_faults() {
+    let known = known_faults();
+    for seed in SEEDS {
+        assert_eq!(known.check(&format!("wide-{seed}"), kind(&generate(seed)).as_deref()), Ok(()));
+    }
+}
+
+#[test]
+fn each_known_fault_still_fails_its_check() {
+    let (known, files) = (known_faults(), BTreeMap::from_iter(scenarios("known-faults")));
+    assert_eq!(Vec::from_iter(files.keys()), Vec::from_iter(known.scenarios.keys()));
+    let check = |(name, text): (&String, &String)| {
+        let is_routine = known.scenarios[name] == Failure::REFUSAL;
+        let kind =
+            if is_routine { Failure::of_routine(text).unwrap().map(|it| it.kind()) } else { kind(text) };
+        known.check(name, kind.as_deref()).err()
+    };
+    assert_eq!(files.iter().filter_map(check).collect::<Vec<_>>(), [""; 0]);
 }
 
 #[test]
@@ -47,7 +68,7 @@ fn every_story_ends_well_without_a_fault() {
     let stories = scenarios("stories");
     assert!(stories.len() >= 12);
     for (name, text) in stories {
-        assert_eq!(kind(&format!("{text}recover\n")), None, "{name}");
+        assert_eq!(kind(&format!("check all\n{text}recover\n")), None, "{name}");
     }
 }
 

@@ -32,6 +32,8 @@ pub(in crate::invariants) struct Accounts {
     startup: Option<Startup>,
     /// A service was told to migrate since the cluster was last idle.
     has_migration: bool,
+    /// The same for the loss of a ticket with `loss-policy=fence`.
+    was_ticket_lost: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -157,7 +159,15 @@ impl Accounts {
             EventKind::ShutdownRequested { node, .. } => {
                 self.of(node).leaving = Some(incarnation(world, world.id(node)).1)
             }
+            EventKind::CibChanged { .. } => {
+                self.was_ticket_lost |=
+                    world.hosts[&id].node.as_ref().is_some_and(|it| has_lost_ticket(&it.cib()));
+            }
             EventKind::Joined { members, .. } => {
+                // a daemon outlives storage fencing, and may come back
+                if members.len() > 1 && world.hosts[&id].node.is_some() {
+                    self.of(&world.hosts[&id].name).end = None;
+                }
                 let members = || members.iter().map(|name| incarnation(world, world.id(name)));
                 for end in self.hosts.values_mut().filter_map(|account| account.end.as_mut()) {
                     if members().any(|member| end.witnesses.contains(&member)) {
@@ -181,7 +191,7 @@ impl Accounts {
                     self.startup = Some(Startup::Fencing);
                 }
                 self.look_for_faults(world);
-                return self.started.insert(record.id.clone()).then(|| self.judge(world, record))?;
+                return self.started.insert(record.id.clone()).then(|| self.judge(world, id, record))?;
             }
             EventKind::FenceDone(record) if record.takes_down() && record.state == FenceState::Done => {
                 self.note_success(world, id, record);
@@ -229,10 +239,11 @@ impl Accounts {
         }
     }
 
-    fn judge(&mut self, world: &World, record: &FenceRecord) -> Option<String> {
-        let (target, requester) = (&*record.target, world.id(&record.origin));
-        let daemon = world.hosts.get(&requester)?;
-        let cib = daemon.node.as_ref()?.cib();
+    fn judge(&mut self, world: &World, reporter: NodeId, record: &FenceRecord) -> Option<String> {
+        let daemon = &world.hosts[&reporter];
+        let node = daemon.node.as_ref()?;
+        let (target, requester, cib) = (&*record.target, world.id(node.dc()?), node.cib());
+        let was_ticket_lost = self.was_ticket_lost || has_lost_ticket(&cib);
         let policy = cib.cluster_options(&RuleInput::at(world.now(0).local())).options.no_quorum_policy;
         if policy == NoQuorumPolicy::Fence && daemon.without_quorum_since.is_some() {
             return None;
@@ -244,7 +255,7 @@ impl Accounts {
         let problem = match &account.end {
             _ if account.has_fault => return None,
             None if world.remotes.contains_key(target) && account.holder.is_none() => return None,
-            None if has_lost_ticket(&cib) => return None,
+            None if was_ticket_lost => return None,
             None => "has no fault",
             Some(end) if is_repeat_allowed || !end.witnesses.contains(&incarnation(world, requester)) => {
                 return None;
@@ -262,7 +273,7 @@ impl Accounts {
         if is_held || model.nodes.values().any(|node| node.unclean) {
             return;
         }
-        (self.startup, self.has_migration) = (None, false);
+        (self.startup, self.has_migration, self.was_ticket_lost) = (None, false, false);
         for node in model.nodes.values().filter(|node| node.online) {
             self.of(&node.name).has_fault = false;
         }

@@ -78,9 +78,9 @@ impl Ledger {
             EventKind::FenceDone(record) => record.state == cluster::FenceState::Done,
             EventKind::AttributeChanged { name, asker, .. } => asker.is_some() || name == "shutdown",
             // a failure or a shutdown lock has expired
-            EventKind::ActionStarted { operation, .. } => {
-                matches!(&**operation, "clear_failcount" | "lrm_delete")
-            }
+            EventKind::Planned { summary, .. } => summary
+                .iter()
+                .any(|line| line.starts_with("clear_failcount") || line.starts_with("lrm_delete")),
             EventKind::OperationDone { node, resource, action, interval, status, failed, .. } => {
                 // a probe is news only where the service runs; the reason for making it is a cause of its own
                 let is_probe = action == "monitor" && *interval == 0;
