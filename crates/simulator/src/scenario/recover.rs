@@ -1,6 +1,6 @@
 //! The event `recover`: all faults end, and the cluster must bring its services back.
 
-use cluster::{Node, Request};
+use cluster::{Node, Phase, Request};
 use language::Place;
 
 use super::play::{LONGEST, Player};
@@ -73,7 +73,9 @@ impl Player {
 
     fn check_recovery(&mut self) -> Result<(), String> {
         self.keep_up()?;
-        if recovery::waits_for_fencing(&self.world) {
+        // an unmanaged resource can hold up a shutdown until `shutdown-escalation`
+        let mut nodes = self.world.hosts.values().filter_map(|host| host.node.as_ref());
+        if nodes.any(|node| node.phase() == Phase::ShuttingDown) || recovery::waits_for_fencing(&self.world) {
             self.run(RECHECK);
             self.keep_up()?;
         }
