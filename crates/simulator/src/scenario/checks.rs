@@ -53,9 +53,8 @@ impl Player {
 mod tests {
     use cib::Cib;
     use cib::iso8601::DateTime;
-    use cib::status::{MemberState, PeerState};
     use cluster::planner::Planned;
-    use cluster::{Planner, SchedulerPlanner};
+    use cluster::{FenceRequest, Planner, Request, SchedulerPlanner};
 
     use super::super::{no_files, parse};
     use super::*;
@@ -80,7 +79,7 @@ mod tests {
     }
 
     /// `web` runs on c, `other` on b. `events` come after ten minutes, and are separated by semicolons.
-    fn violation(planner: MakePlanner, events: &str) -> Option<String> {
+    fn played(planner: MakePlanner, events: &str) -> Player {
         let text = format!(
             "nodes a b c;check all;primitive pdu stonith:fence_pdu params pcmk_host_list=a,b,c;\
              primitive web Dummy op monitor interval=20s;primitive other Dummy op monitor interval=20s;\
@@ -90,14 +89,14 @@ mod tests {
         let mut player = Player::new(&beginning, None);
         player.world = beginning.world(planner);
         player.play(&steps).unwrap();
-        player.violations().first().cloned()
+        player
     }
 
     /// Asserts the violation with the misled planner, and that the real one has none.
     #[track_caller]
     fn expect(planner: MakePlanner, events: &str, expected: &str) {
-        assert_eq!(violation(planner, events).as_deref(), Some(expected));
-        assert_eq!(violation(super::super::planner, events), None);
+        assert_eq!(played(planner, events).violations(), [expected]);
+        assert_eq!(played(super::super::planner, events).violations(), [""; 0]);
     }
 
     /// Causes a transition, and requests nothing.
@@ -105,13 +104,6 @@ mod tests {
 
     fn forget_web(cib: &mut Cib) {
         std::sync::Arc::make_mut(&mut cib.configuration).resources.retain(|it| *it.id != *"web");
-    }
-
-    fn lose_c(cib: &mut Cib) {
-        for state in cib.status.nodes.iter_mut().filter(|it| it.uname.as_deref() == Some("c")) {
-            (state.member, state.peer) = (MemberState::NotMember, PeerState::Offline);
-            (state.join, state.expected) = (Some("down".into()), Some("member".into()));
-        }
     }
 
     /// Its monitor seems to have failed.
@@ -130,10 +122,21 @@ mod tests {
 
     #[test]
     fn a_fencing_needs_a_fault_of_its_target_that_is_not_yet_answered() {
-        let planner: MakePlanner = || Box::new(Misled(lose_c));
-        let expected = |problem| format!("a fencing without a cause, of a cluster node that {problem}: c");
-        expect(planner, REPLAN, &expected("has no fault"));
-        expect(planner, "power off c", &expected("was fenced already"));
+        for (events, problem) in [
+            ("status", Some("has no fault")),
+            ("hang c;after 1s resume c", Some("has no fault")),
+            ("power off c", Some("was fenced already")),
+            ("stop c", Some("has left cleanly")),
+            ("agent pdu reboot fails;kill c", None),
+        ] {
+            let mut player = played(super::super::planner, events);
+            let request = FenceRequest { client: "systole".to_owned(), ..crate::demo::fence("c", "off") };
+            player.world.request("a", Request::Fence(request));
+            player.run(1000);
+            let expected =
+                problem.map(|it| format!("a fencing without a cause, of a cluster node that {it}: c"));
+            assert_eq!(player.violations().first(), expected.as_ref(), "{events}");
+        }
     }
 
     #[test]
