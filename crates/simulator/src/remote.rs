@@ -243,7 +243,7 @@ impl World {
         let code = self.agents.fixed_code(&run.resource, run.action.as_str(), name).unwrap_or(0);
         if run.action == Op::Start
             && !run.parameters.contains_key("CRM_meta_clone")
-            && self.watch.copies.is_none()
+            && (self.watch.copies.is_none() || self.watch.is_on)
         {
             let elsewhere = self.active_anywhere(&run.resource).into_iter().filter(|other| other != name);
             let texts = elsewhere

@@ -5,7 +5,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use simulator::scenario::play;
+use simulator::scenario::{play, world_after};
 
 #[test]
 fn the_cluster_does_what_scenarios_say() {
@@ -90,6 +90,23 @@ fn mistakes_are_told_with_their_place_and_what_is_expected() {
         ("nodes a b\nwatchdog 5s\nstart", "line 3, column 1: watchdog fencing needs three or more nodes"),
         ("nodes a\nstart\ncut a", "line 3, column 5: there is no remote or guest node 'a'"),
         ("nodes a\nstart\nafter 3 deliveries", "line 3, column 7: expected: after COUNT deliveries EVENT"),
+        ("nodes a\nprotocol 99\nstart", "line 2, column 1: expected: protocol LEVEL, from 1 to"),
+        ("nodes a\nagents fail 101%\nstart", "line 2, column 13: expected a number from 0% to 100%"),
+        (
+            "nodes a\nagents take 2s to 1s\nstart",
+            "line 2, column 19: the second time is shorter than the first",
+        ),
+        ("nodes a\nstart\nclock a 1h late", "line 3, column 12: 'late' is not expected here: clock NODE"),
+        ("nodes a\nstart\nat a", "line 3, column 1: expected: at NODE EVENT"),
+        (
+            "nodes a b\nstart a\nat b cleanup",
+            "line 3, column 6: the cluster does not run on b at this moment",
+        ),
+        (
+            "nodes a b\nstart a\ndisk a corrupt",
+            "line 3, column 1: all other nodes must be members with a stored",
+        ),
+        ("nodes a b\nstart\nconfirm b if off", "line 3, column 1: b has power at this moment"),
         ("nodes a\nstart\nkill a\nkill a", "line 4, column 1: the cluster does not run on a at this moment"),
     ];
     for (text, expected) in cases {
@@ -119,5 +136,21 @@ fn files_are_taken_as_people_save_them() {
     for variant in variants {
         let played = play(&variant, &none).unwrap_or_else(|fault| panic!("{variant:?}: {fault}"));
         assert_eq!(trace(&played.text), trace(&expected), "{variant:?}");
+    }
+}
+
+#[test]
+fn the_protocol_level_is_that_of_the_scenario_or_of_its_oldest_release() {
+    let own = cluster::Levels::OWN;
+    let cases = [
+        ("", own.newest),
+        ("protocol 2", 2),
+        ("release b oldest", own.oldest),
+        ("release b next", own.newest),
+        ("release a next\nrelease b next", own.newest + 1),
+    ];
+    for (lines, level) in cases {
+        let world = world_after(&format!("nodes a b\n{lines}\nstart")).expect("it plays");
+        assert_eq!(world.node("a").level(), level, "{lines}");
     }
 }

@@ -6,7 +6,7 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::io::Write as _;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use test_support::program::{self, cargo, succeed};
 use test_support::report::Report;
@@ -29,11 +29,9 @@ const SELECTORS: [&str; 11] = [
     "RUSTFLAGS",
 ];
 
-/// The first seed of the simulator's long runs.
-const LONG_SEEDS: u64 = 1_000_000_000;
-
-/// Arguments of the simulator's runner that test the interlock.
-const SEARCHES: [&str; 4] = ["wide 1 300", "routine 1 300", "bugs 1 15", "stories"];
+/// Arguments of the simulator's runner, beyond those of every test run.
+const SEARCHES: [&str; 4] =
+    ["wide 1001 2000 --known kinds", "routine 1 300 --known kinds", "bugs 1 15", "stories"];
 
 struct Part<'a> {
     name: String,
@@ -61,18 +59,8 @@ pub fn run(root: &Path) -> Result<Report, String> {
         Ok(()) => report.record("console journeys", succeed(&mut cargo(root, &["xtask", "console"]))),
         Err(why) => report.skip("console journeys", why),
     }));
-    for (first, count) in (1..10).map(|batch| (batch * 1000 + 1, 1000)).chain([(LONG_SEEDS, 200)]) {
-        let run = move |report: &mut Report| {
-            soak::test_seeds(root, first..first + count, Duration::from_secs(3600), report)
-        };
-        parts.push(part(format!("{count} seeds from {first}"), run));
-    }
     for search in SEARCHES {
-        parts.push(part(format!("seeds {search}"), move |report| match soak::play(root, search) {
-            Ok(true) => report.pass(1),
-            Ok(false) => report.fail(format!("seeds {search}: some runs failed"), 1),
-            Err(error) => report.fail(format!("seeds {search}: {error}"), 1),
-        }));
+        parts.push(part(format!("seeds {search}"), move |report| soak::record(root, search, report)));
     }
     with_system_tests(root, parts, system::list(root, "")?)
 }

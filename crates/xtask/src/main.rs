@@ -44,8 +44,8 @@ cargo xtask COMMAND
   fuzz TARGET [--seconds N] [--seed N] [--cuts]
                               mutated inputs for xml, cib, plan or crm; 'fuzz --help' says more
   soak [--minutes N] [--seeds N] [--first SEED]
-                              random runs of simulated clusters, going on where the last ones stopped; a seed
-                              that breaks something is told with its timeline
+                              generated scenarios of simulated clusters, going on where the last ones stopped;
+                              a failure of a kind that is not among the known faults is an error
   soak NAME...                these system tests of 'test --full' (root); 'live' is all but the lab's
   lab [--short] [--reference] [--only SCENARIO] [--runs N]
                               clusters on hosts made on this machine that really fail (root);

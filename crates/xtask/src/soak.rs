@@ -1,26 +1,26 @@
-//! `cargo xtask soak`: the simulator's random runs, for as long as is given, going on where they stopped. What it
+//! `cargo xtask soak`: the simulator's generated scenarios, for as long as is given, going on where they stopped. What it
 //! counts begins anew when something that decides has changed.
 
 use std::collections::BTreeSet;
 use std::fs;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
-use std::io::{BufRead, BufReader, Error, Result};
-use std::ops::Range;
+use std::io::{Error, Result};
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitCode, Stdio};
+use std::process::{Command, ExitCode};
 use std::time::{Duration, Instant};
 
 use test_support::program;
 use test_support::report::{self, Report};
 
 /// Crates whose sources decide what comes of a seed.
-const DECIDING: [&str; 6] = ["xml", "cib", "transition", "scheduler", "cluster", "simulator"];
+const DECIDING: [&str; 9] =
+    ["xml", "cib", "language", "transition", "scheduler", "interlock", "cluster", "random", "simulator"];
 
-/// The seeds that every test run has, and how long at most.
-const TEST: (Range<u64>, Duration) = (1..1001, Duration::from_secs(420));
+/// The runner's arguments in every test run, in two lanes that run side by side.
+const TEST: [&[&str]; 2] = [&["injected", "regressions", "wide 1 250"], &["wide 251 750"]];
 
-/// Between two lines of progress.
-const PROGRESS: Duration = Duration::from_secs(30);
+/// `soak` looks at the clock after so many seeds.
+const BATCH: u64 = 100;
 
 pub struct Options {
     minutes: u64,
@@ -60,69 +60,37 @@ pub fn run(root: &Path, options: &Options) -> ExitCode {
     report::exit(soaked.map_err(|error| format!("soak: {error}")))
 }
 
-/// As a test: the same seeds each time, so that a failure comes from the change. They are no part of the tally.
+/// As a test: the same runs each time, however long they take, so that a failure comes from the change. They are not part of
+/// the tally.
 pub fn test(root: &Path, report: &mut Report) {
-    test_seeds(root, TEST.0, TEST.1, report);
-    let plays = [
-        ("planted", "planted faults that are not found, or not only with them"),
-        ("mended", "a seed that was mended breaks something again"),
-    ];
-    let played = at_once(plays, |(word, _)| play(root, word));
-    for ((word, problem), outcome) in plays.into_iter().zip(played) {
-        match outcome {
-            Ok(true) => report.pass(1),
-            Ok(false) => report.fail(problem, 1),
-            Err(error) => report.fail(format!("seeds {word}: {error}"), 1),
+    let run = |lane: &[&str]| {
+        let mut report = Report::default();
+        lane.iter().for_each(|arguments| record(root, arguments, &mut report));
+        report
+    };
+    std::thread::scope(|scope| {
+        for lane in TEST.map(|lane| scope.spawn(move || run(lane))) {
+            lane.join().map(|it| report.add(it)).unwrap_or_else(|_| report.fail("seeds were aborted", 1));
         }
+    });
+}
+
+/// One test: the runner must exit with 0 for these arguments.
+pub fn record(root: &Path, arguments: &str, report: &mut Report) {
+    match program::example(root, "seeds").map_err(Error::other).and_then(|runner| play(&runner, arguments)) {
+        Ok(true) => report.pass(1),
+        Ok(false) => report.fail(format!("seeds {arguments}: some runs failed"), 1),
+        Err(error) => report.fail(format!("seeds {arguments}: {error}"), 1),
     }
 }
 
-/// One test, however many seeds it has. A note says how many were run within the time.
-pub fn test_seeds(root: &Path, seeds: Range<u64>, time: Duration, report: &mut Report) {
-    let run = |seeds: Range<u64>| {
-        let mut tally = Tally { next: seeds.start, ..Tally::default() };
-        soak(root, &mut tally, seeds.end, time).map(|()| tally)
-    };
-    let Range { start, end } = seeds;
-    let outcome = match at_once([start..start.midpoint(end), start.midpoint(end)..end], run) {
-        [Err(error), _] | [_, Err(error)] => Err(error.to_string()),
-        [Ok(one), Ok(other)] => {
-            println!("{}\n{}", one.text(), other.text());
-            report.notes.push(format!(
-                "simulated {} of {} seeds from {start}",
-                one.seeds + other.seeds,
-                end - start
-            ));
-            let broken = &one.broken | &other.broken;
-            if broken.is_empty() { Ok(()) } else { Err(format!("these seeds fail: {broken:?}")) }
-        }
-    };
-    report.record("random runs", outcome);
-}
-
-/// Runs each in a thread of its own.
-fn at_once<A: Send, T: Send, const N: usize>(
-    all: [A; N],
-    run: impl Fn(A) -> Result<T> + Sync,
-) -> [Result<T>; N] {
-    std::thread::scope(|scope| {
-        let runs = all.map(|one| scope.spawn(|| run(one)));
-        runs.map(|run| run.join().unwrap_or_else(|_| Err(Error::other("broke off"))))
-    })
-}
-
 /// What was run since the last change of what decides.
-#[derive(Default)]
 struct Tally {
-    /// Where it is kept, if it is.
-    file: Option<PathBuf>,
+    file: PathBuf,
     sources: String,
     next: u64,
     seeds: u64,
-    /// Seconds that the clusters lived.
-    simulated: u64,
-    /// What happened to them and changed something.
-    faults: u64,
+    /// The first seed of each batch with an unknown kind of failure.
     broken: BTreeSet<u64>,
 }
 
@@ -139,90 +107,42 @@ impl Tally {
         Ok(Tally {
             next: field("next").parse().unwrap_or(1),
             seeds: number("seeds"),
-            simulated: number("simulated"),
-            faults: number("faults"),
             broken: broken.filter_map(|seed| seed.parse().ok()).collect(),
-            file: Some(file),
+            file,
             sources,
         })
     }
 
     fn write(&self) -> Result<()> {
-        let Some(file) = &self.file else { return Ok(()) };
-        let Tally { sources, next, seeds, simulated, faults, .. } = self;
+        let Tally { file, sources, next, seeds, .. } = self;
         let broken = self.broken.iter().map(u64::to_string).collect::<Vec<_>>().join(" ");
-        let counts = format!("seeds {seeds}\nsimulated {simulated}\nfaults {faults}");
-        fs::write(file, format!("sources {sources}\nnext {next}\n{counts}\nbroken {broken}\n"))
-    }
-
-    /// Takes a line of the runner: the next seed, and the simulated seconds and the faults since its last line.
-    fn take(&mut self, line: &str) -> Option<()> {
-        let mut numbers = line.strip_prefix("next ")?.split(' ').map(str::parse::<u64>);
-        let (next, simulated, faults) = (numbers.next()?.ok()?, numbers.next()?.ok()?, numbers.next()?.ok()?);
-        self.seeds += next.checked_sub(self.next)?;
-        self.simulated += simulated;
-        self.faults += faults;
-        self.next = next;
-        Some(())
+        fs::write(file, format!("sources {sources}\nnext {next}\nseeds {seeds}\nbroken {broken}\n"))
     }
 
     fn text(&self) -> String {
-        let (seeds, hours, faults, broken) = (self.seeds, self.simulated / 3600, self.faults, &self.broken);
-        format!(
-            "{seeds} seeds, {hours} hours of clusters, {faults} faults; seeds that broke something: {broken:?}"
-        )
+        format!("{} seeds; first seeds of the batches that failed: {:?}", self.seeds, self.broken)
     }
 }
 
 /// Runs seeds up to `last`, or until the time is over; building the runner does not count.
 fn soak(root: &Path, tally: &mut Tally, last: u64, time: Duration) -> Result<()> {
     let runner = program::example(root, "seeds").map_err(Error::other)?;
-    let end = Instant::now() + time;
-    while Instant::now() < end && tally.next < last {
-        run_seeds(&runner, tally, last, end.saturating_duration_since(Instant::now()))?;
-    }
-    Ok(())
-}
-
-/// With the lowest priority, so that tests on hosts keep their times.
-fn in_background(runner: &Path) -> Command {
-    let mut command = Command::new("nice");
-    command.args(["-n", "19"]).arg(runner);
-    command
-}
-
-/// Whether the runner ends well with these arguments.
-pub fn play(root: &Path, arguments: &str) -> Result<bool> {
-    Ok(in_background(&program::example(root, "seeds").map_err(Error::other)?)
-        .args(arguments.split(' '))
-        .status()?
-        .success())
-}
-
-/// Runs seeds up to one that breaks something, which is told with its timeline.
-fn run_seeds(runner: &Path, tally: &mut Tally, last: u64, time: Duration) -> Result<()> {
-    let numbers = [tally.next, last - tally.next, time.as_secs().max(1)].map(|number| number.to_string());
-    let mut child = in_background(runner).args(numbers).stdout(Stdio::piped()).spawn()?;
-    let mut shown = Instant::now();
-    for line in child.stdout.take().into_iter().flat_map(|stdout| BufReader::new(stdout).lines()) {
-        let line = line?;
-        match tally.take(&line) {
-            Some(()) => tally.write()?,
-            None => println!("{line}"),
+    let begun = Instant::now();
+    while begun.elapsed() < time && tally.next < last {
+        let count = BATCH.min(last - tally.next);
+        if !play(&runner, &format!("wide {} {count} --known kinds", tally.next))? {
+            tally.broken.insert(tally.next);
         }
-        if shown.elapsed() > PROGRESS {
-            println!("  at seed {}", tally.next);
-            shown = Instant::now();
-        }
-    }
-    if !child.wait()?.success() {
-        println!("\nrepeat it with SEED={} cargo test -p simulator random", tally.next);
-        tally.broken.insert(tally.next);
-        tally.next += 1;
-        tally.seeds += 1;
+        tally.next += count;
+        tally.seeds += count;
         tally.write()?;
     }
     Ok(())
+}
+
+/// Whether the runner exits with 0. It has the lowest priority, so that tests on hosts keep their times.
+fn play(runner: &Path, arguments: &str) -> Result<bool> {
+    Ok(Command::new("nice").args(["-n", "19"]).arg(runner).args(arguments.split(' ')).status()?.success())
 }
 
 /// Of all sources that decide.

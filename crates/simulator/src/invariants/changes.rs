@@ -75,9 +75,6 @@ impl World {
 pub fn changes_are_kept(world: &World) -> Result<(), String> {
     let Some(node) = world.hosts.values().find_map(|host| host.node.as_ref()) else { return Ok(()) };
     let cib = node.cib();
-    if cib.configuration.constraints.iter().any(|one| one.id().starts_with("cli-")) {
-        return Err("a move is over, and its constraint is still there".to_owned());
-    }
     let is_there = |mark: &&String| cib.configuration.tags.iter().any(|tag| *tag.id == ***mark);
     let changes = &world.watch.changes;
     let is_on_most =

@@ -14,6 +14,7 @@ mod order;
 mod overlap;
 mod placement;
 pub mod progress;
+mod promises;
 mod quorum;
 pub(crate) mod recovery;
 mod replay;
@@ -31,6 +32,7 @@ pub use changes::{Changes, changes_are_kept};
 pub use fixed_point::is_at_fixed_point;
 pub use order::Order;
 pub use placement::{group_runs_once, promoted_once, runs_everywhere};
+pub use promises::Promises;
 pub use quorum::quorum_is_shown;
 pub use replay::Replays;
 pub use replicas::replicas_agree;
@@ -41,12 +43,13 @@ pub use wishes::wishes_are_obeyed;
 
 use crate::world::World;
 
-/// What is looked at while a random run goes on; scenarios stepped by hand have none of it.
+/// What is looked at while a scenario runs; worlds that are stepped by hand have none of it.
 #[derive(Clone, Debug, Default)]
 pub struct Watch {
+    /// With `check constraints`.
     pub is_on: bool,
     /// What runs on one host at most.
-    pub exclusive: Vec<&'static str>,
+    pub exclusive: Vec<String>,
     pub orders: Vec<Order>,
     /// Without quorum nothing starts.
     pub needs_quorum: bool,
@@ -68,7 +71,7 @@ pub struct Watch {
 pub fn before_action(world: &mut World, id: NodeId, action: &str, resource: &str, is_instance: bool) {
     let mut broken = Vec::from_iter(overlap::broken_by(world, id, action, resource));
     match action {
-        _ if world.watch.copies.is_some() => {}
+        _ if world.watch.copies.is_some() && !world.watch.is_on => {}
         "start" => {
             if !is_instance {
                 broken.extend(exclusive::broken_by_start(world, id, resource));

@@ -5,10 +5,10 @@ use cluster::{Event, EventKind, NodeId};
 use crate::world::{Host, World};
 
 /// A mandatory order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Order {
-    pub first: &'static str,
-    pub then: &'static str,
+    pub first: String,
+    pub then: String,
     /// The first one must be promoted.
     pub promoted: bool,
     /// It must run on the same host.
@@ -20,7 +20,7 @@ impl Order {
     fn is_kept(&self, world: &World, id: NodeId) -> bool {
         let is_up = |host: &Host| {
             let of = if self.promoted { &host.promoted } else { &host.active };
-            of.iter().any(|one| one == self.first) || host.ended_by_itself.contains(self.first)
+            of.iter().any(|one| *one == self.first) || host.ended_by_itself.contains(&self.first)
         };
         let mut hosts = world.hosts.values().filter(|host| !self.together || host.id == id);
         hosts.any(is_up)
@@ -49,7 +49,7 @@ pub fn broken_by_end(world: &World, id: NodeId, action: &str, resource: &str) ->
     let is_meant = |order: &&super::Order| {
         order.first == resource && order.together && order.promoted == (action == "demote")
     };
-    let orders = world.watch.orders.iter().filter(is_meant).filter(|order| is_active(order.then));
+    let orders = world.watch.orders.iter().filter(is_meant).filter(|order| is_active(&order.then));
     orders.map(|order| format!("{resource} ends on node{id} while {} needs it", order.then)).collect()
 }
 

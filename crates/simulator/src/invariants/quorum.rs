@@ -10,10 +10,7 @@ pub fn broken_by(world: &World, id: NodeId, event: &Event) -> Option<String> {
     let EventKind::ActionStarted { operation, resource: Some(resource), .. } = &event.kind else {
         return None;
     };
-    if !world.watch.needs_quorum
-        || operation != "start"
-        || !world.watch.exclusive.contains(&resource.as_str())
-    {
+    if !world.watch.needs_quorum || operation != "start" || !world.watch.exclusive.contains(resource) {
         return None;
     }
     let since = world.hosts.get(&id)?.without_quorum_since?;

@@ -17,7 +17,7 @@ pub struct Whereabouts {
 
 /// What is broken when a service is started on this host now; from now on it has to be reckoned with here.
 pub fn broken_by_start(world: &mut World, id: NodeId, resource: &str) -> Vec<String> {
-    if !world.watch.exclusive.contains(&resource) {
+    if !world.watch.exclusive.iter().any(|one| one == resource) {
         return Vec::new();
     }
     world.watch.whereabouts.sent.remove(resource);

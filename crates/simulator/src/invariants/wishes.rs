@@ -1,31 +1,41 @@
 //! What administrators have set is obeyed once a cluster is at rest: standby, roles, tickets, maintenance.
 
+use cib::config::Constraint;
 use cib::value::is_true;
 use cluster::{Planner, SchedulerPlanner};
 
+use super::copies::{pairs, primitives};
 use super::fixed_point::has_given_up;
-use crate::configuration::TICKETED;
-use crate::demo;
+use super::promises::is_partly_managed;
 use crate::world::World;
 
-/// Looks at a settled cluster in which every daemon runs. `services`: what runs on one host at most.
-pub fn wishes_are_obeyed(world: &mut World) -> Result<(), String> {
+/// Looks at a settled cluster in which every daemon runs.
+pub fn wishes_are_obeyed(world: &World) -> Result<(), String> {
     let Some(node) = world.hosts.values().find_map(|host| host.node.as_ref()) else { return Ok(()) };
     let cib = node.cib();
-    let properties = cib.configuration.cluster_properties.iter().flat_map(|block| &block.pairs);
-    if properties.rev().any(|pair| *pair.name == *"maintenance-mode" && is_true(Some(&pair.value))) {
-        return nothing_is_touched(world);
+    let mut properties = pairs(&cib.configuration.cluster_properties);
+    if properties.any(|(name, value)| name == "maintenance-mode" && is_true(Some(value))) {
+        return nothing_is_touched(world.clone());
     }
-    if has_unmanaged(&cib) || has_given_up(node, &SchedulerPlanner.plan(&cib, world.now(0).local())) {
+    if is_partly_managed(&cib) || has_given_up(node, &SchedulerPlanner.plan(&cib, world.now(0).local())) {
         return Ok(());
     }
-    let site = cib.configuration.resources.iter().find(|resource| *resource.id == *"site");
-    let mut roles = site.into_iter().flat_map(|site| &site.meta).flat_map(|block| &block.pairs);
-    if roles.any(|pair| *pair.name == *"target-role" && *pair.value == *"Stopped") {
-        demo::RESOURCES.iter().try_for_each(|service| is_inactive(world, service, "is to be stopped"))?;
-    }
-    if cib.status.tickets.iter().any(|ticket| !ticket.granted) {
-        is_inactive(world, TICKETED, "has no ticket")?;
+    let lacks_ticket = |id: &str| {
+        cib.configuration.constraints.iter().any(|constraint| {
+            let Constraint::Ticket(it) = constraint else { return false };
+            let is_granted =
+                cib.status.tickets.iter().any(|one| one.granted && it.ticket.as_deref() == Some(&one.id));
+            it.rsc.as_deref() == Some(id) && it.loss_policy.as_deref() == Some("stop") && !is_granted
+        })
+    };
+    for (_, lineage) in primitives(&cib.configuration) {
+        let mut meta = lineage.iter().flat_map(|it| pairs(&it.meta));
+        if meta.find(|(name, _)| *name == "target-role").is_some_and(|(_, role)| role == "Stopped") {
+            is_inactive(world, &lineage[0].id, "is to be stopped")?;
+        }
+        if lineage.iter().any(|it| lacks_ticket(&it.id)) {
+            is_inactive(world, &lineage[0].id, "has no ticket")?;
+        }
     }
     for host in world.hosts.values() {
         let permanent = cib.configuration.nodes.iter().filter(|node| *node.id == *host.id.to_string());
@@ -52,9 +62,12 @@ fn is_inactive(world: &World, service: &str, why: &str) -> Result<(), String> {
 }
 
 /// In maintenance a failure has no consequences.
-fn nothing_is_touched(world: &mut World) -> Result<(), String> {
-    let Some(name) = world.active_on("WEB").first().cloned() else { return Ok(()) };
-    world.break_resource(&name, "WEB");
+fn nothing_is_touched(mut world: World) -> Result<(), String> {
+    let Some(name) = world.hosts.values().find(|host| !host.active.is_empty()).map(|host| host.name.clone())
+    else {
+        return Ok(());
+    };
+    world.break_all(&name);
     let before = world.started;
     world.run(25_000);
     if world.started == before { Ok(()) } else { Err("something is started in maintenance".to_owned()) }

@@ -6,8 +6,8 @@ use std::fmt;
 use cluster::Input;
 
 use super::{Failure, Outcome, Part, Rehearsal, SLICE, Verdict, Watch};
-use crate::faults::shrink;
 use crate::scenario::Narrator;
+use crate::shrink::shrink;
 use random::Random;
 
 /// Faults of one storm.

@@ -1,5 +1,5 @@
 //! Planted faults: decisions made wrongly on purpose, each a mistake that managers of clusters have made. A world with one
-//! must break an invariant within few seeds, or the invariants are not worth much.
+//! must break an invariant in a scenario of `tests/injected-bugs`, or the invariants are not worth much.
 //!
 //! They sit around the node, never in it: in what its planner sees and answers, in what it hears and says, in what it is
 //! told of agents. So production code has no switch, and invariants know of none.
@@ -11,11 +11,8 @@ mod rounds;
 
 use cluster::{Input, Message, OperationResult, Planner};
 
-/// Where the known seed does not find a planted fault any more, so many others are tried, counted from 1.
-pub const WITHIN: u64 = 400;
-
 macro_rules! planted {
-    ($($(#[doc = $what:literal])+ $name:ident = $seed:expr,)+) => {
+    ($($(#[doc = $what:literal])+ $name:ident,)+) => {
         /// A mistake.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum Sabotage {
@@ -25,14 +22,6 @@ macro_rules! planted {
         impl Sabotage {
             /// All of them.
             pub const ALL: &[Sabotage] = &[$(Sabotage::$name),+];
-
-            /// A seed that finds it, in this edition of faults or the one before.
-            #[must_use]
-            pub fn found_by(self) -> u64 {
-                match self {
-                    $(Sabotage::$name => $seed,)+
-                }
-            }
         }
     };
 }
@@ -40,107 +29,107 @@ macro_rules! planted {
 planted! {
     // what the planner sees
     /// A lost node counts as down before it is fenced.
-    LostNodesAreDown = 20,
+    LostNodesAreDown,
     /// A partition plans as if it had quorum.
-    QuorumIsTakenForGranted = 4,
+    QuorumIsTakenForGranted,
     /// `no-quorum-policy` is read as `ignore`.
-    QuorumPolicyIsIgnored = 4,
+    QuorumPolicyIsIgnored,
     /// Fencing counts as switched off.
-    FencingIsOff = 3,
+    FencingIsOff,
     /// Nodes that were never seen count as down.
-    UnseenNodesAreDown = 31,
+    UnseenNodesAreDown,
     /// Ordering constraints are forgotten.
-    OrderIsForgotten = 1,
+    OrderIsForgotten,
     /// Colocation constraints are forgotten.
-    ColocationIsForgotten = 1,
+    ColocationIsForgotten,
     /// A node in standby is given services.
-    StandbyIsForgotten = 6,
+    StandbyIsForgotten,
     /// Services are touched in maintenance.
-    MaintenanceIsForgotten = 28,
+    MaintenanceIsForgotten,
     /// A service that is to be stopped runs.
-    StoppedRoleIsForgotten = 62,
+    StoppedRoleIsForgotten,
     /// A revoked ticket still counts.
-    TicketsStayGranted = 26,
+    TicketsStayGranted,
     /// A failed stop counts as done.
-    FailedStopCountsAsDone = 75,
+    FailedStopCountsAsDone,
     /// A failed start counts as done.
-    FailedStartCountsAsDone = 37,
+    FailedStartCountsAsDone,
     /// What a recurring monitor found is forgotten.
-    MonitorFailuresAreForgotten = 13,
+    MonitorFailuresAreForgotten,
     /// Promotion scores are lost.
-    PromotionScoresAreLost = 1,
+    PromotionScoresAreLost,
     /// A node that has joined late is left without work.
-    LastNodeIsForgotten = 1,
+    LastNodeIsForgotten,
     /// The history of all nodes but the first is forgotten.
-    HistoryIsForgotten = 1,
+    HistoryIsForgotten,
     /// A wish to leave is not heard.
-    ShutdownsAreForgotten = 51,
+    ShutdownsAreForgotten,
     /// A remote node that cannot be reached counts as down without fencing.
-    RemoteNodesAreNotFenced = 19,
+    RemoteNodesAreNotFenced,
     // what comes out of it
     /// Services start before the fence is confirmed.
-    StartBeforeFence = 3,
+    StartBeforeFence,
     /// A service that moves starts before it has stopped.
-    StartBeforeStop = 4,
+    StartBeforeStop,
     /// A service starts before it is known where it runs.
-    StartBeforeProbe = 6,
+    StartBeforeProbe,
     /// An instance is promoted before the other one is demoted.
-    PromoteBeforeDemote = 275,
+    PromoteBeforeDemote,
     /// What is ordered after something starts before it.
-    ThenBeforeFirst = 1,
+    ThenBeforeFirst,
     /// What something else needs stops first.
-    FirstStopsFirst = 4,
+    FirstStopsFirst,
     /// The plan fences nobody, and goes on as if it had.
-    NobodyIsFenced = 3,
+    NobodyIsFenced,
     /// Nothing is watched after it has started.
-    NothingIsWatched = 10,
+    NothingIsWatched,
     /// A plan that fences starts nothing any more.
-    RecoveryEndsWithFencing = 85,
+    RecoveryEndsWithFencing,
     /// What a failure stopped is not started again.
-    StoppedForGood = 9,
+    StoppedForGood,
     /// Starts, promotions, migrations, stops and probes are ordered on random hosts.
-    RandomActions = 1,
+    RandomActions,
     // join rounds
     /// Node attributes are lost in a round.
-    AttributesAreLost = 1,
+    AttributesAreLost,
     /// The oldest CIB wins.
-    OldestCibWins = 1,
+    OldestCibWins,
     /// Operations under way are forgotten when the DC dies.
-    OperationsAreForgotten = 93,
+    OperationsAreForgotten,
     /// Whoever is away counts as down after a round.
-    AwayMeansDown = 22,
+    AwayMeansDown,
     /// The status of a node that was cut off wins, with a ticket that was revoked meanwhile.
-    StaleStatusWins = 45,
+    StaleStatusWins,
     // what nodes hear
     /// The loss of a remote connection goes unseen.
-    RemoteLossIsUnseen = 19,
+    RemoteLossIsUnseen,
     /// A remote node that connects anew is taken to have kept its services.
-    RemoteNodesAreNotProbed = 6,
+    RemoteNodesAreNotProbed,
     /// The quorum of the old ring is acted on.
-    OldRingHasQuorum = 4,
+    OldRingHasQuorum,
     /// Every partition hears that it has quorum.
-    QuorumForAll = 4,
+    QuorumForAll,
     // what is made of agents' results
     /// A fence agent that failed counts as success.
-    FailedFenceCounts = 17,
+    FailedFenceCounts,
     /// A fence agent that took too long counts as success.
-    LateFenceCounts = 130,
+    LateFenceCounts,
     /// A stop that failed counts as success.
-    FailedStopCounts = 75,
+    FailedStopCounts,
     /// A stop that took too long counts as success.
-    LateStopCounts = 203,
+    LateStopCounts,
     /// A check that took too long means that the service does not run.
-    LateProbeMeansStopped = 287,
+    LateProbeMeansStopped,
     /// Every check is good.
-    ChecksAreGood = 1,
+    ChecksAreGood,
     // what outlives a daemon or a host
     /// Agents that a killed daemon left behind are not waited for.
-    LeftoversAreForgotten = 273,
+    LeftoversAreForgotten,
     /// The configuration is never stored.
-    NothingIsStored = 3,
+    NothingIsStored,
     // what people ask for
     /// The constraint that moved a service stays after the move.
-    MovesStay = 6,
+    MovesStay,
 }
 
 impl Sabotage {

@@ -1,5 +1,7 @@
 //! One line of a scenario: what happens, and when.
 
+mod hosts;
+
 use cluster::{AttributeUpdate, Request};
 use language::{Existing, Fault, Object, Place, Statement, Word, objects};
 
@@ -7,6 +9,8 @@ use super::setup::Setup;
 use crate::bus::Loss;
 use crate::demo;
 use crate::world::Habit;
+pub(crate) use hosts::QUIRKS;
+pub(super) use hosts::{Condition, HostEvent, Release};
 
 /// No event takes longer to come than this, in milliseconds: 30 days.
 const LONGEST_WAIT: i64 = 30 * 24 * 3_600_000;
@@ -17,6 +21,8 @@ pub(super) struct Step {
     pub when: When,
     /// It is skipped if it is impossible at its moment.
     pub is_optional: bool,
+    /// The node on which the command is typed.
+    pub contact: Option<String>,
     pub deed: Deed,
     pub place: Place,
 }
@@ -83,6 +89,15 @@ pub(super) enum Deed {
     Loss(Loss),
     /// All faults end, except that these nodes are down.
     Recover(Vec<String>),
+    Set(Condition),
+    Host(HostEvent),
+    /// A confirmation that is only given for a node that is off, and stays off.
+    ConfirmIfOff(String),
+    /// Adds a tag for this resource, to see whether the change is kept.
+    Mark(String),
+    /// Loads the scenario's configuration into a cluster that started without one.
+    Load,
+    ExpectPlacement,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -100,7 +115,12 @@ impl Deed {
     pub fn is_setting(&self) -> bool {
         matches!(
             self,
-            Deed::Agent { .. } | Deed::Writes { .. } | Deed::Boot(_) | Deed::Delay(_) | Deed::Loss(_)
+            Deed::Agent { .. }
+                | Deed::Writes { .. }
+                | Deed::Boot(_)
+                | Deed::Delay(_)
+                | Deed::Loss(_)
+                | Deed::Set(_)
         )
     }
 }
@@ -108,10 +128,10 @@ impl Deed {
 type Parsed<T> = Result<T, Fault>;
 
 /// Lines by their first word, with how they are written.
-const LINES: [(&str, &str, fn(&mut Line<'_>) -> Parsed<Deed>); 29] = [
+const LINES: &[(&str, &str, fn(&mut Line<'_>) -> Parsed<Deed>)] = &[
     ("start", "start [NODE...]", start),
     ("stop", "stop NODE...", |line| Ok(Deed::Stop(line.hosts()?))),
-    ("power", "power off NODE..., or power on NODE...", power),
+    ("power", "power off NODE..., or power on NODE..., or power cycle NODE...", power),
     ("kill", "kill NODE...", |line| Ok(Deed::Kill(line.hosts()?))),
     ("crash", "crash NODE...", |line| Ok(Deed::Crash(line.nodes()?))),
     ("cut", "cut NODE...", |line| Ok(Deed::Cut(line.all(Line::remote)?))),
@@ -127,10 +147,10 @@ const LINES: [(&str, &str, fn(&mut Line<'_>) -> Parsed<Deed>); 29] = [
     ("standby", "standby NODE...", |line| standby(line, true)),
     ("unstandby", "unstandby NODE...", |line| standby(line, false)),
     ("fence", "fence NODE [off|reboot]", fence),
-    ("confirm", "confirm NODE", |line| ask(Request::ConfirmFenced { target: line.host()? })),
+    ("confirm", "confirm NODE [if off]", confirm),
     ("cleanup", "cleanup [RESOURCE] [on NODE]", |line| clean_up(line, true)),
     ("refresh", "refresh [RESOURCE] [on NODE]", |line| clean_up(line, false)),
-    ("attribute", "attribute NODE NAME=VALUE", attribute),
+    ("attribute", "attribute NODE NAME=VALUE [dampened TIME]", attribute),
     ("grant", "grant TICKET", |line| ticket(line, true)),
     ("revoke", "revoke TICKET", |line| ticket(line, false)),
     ("delete", "delete ID...", delete),
@@ -142,22 +162,52 @@ const LINES: [(&str, &str, fn(&mut Line<'_>) -> Parsed<Deed>); 29] = [
         agent,
     ),
     ("boot", "boot takes TIME", boot),
-    ("messages", "messages take TIME, or messages get lost, or messages arrive", messages),
+    ("messages", "messages take TIME, or messages get lost [sometimes], or messages arrive", messages),
     ("recover", "recover [without NODE...]", |line| {
         Ok(Deed::Recover(if line.has("without") { line.nodes()? } else { Vec::new() }))
     }),
+    ("seed", "seed NUMBER", hosts::seed),
+    (
+        "agents",
+        "agents take TIME to TIME, or hang PERCENT, or fail PERCENT, or on NODE normal|slow|starts-lie|\
+         starts-fail-halfway|stops-fail|monitors-lie|monitors-hang|devices-hang|devices-fail-halfway",
+        hosts::agents,
+    ),
+    ("devices", "devices fail PERCENT, or devices lag TIME", hosts::devices),
+    ("supplies", "supplies DEVICE...", hosts::supplies),
+    ("detection", "detection takes TIME [without stalling]", hosts::detection),
+    ("release", "release NODE oldest|current|next", hosts::release),
+    ("packets", "packets NODE take TIME", hosts::packets),
+    ("clock", "clock NODE TIME ahead|behind", hosts::clock),
+    ("disk", "disk NODE full|works|corrupt, or disk NODE loses WRITES", hosts::disk),
+    ("outage", "outage TIME NODE...", hosts::outage),
+    ("pause", "pause NODE TIME", |line| Ok(Deed::Host(HostEvent::Pause(line.node()?, line.time()?)))),
+    ("interrupt", "interrupt NODE STEPS", hosts::interrupt),
+    ("escalate", "escalate NODE", |line| Ok(Deed::Host(HostEvent::Escalate(line.node()?)))),
+    ("services", "services fail on NODE", hosts::services),
+    ("claim", "claim NODE", |line| Ok(Deed::Host(HostEvent::Claim(line.remote()?)))),
+    ("repair", "repair NODE", |line| Ok(Deed::Host(HostEvent::Repair(line.remote()?)))),
+    ("count", "count NODE", |line| Ok(Deed::Host(HostEvent::Count(line.node()?)))),
+    ("mark", "mark RESOURCE", |line| Ok(Deed::Mark(line.resource()?))),
+    ("load", "load", |line| {
+        line.setup.starts_empty = true;
+        Ok(Deed::Load)
+    }),
+    ("expect", "expect placement", |line| line.expect("placement").map(|()| Deed::ExpectPlacement)),
 ];
 
 /// The fixed words of all events.
 #[cfg(test)]
 pub(crate) fn keywords() -> impl Iterator<Item = &'static str> {
-    let words = LINES.iter().flat_map(|(_, usage, _)| usage.split(|one: char| !one.is_ascii_lowercase()));
+    let words = LINES
+        .iter()
+        .flat_map(|(_, usage, _)| usage.split(|one: char| !one.is_ascii_lowercase() && one != '-'));
     words.filter(|word| !matches!(*word, "" | "or"))
 }
 
 /// Whether a line with this first word is an event that only a started cluster can have.
 pub(super) fn is_event(word: &str) -> bool {
-    matches!(word, "after" | "try") || LINES.iter().any(|(name, ..)| *name == word)
+    matches!(word, "after" | "try" | "at") || LINES.iter().any(|(name, ..)| *name == word)
 }
 
 /// What a line has happen. What it changes in the configuration can be named by the lines below it.
@@ -166,6 +216,7 @@ pub(super) fn read(statement: &Statement, setup: &mut Setup) -> Parsed<Step> {
     let is_optional =
         matches!(&statement.words[..], [first, _, ..] if first.text.eq_ignore_ascii_case("try"));
     let statement = if is_optional { skip_words(&statement, 1) } else { statement };
+    let (contact, statement) = split_contact(statement, setup)?;
     let Some(keyword) = statement.words.first() else {
         return Err(Fault::new(Place { line: 1, column: 1 }, "an empty line"));
     };
@@ -173,13 +224,13 @@ pub(super) fn read(statement: &Statement, setup: &mut Setup) -> Parsed<Step> {
     let word = keyword.text.to_lowercase();
     let Some((_, usage, parse)) = LINES.iter().find(|(name, ..)| *name == word) else {
         let object = setup.put(&statement).map_err(|fault| with_events(fault, &word))?;
-        return Ok(Step { when, is_optional, deed: Deed::Configure(Box::new(object)), place });
+        return Ok(Step { when, is_optional, contact, deed: Deed::Configure(Box::new(object)), place });
     };
     let mut line = Line { words: &statement.words, next: 1, usage, setup };
     let deed = parse(&mut line)?;
     match line.peek() {
         Some(word) => Err(line.unexpected(word)),
-        None => Ok(Step { when, is_optional, deed, place }),
+        None => Ok(Step { when, is_optional, contact, deed, place }),
     }
 }
 
@@ -198,6 +249,17 @@ fn split_time(statement: &Statement) -> Parsed<(When, Statement)> {
     match time.text.parse() {
         Ok(count) if !rest.is_empty() => Ok((When::Deliveries(count), skip_words(statement, 3))),
         _ => Err(Fault::new(time.place, "expected: after COUNT deliveries EVENT, with a count up to 65535")),
+    }
+}
+
+/// Takes `at NODE` off the beginning of a line.
+fn split_contact(statement: Statement, setup: &Setup) -> Parsed<(Option<String>, Statement)> {
+    match &statement.words[..] {
+        [at, rest @ ..] if at.text.eq_ignore_ascii_case("at") => match rest {
+            [node, _, ..] => Ok((Some(known(node, "node", &setup.nodes)?), skip_words(&statement, 2))),
+            _ => Err(Fault::new(at.place, "expected: at NODE EVENT")),
+        },
+        _ => Ok((None, statement)),
     }
 }
 
@@ -357,6 +419,9 @@ fn power(line: &mut Line<'_>) -> Parsed<Deed> {
     if line.has("off") {
         return Ok(Deed::PowerOff(line.hosts()?));
     }
+    if line.has("cycle") {
+        return Ok(Deed::Host(HostEvent::PowerCycle(line.nodes()?)));
+    }
     line.expect("on")?;
     Ok(Deed::PowerOn(line.hosts()?))
 }
@@ -393,6 +458,15 @@ fn fence(line: &mut Line<'_>) -> Parsed<Deed> {
     ask(Request::Fence(demo::fence(&target, action)))
 }
 
+fn confirm(line: &mut Line<'_>) -> Parsed<Deed> {
+    let word = line.peek();
+    let target = line.host()?;
+    match word.filter(|_| line.has("if")) {
+        Some(word) => line.expect("off").and(known(word, "node", &line.setup.nodes)).map(Deed::ConfirmIfOff),
+        None => ask(Request::ConfirmFenced { target }),
+    }
+}
+
 fn clean_up(line: &mut Line<'_>, only_failed: bool) -> Parsed<Deed> {
     let is_general = line.peek().is_none_or(|word| word.text == "on");
     let resource = if is_general { None } else { Some(line.resource()?) };
@@ -403,10 +477,12 @@ fn clean_up(line: &mut Line<'_>, only_failed: bool) -> Parsed<Deed> {
 fn attribute(line: &mut Line<'_>) -> Parsed<Deed> {
     let node = line.host()?;
     let (name, value) = line.assignment()?;
-    ask(Request::UpdateAttribute(match value {
+    let update = match value {
         "" => AttributeUpdate::delete(&node, name),
         value => AttributeUpdate::set(&node, name, value),
-    }))
+    };
+    let dampening = if line.has("dampened") { Some(line.time()?) } else { None };
+    ask(Request::UpdateAttribute(AttributeUpdate { dampening, ..update }))
 }
 
 fn ticket(line: &mut Line<'_>, granted: bool) -> Parsed<Deed> {
@@ -468,7 +544,8 @@ fn messages(line: &mut Line<'_>) -> Parsed<Deed> {
         return Ok(Deed::Delay(line.time()?));
     }
     if line.has("get") {
-        return line.expect("lost").map(|()| Deed::Loss(Loss::All));
+        line.expect("lost")?;
+        return Ok(Deed::Loss(if line.has("sometimes") { Loss::Some } else { Loss::All }));
     }
     line.expect("arrive").map(|()| Deed::Loss(Loss::Nothing))
 }

@@ -5,6 +5,7 @@
 //! no time, and the next event waits until the cluster is at rest unless it says when it happens.
 
 mod checks;
+mod detection;
 mod failure;
 mod line;
 mod lines;
@@ -19,7 +20,10 @@ use cluster::{Planner, SchedulerPlanner};
 use language::{Fault, Place};
 
 use crate::sabotage::Sabotage;
+use crate::world::World;
+pub use detection::Detection;
 pub use failure::Failure;
+pub(crate) use line::QUIRKS;
 use line::Step;
 #[cfg(test)]
 pub(crate) use line::keywords;
@@ -71,6 +75,14 @@ pub fn timeline(text: &str, bug: Option<Sabotage>, save: fn(&cluster::PlanInput)
     player.world.on_plan_input = save;
     player.play(&steps)?;
     Ok(player.world.timeline_text())
+}
+
+/// Plays a scenario that names no files, and returns its hosts as they are at the end.
+pub fn world_after(text: &str) -> Result<World, Fault> {
+    let (beginning, steps) = parse(text, &no_files)?;
+    let mut player = Player::new(&beginning, None);
+    player.play(&steps)?;
+    Ok(player.world)
 }
 
 /// The `read` for a scenario that must be complete in itself.

@@ -1,15 +1,19 @@
 //! Carries out a scenario's events one after the other, and keeps what the cluster does after each.
 
+mod consistency;
+mod hosts;
+
 use cib::patchset::{Options, Patchset};
 use cluster::{CibChange, Edit, Input, Reply, Request, RequestId};
 use language::{Fault, Place, objects, put};
 use xml::Document;
 
 use super::line::{Conduct, Deed, EXISTING, Step, When};
-use super::setup::Beginning;
+use super::setup::{Beginning, Checks};
 use super::trace::Narrator;
 use super::watchdog::Watchdogs;
-use crate::invariants::copies;
+use crate::demo;
+use crate::invariants::{Promises, copies};
 use crate::sabotage::Sabotage;
 use crate::world::World;
 
@@ -54,12 +58,36 @@ pub(super) struct Player {
     traces: Vec<Trace>,
     /// The last step that was an event.
     last_event: usize,
+    /// The CIB that the scenario begins with.
+    first: Document,
+    checks: Checks,
+    promises: Promises,
+    /// Recovery is checked. An injected bug may keep services down, so it is off with one unless that bug is looked for.
+    pub checks_recovery: bool,
+    /// The node that the current step names with `at`.
+    named_contact: Option<String>,
+    has_damaged_disk: bool,
+    /// What the last event deleted, if the cluster was idle then.
+    deleted: Vec<String>,
 }
 
 impl Player {
+    /// With a bug, only safety is checked.
     pub fn new(beginning: &Beginning, bug: Option<Sabotage>) -> Player {
+        let checks = if bug.is_some() { Checks::default() } else { beginning.checks };
+        let mut player = Player::checking(beginning, checks);
+        (player.world.planted, player.checks_recovery) = (bug, bug.is_none());
+        player
+    }
+
+    fn checking(beginning: &Beginning, checks: Checks) -> Player {
         let mut world = beginning.world(super::planner);
-        world.planted = bug;
+        let first = Document::parse(&beginning.cib).expect("it was written from a document");
+        let promises = Promises::of(&cib::Cib::without_status(&first));
+        if checks.constraints {
+            promises.watch(&mut world.watch);
+            Promises::follow(&mut world.watch, &first);
+        }
         world.reboot_after = Some(BOOT);
         world.losses_noticed_after = TOKEN;
         let narrator = Narrator::default();
@@ -74,7 +102,21 @@ impl Player {
             trace: Trace::new(),
             traces: Vec::new(),
             last_event: 0,
+            first,
+            checks,
+            promises,
+            checks_recovery: true,
+            named_contact: None,
+            has_damaged_disk: false,
+            deleted: Vec::new(),
         }
+    }
+
+    /// With an injected bug, and all the checks that the scenario asks for.
+    pub fn looking_for(beginning: &Beginning, bug: Sabotage) -> Player {
+        let mut player = Player::checking(beginning, beginning.checks);
+        player.world.planted = Some(bug);
+        player
     }
 
     /// What must never happen, and did.
@@ -98,7 +140,9 @@ impl Player {
                 When::After(time) => self.run(time),
                 When::Deliveries(count) => _ = (0..count).all(|_| self.await_delivery()),
             }
+            self.named_contact.clone_from(&step.contact);
             if !step.deed.is_setting() {
+                self.check_step();
                 self.close();
                 (self.last_event, self.begun) = (self.traces.len(), self.world.time);
             }
@@ -242,9 +286,25 @@ impl Player {
                 return Ok(());
             }
             Deed::Recover(down) => {
+                self.repair_hosts();
                 self.recover(down, place);
+                if down.is_empty() {
+                    self.check_whole_cluster();
+                }
                 return Ok(());
             }
+            Deed::Set(condition) => {
+                self.set(condition);
+                return Ok(());
+            }
+            Deed::ExpectPlacement => {
+                self.check_placement();
+                return Ok(());
+            }
+            Deed::Host(event) => self.strike(event).map_err(|message| Fault::new(place, message))?,
+            Deed::ConfirmIfOff(node) => self.confirm_if_off(node, place)?,
+            Deed::Mark(resource) => self.mark(resource, place)?,
+            Deed::Load => self.load(place)?,
             Deed::Status => {
                 for line in super::trace::status(&self.world) {
                     self.trace.push(line);
@@ -264,12 +324,7 @@ impl Player {
             Deed::Configure(object) => {
                 self.change(place, |document| put(document, (**object).clone(), EXISTING).map(drop))?
             }
-            Deed::Delete(ids) => self.change(place, |document| {
-                let all = objects(document);
-                let chosen: Vec<_> = all.iter().filter(|one| ids.contains(&one.id)).collect();
-                language::delete(document, &chosen);
-                Ok(())
-            })?,
+            Deed::Delete(ids) => self.delete(ids, place)?,
             Deed::Split(groups) => {
                 let groups: Vec<Vec<&str>> =
                     groups.iter().map(|group| group.iter().map(String::as_str).collect()).collect();
@@ -359,7 +414,10 @@ impl Player {
         if self.is_remote(node) {
             self.world.power_on_remote(node);
         } else {
-            self.world.power_on(node);
+            // a host that still has power keeps its supplies as fencing has left them
+            if !self.world.host(node).powered {
+                self.world.power_on(node);
+            }
             self.world.start(node);
         }
         Ok(())
@@ -427,19 +485,74 @@ impl Player {
 
     /// The node that people turn to: the first that runs and has quorum, else the first that runs.
     fn contact(&self, place: Place) -> Result<String, Fault> {
-        let answers =
-            |host: &&crate::world::Host| host.node.is_some() && !self.world.bus.frozen.contains(&host.id);
+        if let Some(name) = &self.named_contact {
+            let runs = self.world.host(name).node.is_some();
+            let message = || format!("the cluster does not run on {name} at this moment");
+            return runs.then(|| name.clone()).ok_or_else(|| Fault::new(place, message()));
+        }
+        // enough changes on a node that has lost its configuration would make the empty one win
+        let is_usable = |node: &cluster::Node| !self.has_damaged_disk || node.has_resources();
+        let answers = |host: &&crate::world::Host| {
+            host.node.as_ref().is_some_and(is_usable) && !self.world.bus.frozen.contains(&host.id)
+        };
         let mut running: Vec<_> = self.world.hosts.values().filter(answers).collect();
         running.sort_by_key(|host| host.without_quorum_since.is_some());
         let first = running.first().map(|host| host.name.clone());
         first.ok_or_else(|| Fault::new(place, "the cluster is not running on any node at this moment"))
     }
 
-    fn ask(&mut self, request: Request, place: Place) -> Result<(), Fault> {
+    fn ask(&mut self, request: Request, place: Place) -> Result<RequestId, Fault> {
         let node = self.contact(place)?;
+        self.world.watch.changes.is_void |= self.world.host(&node).without_quorum_since.is_some();
+        let granted = if let Request::Ticket { granted, .. } = &request { *granted } else { None };
         let id = self.world.request(&node, request);
+        if let Some(granted) = granted {
+            self.world.watch_ticket(&node, granted, id);
+        }
         self.asked.push(id);
+        Ok(id)
+    }
+
+    fn edit(&mut self, operation: Edit, place: Place) -> Result<RequestId, Fault> {
+        self.ask(Request::Change(CibChange { operation, dry_run: false }), place)
+    }
+
+    fn confirm_if_off(&mut self, node: &str, place: Place) -> Result<(), Fault> {
+        let host = self.world.host(node);
+        if host.powered || host.returns_at.is_some() {
+            return Err(Fault::new(place, format!("{node} has power at this moment, or is rebooting")));
+        }
+        self.ask(Request::ConfirmFenced { target: node.to_owned() }, place).map(drop)
+    }
+
+    fn mark(&mut self, resource: &str, place: Place) -> Result<(), Fault> {
+        let (node, mark) = (self.contact(place)?, format!("mark-{}", self.world.time));
+        let xml = format!("<tags><tag id='{mark}'><obj_ref id='{resource}'/></tag></tags>");
+        let operation = Edit::Modify { scope: None, xpath: None, xml, allow_create: true, score: false };
+        let request = self.edit(operation, place)?;
+        self.world.watch_change(&node, mark, request);
         Ok(())
+    }
+
+    fn load(&mut self, place: Place) -> Result<(), Fault> {
+        let section = self.first.child(self.first.root(), "configuration");
+        let text = section.map(|section| self.first.extract(section).to_string()).unwrap_or_default();
+        self.ask(demo::load(&text), place).map(drop)
+    }
+
+    fn delete(&mut self, ids: &[String], place: Place) -> Result<(), Fault> {
+        if self.is_at_rest && self.world.is_whole() {
+            self.deleted = ids.to_vec();
+        }
+        if self.world.planted == Some(Sabotage::MovesStay) {
+            return Ok(());
+        }
+        self.change(place, |document| {
+            let all = objects(document);
+            let chosen: Vec<_> = all.iter().filter(|one| ids.contains(&one.id)).collect();
+            language::delete(document, &chosen);
+            Ok(())
+        })
     }
 
     /// An administrator edits the configuration.
@@ -463,8 +576,16 @@ impl Player {
             }
         }
         copies::configure(&mut self.world, &document);
-        let Some(changes) = Patchset::compare(&before, &document, Options::default()) else { return Ok(()) };
-        let operation = Edit::Patch { xml: changes.to_document().to_string() };
-        self.ask(Request::Change(CibChange { operation, dry_run: false }), place)
+        Promises::follow(&mut self.world.watch, &document);
+        let operation = match Patchset::compare(&before, &document, Options::default()) {
+            Some(changes) => Edit::Patch { xml: changes.to_document().to_string() },
+            // a command that is typed on a node is sent even if it changes nothing
+            None if self.named_contact.is_some() => {
+                let xml = "<constraints/>".to_owned();
+                Edit::Modify { scope: None, xpath: None, xml, allow_create: false, score: false }
+            }
+            None => return Ok(()),
+        };
+        self.edit(operation, place).map(drop)
     }
 }

@@ -16,8 +16,8 @@ const RECHECK: u64 = 900_000;
 impl Player {
     /// `down`: nodes that lose their power and stay off.
     pub(super) fn recover(&mut self, down: &[String], place: Place) {
-        let AgentRules { shortest, longest, writes, .. } = std::mem::take(&mut self.world.agents);
-        self.world.agents = AgentRules { shortest, longest, writes, ..AgentRules::default() };
+        let AgentRules { shortest, longest, supplies, writes, .. } = std::mem::take(&mut self.world.agents);
+        self.world.agents = AgentRules { shortest, longest, supplies, writes, ..AgentRules::default() };
         self.world.stay_off = down.iter().map(|name| self.world.id(name)).collect();
         for name in down {
             if self.world.host(name).powered {
@@ -36,7 +36,7 @@ impl Player {
         // an injected bug may keep services down; only safety is checked then
         if let Err(problem) = outcome
             && self.violations().is_empty()
-            && self.world.planted.is_none()
+            && self.checks_recovery
         {
             self.world.violations.push(format!("{}, {problem}", recovery::NO_RECOVERY));
             self.tell();

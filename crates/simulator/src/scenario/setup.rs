@@ -1,5 +1,6 @@
 //! What a scenario begins with: hosts, and the configuration that the cluster finds when it starts.
 
+use cluster::Levels;
 use language::{Agents, Existing, Fault, Place, Statement, Word, object, put, statements};
 use xml::Document;
 
@@ -24,12 +25,26 @@ pub(super) struct Setup {
     pub remotes: Vec<String>,
     guests: Vec<Guest>,
     watchdog: Option<u64>,
-    counts_copies: bool,
-    checks_all: bool,
+    checks: Checks,
+    level: Option<u16>,
+    needs_majority: bool,
+    /// The nodes start without a stored configuration.
+    pub starts_empty: bool,
     /// As it is after the lines that were read so far.
     pub configuration: Document,
     /// As it was when the cluster was started.
     first: Option<Document>,
+}
+
+/// What the `check` lines ask for.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Checks {
+    copies: bool,
+    /// Progress, and the causes of stops and fencings.
+    causes: bool,
+    pub consistency: bool,
+    pub constraints: bool,
+    replay: bool,
 }
 
 /// A host that has power while a resource runs.
@@ -49,8 +64,12 @@ pub(crate) struct Beginning {
     guests: Vec<Guest>,
     /// The timeout of each node's watchdog, in milliseconds.
     watchdog: Option<u64>,
-    counts_copies: bool,
-    checks_all: bool,
+    pub(super) checks: Checks,
+    /// The only protocol level that the nodes speak.
+    level: Option<u16>,
+    /// Two nodes run without `two_node`.
+    needs_majority: bool,
+    starts_empty: bool,
 }
 
 impl Default for Setup {
@@ -61,8 +80,10 @@ impl Default for Setup {
             remotes: Vec::new(),
             guests: Vec::new(),
             watchdog: None,
-            counts_copies: false,
-            checks_all: false,
+            checks: Checks::default(),
+            level: None,
+            needs_majority: false,
+            starts_empty: false,
             configuration,
             first: None,
         }
@@ -90,11 +111,27 @@ impl Setup {
                 _ => return Err(Fault::new(keyword.place, "expected: watchdog TIME")),
             },
             "check" => match rest {
-                [what] if what.text == "copies" => self.counts_copies = true,
-                [what] if what.text == "all" => (self.counts_copies, self.checks_all) = (true, true),
-                _ => return Err(Fault::new(keyword.place, "expected: check copies, or check all")),
+                [what] if what.text == "copies" => self.checks.copies = true,
+                [what] if what.text == "all" => {
+                    self.checks = Checks { copies: true, causes: true, consistency: true, ..self.checks };
+                }
+                [what] if what.text == "consistency" => self.checks.consistency = true,
+                [what] if what.text == "constraints" => self.checks.constraints = true,
+                [what] if what.text == "replay" => self.checks.replay = true,
+                _ => {
+                    return Err(Fault::new(
+                        keyword.place,
+                        "expected: check all|copies|consistency|constraints|replay",
+                    ));
+                }
             },
-            "agent" | "boot" | "messages" => return Ok(false),
+            "protocol" => self.level = Some(level(keyword, rest)?),
+            "quorum" => match rest {
+                [what] if what.text == "majority" => self.needs_majority = true,
+                _ => return Err(Fault::new(keyword.place, "expected: quorum majority")),
+            },
+            "agent" | "agents" | "boot" | "detection" | "devices" | "messages" | "packets" | "release"
+            | "seed" | "supplies" => return Ok(false),
             "start" => {
                 self.name_nodes(keyword.place)?;
                 self.first = Some(self.configuration.clone());
@@ -232,8 +269,19 @@ impl Setup {
         if let Some(error) = errors.iter().find(|finding| finding.severity >= cib::Severity::Error) {
             return Err(Fault::new(place, format!("the cluster would refuse the configuration: {error}")));
         }
-        let Setup { nodes, remotes, guests, watchdog, counts_copies, checks_all, .. } = self;
-        Ok(Beginning { nodes, remotes, cib: first.to_string(), guests, watchdog, counts_copies, checks_all })
+        let Setup { nodes, remotes, guests, watchdog, checks, level, needs_majority, starts_empty, .. } =
+            self;
+        Ok(Beginning {
+            nodes,
+            remotes,
+            cib: first.to_string(),
+            guests,
+            watchdog,
+            checks,
+            level,
+            needs_majority,
+            starts_empty,
+        })
     }
 }
 
@@ -258,15 +306,19 @@ impl Beginning {
         for (host, name) in world.hosts.values_mut().zip(&self.nodes) {
             host.name.clone_from(name);
         }
-        self.nodes.iter().for_each(|name| world.set_disk(name, &self.cib));
+        if !self.starts_empty {
+            self.nodes.iter().for_each(|name| world.set_disk(name, &self.cib));
+        }
         self.remotes.iter().for_each(|name| world.add_remote(name));
         for Guest { name, launcher, address } in &self.guests {
             world.add_guest(name, launcher);
             world.remotes.entry(name.clone()).or_default().address.clone_from(address);
         }
         world.watchdog_bound = self.watchdog;
-        world.watch.causes = self.checks_all.then(Default::default);
-        if self.counts_copies {
+        world.level = self.level;
+        world.watch.causes = self.checks.causes.then(Default::default);
+        world.watch.replays = self.checks.replay.then(Default::default);
+        if self.checks.copies {
             world.watch.copies = Some(Copies::default());
             copies::configure(
                 &mut world,
@@ -277,9 +329,16 @@ impl Beginning {
         world.rings_stand_still = true;
         world.bus.delay = 0;
         world.bus.loss = Loss::Nothing;
-        world.bus.two_node = hosts == 2;
+        world.bus.two_node = hosts == 2 && !self.needs_majority;
         world
     }
+}
+
+fn level(keyword: &Word, words: &[Word]) -> Result<u16, Fault> {
+    let Levels { oldest, newest } = Levels::OWN;
+    let level = if let [word] = words { word.text.parse().ok() } else { None };
+    let usage = || Fault::new(keyword.place, format!("expected: protocol LEVEL, from {oldest} to {newest}"));
+    level.filter(|level| (oldest..=newest).contains(level)).ok_or_else(usage)
 }
 
 fn names(keyword: &Word, words: &[Word], usage: &str) -> Result<Vec<String>, Fault> {

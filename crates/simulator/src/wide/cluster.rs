@@ -116,6 +116,10 @@ impl Cluster {
         for name in &["far1", "far2"][..*random.choose(&[0, 0, 0, 0, 1, 2])] {
             cluster.remote(name, random);
         }
+        if cluster.nodes.len() == 2 && random.chance(20) {
+            cluster.hardware.push("quorum majority".to_owned());
+            cluster.statements.push("property no-quorum-policy=ignore".to_owned());
+        }
         cluster.fencing(random);
         let mut shapes = SHAPES.to_vec();
         for _ in 0..random.between(1, 3) {
@@ -258,6 +262,12 @@ impl Cluster {
                 self.device("ipmi", "fence_ipmi", &targets);
                 self.device("pdu", "fence_pdu", &targets);
                 self.statements.push("fencing_topology ipmi pdu".to_owned());
+            }
+            4 if self.remotes.is_empty() => {
+                self.device("left", "fence_pdu", &targets);
+                self.device("right", "fence_pdu", &targets);
+                self.statements
+                    .extend(["fencing_topology left,right", "supplies left right"].map(str::to_owned));
             }
             _ => _ = self.device("pdu", "fence_pdu", &targets),
         }

@@ -4,10 +4,11 @@ use random::Random;
 
 use super::cluster::{Cluster, Kind, Resource};
 use super::options::Setting;
+use crate::scenario::QUIRKS;
 
 /// Kinds of faults, each with its variants. In a variant `;` separates events that happen at once, and `|` begins those that
 /// follow later. Words in capitals are filled in by [`placeholder`]; a variant that lacks one is not used.
-const FAULTS: [(&str, &[&str]); 34] = [
+const FAULTS: &[(&str, &[&str])] = &[
     ("power loss", &["power off NODE|power on NODE"]),
     ("blackout", &["power off ALL|power on MOST|power on ALL"]),
     ("killed stack", &["kill NODE|start NODE"]),
@@ -89,6 +90,41 @@ const FAULTS: [(&str, &[&str]); 34] = [
         &["grant site-a;rsc_ticket TOP-ticket site-a: TOP loss-policy=LOSS|revoke site-a|grant site-a"],
     ),
     ("health", &["attribute NODE \"#health-disk=red\"|attribute NODE \"#health-disk=green\""]),
+    ("attributes", &["count NODE;count NODE|count NODE", "attribute NODE pingd=SCORE dampened SPAN"]),
+    ("power cycle", &["power cycle NODE|start NODE", "outage SPAN MOST", "outage SPAN ALL"]),
+    ("stalled host", &["pause NODE SPAN"]),
+    ("death within a step", &["interrupt NODE STEPS;MOVE|start NODE"]),
+    ("forced shutdown", &["escalate NODE|start NODE"]),
+    ("upgrade", &["stop NODE;release NODE next|start NODE", "release NODE next;kill NODE|start NODE"]),
+    (
+        "clock jump",
+        &["clock NODE JUMP ahead|clock NODE 0s ahead", "clock NODE JUMP behind|clock NODE 0s ahead"],
+    ),
+    ("full disk", &["disk NODE full;MOVE|disk NODE works"]),
+    ("damaged disk", &["mark DEVICE|disk NODE corrupt", "mark DEVICE|disk NODE loses WRITES"]),
+    (
+        "change in a partition",
+        &["at NODE mark DEVICE|split NODE|heal", "split NODE;at NODE mark DEVICE|heal"],
+    ),
+    ("crash of all services", &["services fail on HOST"]),
+    (
+        "unreliable agents",
+        &[
+            "agents hang 3%;MOVE|agents hang 0%",
+            "agents fail 10%;MOVE|agents fail 0%",
+            "agents on NODE QUIRK;MOVE|agents on NODE normal",
+            "agents on NODE QUIRK;MOVE|agents on NODE normal",
+        ],
+    ),
+    (
+        "unreliable fence device",
+        &[
+            "devices fail 40%;kill NODE|devices fail 0%",
+            "devices fail 100%;power off NODE|confirm NODE if off|devices fail 0%",
+            "devices lag SPAN;fence NODE|devices lag 0s",
+        ],
+    ),
+    ("remote network", &["packets REMOTE take LATENCY|repair REMOTE", "claim REMOTE"]),
 ];
 
 /// The kinds in [`FAULTS`] in which nothing fails.
@@ -145,6 +181,12 @@ fn placeholder(name: &str, subject: &Resource, cluster: &Cluster, random: &mut R
         "SWITCH" => random.word(&["reboot", "reboot", "off", "on"]).to_owned(),
         "CODE" => random.word(&["2", "5", "6", "7"]).to_owned(),
         "LOSS" => random.word(&["stop", "demote", "fence", "freeze"]).to_owned(),
+        "SPAN" => format!("{}ms", 100 * random.between(1, 400)),
+        "LATENCY" => format!("{}ms", random.between(1, 3000)),
+        "JUMP" => random.word(&["2s", "40s", "10m", "2h"]).to_owned(),
+        "STEPS" => random.between(1, 200).to_string(),
+        "WRITES" => random.word(&["1", "1", "2", "5"]).to_owned(),
+        "QUIRK" => random.choose(&QUIRKS[1..]).0.to_owned(),
         "SCORE" => random.between(1, 2000).to_string(),
         "WEIGHT" => random.word(&["1000", "inf", "-inf"]).to_owned(),
         _ => name.to_owned(),
@@ -184,6 +226,15 @@ fn moment(random: &mut Random) -> String {
 fn speeds(cluster: &mut Cluster, random: &mut Random) -> Vec<String> {
     let mut lines = vec![format!("boot takes {}", random.word(&["3s", "10s", "30s", "3m"]))];
     lines.extend(random.chance(40).then(|| format!("messages take {}ms", random.between(1, 40))));
+    if random.chance(30) {
+        let stalls = random.word(&["", " without stalling"]);
+        lines.extend([
+            format!("seed {}", random.between(2, 9999)),
+            format!("agents take 1ms to {}ms", random.between(20, 3000)),
+            format!("detection takes {}s{stalls}", random.between(0, 10)),
+            "messages get lost sometimes".to_owned(),
+        ]);
+    }
     for _ in 0..random.between(0, 3) {
         let slow = fill(&["agent SERVICE ACTION takes 4s", "agent SERVICE ACTION takes 9s"], cluster, random);
         lines.extend(slow.into_iter().flatten().flatten());

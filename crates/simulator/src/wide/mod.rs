@@ -13,6 +13,22 @@ use self::cluster::Cluster;
 pub use known::KnownFaults;
 pub use shrink::shrink;
 
+/// `check constraints` knows no waivers, and looks only at cluster nodes. A scenario with any of these goes without it.
+const BEYOND_CONSTRAINTS: [&str; 9] = [
+    "remotes ",
+    "guest ",
+    "fence_simulated_fabric",
+    "launch ",
+    "fails halfway",
+    "retries",
+    "resource-discovery",
+    "delete ",
+    "rsc_ticket",
+];
+
+/// One seed in so many replays each node beside itself, which takes several times as long.
+const REPLAY_EVERY: u64 = 128;
+
 /// The scenario of a seed.
 #[must_use]
 pub fn generate(seed: u64) -> String {
@@ -34,13 +50,21 @@ pub fn without_interlock(scenario: &str) -> String {
 fn scenario(seed: u64, has_faults: bool) -> String {
     let mut random = Random::new(seed);
     let mut cluster = Cluster::draw(&mut random);
-    let (late, early): (Vec<_>, Vec<_>) = options::draw(seed).into_iter().partition(|it| it.is_late);
+    let is_plain = has_faults && seed.is_multiple_of(3);
+    let settings = options::draw(seed).into_iter().filter(|it| !is_plain || it.keeps_constraints());
+    let (late, early): (Vec<_>, Vec<_>) = settings.partition(|it| it.is_late);
     for setting in early {
         setting.apply(&mut cluster);
     }
     let mut lines = cluster.lines();
     lines.push("check all".to_owned());
-    lines.extend(events::draw(&mut cluster, late, has_faults, &mut random));
+    let events = events::draw(&mut cluster, late, has_faults, &mut random);
+    let is_waived = |line: &String| BEYOND_CONSTRAINTS.iter().any(|words| line.contains(words));
+    if is_plain && !lines.iter().chain(&events).any(is_waived) {
+        lines.push("check constraints".to_owned());
+    }
+    lines.extend((seed % REPLAY_EVERY == 32).then(|| "check replay".to_owned()));
+    lines.extend(events);
     lines.join("\n") + "\n"
 }
 
@@ -51,7 +75,12 @@ mod tests {
     use super::*;
 
     /// Lines of the scenario language that no seed has, with the reason.
-    const EXEMPT_EVENTS: [(&str, &str); 3] = [
+    const EXEMPT_EVENTS: [(&str, &str); 8] = [
+        ("load", "nodes start with the configuration on their disks"),
+        ("expect", "constraints that are drawn may keep a service down"),
+        ("placement", "it belongs to 'expect'"),
+        ("oldest", "it lacks the interlock; tests/clusters/releases.rs has it"),
+        ("current", "it is the default"),
         ("status", "changes nothing"),
         ("wait", "the prefix 'after' does the same"),
         ("lies", "no cluster is safe with a fence device that lies"),
@@ -77,6 +106,13 @@ mod tests {
             wrong.extend(choices.filter(|choice| !is_exempt && !words.contains(choice)));
         }
         assert!(wrong.is_empty(), "never drawn, or drawn though exempt (see wide/options.rs): {wrong:?}");
+    }
+
+    #[test]
+    fn the_checks_that_only_some_seeds_have_are_drawn() {
+        let count = |line| (0..256).filter(|seed| generate(*seed).contains(line)).count();
+        assert!(count("check constraints") >= 16, "{}", count("check constraints"));
+        assert_eq!(count("check replay"), 2);
     }
 
     #[test]

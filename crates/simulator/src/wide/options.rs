@@ -127,6 +127,22 @@ pub(super) fn draw(seed: u64) -> Vec<Setting> {
 }
 
 impl Setting {
+    /// Whether `check constraints` still holds with it.
+    pub fn keeps_constraints(&self) -> bool {
+        const HARMLESS: [&str; 8] = [
+            "concurrent-fencing",
+            "failure-timeout",
+            "interleave",
+            "migration-threshold",
+            "notify",
+            "priority-fencing-delay",
+            "resource-stickiness",
+            "transition-delay",
+        ];
+        HARMLESS.contains(&self.name)
+            || self.name == "no-quorum-policy" && self.value != "ignore" && !self.is_late
+    }
+
     /// Sets it, and returns the statement that does. Nothing if the cluster has no resource that it fits.
     pub fn apply(self, cluster: &mut Cluster) -> Option<String> {
         let Setting { table, name, value, mut random, .. } = self;

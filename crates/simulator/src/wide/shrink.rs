@@ -11,7 +11,7 @@ pub fn shrink(scenario: &str, fails: impl Fn(&str) -> bool) -> String {
         scenario.lines().filter(|line| !line.starts_with(['#', '>'])).map(str::to_owned).collect();
     let start = best.iter().position(|line| line.starts_with("start")).map_or(0, |at| at + 1);
     let events =
-        crate::faults::shrink(&best[start..], |events| fails(&text(&[&best[..start], events].concat())));
+        crate::shrink::shrink(&best[start..], |events| fails(&text(&[&best[..start], events].concat())));
     best.splice(start.., events);
     loop {
         let before = best.clone();
@@ -46,7 +46,9 @@ pub fn shrink(scenario: &str, fails: impl Fn(&str) -> bool) -> String {
 
 /// Such a line goes only together with all that depends on it: a cluster that lacks its hardware fails for that reason.
 fn is_hardware(line: &str) -> bool {
-    ["nodes ", "remotes ", "guest ", "watchdog ", "check "].iter().any(|start| line.starts_with(start))
+    ["nodes ", "remotes ", "guest ", "watchdog ", "check ", "supplies "]
+        .iter()
+        .any(|start| line.starts_with(start))
         || line.contains("fencing-watchdog-timeout")
         || line.contains(" stonith:") && line.starts_with("primitive")
 }

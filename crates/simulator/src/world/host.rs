@@ -277,27 +277,16 @@ impl World {
         }
     }
 
-    /// Stops all of a host, agents included, as a virtual machine that is moved. The others go on without it if it takes
-    /// longer than `patience`.
-    pub fn pause(&mut self, name: &str, milliseconds: u64, patience: u64) {
+    /// Stalls all of a host, agents included, as a virtual machine that is moved, until [`World::go_on`].
+    pub(crate) fn stall(&mut self, name: &str) {
         let (id, since) = (self.id(name), self.time);
-        let Some(host) = self.hosts.get_mut(&id).filter(|host| host.node.is_some()) else { return };
-        host.paused_at = Some(since);
+        self.hosts.get_mut(&id).into_iter().for_each(|host| host.paused_at = Some(since));
         self.bus.frozen.insert(id);
         self.note(name, "host stands still");
-        self.run(milliseconds.min(patience));
-        if milliseconds > patience {
-            let (before, time) = (self.bus.part(id), self.time);
-            self.bus.move_to_part(id, u32::MAX - id.0, time, &mut self.random);
-            self.run(milliseconds - patience);
-            let time = self.time;
-            self.bus.move_to_part(id, before, time, &mut self.random);
-        }
-        self.go_on(name);
     }
 
     /// What was paused goes on as if no time had passed.
-    pub(super) fn go_on(&mut self, name: &str) {
+    pub(crate) fn go_on(&mut self, name: &str) {
         let (id, time) = (self.id(name), self.time);
         let Some(host) = self.hosts.get_mut(&id) else { return };
         let Some(since) = host.paused_at.take() else { return };

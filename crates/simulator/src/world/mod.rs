@@ -100,13 +100,11 @@ pub struct World {
     /// What must never happen, and did.
     pub violations: Vec<String>,
     pub started: usize,
-    /// Faults that have changed something.
-    pub faults: usize,
     /// Points in the life of each node's daemon: each input that it gets and each effect that it has is one.
     pub points: BTreeMap<NodeId, u64>,
     /// The daemon of this node is killed at this point: what comes after it in the same step never happens.
     pub dies_at: Option<(NodeId, u64)>,
-    /// What is looked at while a random run goes on.
+    /// What is checked while it runs.
     pub watch: Watch,
     /// A decision that is made wrongly on purpose.
     pub planted: Option<Sabotage>,
@@ -157,7 +155,6 @@ impl World {
             alerts: Vec::new(),
             violations: Vec::new(),
             started: 0,
-            faults: 0,
             points: BTreeMap::new(),
             dies_at: None,
             watch: Watch::default(),
@@ -505,6 +502,14 @@ impl World {
     pub fn active_on(&self, resource: &str) -> Vec<String> {
         let active = |host: &&Host| host.active.iter().any(|one| one == resource);
         self.hosts.values().filter(active).map(|host| host.name.clone()).collect()
+    }
+
+    /// All nodes run, in one membership, and are idle.
+    pub(crate) fn is_whole(&self) -> bool {
+        let sees_all = |node: &Node| node.status().view.members.len() == self.hosts.len();
+        self.bus.frozen.is_empty()
+            && self.hosts.values().all(|host| host.node.as_ref().is_some_and(sees_all))
+            && self.is_settled()
     }
 
     /// All running nodes are joined, agree that there is nothing more to do, and there is one.

@@ -22,18 +22,6 @@ pub enum Quirk {
 }
 
 impl Quirk {
-    pub const ALL: [Quirk; 9] = [
-        Quirk::None,
-        Quirk::StartsLie,
-        Quirk::StartsLeaveProcesses,
-        Quirk::StopsFail,
-        Quirk::MonitorsLie,
-        Quirk::MonitorsHang,
-        Quirk::Slow,
-        Quirk::DevicesOutOfReach,
-        Quirk::DevicesLie,
-    ];
-
     /// Milliseconds that an action takes, unless it takes as long as usual.
     pub(super) fn duration(self, action: &str) -> Option<u64> {
         match (self, action) {

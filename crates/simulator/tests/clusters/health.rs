@@ -1,13 +1,11 @@
 //! The health assessment against what really runs, and fencing loops.
 
 use cluster::Request;
-use simulator::configuration::Configuration;
-use simulator::faults::Edition;
 use simulator::{Random, World, demo};
 use view::health::{Health, Level, Service, assess};
 use view::why::{Facts, Readiness};
 
-use super::{active, configured, demo_cluster, planner, property, settled, wait};
+use super::{active, configured, demo_cluster, property, settled, varied_clusters, wait};
 
 fn health(world: &World) -> Health {
     let node = world.hosts.values().find_map(|host| host.node.as_ref()).expect("a node is left");
@@ -33,23 +31,10 @@ fn set_promotion_scores(world: &mut World) {
     settled(world, 60_000);
 }
 
-/// A random cluster, weakened by standby, lost nodes, exhausted fail counts and refused promotions.
-fn weakened(seed: u64, random: &mut Random) -> World {
-    let hosts = 3 + (seed % 2) as u32;
-    let configuration = Configuration::draw(Edition::Remotes, hosts, random);
-    let mut world = World::new(hosts, seed, planner);
+/// The cluster, weakened by standby, lost nodes, exhausted fail counts and refused promotions.
+fn weakened(mut world: World, random: &mut Random) -> World {
+    let hosts = world.hosts.len();
     world.reboot_after = None;
-    world.agents.supplies = configuration.supplies.iter().map(ToString::to_string).collect();
-    for remote in &configuration.remotes {
-        match remote.launcher {
-            Some(launcher) => world.add_guest(remote.name, launcher),
-            None => world.add_remote(remote.name),
-        }
-    }
-    (1..=hosts).for_each(|number| world.start(&format!("node{number}")));
-    settled(&mut world, 60_000);
-    world.request("node1", demo::load(&configuration.text));
-    settled(&mut world, 120_000);
     set_promotion_scores(&mut world);
     for node in (2..=hosts).map(|number| format!("node{number}")) {
         let all = [("standby", "on"), ("fail-count-WEB#start_0", "INFINITY"), ("master-db", "-INFINITY")];
@@ -73,9 +58,9 @@ fn weakened(seed: u64, random: &mut Random) -> World {
 fn a_service_that_is_said_to_be_ready_survives_the_loss_of_its_host() {
     let seeds = std::env::var("SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(12);
     let (mut survived, mut lost) = (0, 0);
-    for seed in 0..seeds {
-        let mut random = Random::new(seed);
-        let mut world = weakened(seed, &mut random);
+    let clusters = varied_clusters(|text| text.contains("node2 node3") && !text.contains("node4 node5"));
+    for (seed, world) in (0..seeds).zip(clusters) {
+        let mut world = weakened(world, &mut Random::new(seed));
         let before = health(&world);
         for service in &before.services {
             assert_eq!(service.is_up(), really_runs(&world, service), "seed {seed}: {service:?}");

@@ -23,7 +23,6 @@ mod node_states;
 mod pending;
 mod policies;
 mod previews;
-mod random;
 mod releases;
 mod remote;
 mod repeats;
@@ -36,6 +35,7 @@ mod wide;
 use cluster::{CibChange, Edit, Planner, Reply, Request, SchedulerPlanner};
 use simulator::World;
 use simulator::demo;
+use simulator::scenario::world_after;
 
 fn planner() -> Box<dyn Planner> {
     Box::new(SchedulerPlanner)
@@ -147,4 +147,17 @@ fn a_hundred_resources_in_one_change_all_run_once() {
     for name in names {
         assert_eq!(world.active_on(name).len(), 1, "{name} runs on {:?}", world.active_on(name));
     }
+}
+
+/// The idle clusters of the regression scenarios whose configuration `fits`, before any fault.
+fn varied_clusters(fits: impl Fn(&str) -> bool) -> impl Iterator<Item = World> {
+    let mut all = wide::scenarios("regressions");
+    all.sort();
+    all.into_iter().filter_map(move |(name, text)| {
+        let (configuration, _) = text.split_once("\ncheck ").expect("it has checks");
+        let supplies = text.lines().find(|line| line.starts_with("supplies ")).unwrap_or_default();
+        let text =
+            format!("{configuration}\n{supplies}\nagents take 1ms to 50ms\nmessages take 3ms\nstart\n");
+        fits(configuration).then(|| world_after(&text).unwrap_or_else(|fault| panic!("{name}: {fault}")))
+    })
 }

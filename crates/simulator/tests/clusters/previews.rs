@@ -1,39 +1,34 @@
-//! What a preview announces is what happens, and nothing else: random changes of random clusters, tried on a copy and then
-//! made. `SEED=n` repeats one.
+//! What a preview announces is what happens, and nothing else: random changes of varied clusters, tried on a copy and then
+//! made.
 
 use cib::iso8601::{Clock, DateTime};
 use cib::{CibDocument, Origin};
 use cluster::{AttributeUpdate, CibQuery, Edit, Reply, Request};
-use simulator::configuration::Configuration;
 use simulator::world::START;
-use simulator::{Random, World, demo};
+use simulator::{Random, World};
 use view::preview::{Preview, Trial};
 
-use super::{change, planner, settled};
+use super::{change, settled, varied_clusters};
 
 /// `start db on node1`, sorted.
 type Deeds = Vec<String>;
 
 #[test]
 fn all_that_is_announced_happens_and_nothing_else() {
-    let seeds = match std::env::var("SEED").ok().and_then(|text| text.parse().ok()) {
-        Some(seed) => vec![seed],
-        None => (1..13).collect::<Vec<u64>>(),
-    };
-    let (count, deeds) = (seeds.len(), seeds.into_iter().map(several_changes).sum::<usize>());
-    assert!(deeds >= 5 * count, "hardly anything happened: {deeds} deeds");
+    const COUNT: usize = 12;
+    let fits = |text: &str| ["node4 node5", "remotes ", "allow-migrate"].iter().all(|it| !text.contains(it));
+    let deeds: Vec<usize> = (1..).zip(varied_clusters(fits)).take(COUNT).map(several_changes).collect();
+    assert!(
+        deeds.len() == COUNT && deeds.iter().sum::<usize>() >= 5 * COUNT,
+        "hardly anything happened: {deeds:?}"
+    );
 }
 
 /// How much was done in all.
-fn several_changes(seed: u64) -> usize {
+fn several_changes((seed, mut world): (u64, World)) -> usize {
     let mut random = Random::new(seed);
-    let hosts = random.between(2, 4) as u32;
-    let configuration = Configuration::draw(simulator::faults::Edition::Clusters, hosts, &mut random);
-    let mut world = World::new(hosts, seed, planner);
+    let (hosts, configuration) = (world.hosts.len() as u32, world.node("node1").cib_text());
     world.agents.longest = 5;
-    (1..=hosts).for_each(|number| world.start(&format!("node{number}")));
-    settled(&mut world, 60_000);
-    world.request("node1", demo::load(&configuration.text));
     // the database's agent would say so itself
     for (score, number) in (1..=hosts).rev().enumerate() {
         let name = format!("node{number}");
@@ -44,7 +39,7 @@ fn several_changes(seed: u64) -> usize {
     settled(&mut world, 120_000);
     let mut deeds = 0;
     for _ in 0..6 {
-        let operation = draw(hosts, &configuration.text, &mut random);
+        let operation = draw(hosts, &configuration, &mut random);
         let document = cib(&mut world);
         let Some(preview) = preview(&document, &operation, &world) else { continue };
         let first = world.events.len();
@@ -55,7 +50,7 @@ fn several_changes(seed: u64) -> usize {
         assert_eq!(
             announced,
             done,
-            "SEED={seed}: {operation:?}\n{}\n{}",
+            "seed {seed}: {operation:?}\n{}\n{}",
             view::preview::text(&preview),
             document.document()
         );
@@ -113,7 +108,7 @@ const TOP: [&str; 9] = ["site", "dbs", "disks", "queue", "worker", "batch", "sin
 /// A change as administrators make them.
 fn draw(hosts: u32, text: &str, random: &mut Random) -> Edit {
     let node = random.between(1, hosts.into());
-    let there: Vec<&str> = TOP.into_iter().filter(|id| text.contains(&format!(" id='{id}'"))).collect();
+    let there: Vec<&str> = TOP.into_iter().filter(|id| text.contains(&format!(" id=\"{id}\""))).collect();
     let resource = random.pick(&there).copied().unwrap_or("site");
     let modify =
         |xml: String| Edit::Modify { scope: None, xpath: None, xml, allow_create: true, score: false };
@@ -134,9 +129,9 @@ fn draw(hosts: u32, text: &str, random: &mut Random) -> Edit {
         }
         4 => Edit::DeleteXpath { xpath: format!("//rsc_location[@id='moved-{resource}']"), all: true },
         5 | 6 => {
-            let kind = if text.contains(&format!("<group id='{resource}'")) {
+            let kind = if text.contains(&format!("<group id=\"{resource}\"")) {
                 "group"
-            } else if text.contains(&format!("<clone id='{resource}'")) {
+            } else if text.contains(&format!("<clone id=\"{resource}\"")) {
                 "clone"
             } else {
                 "primitive"

@@ -1,0 +1,101 @@
+//! `seeds regressions` and `seeds injected`: the scenarios in `tests/regressions` and `tests/injected-bugs`.
+
+use std::collections::BTreeMap;
+use std::error::Error;
+use std::fs;
+use std::path::Path;
+
+use cluster::Levels;
+use simulator::sabotage::Sabotage;
+use simulator::scenario::{Detection, Failure};
+
+pub const USAGE: &str = "\
+seeds regressions [NAME...]  play tests/regressions at protocol level 2 and at the newest level
+seeds injected [BUG...]  play each injected bug in its scenario of tests/injected-bugs";
+
+/// The last level without the interlock, which a cluster speaks while it is upgraded, and the one that ships.
+const LEVELS: [u16; 2] = [2, Levels::OWN.newest];
+
+/// What begins the comment that lists the bugs of a scenario.
+const EXPOSES: &str = "# exposes:";
+
+type Outcome<T> = Result<T, Box<dyn Error>>;
+
+/// The texts of a folder's scenarios, by name.
+fn scenarios(folder: &str) -> Outcome<BTreeMap<String, String>> {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests").join(folder);
+    let mut found = BTreeMap::new();
+    for entry in fs::read_dir(&folder).map_err(|error| format!("{}: {error}", folder.display()))? {
+        let path = entry?.path();
+        let name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
+        found.insert(name, fs::read_to_string(&path)?);
+    }
+    Ok(found)
+}
+
+/// The entries with these names; all if there are no names.
+fn select<T>(mut all: BTreeMap<String, T>, names: &[&str]) -> Outcome<BTreeMap<String, T>> {
+    if let Some(name) = names.iter().find(|name| !all.contains_key(**name)) {
+        return Err(format!("there is no '{name}' among {:?}", all.keys()).into());
+    }
+    all.retain(|name, _| names.is_empty() || names.contains(&name.as_str()));
+    Ok(all)
+}
+
+/// True if no check fails.
+pub fn regressions(names: &[&str]) -> Outcome<bool> {
+    let (all, mut failed) = (select(scenarios("regressions")?, names)?, 0);
+    for (name, text) in &all {
+        for level in LEVELS {
+            // in place of the first line, a comment, so that errors have the file's line numbers
+            let rest = text.strip_prefix('#').and_then(|text| text.split_once('\n'));
+            let (_, rest) = rest.ok_or_else(|| format!("{name}: the first line must be a comment"))?;
+            let failure = Failure::of(&format!("protocol {level}\n{rest}"), None);
+            if let Some(Failure(problem)) = failure.map_err(|fault| format!("{name}: {fault}"))? {
+                println!("{name}, protocol {level}: {problem}");
+                failed += 1;
+            }
+        }
+    }
+    println!("{} regressions at protocol levels {LEVELS:?}: {failed} runs failed", all.len());
+    Ok(failed == 0 && !all.is_empty())
+}
+
+/// `check constraints` reports a second copy before it is counted.
+fn is_second_copy(failure: &Failure) -> bool {
+    failure.is_double_start()
+        || [" while it may be ", " while it is active "].iter().any(|it| failure.0.contains(it))
+}
+
+/// True if each bug is caught or refused. A bug in plans or status must not get a second copy past the interlock.
+pub fn injected_bugs(names: &[&str]) -> Outcome<bool> {
+    let scenarios = scenarios("injected-bugs")?;
+    let bugs = select(Sabotage::ALL.iter().map(|bug| (format!("{bug:?}"), *bug)).collect(), names)?;
+    let (mut caught, mut refused) = (0, 0);
+    for (name, bug) in &bugs {
+        let lists_bug = |text: &str| {
+            let lists = text.lines().filter_map(|line| line.strip_prefix(EXPOSES));
+            lists.flat_map(str::split_whitespace).any(|word| word == name)
+        };
+        let found = scenarios.iter().find(|(_, text)| lists_bug(text));
+        let (file, text) = found.ok_or_else(|| format!("no scenario has '{EXPOSES} {name}'"))?;
+        let is_guarded = Sabotage::in_plans_or_status().any(|guarded| guarded == *bug);
+        match Detection::of(text, *bug).map_err(|fault| format!("{file}: {fault}"))? {
+            Detection::Caught(failure) if is_guarded && is_second_copy(&failure) => {
+                println!("error: {name} gets past the interlock in {file}: {}", failure.0);
+            }
+            Detection::Caught(Failure(problem)) => {
+                println!("{name} is caught: {}", problem.lines().next().unwrap_or_default());
+                caught += 1;
+            }
+            Detection::Refused(report) => {
+                println!("{name} is refused: {report}");
+                refused += 1;
+            }
+            Detection::Missed => println!("error: {name} does not show in {file}"),
+            Detection::Unrelated(problem) => println!("error: {file} fails without {name}: {problem}"),
+        }
+    }
+    println!("{} injected bugs: {caught} caught, {refused} refused by the interlock", bugs.len());
+    Ok(caught + refused == bugs.len())
+}
