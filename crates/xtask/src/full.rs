@@ -1,5 +1,5 @@
 //! `cargo xtask test --full`: all steps, and what is too slow for CI. It takes hours, so it runs in parts, and remembers
-//! those that have passed on exactly these sources.
+//! those that have passed: a system test with this program and script, and any other part on exactly these sources.
 
 use std::fs;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -62,7 +62,10 @@ pub fn run(root: &Path) -> Result<Report, String> {
     for search in SEARCHES {
         parts.push(part(format!("seeds {search}"), move |report| soak::record(root, search, report)));
     }
-    with_system_tests(root, parts, system::list(root, "")?)
+    let mut tests = system::list(root, "")?;
+    tests.retain(|test| !test.starts_with(system::TWIN));
+    tests.push(system::TWIN.to_owned());
+    with_system_tests(root, parts, tests)
 }
 
 fn test_portable(root: &Path, arch: Arch, name: &str, report: &mut Report) {
@@ -80,7 +83,10 @@ fn test_portable(root: &Path, arch: Arch, name: &str, report: &mut Report) {
 pub fn named(root: &Path, names: &[&str]) -> Result<Report, String> {
     let all = system::list(root, "")?;
     let tests = match names {
-        ["live"] => all.into_iter().filter(|test| !test.starts_with("lab::")).collect(),
+        ["live"] => {
+            let is_wanted = |test: &String| !test.starts_with("lab::") && !test.starts_with(system::TWIN);
+            all.into_iter().filter(is_wanted).chain([system::TWIN.to_owned()]).collect()
+        }
         _ => names.iter().map(|name| system::find(&all, name)).collect::<Result<_, _>>()?,
     };
     with_system_tests(root, Vec::new(), tests)
@@ -94,28 +100,23 @@ fn with_system_tests<'a>(
     for name in tests {
         parts.push(part(name.clone(), move |report| report.add(system::one(root, &name, "release"))));
     }
-    resume(&program::target(root).join("full-tests.txt"), || fingerprint(root), parts)
+    resume(&program::target(root).join("full-tests.txt"), |part| fingerprint(root, part), parts)
 }
 
-/// Runs the parts that `file` does not list under this fingerprint, and adds those that pass without a skip. Runs at
+/// Runs the parts that `file` does not list under their fingerprint, and adds those that pass without a skip. Runs at
 /// the same time share the file.
 fn resume(
     file: &Path,
-    fingerprint: impl Fn() -> Result<u64, String>,
+    fingerprint: impl Fn(&str) -> Result<u64, String>,
     parts: Vec<Part>,
 ) -> Result<Report, String> {
-    let sources = fingerprint()?;
-    let header = format!("sources {sources:016x}\n");
     let failed = |error: std::io::Error| format!("{}: {error}", file.display());
-    let state = || fs::read_to_string(file).ok().filter(|text| text.starts_with(&header));
-    if state().is_none() {
-        fs::write(file, &header).map_err(failed)?;
-    }
     let (mut total, mut earlier, count, begun) = (Report::default(), 0, parts.len(), Instant::now());
     for (number, Part { name, run }) in (1..).zip(parts) {
-        let passed =
-            |line: &str| line.strip_prefix(&name)?.strip_prefix(": ")?.strip_suffix(" passed")?.parse().ok();
-        if let Some(passed) = state().unwrap_or_default().lines().find_map(passed) {
+        let sources = fingerprint(&name)?;
+        let key = format!("{sources:016x} {name}: ");
+        let passed = |line: &str| line.strip_prefix(&key)?.strip_suffix(" passed")?.parse().ok();
+        if let Some(passed) = fs::read_to_string(file).unwrap_or_default().lines().find_map(passed) {
             println!("==== [{number}/{count}] {name}: passed earlier");
             total.pass(passed);
             earlier += passed;
@@ -130,13 +131,13 @@ fn resume(
         run(&mut report);
         let (is_done, passed) = (!report.has_failed() && report.skipped.is_empty(), report.passed);
         total.add(report);
-        if fingerprint()? != sources {
+        if fingerprint(&name)? != sources {
             total.fail(format!("the sources changed during {name}; start the run again"), 1);
             break;
         }
-        if is_done && state().is_some() {
-            let mut list = fs::File::options().append(true).open(file).map_err(failed)?;
-            list.write_all(format!("{name}: {passed} passed\n").as_bytes()).map_err(failed)?;
+        if is_done {
+            let mut list = fs::File::options().create(true).append(true).open(file).map_err(failed)?;
+            list.write_all(format!("{key}{passed} passed\n").as_bytes()).map_err(failed)?;
         }
     }
     if earlier > 0 {
@@ -147,8 +148,9 @@ fn resume(
     Ok(total)
 }
 
-/// A hash of all files that git does not ignore, the compiler, a given program and the [`SELECTORS`].
-fn fingerprint(root: &Path) -> Result<u64, String> {
+/// A hash of the files that git does not ignore, the compiler, a given program and the [`SELECTORS`]. For a system test, the
+/// program takes the place of its sources.
+fn fingerprint(root: &Path, part: &str) -> Result<u64, String> {
     let output = |name: &str, arguments: &[&str]| {
         let output = program::in_workspace(root, name).args(arguments).output().ok()?;
         output.status.success().then(|| String::from_utf8_lossy(&output.stdout).into_owned())
@@ -156,8 +158,11 @@ fn fingerprint(root: &Path) -> Result<u64, String> {
     let listed = output("git", &["ls-files", "-z", "--cached", "--others", "--exclude-standard"])
         .filter(|list| !list.is_empty());
     let listed = listed.ok_or("'git ls-files' lists no sources: this run needs a git checkout")?;
-    let mut files: Vec<_> =
-        listed.split_terminator('\0').map(|name| root.join(name)).chain(program::given()).collect();
+    let is_system_test = part.contains("::");
+    let program = if is_system_test { Some(program::built_with(root, "release")?) } else { program::given() };
+    let names =
+        listed.split_terminator('\0').filter(|name| !is_system_test || system::depends_on(root, part, name));
+    let mut files: Vec<_> = names.map(|name| root.join(name)).chain(program).collect();
     files.sort();
     let mut hasher = DefaultHasher::new();
     for file in files {
@@ -193,7 +198,7 @@ mod tests {
                     }
                 })
             });
-            let report = resume(file.path(), || Ok(sources.get()), parts.collect()).unwrap();
+            let report = resume(file.path(), |_| Ok(sources.get()), parts.collect()).unwrap();
             (ran.take(), report.passed, report.failed)
         };
         let three = ["passes", "fails", "skips"];
@@ -204,15 +209,18 @@ mod tests {
             assert_eq!(run(&["edits", "later"]), (vec!["edits"], 2, 1));
         }
         assert_eq!(run(&["passes"]), (vec!["passes"], 2, 0));
+        // a pass on other sources does not erase it
+        sources.set(1);
+        assert_eq!(run(&["passes"]), (vec![], 2, 0));
     }
 
     #[test]
     fn a_pass_in_a_concurrent_run_counts() {
         let file = tempfile::NamedTempFile::new().unwrap();
         let other =
-            |_: &mut Report| _ = resume(file.path(), || Ok(1), vec![part("b", |it| it.pass(1))]).unwrap();
+            |_: &mut Report| _ = resume(file.path(), |_| Ok(1), vec![part("b", |it| it.pass(1))]).unwrap();
         let report =
-            resume(file.path(), || Ok(1), vec![part("a", other), part("b", |it| it.fail("ran twice", 1))])
+            resume(file.path(), |_| Ok(1), vec![part("a", other), part("b", |it| it.fail("ran twice", 1))])
                 .unwrap();
         assert_eq!((report.passed, report.failed), (1, 0));
     }
@@ -222,7 +230,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let after = |script| {
             succeed(program::in_workspace(folder.path(), "sh").args(["-ec", script])).unwrap();
-            fingerprint(folder.path()).unwrap()
+            fingerprint(folder.path(), "unit").unwrap()
         };
         let first = after("git init -q; echo built >.gitignore; echo 1 >source");
         assert_eq!(after("touch built; git add source"), first);

@@ -19,11 +19,9 @@ const LANES: [&[(&str, &[&str])]; 3] = [
     &[("system", &["[ci] ", "--skip", "[ci] lab::", "--skip", "[ci] machines::", "--skip", TWIN])],
 ];
 
-/// The twin stories run afterwards, because so many clusters at once would disturb the lab's short timeouts.
-const TWIN: &str = "[ci] twin::";
-
-/// Stories mostly wait.
-pub const STORIES_AT_ONCE: &str = "--test-threads=8";
+/// The twin stories. They run side by side, since they mostly wait, but not beside the lab with its short timeouts.
+pub const TWIN: &str = "twin::";
+const STORIES_AT_ONCE: &str = "--test-threads=8";
 
 /// The step `live`: the tests marked `[ci]`, or the one that `LIVE_ONLY` names.
 pub fn test(root: &Path, report: &mut Report) {
@@ -46,12 +44,12 @@ pub fn test(root: &Path, report: &mut Report) {
             }
         }
     });
-    report.add(run(root, "system", &[TWIN, STORIES_AT_ONCE], "tested"));
+    report.add(run(root, "system", &[&format!("[ci] {TWIN}"), STORIES_AT_ONCE], "tested"));
 }
 
-/// Runs one system test on the program of this profile.
+/// Runs one system test, or all of [`TWIN`], on the program of this profile.
 pub fn one(root: &Path, name: &str, profile: &str) -> Report {
-    run(root, "system", &["--exact", name], profile)
+    run(root, "system", &[name, if name == TWIN { STORIES_AT_ONCE } else { "--exact" }], profile)
 }
 
 fn run(root: &Path, tests: &str, filter: &[&str], profile: &str) -> Report {
@@ -80,4 +78,55 @@ pub fn list(root: &Path, filter: &str) -> Result<Vec<String>, String> {
 pub fn find(all: &[String], name: &str) -> Result<String, String> {
     let found = all.iter().find(|test| *test == name || test.ends_with(&format!("::{name}")));
     found.cloned().ok_or_else(|| format!("no system test {name:?}; there are: {}", all.join(", ")))
+}
+
+/// Whether the result of a system test can depend on this file of the checkout, other than through the program.
+pub fn depends_on(root: &Path, test: &str, file: &str) -> bool {
+    const HARNESS: [&str; 6] = [
+        "Cargo.lock",
+        "crates/system-tests/",
+        "crates/test-support/",
+        "crates/messaging/",
+        "crates/xtask/src/dist/",
+        "packaging/",
+    ];
+    // the name of a test may continue with its hosts and its peer
+    let is_own = |script: &str| format!("{test}-").starts_with(&format!("{}-", script.replace('/', "::")));
+    let script = file.strip_prefix("crates/system-tests/").and_then(|rest| rest.strip_suffix(".txt"));
+    if let Some(script) = script.filter(|script| script.matches('/').count() == 1) {
+        return is_own(script) || test == TWIN && script.starts_with("twin/");
+    }
+    let is_on_packages = ["machines::", "vms::"].iter().any(|group| test.starts_with(group));
+    let types_pages = || {
+        let script = root.join(format!("crates/system-tests/{}.txt", test.replace("::", "/")));
+        std::fs::read_to_string(script).is_ok_and(|text| text.contains("\npage "))
+    };
+    let is_document = file.starts_with("docs/")
+        || file.starts_with("spec/")
+        || !file.contains('/') && file.ends_with(".md");
+    HARNESS.iter().any(|part| file.starts_with(part))
+        || is_document && is_on_packages && (file.starts_with("docs/guides/") || types_pages())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_system_test_depends_on_the_harness_its_script_and_its_pages() {
+        for (test, file, is_wanted) in [
+            ("lab::fail", "crates/system-tests/shell/cluster.sh", true),
+            ("lab::fail", "crates/scheduler/src/lib.rs", false),
+            ("lab::fail", "docs/guides/sbd.md", false),
+            ("remote::node-2.1.5", "crates/system-tests/remote/node.txt", true),
+            ("remote::node", "crates/system-tests/remote/guest.txt", false),
+            ("twin::life", "crates/system-tests/twin/lists/accepted.txt", true),
+            ("twin::", "crates/system-tests/twin/life.txt", true),
+            ("machines::setup", "README.md", true),
+            ("machines::galera", "README.md", false),
+            ("machines::galera", "docs/guides/galera.md", true),
+        ] {
+            assert_eq!(depends_on(&test_support::workspace_root(), test, file), is_wanted, "{test}: {file}");
+        }
+    }
 }
