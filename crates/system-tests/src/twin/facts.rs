@@ -11,6 +11,7 @@
 //! | `failed` | a command of the story has failed, which ends it |
 //!
 //! Left out are repeated and cancelled monitors, `meta-data`, timestamps, and the numbers of anonymous instances.
+//! Around a held agent, the step of a recurring monitor does not matter: see [`with_deferred_monitors`].
 
 use std::collections::BTreeMap;
 

@@ -12,7 +12,8 @@
 //!
 //! The facts `harm stop NAME`, `harm demote NAME` and `harm fence NODE` of the step `all steps` mean that Systole did that more
 //! often than either version. `harm down NAME` means that a step left fewer instances running or promoted. Only a known fault that
-//! names `harm` excuses them. A difference of the state counts in the step in which it appears.
+//! names `harm` excuses them. A difference of the state counts in the step in which it appears. Where only one
+//! version has made the same calls, the variables on which the versions disagree are not compared.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::{fmt, fs, io};
