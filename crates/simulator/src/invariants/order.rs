@@ -20,7 +20,7 @@ impl Order {
     fn is_kept(&self, world: &World, id: NodeId) -> bool {
         let is_up = |host: &Host| {
             let of = if self.promoted { &host.promoted } else { &host.active };
-            of.iter().any(|one| *one == self.first) || host.ended_by_itself.contains(&self.first)
+            of.contains(&self.first) || host.ended_by_itself.contains(&self.first)
         };
         let mut hosts = world.hosts.values().filter(|host| !self.together || host.id == id);
         hosts.any(is_up)

@@ -65,7 +65,7 @@ pub(super) fn is_monitored(primitive: &Primitive, lineage: &[&Resource], within:
     let operations = || primitive.operations.iter().flatten();
     let monitors = |role| {
         operations().any(|it: &Operation| {
-            (1..=within).contains(&u64::from(it.interval))
+            (1..=within).contains(&it.interval)
                 && it.is_enabled()
                 && it.attributes.get("role") == role
         })
