@@ -237,9 +237,10 @@ pub struct Agents {
     pub environment: BTreeMap<String, String>,
     /// What starts and stops units.
     pub systemd: Systemd,
-    /// The agents' working directory, where they and their services may dump core (rule 4.2.1). Without one they inherit the
-    /// caller's directory and limit.
+    /// The agents' working directory (rule 4.2.1). Without one they inherit the caller's.
     pub core_directory: Option<std::path::PathBuf>,
+    /// In that directory, agents and their services get the hard limit for core files.
+    pub raises_core_limit: bool,
 }
 
 #[cfg(test)]

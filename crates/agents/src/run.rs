@@ -289,6 +289,7 @@ impl Agents {
         let mut environment = Environment::inherited();
         self.environment.iter().for_each(|(name, value)| environment.set(name, value));
         environment.umask = Some(UMASK);
+        environment.raises_core_limit = self.raises_core_limit;
         environment.core_directory =
             self.core_directory.as_ref().and_then(|path| CString::new(path.as_os_str().as_bytes()).ok());
         Spec { program, arguments, environment, input: None, timeout, spare_group, identity: None }

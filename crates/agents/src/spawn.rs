@@ -47,8 +47,10 @@ pub struct Environment {
     entries: Vec<Entry>,
     /// The child's umask, if it is not the daemon's.
     pub(crate) umask: Option<Mode>,
-    /// The child's working directory. If it can enter that, it may dump core there.
+    /// The child's working directory.
     pub(crate) core_directory: Option<CString>,
+    /// If it can enter that, it may dump core there.
+    pub(crate) raises_core_limit: bool,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -167,6 +169,7 @@ pub fn or_with_shell(
 struct Limits {
     umask: Option<Mode>,
     core_directory: Option<CString>,
+    raises_core_limit: bool,
     open_files: Option<Rlimit>,
 }
 
@@ -175,6 +178,7 @@ impl Limits {
         Limits {
             umask: environment.umask,
             core_directory: environment.core_directory.clone(),
+            raises_core_limit: environment.raises_core_limit,
             open_files: ORIGINAL_FILE_LIMIT.get().copied(),
         }
     }
@@ -182,7 +186,9 @@ impl Limits {
     /// Runs in the child, and makes only system calls.
     fn apply(&self) {
         reset_signals();
-        if self.core_directory.as_deref().is_some_and(|directory| rustix::process::chdir(directory).is_ok()) {
+        let has_entered =
+            self.core_directory.as_deref().is_some_and(|path| rustix::process::chdir(path).is_ok());
+        if has_entered && self.raises_core_limit {
             let maximum = rustix::process::getrlimit(Resource::Core).maximum;
             // raising the soft limit up to the hard one cannot fail
             let _ = rustix::process::setrlimit(Resource::Core, Rlimit { current: maximum, maximum });

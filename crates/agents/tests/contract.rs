@@ -207,6 +207,7 @@ fn rule_4_2_1_agents_may_dump_core_only_in_the_directory_for_that() {
     fs::create_dir(host.path("cores")).unwrap();
     let script = "pwd -P; [ $(ulimit -Sc) = $(ulimit -Hc) ] && echo raised; grep SigIgn /proc/self/status\n";
     host.agents.core_directory = Some(host.path("cores"));
+    host.agents.raises_core_limit = true;
     let expected =
         format!("{}\nraised\nSigIgn:\t{:016}\n", host.path("cores").canonicalize().unwrap().display(), 0);
     for identity in [None, Some((geteuid().as_raw(), getegid().as_raw()))] {

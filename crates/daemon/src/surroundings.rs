@@ -168,6 +168,7 @@ pub(crate) fn agents(paths: &Paths, log: &Log, role: Role) -> Agents {
         environment,
         systemd: Systemd::default(),
         core_directory: paths.cores().map(Path::to_owned),
+        raises_core_limit: matches!(role, Role::Member),
     }
 }
 

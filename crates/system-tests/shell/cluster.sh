@@ -55,7 +55,7 @@ crash_manager() {
     kill -KILL "$pid"
 }
 
-start_remote() { if has_systemd; then systemctl start pacemaker_remote; else background remote pacemaker-remoted; fi; }
+start_remote() { if has_systemd; then systemctl start pacemaker_remote; else (ulimit -Sc 0; background remote pacemaker-remoted); fi; }
 
 # start_systole NODE...: this host becomes one of these nodes, on the embedded bus
 start_systole() {

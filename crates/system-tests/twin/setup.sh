@@ -71,7 +71,10 @@ snapshot() {
     local status dc idle=false
     status=$(timeout 20 crm_mon --output-as=xml --include=all)
     dc=${status#*<current_dc present=\"true\"* name=\"}
-    if [[ $dc != "$status" && $(crmadmin -t 5s -S "${dc%%\"*}" 2>&1) == *S_IDLE* ]]; then idle=true; fi
+    if [[ $dc != "$status" && $(crmadmin -t 5s -S "${dc%%\"*}" 2>&1) == *S_IDLE* ]]; then
+        # the last action may have ended since
+        idle=true status=$(timeout 20 crm_mon --output-as=xml --include=all)
+    fi
     printf '<snapshot idle="%s">%s' "$idle" "$status"
     timeout 20 cibadmin -Q
     echo '</snapshot>'

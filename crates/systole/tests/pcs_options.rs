@@ -60,7 +60,7 @@ fn what_is_only_tried_changes_nothing() {
     for (command, input) in changing.values() {
         let cib = fs::read_to_string(golden().join("inputs").join(input)).unwrap();
         let (output, after) = run(&command.replacen("pcs ", "pcs --dry-run ", 1), &cib);
-        let is_unsupported = command.starts_with("pcs cluster node ")
+        let is_unsupported = command.contains(" cluster node ")
             && String::from_utf8_lossy(&output.stderr).contains("does not support --dry-run");
         let code = if is_unsupported { 64 } else { 0 };
         assert_eq!(output.status.code(), Some(code), "{command} --dry-run: {output:?}");

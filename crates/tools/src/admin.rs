@@ -88,6 +88,8 @@ fn controller_state(status: &Status, node: &str, joined: bool) -> &'static str {
         None => "S_ELECTION",
         Some(_) if !joined => "S_PENDING",
         Some(dc) if dc == node && status.transition.is_some() => "S_TRANSITION_ENGINE",
+        // only the DC knows its transition, and scheduling takes no time beside that
+        Some(dc) if dc == node && !status.settled && *dc != status.node => "S_TRANSITION_ENGINE",
         Some(dc) if dc == node && !status.settled => "S_POLICY_ENGINE",
         Some(dc) if dc == node => "S_IDLE",
         Some(_) => "S_NOT_DC",

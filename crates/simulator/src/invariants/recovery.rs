@@ -65,9 +65,7 @@ pub(super) fn is_monitored(primitive: &Primitive, lineage: &[&Resource], within:
     let operations = || primitive.operations.iter().flatten();
     let monitors = |role| {
         operations().any(|it: &Operation| {
-            (1..=within).contains(&it.interval)
-                && it.is_enabled()
-                && it.attributes.get("role") == role
+            (1..=within).contains(&it.interval) && it.is_enabled() && it.attributes.get("role") == role
         })
     };
     let has_roles = lineage.iter().any(|it| {
