@@ -32,6 +32,10 @@ pub fn unpack(directory: &Path) -> io::Result<()> {
         }
         let parent = path.parent().unwrap_or(directory);
         fs::create_dir_all(parent)?;
+        // whatever the umask: some programs run as hacluster
+        for folder in parent.ancestors().take_while(|folder| *folder != directory) {
+            fs::set_permissions(folder, fs::Permissions::from_mode(0o755))?;
+        }
         let temporary = parent.join(format!(".{}.new", std::process::id()));
         let mut options = fs::OpenOptions::new();
         let mut file = options.write(true).create(true).truncate(true).mode(0o755).open(&temporary)?;
