@@ -46,7 +46,15 @@ start_manager() {
     if has_systemd; then systemctl start pacemaker; else (ulimit -Sn 1024; ulimit -Sc 0; background manager "${@:-pacemakerd}"); fi
 }
 
-stop_manager() { if has_systemd; then systemctl stop pacemaker; else signal TERM manager; await has_ended manager; fi; }
+stop_manager() {
+    if has_systemd; then systemctl stop pacemaker; return; fi
+    # Systole replaces a supervisor that was killed
+    if [ "$HOSTS" = namespaces ] && has_ended manager; then
+        pgrep -ax systole | awk '/ daemon/ && !/--supervisor=/ { print $1 }' >"$RUN/manager.pid"
+    fi
+    signal TERM manager
+    await has_ended manager
+}
 
 # Kills the process that decides. Its supervisor starts it again.
 crash_manager() {

@@ -8,7 +8,7 @@ use std::path::Path;
 pub type Fields = BTreeMap<String, String>;
 
 /// The actions after which a monitor's result is news again.
-const CHANGES: [&str; 8] =
+pub const CHANGES: [&str; 8] =
     ["start", "stop", "promote", "demote", "probe", "reload", "reload-agent", "migrate_to"];
 
 #[derive(Debug, Clone, Default)]

@@ -15,7 +15,7 @@
 
 use std::collections::BTreeMap;
 
-use super::calls::{Call, Fields};
+use super::calls::{CHANGES, Call, Fields};
 
 pub const FAILED: &str = "failed";
 
@@ -131,6 +131,29 @@ impl Facts {
     }
 }
 
+/// A monitor that is cancelled and begun again may get another number as an anonymous instance, which makes it news when it is
+/// recorded. With the same input and result, it is a repetition all the same.
+pub fn without_repeated_monitors(steps: &[Facts]) -> Vec<Facts> {
+    let mut steps = steps.to_vec();
+    let mut last: BTreeMap<String, BTreeMap<String, (String, Fields)>> = BTreeMap::new();
+    for step in &mut steps {
+        let mut lanes = step.take_lanes();
+        for (lane, calls) in &mut lanes {
+            let monitors = last.entry(lane.clone()).or_default();
+            calls.retain(|call| {
+                let action = call.0.split('=').next().unwrap_or_default();
+                if CHANGES.contains(&action) {
+                    monitors.clear();
+                }
+                !action.starts_with("monitor/")
+                    || monitors.insert(action.to_owned(), call.clone()).as_ref() != Some(call)
+            });
+        }
+        step.put_lanes(lanes);
+    }
+    steps
+}
+
 /// A transition that is aborted while an agent is held may or may not have begun its recurring monitors. So a successful monitor
 /// that ends a lane of a step without a state counts in the next step, and there only if no other action follows it.
 pub fn with_deferred_monitors(steps: &[Facts]) -> Vec<Facts> {
@@ -233,6 +256,20 @@ pub fn without_times(text: &str) -> String {
 mod tests {
     use super::super::calls::End;
     use super::*;
+
+    #[test]
+    fn only_an_unchanged_monitor_is_a_repetition() {
+        let kept = |words: &str| {
+            let mut step = Facts::default();
+            let calls = words.split(' ').map(|word| (word.to_owned(), Fields::new()));
+            step.put_lanes([("A@node1".to_owned(), calls.collect())].into());
+            without_repeated_monitors(&[step])[0].facts["calls A@node1"].clone()
+        };
+        assert_eq!(kept("monitor/3000 pre-stop monitor/3000"), "monitor/3000 pre-stop");
+        for words in ["monitor/3000 start monitor/3000", "monitor/3000 monitor/3000=7 monitor/3000"] {
+            assert_eq!(kept(words), words);
+        }
+    }
 
     #[test]
     fn a_monitor_may_begin_before_or_after_a_release() {

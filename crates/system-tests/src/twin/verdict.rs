@@ -20,7 +20,7 @@ use std::{fmt, fs, io};
 
 use super::VERSIONS;
 use super::answers::Answers;
-use super::facts::{Facts, with_deferred_monitors};
+use super::facts::{Facts, with_deferred_monitors, without_repeated_monitors};
 
 const ALL_STEPS: &str = "all steps";
 
@@ -49,7 +49,8 @@ impl fmt::Display for Difference {
 
 /// Where the play agrees with neither version.
 pub fn compare(played: &[Facts], [old, new]: &Answers) -> Vec<Difference> {
-    let [played, old, new] = &[played, old, new].map(with_deferred_monitors);
+    let [played, old, new] =
+        &[played, old, new].map(|steps| with_deferred_monitors(&without_repeated_monitors(steps)));
     let (mut differences, mut lasting) = (Vec::new(), Vec::new());
     let disputed = disputed_inputs(old, new);
     for ((own, old), new) in played.iter().zip(old).zip(new) {
