@@ -22,7 +22,7 @@ pub fn tell(text: impl std::fmt::Display) {
     }
 }
 
-/// Why XML was not accepted. Scripts are told of a limit too: Pacemaker has no message for it that they could match.
+/// Why XML was not accepted. A limit is reported to scripts too: Pacemaker has no message for it that they could match.
 pub fn unparsable(error: &xml::ParseError) {
     if error.is_limit || is_read() {
         eprintln!("{error}");

@@ -1,7 +1,7 @@
 //! A running service is stopped or demoted only after a fault or a request, and not again and again for the same one.
 //!
 //! Beginning or ending maintenance is not a request to stop anything. The failure of a service may move any other one, since
-//! the load is balanced anew, but it restarts only those that depend on it.
+//! the load is balanced again, but it restarts only those that depend on it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
