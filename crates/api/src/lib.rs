@@ -289,6 +289,24 @@ pub struct Status {
     /// Nodes that are fenced whenever they join.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub fencing_loops: Vec<FencingLoop>,
+    /// The actions on all nodes that related resources wait for. Empty for users who may not read the whole CIB.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub pending: Vec<PendingAction>,
+}
+
+/// An action that the DC has dispatched, and that has no result yet.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct PendingAction {
+    /// With the instance number, for a unique clone.
+    pub resource: String,
+    /// Where it runs.
+    pub node: String,
+    /// Such as `start`, `probe` or `pre-promote notification`.
+    pub action: String,
+    /// The resources that wait for it because they read a node attribute that it may have written. `*` stands for all.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub readers: Vec<String>,
 }
 
 /// A node that was fenced repeatedly for one cause, each time right after joining.

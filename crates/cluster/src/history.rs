@@ -52,10 +52,27 @@ pub struct InFlight {
     pub entry: Entry,
     /// Whether it is written into the CIB (`record-pending`, and not for notifications). No decision may depend on this.
     pub recorded: bool,
-    /// Parameter digest as ordered: whether a new plan means the same.
+    /// Parameter digest as ordered. Only older releases read it.
     pub digest: String,
     /// The instance is interchangeable with others on other nodes (anonymous clone).
     pub anonymous: bool,
+    /// In milliseconds. Both are 0 if a member of an older release has told of the operation.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub timeout: u64,
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub start_delay: u64,
+}
+
+fn is_zero(number: &u64) -> bool {
+    *number == 0
+}
+
+impl InFlight {
+    /// Such a monitor keeps no resource busy (rule 4.33.1).
+    #[must_use]
+    pub fn is_delayed_monitor(&self) -> bool {
+        self.entry.interval > 0 && self.start_delay > 0
+    }
 }
 
 /// History and operations under way of all nodes.
@@ -168,6 +185,17 @@ impl History {
     ) -> &mut ResourceHistory {
         let resources = self.nodes.entry(node.clone()).or_default();
         resources.entry(resource.to_owned()).or_insert_with(|| ResourceHistory::new(agent.clone()))
+    }
+
+    /// The pending operations that related resources have to wait for.
+    pub fn busy_operations(&self) -> impl Iterator<Item = (&InFlightKey, &InFlight)> {
+        self.in_flight.iter().filter(|(_, operation)| !operation.is_delayed_monitor())
+    }
+
+    /// The longest start delay of the pending operations of the same resource on the same node.
+    #[must_use]
+    pub fn start_delay(&self, key: &InFlightKey) -> u64 {
+        self.pending(&key.node, &key.resource).map(|(_, operation)| operation.start_delay).max().unwrap_or(0)
     }
 
     /// Operations under way on a node.

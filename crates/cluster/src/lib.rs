@@ -35,6 +35,7 @@ pub mod replica;
 pub mod request;
 pub mod rights;
 pub mod ring;
+mod scope;
 pub mod sight;
 pub mod silences;
 mod started;
@@ -67,9 +68,10 @@ pub use protocol::{Levels, MessageError, PROTOCOL};
 pub use replica::PlanInput;
 pub use request::{
     AttributeAction, AttributeUpdate, AttributeValue, CibChange, CibQuery, Client, Edit, FenceRequest,
-    NodeStatus, PeerStatus, Phase, Refusal, RefusalCode, Reply, Request, RequestId, RunningOperation,
-    TransitionStatus,
+    NodeStatus, PeerStatus, PendingOperation, Phase, Refusal, RefusalCode, Reply, Request, RequestId,
+    RunningOperation, TransitionStatus,
 };
+pub use scope::Scope;
 pub use sight::Sight;
 pub use time::Now;
 pub use unproven::Unproven;

@@ -1,10 +1,6 @@
 //! The border to the scheduler: the node hands over what it knows and gets a transition graph with reasons.
 //!
-//! Plans are made while operations are still under way. The scheduler does not see those as pending: it
-//! decides on what is confirmed, and the runner finds in the new graph what is under way already. A stop under way
-//! is in every new plan, so that what the resource needs waits for it. What else the new plan does not want any more is
-//! planned around, as if it had ended well ([`InputEdits`]), and nothing of that resource moves before its result
-//! is there.
+//! The scheduler decides on confirmed results only ([`InputEdits`]). The DC then removes the sets that have pending operations.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -12,20 +8,20 @@ use std::sync::Arc;
 
 use cib::iso8601::DateTime;
 use cib::live::HistoryChange;
-use cib::status;
+use cib::status::{ALREADY_FENCED, DEFERRED_RESOURCES, DEFERRED_SHUTDOWNS, REPROBE};
 use transition::{Action, Graph, Work};
 
 use crate::event::Severity;
-use crate::history::{History, InFlight, InFlightKey, ResourceHistory};
-use crate::membership::AnyNode;
-use crate::operation::{ExecutionStatus, FenceAction, Op, OperationKey};
+use crate::history::{History, InFlightKey, ResourceHistory};
+use crate::membership::{AnyNode, NodeId};
+use crate::operation::{FenceAction, Op, OperationKey};
 
 /// What came of planning.
 #[derive(Clone, Debug, Default)]
 pub struct Planned {
     pub graph: Arc<Graph>,
-    /// What the plan does, a line for each change, for people.
-    pub summary: Vec<String>,
+    /// The scheduler's warnings and errors.
+    pub warnings: Vec<String>,
     /// The worst the scheduler had to say about the input.
     pub severity: Option<Severity>,
     /// Why the graph must not be executed; empty if it may be.
@@ -38,6 +34,15 @@ pub struct Planned {
     pub failure_records: Vec<scheduler::state::FailureRecord>,
     pub dependencies: Arc<scheduler::Dependencies>,
     pub unmanaged: Unmanaged,
+}
+
+impl Planned {
+    /// What the plan does, for people: a line for each real action, and for each warning.
+    #[must_use]
+    pub fn summary(&self) -> Vec<String> {
+        let actions = self.graph.actions().filter(|action| !action.is_pseudo()).map(in_words);
+        actions.chain(self.warnings.iter().map(|text| format!("warning: {text}"))).collect()
+    }
 }
 
 /// What the administrator has put into maintenance or made unmanaged.
@@ -92,47 +97,46 @@ impl Clone for Box<dyn Planner> {
 #[derive(Debug)]
 pub struct InputEdits {
     no_quorum_panic: bool,
-    /// By node and resource, wherever an operation is pending.
-    histories: BTreeMap<(AnyNode, String), EditedHistory>,
+    /// By node and resource: wherever an operation is pending, and the instances on `fenced` nodes.
+    histories: BTreeMap<(AnyNode, String), Option<ResourceHistory>>,
+    /// See [`ALREADY_FENCED`].
+    fenced: BTreeSet<AnyNode>,
     /// The resources to probe for the interlock.
     probes: Probes,
 }
 
 pub(crate) type Probes = BTreeMap<AnyNode, BTreeSet<String>>;
 
-#[derive(Debug)]
-struct EditedHistory {
-    results: Option<ResourceHistory>,
-    is_stopping: bool,
-}
-
 impl InputEdits {
-    /// The status shows only confirmed results, and the `assumed` operations as if they had ended as expected. Assumed starts,
-    /// and stops that are not assumed, are shown as pending.
-    #[must_use]
-    pub fn new(history: &History, assumed: &[InFlightKey], no_quorum_panic: bool) -> InputEdits {
+    /// The status shows only confirmed results. Monitors with a start delay are the exception, or each plan would have them
+    /// again. `lost`: the instances on fenced nodes that their clones have to be notified of.
+    pub(crate) fn new(
+        history: &History,
+        lost: &[(NodeId, String, ResourceHistory)],
+        probes: Probes,
+        no_quorum_panic: bool,
+    ) -> InputEdits {
         let mut histories = BTreeMap::new();
         for (key, operation) in &history.in_flight {
-            let edited =
-                histories.entry((key.node.clone(), key.resource.clone())).or_insert_with(|| EditedHistory {
-                    results: history.resource(&key.node, &key.resource).cloned(),
-                    is_stopping: false,
-                });
-            if assumed.contains(key) {
-                assume(operation, &key.resource, &mut edited.results);
-            } else {
-                edited.is_stopping |= operation.entry.operation == Op::Stop;
+            let confirmed = || history.resource(&key.node, &key.resource).cloned();
+            let shown = histories.entry((key.node.clone(), key.resource.clone())).or_insert_with(confirmed);
+            if let Some(shown) = shown.as_mut().filter(|_| operation.is_delayed_monitor()) {
+                shown.record(&key.resource, &operation.entry);
             }
         }
-        InputEdits { no_quorum_panic, histories, probes: BTreeMap::new() }
+        histories.extend(
+            lost.iter().map(|(node, resource, it)| (((*node).into(), resource.clone()), Some(it.clone()))),
+        );
+        let fenced = lost.iter().map(|(node, ..)| (*node).into()).collect();
+        InputEdits { no_quorum_panic, histories, fenced, probes }
     }
 
-    pub(crate) fn with_probes(self, probes: Probes) -> InputEdits {
-        InputEdits { probes, ..self }
+    fn is_already_fenced(&self, id: &str) -> bool {
+        self.fenced.contains(&AnyNode::from_id(id))
     }
 
-    /// The value of [`status::REPROBE`] for the node with this id.
-    pub(crate) fn reprobe(&self, id: &str) -> Option<String> {
+    /// The value of [`REPROBE`] for the node with this id.
+    fn reprobe(&self, id: &str) -> Option<String> {
         self.probes
             .get(&AnyNode::from_id(id))
             .map(|resources| Vec::from_iter(resources.iter().map(String::as_str)).join(" "))
@@ -143,22 +147,44 @@ impl InputEdits {
         cib.root.no_quorum_panic = self.no_quorum_panic;
         for state in &mut cib.status.nodes {
             state.reprobe = self.reprobe(&state.id).as_deref().map(Into::into);
+            state.is_already_fenced = self.is_already_fenced(&state.id);
         }
         for ((node, resource), edited) in &self.histories {
             let id = node.to_string();
             let Some(state) = cib.status.nodes.iter_mut().find(|state| *state.id == *id) else { continue };
             let position = state.history.iter().position(|known| *known.id == **resource);
-            let typed = edited.results.as_ref().map(|results| status::ResourceHistory {
-                is_stopping: edited.is_stopping,
-                ..results.typed(resource)
-            });
-            match (position, typed) {
+            match (position, edited.as_ref().map(|results| results.typed(resource))) {
                 (Some(at), Some(typed)) => state.history[at] = typed,
                 (Some(at), None) => {
                     state.history.remove(at);
                 }
                 (None, Some(typed)) => state.history.push(typed),
                 (None, None) => {}
+            }
+        }
+    }
+
+    /// Sets the attributes that only a saved input has in its `status` element.
+    pub(crate) fn mark(
+        &self,
+        document: &mut xml::Document,
+        section: xml::NodeId,
+        deferred: &scheduler::Deferred,
+    ) {
+        for (name, all) in
+            [(DEFERRED_RESOURCES, &deferred.resources), (DEFERRED_SHUTDOWNS, &deferred.shutdowns)]
+        {
+            if !all.is_empty() {
+                document.set_attribute(section, name, &Vec::from_iter(all.iter().map(|it| &**it)).join(" "));
+            }
+        }
+        for state in Vec::from_iter(document.children(section)) {
+            let id = document.attribute(state, "id").unwrap_or_default().to_owned();
+            if let Some(resources) = self.reprobe(&id) {
+                document.set_attribute(state, REPROBE, &resources);
+            }
+            if self.is_already_fenced(&id) {
+                document.set_attribute(state, ALREADY_FENCED, "true");
             }
         }
     }
@@ -171,36 +197,11 @@ impl InputEdits {
     pub(crate) fn history_changes(&self) -> Vec<HistoryChange<'_>> {
         let mut changes = Vec::new();
         for ((node, resource), edited) in &self.histories {
-            let mut element = edited.results.as_ref().map(|results| results.element(resource));
-            if let Some(element) = element.as_mut().filter(|_| edited.is_stopping) {
-                element.attributes.push((status::STOPPING, "true".into()));
-            }
+            let element = edited.as_ref().map(|results| results.element(resource));
             changes.push(HistoryChange { node: node.to_string().into(), resource: resource.into(), element });
         }
         changes
     }
-}
-
-/// Later than every real call, with room for those that `crm_simulate` adds to a saved input.
-const ASSUMED_CALL: i64 = 2_000_000_000;
-
-/// Adds the expected result, unless it says nothing about where the resource is active.
-fn assume(operation: &InFlight, resource: &str, confirmed: &mut Option<ResourceHistory>) {
-    let name = &operation.entry.operation;
-    if *name == Op::Monitor || name.is_reload() || !name.is_recorded() {
-        return;
-    }
-    let mut entry = operation.entry.clone();
-    entry.call_id = ASSUMED_CALL;
-    let history = confirmed.get_or_insert_with(|| ResourceHistory::new(operation.agent.clone()));
-    if entry.operation == Op::Start {
-        // it is in the plan again then, so that what needs the resource waits for it; earlier failures are answered by it
-        history.entries.retain(|_, earlier| !earlier.is_failure());
-    } else {
-        entry.status = ExecutionStatus::Done;
-        entry.exit_code = entry.expected;
-    }
-    history.record(resource, &entry);
 }
 
 /// The key under which an operation of the graph would be under way; nothing for other actions.
@@ -234,11 +235,9 @@ impl Planner for SchedulerPlanner {
         let options = scheduler::model::PlanOptions::default();
         let plan = scheduler::plan(cib, now.into(), options);
         let violations = plan.violations();
-        let changes = summary(&plan.graph);
         let warnings = plan.warnings();
-        let told = warnings.iter().map(|notice| format!("warning: {notice}"));
         Planned {
-            summary: changes.chain(told).collect(),
+            warnings: warnings.iter().map(ToString::to_string).collect(),
             severity: warnings.iter().map(|notice| severity(notice.severity)).max(),
             violations: violations.iter().map(ToString::to_string).collect(),
             remotes_in_reach: plan.remotes_in_reach(),
@@ -263,11 +262,6 @@ fn severity(severity: scheduler::model::Severity) -> Severity {
         Found::Warning | Found::ConfigurationWarning => Severity::Warning,
         Found::Error | Found::ConfigurationError | Found::Limit => Severity::Error,
     }
-}
-
-/// A line for each real action.
-pub(crate) fn summary(graph: &Graph) -> impl Iterator<Item = String> {
-    graph.actions().filter(|action| !action.is_pseudo()).map(in_words)
 }
 
 /// An action with its reason, as one line for people.

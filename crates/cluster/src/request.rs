@@ -384,6 +384,20 @@ pub struct NodeStatus {
     pub refusals: Vec<crate::Unproven>,
     #[serde(default)]
     pub fencing_loops: Vec<crate::fencing::loops::FencingLoop>,
+    /// The operations on any node that related resources wait for.
+    #[serde(default)]
+    pub pending: Vec<PendingOperation>,
+}
+
+/// An operation that was dispatched and has no result yet.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PendingOperation {
+    pub resource: String,
+    pub node: String,
+    /// `start`, `probe`, `pre-promote notification`, …
+    pub action: String,
+    /// The resources that read a node attribute which it may have written.
+    pub readers: crate::Scope,
 }
 
 /// A node as another sees it.

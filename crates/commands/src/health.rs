@@ -113,8 +113,17 @@ fn of_daemon(status: &api::Status) -> Facts {
             .map(|text| Complaint { node: status.node.clone(), text: text.clone() })
             .collect(),
         refusals: status.refusals.iter().map(|it| (it.resource.clone(), it.text.clone())).collect(),
+        pending: status.pending.iter().cloned().map(pending_operation).collect(),
         ..Facts::default()
     }
+}
+
+fn pending_operation(it: api::PendingAction) -> cluster::PendingOperation {
+    let readers = match it.readers == ["*"] {
+        true => cluster::Scope::All,
+        false => cluster::Scope::Resources(it.readers.into_iter().collect()),
+    };
+    cluster::PendingOperation { resource: it.resource, node: it.node, action: it.action, readers }
 }
 
 fn loops(status: &api::Status) -> BTreeMap<String, FencingLoop> {

@@ -23,13 +23,15 @@ mod mend;
 pub mod model;
 pub mod ordering;
 pub mod placement;
+mod sets;
 pub mod state;
 
 use std::collections::BTreeSet;
 
 use cib::iso8601::Clock;
 pub use dependencies::Dependencies;
-use model::{Model, Notice, PlanOptions, Severity};
+use model::{Mode, Model, Notice, PlanOptions, Severity};
+pub use sets::{Deferred, Sets};
 
 /// The node attribute of a member that has not had quorum since its start, and of a remote node without quorum (rule 4.24.7).
 pub const WITHOUT_QUORUM: &str = "#without-quorum";
@@ -99,32 +101,37 @@ pub fn plan<'a>(cib: &'a cib::Cib, clock: Clock, options: PlanOptions) -> Plan<'
     }
 }
 
-fn finished<'a>(mut model: Model<'a>, graph: transition::Graph, cuts: Vec<transition::Cut>) -> Plan<'a> {
+fn finished<'a>(mut model: Model<'a>, mut graph: transition::Graph, cuts: Vec<transition::Cut>) -> Plan<'a> {
     for cut in &cuts {
         model.notice(Severity::Warning, cut.to_string(), None);
     }
     if !cuts.is_empty() {
         actions::take_back(&mut model, cuts.iter().flat_map(|cut| cut.ids.iter().copied()));
     }
+    let deferred = Deferred::read(&model.cib.status);
+    if model.plan_options.mode == Mode::Cluster && !deferred.is_empty() {
+        let removed = deferred.remove_from(&mut graph, &Dependencies::of(&model));
+        actions::take_back(&mut model, removed.into_iter());
+    }
     Plan { graph, cuts, model }
 }
 
-/// Parts of the names of node attributes that mean something to the scheduler without being configured.
-const KNOWN_ATTRIBUTES: [&str; 9] = [
-    "standby",
-    "maintenance",
-    "shutdown",
-    "terminate",
-    "fail-count-",
-    "last-failure-",
-    "master-",
-    "site-name",
-    "resource-discovery-enabled",
-];
+/// Node attributes that mean something to the scheduler without being configured, and concern the whole node.
+pub const NODE_ATTRIBUTES: [&str; 6] =
+    ["standby", "maintenance", "shutdown", "terminate", "site-name", "resource-discovery-enabled"];
+
+/// The beginnings of those that concern one resource.
+const RESOURCE_ATTRIBUTES: [&str; 3] = ["fail-count-", "last-failure-", "master-"];
+
+/// The resource whose failures or promotion score a node attribute of this name holds, without an instance number.
+pub fn resource_of_attribute(name: &str) -> Option<&str> {
+    let rest = RESOURCE_ATTRIBUTES.iter().find_map(|prefix| name.strip_prefix(prefix))?;
+    rest.split('#').next().map(cib::base_name)
+}
 
 /// Whether a node attribute of this name can change a plan though no configuration names it (rule 4.26.3).
 pub fn knows_attribute(name: &str) -> bool {
-    KNOWN_ATTRIBUTES.iter().any(|part| name.contains(part))
+    NODE_ATTRIBUTES.iter().chain(&RESOURCE_ATTRIBUTES).any(|part| name.contains(part))
 }
 
 /// All stages after the first, on a model that knows the current state. The graph may break invariants

@@ -21,6 +21,8 @@ pub struct Limits {
     pub watched: Arc<BTreeSet<String>>,
     /// The resources that a `migration-threshold` moves away from a node where they keep failing.
     pub with_threshold: BTreeSet<String>,
+    /// The managed primitives of clones with `notify=true`.
+    pub notifying: BTreeSet<String>,
     /// Epoch seconds at which a rule may change these values.
     pub valid_until: Option<i64>,
 }
@@ -62,8 +64,11 @@ impl Limits {
         let watched = Arc::new(watched.map(|it| it.printable_id().to_string()).collect());
         let with_threshold = model.resources.values().filter(|it| it.has_threshold());
         let with_threshold = with_threshold.map(|it| it.printable_id().to_string()).collect();
+        let notifying =
+            model.resources.iter().filter(|(id, it)| it.managed && model.resources[model.top_of(*id)].notify);
+        let notifying = notifying.map(|(_, it)| it.printable_id().to_string()).collect();
         let mut limits =
-            Limits { watched, with_threshold, valid_until: model.recheck_by, ..Limits::default() };
+            Limits { watched, with_threshold, notifying, valid_until: model.recheck_by, ..Limits::default() };
         for (index, node) in model.node_order.iter().enumerate() {
             limits.nodes.insert(model.nodes[*node].id.to_string(), node_facts(&model, *node, index));
         }

@@ -1,5 +1,6 @@
 //! The graph and what it is made of.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::Name;
@@ -52,6 +53,23 @@ impl Graph {
     /// All actions, in graph order.
     pub fn actions(&self) -> impl DoubleEndedIterator<Item = &Action> {
         self.synapses.iter().map(|synapse| &synapse.action)
+    }
+
+    /// The ids of these actions, and of all that wait for them, directly or not.
+    pub fn with_followers(&self, is_meant: impl Fn(&Action) -> bool) -> BTreeSet<u32> {
+        let mut next: Vec<u32> = self.actions().filter(|it| is_meant(it)).map(|it| it.id).collect();
+        let mut followers: BTreeMap<u32, Vec<u32>> = BTreeMap::new();
+        for synapse in self.synapses.iter().filter(|_| !next.is_empty()) {
+            for trigger in &synapse.triggers {
+                followers.entry(trigger.id).or_default().push(synapse.action.id);
+            }
+        }
+        let mut found = BTreeSet::new();
+        while let Some(id) = next.pop() {
+            found.insert(id);
+            next.extend(followers.remove(&id).unwrap_or_default());
+        }
+        found
     }
 }
 
@@ -265,6 +283,21 @@ impl Action {
     /// `on`, `off` or `reboot`, for fencing.
     pub fn fence_operation(&self) -> Option<&Name> {
         (&*self.operation == "stonith").then(|| self.meta("stonith_action")).flatten()
+    }
+
+    /// The source and the target, if it is a half of a migration.
+    pub fn migration_ends(&self) -> impl Iterator<Item = &Name> {
+        let migrates = matches!(&*self.operation, "migrate_to" | "migrate_from");
+        ["migrate_source", "migrate_target"]
+            .into_iter()
+            .filter(move |_| migrates)
+            .filter_map(|end| self.meta(end))
+    }
+
+    /// The names of the nodes that take part: where it runs, its router, and both ends of a migration.
+    pub fn nodes(&self) -> impl Iterator<Item = &str> {
+        let own = self.node.iter().chain(&self.router).map(|node| &node.name);
+        own.chain(self.migration_ends()).map(|name| &**name)
     }
 
     fn number(&self, name: &str) -> Option<u32> {

@@ -1,20 +1,20 @@
 //! Plans that follow each other without a cause from outside (rule 4.33.5).
 //!
-//! What a plan has done can change what the scheduler decides, so each plan that ends well is followed by another. The
+//! What a plan has done can change what the scheduler decides, so each plan is followed by another. The
 //! series ends with one that has nothing new, in a cluster and in a preview alike.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
-use crate::graph::{Action, Graph};
+use crate::Name;
+use crate::graph::Action;
 
-/// The plans of a series that have ended.
+/// The actions that the plans of a series have attempted.
 #[derive(Clone, Debug, Default)]
-pub struct Series(Vec<Arc<Graph>>);
+pub struct Series(BTreeSet<(Name, Option<Name>)>);
 
 impl Series {
-    pub fn add(&mut self, graph: Arc<Graph>) {
-        self.0.push(graph);
+    pub fn add<'a>(&mut self, actions: impl IntoIterator<Item = &'a Action>) {
+        self.0.extend(actions.into_iter().map(what_and_where));
     }
 
     pub fn clear(&mut self) {
@@ -26,17 +26,13 @@ impl Series {
         self.0.is_empty()
     }
 
-    /// Whether all that a plan wants has been done in this series. To do it again would never end.
+    /// Whether this series has attempted the action. To repeat a plan with only such actions would never end.
     #[must_use]
-    pub fn has_done(&self, graph: &Graph) -> bool {
-        if graph.is_empty() {
-            return true;
-        }
-        let done: BTreeSet<_> = self.0.iter().flat_map(|graph| graph.actions()).map(what_and_where).collect();
-        graph.actions().all(|action| done.contains(&what_and_where(action)))
+    pub fn has(&self, action: &Action) -> bool {
+        self.0.contains(&what_and_where(action))
     }
 }
 
-fn what_and_where(action: &Action) -> (&str, Option<&str>) {
-    (&action.key, action.node.as_ref().map(|node| &*node.id))
+fn what_and_where(action: &Action) -> (Name, Option<Name>) {
+    (action.key.clone(), action.node.as_ref().map(|node| node.id.clone()))
 }

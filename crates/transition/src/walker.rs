@@ -2,8 +2,7 @@
 //!
 //! The walker is passive. Its driver asks for [`Walker::next`] until nothing is left to start, carries
 //! the actions out, and reports each result with [`Walker::finish`]; pseudo-actions are confirmed by the
-//! walker itself. After an [`Walker::abort`] nothing below the abort's priority starts any more, but
-//! what is in flight is awaited (rules 3.52, 4.31, 4.33).
+//! walker itself. An abort is a [`Walker::skip`] of the actions that must not start any more (rules 3.52, 4.31, 4.33).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -40,8 +39,8 @@ pub struct Limits<'a> {
     pub batch: Option<usize>,
     /// The same for starting to fence (rule 4.32.5): what holds up recovery for a moment need not hold up that.
     pub fencing_batch: Option<usize>,
-    /// `migrate_to` and `migrate_from` for each node, counted on source and target.
-    pub migrations: Option<usize>,
+    /// The limit of migrations that applies to a `migrate_to` or `migrate_from` on its source or target, by name.
+    pub migrations: &'a dyn Fn(&Action, &str) -> Option<usize>,
     /// Operations for each executing cluster node, by name.
     pub operations: &'a dyn Fn(&str) -> Option<usize>,
 }
@@ -49,7 +48,7 @@ pub struct Limits<'a> {
 impl Limits<'_> {
     /// No limit at all.
     pub fn none() -> Limits<'static> {
-        Limits { batch: None, fencing_batch: None, migrations: None, operations: &|_| None }
+        Limits { batch: None, fencing_batch: None, migrations: &|_, _| None, operations: &|_| None }
     }
 }
 
@@ -59,6 +58,8 @@ enum State {
     InFlight,
     Done,
     Failed,
+    /// It will never start.
+    Skipped,
 }
 
 /// What is asked of a ready synapse again and again while limits hold it back.
@@ -88,22 +89,19 @@ pub struct Walker {
     traits: Vec<Traits>,
     /// How many triggers of each synapse are not confirmed yet.
     unconfirmed: Vec<u32>,
-    /// How many of those triggers lie outside the graph, over all synapses.
-    outside: usize,
-    /// Synapses some trigger of which failed.
-    held_back: Vec<bool>,
     /// Synapse by action id.
     position: BTreeMap<u32, usize>,
     /// Synapses that wait for each synapse.
     followers: Vec<Vec<usize>>,
-    /// Waiting synapses whose triggers are all confirmed and did not hold them back.
+    /// Waiting synapses whose triggers are all confirmed.
     ready: BTreeSet<usize>,
     /// Those of them that come after all others, if any do.
     later: Option<BTreeSet<usize>>,
     /// Where the current pass over the graph stands.
     cursor: usize,
     in_flight: BTreeSet<usize>,
-    abort_priority: i32,
+    /// See [`Walker::take_closed`].
+    closed: Vec<u32>,
     /// Sorted by name.
     executors: Vec<Executor>,
     migrations: BTreeMap<Name, usize>,
@@ -137,8 +135,6 @@ impl Walker {
         Walker {
             states: vec![State::Waiting; count],
             traits,
-            outside: 0,
-            held_back: vec![false; count],
             unconfirmed,
             position,
             followers,
@@ -146,7 +142,7 @@ impl Walker {
             later: None,
             cursor: 0,
             in_flight: BTreeSet::new(),
-            abort_priority: 0,
+            closed: Vec::new(),
             executors,
             migrations: BTreeMap::new(),
             graph,
@@ -242,26 +238,11 @@ impl Walker {
     /// yet started and now done by someone else).
     pub fn finish(&mut self, id: u32, outcome: Outcome) -> bool {
         let Some(&index) = self.position.get(&id) else { return false };
-        if matches!(self.states[index], State::Done | State::Failed) {
+        if !self.is_open(id) {
             return false;
         }
         self.settle(index, outcome);
         true
-    }
-
-    /// Makes an action wait for one more input, which is not in the graph. Meanwhile it counts against no limit.
-    pub fn add_input(&mut self, id: u32) {
-        let Some(&index) = self.position.get(&id) else { return };
-        self.unconfirmed[index] += 1;
-        self.outside += 1;
-        self.unready(index);
-    }
-
-    /// Confirms one input of [`Walker::add_input`].
-    pub fn confirm_input(&mut self, id: u32) {
-        let Some(&index) = self.position.get(&id) else { return };
-        self.outside -= 1;
-        self.confirm(index, Outcome::Done);
     }
 
     /// Undoes [`Walker::next`] for an action that was not begun after all.
@@ -274,14 +255,30 @@ impl Walker {
         self.make_ready(index);
     }
 
-    /// From now on only synapses of at least this priority start, and pseudo-actions (rule 4.33.1).
-    pub fn abort(&mut self, priority: i32) {
-        self.abort_priority = self.abort_priority.max(priority);
+    /// Gives up an action that has no outcome yet, and all that wait for it.
+    pub fn skip(&mut self, id: u32) {
+        let mut next = Vec::from_iter(self.position.get(&id).copied());
+        while let Some(index) = next.pop() {
+            if matches!(self.states[index], State::Waiting | State::InFlight) {
+                self.close(index, State::Skipped);
+                next.extend(self.followers[index].iter().filter(|it| self.states[**it] == State::Waiting));
+            }
+        }
     }
 
-    /// Highest priority of any abort so far; 0 if there was none.
-    pub fn abort_priority(&self) -> i32 {
-        self.abort_priority
+    /// Whether the action is in flight, or may still start.
+    pub fn is_open(&self, id: u32) -> bool {
+        self.position.get(&id).is_some_and(|it| matches!(self.states[*it], State::Waiting | State::InFlight))
+    }
+
+    /// The ids of the actions that have finished or were skipped since the last call.
+    pub fn take_closed(&mut self) -> Vec<u32> {
+        std::mem::take(&mut self.closed)
+    }
+
+    /// The actions that only limits keep from starting, without those that come last.
+    pub fn ready(&self) -> impl Iterator<Item = &Action> {
+        self.ready.iter().map(|index| &self.graph.synapses[*index].action)
     }
 
     /// Actions that were started and have no result yet, in graph order.
@@ -305,35 +302,28 @@ impl Walker {
         match self.states[*self.position.get(&id)?] {
             State::Done => Some(Outcome::Done),
             State::Failed => Some(Outcome::Failed),
-            State::Waiting | State::InFlight => None,
+            State::Waiting | State::InFlight | State::Skipped => None,
         }
     }
 
     /// Actions that have neither started nor finished, in graph order.
     pub fn waiting(&self) -> impl Iterator<Item = &Action> {
         (self.graph.synapses.iter().zip(&self.states))
-            .filter(|(_, state)| **state == State::Waiting)
+            .filter(|(_, state)| matches!(state, State::Waiting | State::Skipped))
             .map(|(synapse, _)| &synapse.action)
     }
 
     /// Where the walk stands.
     pub fn progress(&self) -> Progress {
-        let mut ready = self.ready.iter().chain(self.later.iter().flatten());
-        let mut startable = || ready.any(|index| self.outranks_abort(*index));
-        if !self.in_flight.is_empty() || startable() || self.outside > 0 && self.abort_priority == 0 {
+        if !self.in_flight.is_empty() || !self.ready.is_empty() || self.low_priority_waits() {
             Progress::Active
-        } else if self.abort_priority > 0 || self.states.contains(&State::Failed) {
+        } else if self.states.iter().any(|state| matches!(state, State::Failed | State::Skipped)) {
             Progress::Aborted
         } else if self.states.contains(&State::Waiting) {
             Progress::Stuck
         } else {
             Progress::Complete
         }
-    }
-
-    fn outranks_abort(&self, index: usize) -> bool {
-        let synapse = &self.graph.synapses[index];
-        synapse.action.is_pseudo() || synapse.priority >= self.abort_priority
     }
 
     /// By all limits but that of its node's operations.
@@ -344,11 +334,11 @@ impl Walker {
         }
         let fences = &*action.operation == "stonith";
         let batch = if fences { limits.fencing_batch } else { limits.batch };
-        self.outranks_abort(index)
-            && batch.is_none_or(|limit| self.in_flight.len() < limit)
-            && limits.migrations.is_none_or(|limit| {
-                migration_ends(action).all(|node| self.migrations.get(node).copied().unwrap_or(0) < limit)
-            })
+        let is_below_limit = |node: &Name| {
+            let running = self.migrations.get(node).copied().unwrap_or(0);
+            (limits.migrations)(action, node).is_none_or(|limit| running < limit)
+        };
+        batch.is_none_or(|limit| self.in_flight.len() < limit) && action.migration_ends().all(is_below_limit)
     }
 
     fn take_off(&mut self, index: usize) {
@@ -357,27 +347,32 @@ impl Walker {
         self.count(index, |count| count + 1);
     }
 
-    fn settle(&mut self, index: usize, outcome: Outcome) {
+    fn close(&mut self, index: usize, state: State) {
         if self.in_flight.remove(&index) {
             self.count(index, |count: usize| count.saturating_sub(1));
         }
         self.unready(index);
-        self.states[index] = if outcome == Outcome::Done { State::Done } else { State::Failed };
+        self.states[index] = state;
+        self.closed.push(self.graph.synapses[index].action.id);
+    }
+
+    fn settle(&mut self, index: usize, outcome: Outcome) {
+        self.close(index, if outcome == Outcome::Done { State::Done } else { State::Failed });
         for position in 0..self.followers[index].len() {
             self.confirm(self.followers[index][position], outcome);
         }
     }
 
     fn confirm(&mut self, follower: usize, outcome: Outcome) {
-        self.unconfirmed[follower] = self.unconfirmed[follower].saturating_sub(1);
-        if outcome == Outcome::Failed && self.graph.synapses[follower].priority < INFINITY {
-            self.held_back[follower] = true;
+        if self.states[follower] != State::Waiting {
+            return;
         }
-        let ready = self.unconfirmed[follower] == 0 && !self.held_back[follower];
-        if ready && self.states[follower] == State::Waiting {
+        let synapse = &self.graph.synapses[follower];
+        self.unconfirmed[follower] = self.unconfirmed[follower].saturating_sub(1);
+        if outcome == Outcome::Failed && synapse.priority < INFINITY {
+            self.skip(synapse.action.id);
+        } else if self.unconfirmed[follower] == 0 {
             self.make_ready(follower);
-        } else {
-            self.unready(follower);
         }
     }
 
@@ -407,7 +402,7 @@ impl Walker {
         if let Some(node) = self.traits[index].executor {
             self.executors[node].load = change(self.executors[node].load);
         }
-        for node in migration_ends(action) {
+        for node in action.migration_ends() {
             let count = self.migrations.entry(node.clone()).or_default();
             *count = change(*count);
         }
@@ -418,15 +413,6 @@ impl Walker {
 fn executor(action: &Action) -> Option<&Name> {
     let counts = action.kind == Kind::Resource && &*action.operation != "delete";
     counts.then(|| action.head.executor().map(|node| &node.name)).flatten()
-}
-
-/// The nodes whose migration limit the action counts for.
-fn migration_ends(action: &Action) -> impl Iterator<Item = &Name> {
-    let migrates = matches!(&*action.operation, "migrate_to" | "migrate_from");
-    ["migrate_source", "migrate_target"]
-        .into_iter()
-        .filter(move |_| migrates)
-        .filter_map(|end| action.meta(end))
 }
 
 #[cfg(test)]
@@ -501,9 +487,25 @@ mod tests {
         ]);
         assert_eq!(ids(&mut walker, &Limits::none()), [1]);
         walker.finish(1, Outcome::Failed);
-        walker.abort(INFINITY);
         assert_eq!(ids(&mut walker, &Limits::none()), [3]);
         assert_eq!(walker.progress(), Progress::Aborted);
+    }
+
+    #[test]
+    fn a_skipped_action_takes_even_final_notifications_with_it() {
+        let r = Kind::Resource;
+        let mut walker = walk(vec![
+            synapse(1, r, 0, &[]),
+            synapse(2, r, 0, &[1]),
+            synapse(3, r, INFINITY, &[2]),
+            synapse(4, r, INFINITY, &[1]),
+        ]);
+        assert_eq!(ids(&mut walker, &Limits::none()), [1]);
+        walker.skip(2);
+        assert_eq!([1, 2, 3, 4].map(|id| walker.is_open(id)), [true, false, false, true]);
+        walker.finish(1, Outcome::Done);
+        assert_eq!(walker.take_closed(), [2, 3, 1]);
+        assert_eq!(ids(&mut walker, &Limits::none()), [4]);
     }
 
     /// Rule 3.52.7.
@@ -525,7 +527,7 @@ mod tests {
             one.action.attributes = vec![pair("migrate_source", from), pair("migrate_target", to)];
             one
         };
-        let limits = Limits { migrations: Some(1), ..Limits::none() };
+        let limits = Limits { migrations: &|_, _| Some(1), ..Limits::none() };
         let mut walker = walk(vec![
             migration(1, "n1", "n2"),
             migration(2, "n3", "n2"),

@@ -18,7 +18,16 @@ pub struct Status {
     pub tickets: Vec<TicketState>,
     /// True if the document had a `status` section at all.
     pub present: bool,
+    /// [`DEFERRED_RESOURCES`].
+    pub deferred_resources: Option<Text>,
+    /// [`DEFERRED_SHUTDOWNS`].
+    pub deferred_shutdowns: Option<Text>,
 }
+
+/// Attributes of `status` that only the saved input of a plan has: the resources and the nodes, separated by spaces, whose
+/// actions or shutdown the DC left to a later transition.
+pub const DEFERRED_RESOURCES: &str = "deferred-resources";
+pub const DEFERRED_SHUTDOWNS: &str = "deferred-shutdowns";
 
 impl Status {
     /// What is known of the node with this id.
@@ -39,6 +48,8 @@ pub struct NodeState {
     pub member_since: Option<Timestamp>,
     /// [`REPROBE`].
     pub reprobe: Option<Text>,
+    /// [`ALREADY_FENCED`].
+    pub is_already_fenced: bool,
     /// `crmd`.
     pub peer: PeerState,
     pub join: Option<Text>,
@@ -64,6 +75,10 @@ pub const MEMBER_SINCE: &str = "member_since";
 /// An attribute of `node_state` that only the input of a plan has: the resources, separated by spaces, that the interlock needs
 /// probed on that node.
 pub const REPROBE: &str = "reprobe";
+
+/// An attribute of `node_state` that only the input of a plan has: the node has been fenced, and its history shows the clone
+/// instances whose loss the others have not been notified of.
+pub const ALREADY_FENCED: &str = "already-fenced";
 
 impl NodeState {
     /// The membership with its time, whichever attribute holds that.
@@ -124,9 +139,6 @@ impl PeerState {
     }
 }
 
-/// The attribute behind [`ResourceHistory::is_stopping`].
-pub const STOPPING: &str = "stop-pending";
-
 /// An `lrm_resource`.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ResourceHistory {
@@ -137,9 +149,6 @@ pub struct ResourceHistory {
     pub container: Option<Text>,
     /// Nonzero `shutdown-lock`.
     pub shutdown_lock: Option<Timestamp>,
-    /// A stop is under way there: whoever plans has to reckon with the resource until that has ended. Only the input of a
-    /// plan has this attribute ([`STOPPING`]).
-    pub is_stopping: bool,
     /// Other XML attributes in document order.
     pub other_attributes: Vec<(Text, Text)>,
     /// `lrm_rsc_op` elements in document order.

@@ -9,7 +9,12 @@ use xml::Element;
 impl<'a> Reader<'a> {
     /// Everything below `status`; histories only of the nodes whose ids `has_history` accepts.
     pub(crate) fn status(&mut self, section: Element<'a>, has_history: &dyn Fn(&str) -> bool) -> Status {
-        let mut status = Status { present: true, ..Status::default() };
+        let mut status = Status {
+            present: true,
+            deferred_resources: self.attr(section, DEFERRED_RESOURCES),
+            deferred_shutdowns: self.attr(section, DEFERRED_SHUTDOWNS),
+            ..Status::default()
+        };
         for element in section.children() {
             match element.name() {
                 "node_state" => status.nodes.extend(self.node_state(element, has_history)),
@@ -33,6 +38,7 @@ impl<'a> Reader<'a> {
             uname: self.attr(element, "uname"),
             member: member_state(element.attr("in_ccm")),
             reprobe: self.attr(element, super::REPROBE),
+            is_already_fenced: is_true(element.attr(ALREADY_FENCED)),
             member_since: (element.attr(super::MEMBER_SINCE).and_then(parse_integer))
                 .filter(|time| *time > 1 && element.attr("in_ccm") == Some("true")),
             peer: peer_state(element.attr("crmd")),
@@ -67,7 +73,6 @@ impl<'a> Reader<'a> {
             agent_type: None,
             container: None,
             shutdown_lock: None,
-            is_stopping: false,
             other_attributes: Vec::new(),
             entries: self.history_entries(element),
             line: element.line(),
@@ -79,7 +84,6 @@ impl<'a> Reader<'a> {
                 "provider" => history.provider = Some(self.text(value)),
                 "type" => history.agent_type = Some(self.text(value)),
                 "container" => history.container = Some(self.text(value)),
-                super::STOPPING => history.is_stopping = is_true(Some(value)),
                 "shutdown-lock" => history.shutdown_lock = parse_integer(value).filter(|time| *time != 0),
                 _ => history.other_attributes.push((self.text(name), self.text(value))),
             }

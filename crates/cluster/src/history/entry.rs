@@ -52,6 +52,19 @@ impl Entry {
         reload.unwrap_or_else(|| self.operation.clone())
     }
 
+    /// The action for people: `start`, `probe`, `pre-promote notification`.
+    #[must_use]
+    pub fn description(&self) -> String {
+        let notification = self.key.as_str().strip_suffix("_0").and_then(|key| key.rsplit_once("_notify_"));
+        match notification.filter(|_| self.operation == Op::Notify) {
+            Some((first, action)) => {
+                format!("{}-{action} notification", first.rsplit('_').next().unwrap_or(first))
+            }
+            None if self.is_probe() => "probe".to_owned(),
+            None => self.action().to_string(),
+        }
+    }
+
     /// Whether the operation does something to the resource.
     #[must_use]
     pub fn changes_state(&self) -> bool {

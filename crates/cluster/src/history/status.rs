@@ -173,7 +173,6 @@ impl ResourceHistory {
             agent_type: Some(self.agent.agent_type.as_str().into()),
             container: self.container.as_deref().map(Into::into),
             shutdown_lock: self.shutdown_lock.filter(|lock| *lock != 0),
-            is_stopping: false,
             other_attributes: self.watched.iter().map(|it| (WATCHED.into(), it.as_str().into())).collect(),
             entries: self.entries.iter().map(|(slot, entry)| entry.typed(slot)).collect(),
             line: 0,

@@ -3,12 +3,15 @@
 use cib::mask::{is_masked, sounds_secret, stands_for};
 
 use super::commands::refused;
+use super::coordinator::Coordinator;
 use super::joining::{modify_scope, set_property};
 use super::{MOST_WAITING, Node, incompatible, members::Member};
 use crate::event::{Asker, EventKind};
+use crate::history::{InFlight, InFlightKey};
 use crate::interface::{Outbox, Output};
 use crate::membership::NodeId;
 use crate::message::{Asked, Body, Forget};
+use crate::request::PendingOperation;
 use crate::request::{
     AttributeAction, AttributeUpdate, AttributeValue, CibChange, Client, Edit, NodeStatus, PeerStatus,
     Refusal, RefusalCode, Reply, Request, RequestId,
@@ -321,6 +324,12 @@ impl Node {
         problems.extend(self.cib_file.problem().map(str::to_owned));
         problems.extend(self.write_problems_of_peers());
         problems.extend(self.members.ids().filter_map(|id| self.refutation(id)));
+        let pending = |(key, operation): (&InFlightKey, &InFlight)| PendingOperation {
+            resource: key.resource.clone(),
+            node: self.name_of_any(&key.node),
+            action: operation.entry.description(),
+            readers: self.writers.all().get(cib::base_name(&key.resource)).cloned().unwrap_or_default(),
+        };
         NodeStatus {
             id: self.config.id,
             name: self.config.name.to_string(),
@@ -330,7 +339,8 @@ impl Node {
             feature_set: crate::join::FEATURE_SET.to_owned(),
             cib_version: self.replica.version().to_string(),
             peers: peers.collect(),
-            transition: self.transition_status(),
+            transition: self.dc.as_ref().filter(|_| self.is_joined()).and_then(Coordinator::status),
+            pending: self.history.busy_operations().map(pending).collect(),
             settled: self.idle.is_idle(),
             fencing: self.fencing.records().to_vec(),
             failover: self.failover_status(),

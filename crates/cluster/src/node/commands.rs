@@ -12,6 +12,8 @@
 //! The last result of a connection resource says who holds the connection ([`crate::history::History::executor_of`]); that
 //! member presents the remote node's history in join rounds, and if there is none the CIB's status does.
 
+use std::collections::BTreeSet;
+
 use cib::live::HistoryChange;
 use cib::status::NodeState;
 use xml::Document;
@@ -22,7 +24,6 @@ use super::joining::{SHUTDOWN, delete, modify_status};
 use super::members::{Member, Members};
 use super::pretended::Pretended;
 use super::trigger::Trigger;
-use crate::NodeName;
 use crate::alerts::Occasion;
 use crate::attributes::{AttributeChange, Updated};
 use crate::changes::Made;
@@ -39,6 +40,7 @@ use crate::replica::{Version, node_state_path};
 use crate::request::{
     AttributeAction, AttributeUpdate, CibChange, Client, Edit, Phase, Refusal, RefusalCode, Reply,
 };
+use crate::{NodeName, Scope};
 
 /// The protocol level from which members keep the attributes of unknown nodes, in memory only (rule 4.27.2).
 const UNKNOWN_NODES_LEVEL: u16 = 3;
@@ -73,8 +75,12 @@ impl Node {
             }
             Body::Results(results) => results.into_iter().for_each(|result| self.on_result(result, out)),
             Body::Cancelled { key } => {
-                self.plan_after_late_cancel(&key);
-                self.on_cancelled(&key);
+                let history = self.history.resource(&key.node, &key.resource);
+                let was_recorded = history.is_some_and(|it| it.entries.contains_key(key.key.as_str()));
+                // an earlier DC or an earlier round may have cancelled a monitor that a plan counts on
+                if !self.on_cancelled(&key) && was_recorded {
+                    self.trigger(Trigger::MonitorCancelled { resource: key.resource }, None);
+                }
             }
             Body::Forget { what, at } => self.on_forget(from, &what, at, out),
             Body::ClearFailures { node, resource, operation, interval } => {
@@ -268,6 +274,9 @@ impl Node {
 
     fn after_update(&mut self, updated: Updated, asker: Option<&Asker>, out: &mut Outbox) {
         for change in updated.changes {
+            if let Some(sender) = asker.and_then(|asker| self.member_id(&asker.origin)) {
+                self.note_writers(&change.name, sender, updated.write.contains(&change.name));
+            }
             let what =
                 Trigger::AttributeChanged { name: change.name.clone(), node: change.node.as_str().into() };
             let matters = self.may_matter(&change.name);
@@ -279,6 +288,25 @@ impl Node {
             }
         }
         self.flush_attributes(&updated.write, out);
+    }
+
+    /// A client on `sender` has changed an attribute. As in Pacemaker, writing it to the CIB aborts the writer's transition.
+    fn note_writers(&mut self, attribute: &str, sender: NodeId, is_written: bool) {
+        if self.replica.owner_of(attribute).is_some()
+            || self.attributes.table().is_private(attribute) == Some(true)
+        {
+            return;
+        }
+        let pending = self.history.busy_operations().filter(|(_, operation)| operation.executor == sender);
+        let writers: BTreeSet<String> =
+            pending.map(|(key, _)| cib::base_name(&key.resource).to_owned()).collect();
+        let readers = self.replica.readers_of(attribute);
+        if readers != Scope::NONE {
+            writers.iter().for_each(|writer| self.writers.add(writer, &readers));
+        }
+        if is_written {
+            self.abort(&Scope::Resources(writers));
+        }
     }
 
     /// The updates an expression stands for (rule 4.27.1).
@@ -346,6 +374,9 @@ impl Node {
         if names.iter().any(|name| self.may_matter(name)) {
             self.write_status(&changes);
             self.trigger(Trigger::AttributesWritten, None);
+            if let Some(dc) = &mut self.dc {
+                names.iter().for_each(|name| dc.abort(&self.replica.readers_of(name)));
+            }
         } else {
             // a cluster at rest stays so: there is nothing to be done about it
             let was_idle = self.idle.is_idle();
@@ -373,15 +404,17 @@ impl Node {
                 summary: plan.summary.clone(),
             };
             let event = self.event(kind, Some(plan.because.join("; ")), causes, out);
-            self.journal.planned(event);
+            self.journal.planned(plan.transition, event);
             self.review_proofs(out);
         }
+        let actions = Vec::from_iter(work.iter().map(|item| item.action));
         if self.level() >= 2 {
             // its executor was fenced while this message was on its way; that has triggered a new plan
             work.retain(|item| self.members.contains(item.executor));
         }
         // rule 4.15.3: before any agent is started
         self.note_pending(plan, &work);
+        self.as_dc(|dc, context| dc.delivered(plan.transition, &actions, context));
         for item in work {
             self.journal_start(plan.transition, &item, out);
             if matches!(item.task, Task::Shutdown) {
@@ -435,6 +468,8 @@ impl Node {
                 // the CIB is all that tells of a start on a remote node once its connection is lost
                 recorded: order.records_pending() || is_remote_change,
                 anonymous: order.anonymous,
+                timeout: order.timeout,
+                start_delay: order.start_delay,
             };
             let (node, resource) = (key.node.clone(), key.resource.clone());
             let recorded = operation.recorded;
@@ -481,7 +516,7 @@ impl Node {
             matches!(&item.task, Task::Run(order) if order.operation == Op::Monitor && order.interval == 0);
         let kind =
             EventKind::ActionStarted { transition, action: item.action, operation, resource, node, probe };
-        let event = self.event(kind, item.reason.clone(), self.journal.plan(), out);
+        let event = self.event(kind, item.reason.clone(), self.journal.plan_of(transition), out);
         if let Task::Run(order) = &item.task {
             self.journal.operation_started(in_flight_key(&item.node, order), event);
         }
@@ -564,7 +599,7 @@ impl Node {
         self.on_result_as_dc(&key, &result, was_in_flight, known, event, out);
         if result.entry.operation == Op::Stop && matches!(&*result.agent.agent_type, "podman" | "docker") {
             // a bundle's connection loses its address with the container, so the next plan clears its failures
-            self.trigger(Trigger::ContainerStopped, Some(event));
+            self.trigger(Trigger::ContainerStopped { resource: result.resource }, Some(event));
         }
     }
 
@@ -647,7 +682,8 @@ impl Node {
         self.event(kind, result.alarm.as_ref().map(|alarm| alarm.cause.clone()), causes, out)
     }
 
-    pub(super) fn on_cancelled(&mut self, key: &InFlightKey) {
+    /// Returns whether a transition of this node was waiting for it.
+    pub(super) fn on_cancelled(&mut self, key: &InFlightKey) -> bool {
         self.history.in_flight.remove(key);
         if let Some(history) =
             self.history.nodes.get_mut(&key.node).and_then(|all| all.get_mut(&key.resource))
@@ -655,7 +691,7 @@ impl Node {
             history.entries.remove(key.key.as_str());
             self.show_history(&key.node, &key.resource);
         }
-        self.on_cancelled_as_dc(key);
+        self.dc.as_mut().is_some_and(|dc| dc.on_cancelled(key))
     }
 
     fn on_clear_failures(
@@ -688,7 +724,6 @@ impl Node {
             }
         }
         self.trigger(Trigger::FailuresCleared { resource: resource.to_owned(), node: node.into() }, None);
-        self.on_failures_cleared_as_dc(node, resource);
     }
 
     /// What goes on failing here, or on a remote node, is told again.
@@ -796,7 +831,7 @@ impl Node {
         let is_current = own == (version, digest);
         if let Some(dc) = self.dc.as_mut().filter(|_| from == self.config.id) {
             let others = self.members.ids().filter(|id| *id != from).count();
-            dc.compare(own.clone(), if is_current { 0 } else { others });
+            dc.idle_work().compare(own.clone(), if is_current { 0 } else { others });
         }
         if is_current {
             if !self.idle.is_idle() {
@@ -813,13 +848,14 @@ impl Node {
     /// There is nothing more to do for now: answers the clients that wait for that.
     pub(super) fn on_idle(&mut self, out: &mut Outbox) {
         self.interlock.clear_refusals();
+        self.lost_instances.retain(|_, _| false);
         for id in self.idle.set() {
             self.reply(id, Reply::Done, out);
         }
     }
 
     fn on_differs(&mut self, from: NodeId, version: Version, digest: Option<String>, out: &mut Outbox) {
-        if self.dc.as_mut().is_some_and(|dc| dc.differs(&(version, digest))) {
+        if self.dc.as_mut().is_some_and(|dc| dc.idle_work().differs(&(version, digest))) {
             let reason = format!("the CIB of {} differs from the DC's", self.name_of(from));
             self.send(Body::Rejoin { reason }, out);
         }

@@ -124,7 +124,11 @@ impl Node {
         let members: Option<Vec<Vec<String>>> =
             all.iter().map(|what| what.resource.as_deref().map(|id| self.replica.executor_ids(id))).collect();
         self.repeats.forget(members.as_ref().map(|ids| ids.iter().flatten().map(String::as_str).collect()));
-        all.iter().for_each(|what| self.on_forgotten_as_dc(from, what));
+        let Some(dc) = self.dc.as_mut().filter(|_| from == self.config.id) else { return };
+        let planned = all.iter().filter(|what| !what.by_administrator);
+        for (resource, node) in planned.filter_map(|what| what.resource.as_ref().zip(what.node.as_ref())) {
+            dc.on_forgotten(resource, node);
+        }
     }
 
     /// Forgets histories and failure counts but in the status. `known`: what there was. `forgotten`: node and

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Node;
 use super::commands::id_in_status;
-use super::coordination::Dc;
+use super::coordinator::Coordinator;
 use super::legacy::Doubts;
 use super::members::Members;
 use cib::options::NoQuorumPolicy;
@@ -20,7 +20,7 @@ use crate::changes::Changes;
 use crate::config::StartState;
 use crate::event::{EventKind, Severity};
 use crate::fencing::UNFENCING_ATTRIBUTES;
-use crate::history::{History, ResourceHistory};
+use crate::history::ResourceHistory;
 use crate::interface::{Outbox, Output};
 use crate::join::{Decision, Hello, dc_version, known_ends, last_quorum_round};
 use crate::membership::{AnyNode, NodeId, View};
@@ -150,7 +150,6 @@ impl Node {
     fn enter_round(&mut self, number: u32, out: &mut Outbox) {
         let now = self.now.monotonic;
         self.phase = Phase::Joining;
-        self.dc = None;
         self.fencing.begin_round();
         self.departures.begin_round(&mut self.history);
         self.idle.clear();
@@ -343,6 +342,9 @@ impl Node {
             self.drop_stale_status(out);
         }
         self.take_history(&decision, &hellos);
+        self.lost_instances.retain(|node, _| !decision.members.contains(&node));
+        self.dc = self.is_dc().then(|| self.dc.take().unwrap_or_default());
+        self.as_dc(Coordinator::after_round);
         self.take_attributes(&decision, dc, &hellos);
         self.take_fencing(&decision, dc, &hellos, out);
         let changes = self.join_changes(&decision, dc, &hellos);
@@ -400,11 +402,20 @@ impl Node {
 
     fn take_history(&mut self, decision: &Decision, hellos: &BTreeMap<NodeId, Hello>) {
         let locked = self.locked_resources(decision, hellos);
-        self.history = History::default();
+        let known = std::mem::take(&mut self.history).in_flight;
         for hello in decision.members.iter().filter_map(|id| hellos.get(id)) {
             self.history.nodes.extend(hello.history.nodes.clone());
             self.history.in_flight.extend(hello.history.in_flight.clone());
             self.history.migrations.extend(hello.history.migrations.clone());
+        }
+        // older members do not tell timeouts and start delays
+        for (key, operation) in &mut self.history.in_flight {
+            if let Some(own) =
+                known.get(key).filter(|own| own.entry.transition_key == operation.entry.transition_key)
+            {
+                operation.timeout = operation.timeout.max(own.timeout);
+                operation.start_delay = operation.start_delay.max(own.start_delay);
+            }
         }
         let in_flight = &self.history.in_flight;
         self.journal.keep_operations(|key| in_flight.contains_key(key));
@@ -649,7 +660,7 @@ impl Node {
         if self.is_dc() {
             self.report_older_releases(out);
             let hold = self.planning_hold();
-            self.dc = Some(Dc::new(hold));
+            self.as_dc(|dc, _| dc.begin_term(hold));
             self.doubts = Doubts::default();
             self.trigger(Trigger::MembershipChanged, None);
             if self.round.is_outdated() {

@@ -17,8 +17,8 @@ pub(super) struct Journal {
     /// The event that stands for the hand-out of each operation under way.
     #[serde(with = "crate::text::pairs")]
     starts: BTreeMap<InFlightKey, EventId>,
-    /// The event of the current plan.
-    plan: Option<EventId>,
+    /// The latest transitions with their events, oldest first.
+    plans: VecDeque<(u64, EventId)>,
     view: Option<EventId>,
     /// What lately happened that may be a reason to plan, with its event, oldest first.
     reasons: VecDeque<(String, EventId)>,
@@ -50,13 +50,21 @@ impl Journal {
         self.last
     }
 
-    pub fn planned(&mut self, event: EventId) {
-        self.plan = Some(event);
+    pub fn planned(&mut self, transition: u64, event: EventId) {
+        self.plans.push_back((transition, event));
+        if self.plans.len() > MOST_REASONS {
+            self.plans.pop_front();
+        }
     }
 
-    /// The event of the current plan, as the cause of what it does.
+    /// The event of a transition, as the cause of what it does.
+    pub fn plan_of(&self, transition: u64) -> Vec<EventId> {
+        Vec::from_iter(self.plans.iter().rev().find(|(id, _)| *id == transition).map(|(_, event)| *event))
+    }
+
+    /// The same for the newest transition.
     pub fn plan(&self) -> Vec<EventId> {
-        Vec::from_iter(self.plan)
+        Vec::from_iter(self.plans.back().map(|(_, event)| *event))
     }
 
     pub fn view_changed(&mut self, event: EventId) {
@@ -76,6 +84,12 @@ impl Journal {
         }
     }
 
+    /// The same for a reason of which only the latest event counts.
+    pub fn replace_reason(&mut self, what: &Trigger, event: EventId) {
+        self.take_reasons(&[what.to_string()]);
+        self.note_reason(what, event);
+    }
+
     /// The events behind the reasons of a plan, oldest first.
     pub fn take_reasons(&mut self, because: &[String]) -> Vec<EventId> {
         let mut causes = Vec::new();
@@ -91,7 +105,7 @@ impl Journal {
 
     pub fn check(&self) {
         assert!(self.reasons.len() <= MOST_REASONS, "reasons are forgotten in time");
-        let known = self.starts.values().chain(&self.plan).chain(&self.view);
+        let known = self.starts.values().chain(self.plans.iter().map(|(_, event)| event)).chain(&self.view);
         assert!(known.max().is_none_or(|event| event.0 <= self.last), "causes have happened");
     }
 }

@@ -6,6 +6,7 @@ mod cib_file;
 mod clients;
 mod commands;
 mod coordination;
+mod coordinator;
 mod fenced_hosts;
 mod fences;
 mod forgetting;
@@ -21,21 +22,19 @@ mod journal;
 mod leaving;
 mod legacy;
 mod losses;
+mod lost_instances;
 mod members;
 mod migrating;
-mod notifying;
 mod outgoing;
-mod pending;
 mod pretended;
 mod quorum;
 mod remotes;
 mod repeats;
 mod round;
-mod runner;
-mod steps;
 mod tools;
 mod trigger;
 mod watching;
+mod writers;
 
 use std::borrow::Cow;
 
@@ -58,7 +57,7 @@ use crate::state_form::StateForm;
 use crate::time::Now;
 use attributes::NodeAttributes;
 use cib_file::CibFile;
-use coordination::Dc;
+use coordinator::Coordinator;
 use fenced_hosts::FencedHosts;
 use fences::Fencing;
 use hearing::Hearing;
@@ -70,6 +69,7 @@ use journal::Journal;
 use leaving::Leaving;
 use legacy::{Departures, Doubts};
 use losses::Losses;
+use lost_instances::LostInstances;
 use members::Members;
 use outgoing::{BATCH_DELAY, Outgoing};
 use quorum::Quorum;
@@ -78,6 +78,7 @@ use repeats::Repeats;
 use round::Round;
 use serde::{Deserialize, Serialize};
 use tools::Tools;
+use writers::Writers;
 
 /// Most commands that may wait while a join round is under way; further client requests are refused.
 const MOST_WAITING: usize = 1024;
@@ -132,7 +133,10 @@ pub struct Node {
     load: HostLoad,
     alerts: Alerts,
 
-    dc: Option<Dc>,
+    /// During a join round it waits to see whether this node stays the DC.
+    dc: Option<Coordinator>,
+    writers: Writers,
+    lost_instances: LostInstances,
     /// Number of the last transition.
     last_transition: u64,
     repeats: Repeats,
@@ -185,6 +189,8 @@ impl Node {
             load: HostLoad::default(),
             alerts: Alerts::default(),
             dc: None,
+            writers: Writers::default(),
+            lost_instances: LostInstances::default(),
             last_transition: 0,
             repeats: Repeats::default(),
             idle: Idle::default(),
@@ -266,7 +272,7 @@ impl Node {
         self.journal.check();
         self.history.check();
         if let Some(dc) = &self.dc {
-            assert!(is_joined && self.is_dc(), "only the DC plans, and never during a join round");
+            assert!(is_joining || self.is_dc(), "only the DC plans");
             dc.check();
         }
         let own = self.history.in_flight.values().all(|one| self.members.contains(one.executor));
@@ -316,6 +322,7 @@ impl Node {
         if self.phase == Phase::Ended {
             return None;
         }
+        let dc = self.dc.as_ref().filter(|_| self.is_joined());
         [
             self.round.next_deadline(),
             self.fenced_hosts.next_deadline(),
@@ -327,9 +334,9 @@ impl Node {
             self.hearing.next_deadline(),
             self.remotes.next_deadline(),
             self.fencing.next_deadline(self.may_fence()),
-            self.dc.as_ref().and_then(Dc::next_deadline),
+            dc.and_then(Coordinator::next_deadline),
             // the DC has them written
-            self.attributes.next_deadline().filter(|_| self.dc.is_some()),
+            self.attributes.next_deadline().filter(|_| dc.is_some()),
         ]
         .into_iter()
         .flatten()
@@ -368,7 +375,7 @@ impl Node {
 
     /// Whether it is the DC and has a plan that is not finished.
     pub(crate) fn is_running_plan(&self) -> bool {
-        self.dc.as_ref().is_some_and(Dc::is_running_plan)
+        self.dc.as_ref().is_some_and(Coordinator::is_running_plan)
     }
 
     pub(crate) fn event_count(&self) -> u64 {

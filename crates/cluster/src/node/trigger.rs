@@ -4,19 +4,23 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{NodeName, Op};
+use crate::{NodeName, Op, Scope};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Trigger {
-    /// Each plan that ends well is followed by another (rule 4.33.5).
+    /// Each set that finishes is followed by another plan (rule 4.33.5).
     Sequel,
     MembershipChanged,
     ConfigurationChanged,
     CibChanged,
     AttributesWritten,
-    ContainerStopped,
+    ContainerStopped {
+        resource: String,
+    },
     Recheck,
-    MonitorCancelled,
+    MonitorCancelled {
+        resource: String,
+    },
     ActionTimedOut,
     QuorumGained,
     QuorumLost,
@@ -69,6 +73,37 @@ pub(super) enum Trigger {
     },
 }
 
+impl Trigger {
+    /// The one resource that it concerns, without an instance number. A remote node stands for its connection.
+    pub fn resource(&self) -> Option<&str> {
+        match self {
+            Trigger::ContainerStopped { resource }
+            | Trigger::MonitorCancelled { resource }
+            | Trigger::FailuresCleared { resource, .. }
+            | Trigger::MayHaveMigrated { resource }
+            | Trigger::ProofObtained { resource }
+            | Trigger::FoundRunning { resource, .. }
+            | Trigger::OperationFailed { resource, .. }
+            | Trigger::ResultChanged { resource, .. } => Some(cib::base_name(resource)),
+            Trigger::Connected(node) | Trigger::Disconnected(node) | Trigger::AttributesLost(node) => {
+                Some(node)
+            }
+            Trigger::AttributeChanged { name, .. } => scheduler::resource_of_attribute(name),
+            _ => None,
+        }
+    }
+
+    /// The resources whose transitions it aborts (rule 4.33.2).
+    pub fn scope(&self) -> Scope {
+        match self {
+            Trigger::Sequel | Trigger::Recheck => Scope::NONE,
+            // their senders know the resources
+            Trigger::AttributeChanged { .. } | Trigger::AttributesWritten | Trigger::Reprobe => Scope::NONE,
+            _ => self.resource().map_or(Scope::All, |resource| Scope::of([resource])),
+        }
+    }
+}
+
 /// The text in [`crate::message::PlanNotice::because`]. Members use it to link a plan to its events, so a rewording loses
 /// these links while a cluster runs two releases.
 impl fmt::Display for Trigger {
@@ -79,8 +114,8 @@ impl fmt::Display for Trigger {
             Trigger::ConfigurationChanged => f.write_str("the configuration changed"),
             Trigger::CibChanged => f.write_str("the CIB changed"),
             Trigger::AttributesWritten => f.write_str("node attributes were written"),
-            Trigger::ContainerStopped => f.write_str("a container was stopped"),
-            Trigger::MonitorCancelled => f.write_str("an earlier transition cancelled a monitor"),
+            Trigger::ContainerStopped { .. } => f.write_str("a container was stopped"),
+            Trigger::MonitorCancelled { .. } => f.write_str("an earlier transition cancelled a monitor"),
             Trigger::Recheck => f.write_str("the recheck timer expired"),
             Trigger::ActionTimedOut => f.write_str("an action timed out"),
             Trigger::QuorumGained => f.write_str("quorum was gained"),

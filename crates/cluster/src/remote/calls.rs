@@ -392,6 +392,7 @@ pub fn status(name: String, membership: &Document, history: Option<&Document>) -
         cib_version: ["admin_epoch", "epoch", "num_updates"].map(of_cib).join("."),
         peers,
         transition: None,
+        pending: Vec::new(),
         settled: false,
         fencing: history
             .and_then(content)

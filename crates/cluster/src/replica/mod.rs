@@ -5,6 +5,7 @@
 
 mod clients;
 mod names;
+mod readers;
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -59,6 +60,9 @@ pub struct Replica {
     /// Every value in the configuration.
     #[serde(skip)]
     words: OnceCell<BTreeSet<String>>,
+    /// By node attribute, the resources whose rules and constraints name it.
+    #[serde(skip)]
+    readers: OnceCell<std::collections::BTreeMap<String, crate::Scope>>,
 }
 
 #[derive(Clone, Debug)]
@@ -134,6 +138,7 @@ impl Replica {
             settings: OnceCell::new(),
             names: OnceCell::new(),
             words: OnceCell::new(),
+            readers: OnceCell::new(),
         }
     }
 
@@ -189,7 +194,7 @@ impl Replica {
 
     /// The whole document as the input of a plan made now. `now`: epoch seconds.
     #[must_use]
-    pub fn plan_input(&self, edits: &InputEdits, now: i64) -> PlanInput {
+    pub fn plan_input(&self, edits: &InputEdits, deferred: &scheduler::Deferred, now: i64) -> PlanInput {
         let mut document = self.shown().clone();
         document.write_histories_late(&edits.history_changes());
         let mut document = document.into_document();
@@ -198,12 +203,8 @@ impl Replica {
         if edits.no_quorum_panic() {
             document.set_attribute(root, "no-quorum-panic", "1");
         }
-        let states: Vec<_> =
-            document.child(root, "status").into_iter().flat_map(|it| document.children(it)).collect();
-        for state in states {
-            if let Some(resources) = document.element(state).attr("id").and_then(|id| edits.reprobe(id)) {
-                document.set_attribute(state, cib::status::REPROBE, &resources);
-            }
+        if let Some(section) = document.child(root, "status") {
+            edits.mark(&mut document, section, deferred);
         }
         document.set_attribute(root, "execution-date", &now.to_string());
         PlanInput(document)
@@ -447,6 +448,7 @@ impl Replica {
             self.settings = OnceCell::new();
             self.names = OnceCell::new();
             self.words = OnceCell::new();
+            self.readers = OnceCell::new();
         }
     }
 }
@@ -551,7 +553,16 @@ mod tests {
             News::Ordered => {
                 let digest = String::new();
                 let (executor, recorded) = (NodeId(1), !number.is_multiple_of(7));
-                let one = InFlight { executor, agent, entry, recorded, digest, anonymous: false };
+                let one = InFlight {
+                    executor,
+                    agent,
+                    entry,
+                    recorded,
+                    digest,
+                    anonymous: false,
+                    timeout: 0,
+                    start_delay: 0,
+                };
                 history.in_flight.insert(key, one);
             }
             News::Done { failed, reloadable } => {

@@ -68,6 +68,11 @@ impl Replica {
         self.names().primitives.contains(cib::base_name(name))
     }
 
+    /// Whether it is the id of a configured resource of any kind.
+    pub(super) fn is_resource(&self, id: &str) -> bool {
+        self.is_configured(id) || self.names().executor_ids.contains_key(id)
+    }
+
     fn names(&self) -> &Names {
         self.names.get_or_init(|| {
             let typed = self.configured();

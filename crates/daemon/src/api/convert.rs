@@ -149,7 +149,16 @@ pub(super) fn status(status: NodeStatus, frame: Frame) -> api::Status {
         problems: frame.problems.into_iter().chain(status.problems).collect(),
         refusals: status.refusals.iter().map(interlock_refusal).collect(),
         fencing_loops: status.fencing_loops.iter().map(fencing_loop).collect(),
+        pending: status.pending.into_iter().map(pending_action).collect(),
     }
+}
+
+fn pending_action(it: cluster::PendingOperation) -> api::PendingAction {
+    let readers = match it.readers {
+        cluster::Scope::Resources(names) => Vec::from_iter(names),
+        cluster::Scope::All => vec!["*".to_owned()],
+    };
+    api::PendingAction { resource: it.resource, node: it.node, action: it.action, readers }
 }
 
 fn interlock_refusal(report: &cluster::Unproven) -> api::InterlockRefusal {

@@ -136,6 +136,9 @@ pub(super) async fn status(caller: Caller) -> Answer<Json<Status>> {
         Reply::Status(status) => convert::status(*status, frame),
         other => return Err(unexpected(&other)),
     };
+    if !status.pending.is_empty() && super::rights::of(&caller).await?.is_some_and(|it| !it.reads_all()) {
+        status.pending.clear();
+    }
     if caller.client.restricted {
         for device in &mut status.registered {
             device.parameters.retain(|name, _| name.starts_with("pcmk_"));

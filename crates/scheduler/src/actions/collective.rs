@@ -3,7 +3,7 @@
 
 use super::{notify, primitive};
 use crate::model::book::pseudo_of_resource;
-use crate::model::{ActionId, Difference, Model, ResourceId, ResourceKind, Task};
+use crate::model::{ActionId, Model, ResourceId, ResourceKind, Task};
 use cib::value::Score;
 
 /// Creates the actions of `resource` and everything inside.
@@ -14,18 +14,6 @@ pub(super) fn create(model: &mut Model<'_>, resource: ResourceId) {
         ResourceKind::Clone(_) => create_clone(model, resource),
         ResourceKind::Bundle(_) => create_bundle(model, resource),
     }
-    // rule 3.8.7
-    if model.applies(Difference::PendingStart) && is_starting(model, resource) {
-        for action in model.resources[resource].actions.clone() {
-            let action = &mut model.actions[action];
-            action.force_graphed |= action.task == Task::Started;
-        }
-    }
-}
-
-fn is_starting(model: &Model<'_>, resource: ResourceId) -> bool {
-    let it = &model.resources[resource];
-    it.start_pending || it.children.iter().any(|child| is_starting(model, *child))
 }
 
 /// Rule 3.7.1.

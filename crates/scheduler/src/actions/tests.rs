@@ -287,11 +287,9 @@ fn removed_connections_are_nodes_for_the_others_up_to_a_bound() {
     );
 }
 
-/// Keys of what is planned. `is_stopping`: the first resource in the history of the first node is being stopped.
-fn planned_keys(text: &str, is_stopping: bool) -> Vec<String> {
+fn planned_keys(text: &str) -> Vec<String> {
     let document = xml::Document::parse(text).expect("the scenario is well-formed");
-    let (mut input, _) = cib::Cib::from_document(&document);
-    input.status.nodes[0].history[0].is_stopping = is_stopping;
+    let (input, _) = cib::Cib::from_document(&document);
     let options = PlanOptions { sanitized_input: true, ..PlanOptions::default() };
     let plan = plan(&input, cib::iso8601::Zone::UTC.at(NOW).into(), options);
     plan.graph.actions().map(|action| action.key.to_string()).collect()
@@ -308,23 +306,18 @@ fn a_connection_that_is_being_stopped_has_not_failed() {
     cluster.nodes[0].2 =
         format!("<lrm_resource id='r' class='ocf' provider='pacemaker' type='remote'>{entry}</lrm_resource>");
     let seen = "<node_state id='r' uname='r' remote_node='true' in_ccm='true'/></status>";
-    let planned = planned_keys(&cluster.document().replace("</status>", seen), true);
+    let planned = planned_keys(&cluster.document().replace("</status>", seen));
     assert!(planned.contains(&"r_stop_0".to_owned()), "{planned:?}");
     assert!(!planned.iter().any(|key| key.starts_with("stonith-")), "{planned:?}");
 }
 
-/// Rule 3.13.7: also if somebody removed it while it was being stopped.
+/// Rule 3.13.7.
 #[test]
 fn what_was_removed_is_forgotten_when_it_has_stopped() {
     let entry = done("r", "a", "start", 0, 2, 0, &digest_of(&[]));
     let cluster = Cluster::of(&["a"], DEVICE).with_history("a", "r", &entry);
-    for is_stopping in [false, true] {
-        let planned = planned_keys(&cluster.document(), is_stopping);
-        assert!(
-            ["r_stop_0", "r_delete_0"].iter().all(|key| planned.contains(&(*key).to_owned())),
-            "{planned:?}"
-        );
-    }
+    let planned = planned_keys(&cluster.document());
+    assert!(["r_stop_0", "r_delete_0"].iter().all(|key| planned.contains(&(*key).to_owned())), "{planned:?}");
 }
 
 #[test]

@@ -41,10 +41,6 @@ macro_rules! differences {
 }
 
 differences! {
-    /// A group, clone or bundle counts as running only after the pending starts in it (rule 3.8.7).
-    PendingStart = "pending-start",
-    /// A pending stop is part of every new plan.
-    PendingStop = "pending-stop",
     /// A promotion waits for the probes of its clone or bundle (rule 3.8.7).
     ProbeBeforePromotion = "probe-before-promotion",
     /// An action that waits for a collective's stop also waits for its members' probes (rule 3.8.7).

@@ -28,6 +28,8 @@ pub struct Node {
     pub discovery: Discovery,
     pub online: bool,
     pub unclean: bool,
+    /// It counts as unclean only so that clones are notified of their lost instances. Its fencing is a pseudo-action.
+    pub already_fenced: bool,
     pub pending: bool,
     pub standby: bool,
     /// In standby because of a failure with `on-fail=standby`.

@@ -61,7 +61,10 @@ struct Sequence {
 
 impl Sequence {
     fn add(&mut self, model: &mut Model<'_>, node: NodeId, action: ActionId, is_fencing: bool) {
-        if model.nodes[node].is_dc {
+        if model.nodes[node].already_fenced {
+            model.actions[action].pseudo = true;
+            model.actions[action].runnable = true;
+        } else if model.nodes[node].is_dc {
             self.dc = Some((action, is_fencing));
         } else if is_fencing {
             if let Some(&previous) = self.fencing.last().filter(|_| !model.options.concurrent_fencing) {

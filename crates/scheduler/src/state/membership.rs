@@ -52,7 +52,11 @@ fn unpack_cluster_node(model: &mut Model, node: NodeId, state: &NodeState) {
     it.seen = true;
     it.shutdown = shutdown;
     it.expected_up = !shutdown && is_word(state.expected.as_deref(), "member");
-    let online = if model.options.fencing_enabled {
+    it.already_fenced = state.is_already_fenced;
+    let online = if state.is_already_fenced {
+        fence_node(model, node, "peer was fenced", false);
+        false
+    } else if model.options.fencing_enabled {
         online_with_fencing(model, node, state)
     } else {
         online_without_fencing(model, node, state)

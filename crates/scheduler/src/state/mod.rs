@@ -284,6 +284,9 @@ const GUEST_DEPTH: u32 = 8;
 
 fn can_fence_within(model: &Model, node: NodeId, depth: u32) -> bool {
     let it = &model.nodes[node];
+    if it.already_fenced {
+        return true;
+    }
     if it.is_guest() {
         let hosts = running::guest_hosts(model, node);
         return hosts

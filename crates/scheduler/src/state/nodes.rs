@@ -57,6 +57,7 @@ pub(super) fn create(model: &mut Model, id: &str, name: &str, kind: NodeKind, sc
         discovery: Discovery::Always,
         online: false,
         unclean: kind == NodeKind::Cluster && startup_fencing,
+        already_fenced: false,
         pending: false,
         standby: false,
         standby_on_fail: false,

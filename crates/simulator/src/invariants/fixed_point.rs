@@ -38,7 +38,7 @@ pub fn is_at_fixed_point(world: &World) -> Result<(), String> {
     {
         return Ok(());
     }
-    Err(format!("the cluster is idle, and the scheduler wants: {}", planned.summary.join(", ")))
+    Err(format!("the cluster is idle, and the scheduler wants: {}", planned.summary().join(", ")))
 }
 
 /// Fencing that keeps failing is given up until the next recheck (rule 4.55.1); until then, so is what waits for it.

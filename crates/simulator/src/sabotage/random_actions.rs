@@ -80,7 +80,7 @@ impl Planner for RandomPlanner {
     fn plan(&mut self, cib: &Cib, now: DateTime) -> Planned {
         let mut planned = self.sound.plan(cib, now);
         // a planner is given no seed; what it is asked to plan makes runs differ
-        let bytes = planned.summary.iter().flat_map(|line| line.bytes());
+        let bytes = planned.summary().into_iter().flat_map(String::into_bytes);
         self.random =
             Random::new(bytes.fold(self.random.draw(), |sum, byte| sum.rotate_left(7) ^ u64::from(byte)));
         if self.spoiled == MOST_PLANS || self.random.chance(50) {

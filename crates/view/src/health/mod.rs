@@ -35,6 +35,8 @@ pub struct Health {
     pub wished: Vec<Finding>,
     /// Ordinary starts and promotions that have not finished.
     pub pending: Vec<Finding>,
+    /// By resource, the running action that it waits for.
+    pub waits: BTreeMap<String, why::Wait>,
     /// What keeps running services from failing over.
     pub failover_blocked: Vec<Finding>,
     /// Why it is unknown whether they could.
@@ -106,6 +108,7 @@ fn of_run(mut run: Run<'_>) -> Health {
         problems,
         wished,
         pending,
+        waits: why::waits::all(&run),
         failover_blocked: findings::of_failover(&services, |it| matches!(it, Readiness::Blocked(_))),
         failover_unknown: findings::of_failover(&services, |it| matches!(it, Readiness::Unknown(_))),
         services,

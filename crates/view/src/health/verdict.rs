@@ -102,7 +102,8 @@ impl Health {
                 )
             }
         };
-        crate::plain::plain(&line).into_owned()
+        let waits = abridged(self.waits.iter().map(|(name, wait)| format!("{name} for {wait}")), "; ");
+        crate::plain::plain(&(line + &clause(". Waiting: ", &waits))).into_owned()
     }
 
     fn problem_line(&self) -> String {

@@ -142,7 +142,7 @@ impl Course {
             let (cib, _) = Cib::from_document(&current);
             let plan = scheduler::plan(&cib, now, PlanOptions::default());
             // what paper cannot show as done is planned again and again
-            if series.has_done(&plan.graph) {
+            if plan.graph.actions().all(|it| series.has(it)) {
                 break;
             }
             if round == ROUNDS {
@@ -157,7 +157,7 @@ impl Course {
                 self.wait(Moment { measured: delay, at_most: delay });
             }
             let graph = Arc::new(plan.graph);
-            series.add(graph.clone());
+            series.add(graph.actions());
             self.note_reasons(&graph);
             self.carry_out(&mut current, graph, &plan.model, now, measured);
             drop_stale_digests(&mut current);

@@ -39,7 +39,9 @@ pub(super) fn run(
         let outcome = paper.perform(document, &action);
         walker.finish(action.id, outcome);
         if outcome == Outcome::Failed {
-            walker.abort(INFINITY);
+            let graph = walker.graph().clone();
+            let aborted = graph.synapses.iter().filter(|it| it.priority < INFINITY && !it.action.is_pseudo());
+            aborted.for_each(|it| walker.skip(it.action.id));
         }
     }
     events.append(&mut paper.events);

@@ -200,9 +200,6 @@ pub(super) fn record(
         "reload" | "reload-agent" if !result.failed() => "start",
         task => task,
     };
-    if task == "stop" {
-        document.remove_attribute(resource, cib::status::STOPPING);
-    }
     let key = operation_key(name, task, result);
     let last = format!("{name}_last_0");
     let mut ids = Vec::new();

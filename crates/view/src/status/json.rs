@@ -22,6 +22,7 @@ pub fn json(status: &Status, health: &Health) -> Value {
         "services": health.services.iter().map(service).collect::<Vec<Value>>(),
         "problems": problems,
         "wished": findings(&health.wished),
+        "waits": health.waits,
         "quorate": status.quorate,
         "dc": status.dc.as_ref().map(|dc| &dc.name),
         "nodes": status.nodes.iter().map(node).collect::<Vec<Value>>(),

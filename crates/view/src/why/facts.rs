@@ -28,6 +28,8 @@ pub struct Facts {
     pub complaints: Vec<Complaint>,
     /// Why the interlock refuses an operation, by resource.
     pub refusals: BTreeMap<String, String>,
+    /// The running actions. The CIB does not show notifications.
+    pub pending: Vec<cluster::PendingOperation>,
 }
 
 /// Whether quorum survives the loss of one more node.

@@ -20,6 +20,7 @@ mod remedy;
 pub(crate) mod run;
 pub(crate) mod search;
 mod text;
+pub(crate) mod waits;
 mod words;
 
 pub use advice::Risk;
@@ -35,6 +36,7 @@ pub use readiness::Readiness;
 pub use remedy::Remedy;
 pub use search::Shortfall;
 pub use text::{Style, lines, text};
+pub use waits::Wait;
 
 use cib::Cib;
 use cib::iso8601::Clock;
@@ -148,10 +150,12 @@ pub(crate) fn answer(run: &mut Run<'_>, id: &str, node: Option<&str>) -> Option<
     }
     let mut parts: Vec<ResourceWhy> =
         resources.into_iter().flat_map(|resource| run.parts(resource)).collect();
-    let mut tried = prospect::Tried::default();
+    let (mut tried, waits) = (prospect::Tried::default(), waits::all(run));
     for part in &mut parts {
         part.nodes.retain(|other| node.is_none_or(|node| node.eq_ignore_ascii_case(&other.name)));
         part.remarks.extend(facts.refusals.get(&part.name).cloned());
+        let wait = waits.get(&part.name).filter(|_| !part.actions.is_empty());
+        part.remarks.extend(wait.map(|it| format!("waits for {it}, which is still running")));
         part.prospect = tried.of(run, part);
         let authors =
             part.obstacles.iter().filter_map(|it| Some((it.cause.short(), facts.author(&it.cause)?)));

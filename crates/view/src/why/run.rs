@@ -18,6 +18,7 @@ use crate::status::monitor::FailCount;
 /// A finished run of the scheduler with its reasons.
 pub(crate) struct Run<'c> {
     pub model: Model<'c>,
+    pub graph: transition::Graph,
     pub facts: &'c Facts,
     pub cib: &'c Cib,
     pub now: Clock,
@@ -53,7 +54,7 @@ impl<'c> Run<'c> {
         let before = model.resources.values().map(state).collect();
         let working = model.resources.values().map(|it| working(&model, it)).collect();
         let fail_counts = crate::status::monitor::fail_counts(&mut model);
-        scheduler::schedule(&mut model);
+        let graph = scheduler::schedule(&mut model);
         let mut contributions: BTreeMap<ResourceId, Vec<usize>> = BTreeMap::new();
         for (position, part) in model.reasons.contributions.iter().enumerate() {
             contributions.entry(part.resource).or_default().push(position);
@@ -65,6 +66,7 @@ impl<'c> Run<'c> {
         let without = Without { cib, now, plans: BTreeMap::new() };
         Run {
             model,
+            graph,
             facts,
             cib,
             now,

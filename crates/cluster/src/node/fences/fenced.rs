@@ -8,6 +8,7 @@ use crate::alerts::Occasion;
 use crate::event::{Asker, EventKind, Severity};
 use crate::fencing::owner::Waiting;
 use crate::fencing::{FenceRecord, FenceState, UNFENCING_ATTRIBUTES};
+use crate::history::ResourceHistory;
 use crate::interface::{Outbox, Output};
 use crate::join::{Decision, Hello};
 use crate::membership::{AnyNode, NodeId};
@@ -79,14 +80,6 @@ impl Fencing {
         self.history.records().iter().filter(is_missed).map(failed).collect()
     }
 
-    /// Plans of before are void: only clients go on waiting.
-    fn forget_plans(&mut self) {
-        self.waiting.retain(|_, waiting| {
-            waiting.retain(|one| matches!(one, Waiting::Client(_)));
-            !waiting.is_empty()
-        });
-    }
-
     /// Whether nothing is to be tried again for now: no device, or `most` failures in a row (rules 4.55.1, 4.55.2).
     fn is_hopeless(&self, record: &FenceRecord, most: u32) -> bool {
         let no_device = record.status == ExecutionStatus::NoFenceDevice.number();
@@ -131,10 +124,14 @@ impl Node {
             // what that run still said before it died is void for everybody from here on
             self.members.remove(id);
             self.fenced_hosts.add(id);
+            self.as_dc(|dc, context| dc.on_member_lost(context.members));
         }
         self.take_proof_of_fencing(&record, down);
         self.review_proofs(out);
         self.tell_waiting(&record, out);
+        if news && down {
+            self.as_dc(|dc, _| dc.on_fenced(&record.target));
+        }
         if target.is_some() && target == self.members.dc() {
             self.replace_fenced_dc(out);
         }
@@ -210,7 +207,6 @@ impl Node {
                 self.send(Body::FenceDone(record), out);
             }
         }
-        self.fencing.forget_plans();
     }
 
     /// Nobody waits any more for what this node's devices were to do for an operation.
@@ -240,6 +236,7 @@ impl Node {
         if self.replica.is_remote(&id) && self.replica.has(&format!("{path}/transient_attributes/*/nvpair")) {
             self.trigger(Trigger::AttributesLost(name.clone()), None);
         }
+        self.keep_lost_instances(&id, &name);
         self.attributes.forget_node(&name);
         let lost = self.history.forget_node(&AnyNode::from_id(&id));
         let mut changes = Vec::new();
@@ -253,6 +250,23 @@ impl Node {
             self.write_histories(lost.iter().map(|(node, resource)| (node, resource.as_str())));
         }
         self.review_migrations(out);
+    }
+
+    /// See [`crate::node::lost_instances`]. Remote and guest nodes are fenced only with their sets.
+    fn keep_lost_instances(&mut self, id: &str, name: &str) {
+        let AnyNode::Cluster(node) = AnyNode::from_id(id) else { return };
+        let notifying = &self.configured_limits().notifying;
+        if notifying.is_empty() {
+            return;
+        }
+        let planned = self.dc.as_ref().map(|dc| dc.awaiting_fencing(name)).unwrap_or_default();
+        let cib = self.replica.with_histories_of(&|it| it == id);
+        let shown = cib.status.node(id).into_iter().flat_map(|state| &state.history);
+        let owed =
+            shown.filter(|it| notifying.contains(&*it.id) && !planned.contains(cib::base_name(&it.id)));
+        let histories = owed.filter_map(|it| Some((it.id.to_string(), ResourceHistory::read(it)?)));
+        let active = histories.filter(|(resource, history)| !history.has_ended(resource)).collect();
+        self.lost_instances.add(node, active);
     }
 
     /// Others say this node was fenced, and yet it runs (rules 4.57.6, 4.58.2).
@@ -282,12 +296,14 @@ impl Node {
                     self.reply(id, fence_reply(record), out);
                 }
                 Waiting::Action(transition, action) => {
-                    let Some(runner) = self.runner_mut(transition) else { continue };
+                    let awaited =
+                        self.dc.as_mut().and_then(|dc| dc.finish_fencing(transition, action, counts));
+                    let Some(action) = awaited else { continue };
                     planned = true;
                     if record.action == FenceAction::On && counts {
-                        unfenced = runner.digests(action);
+                        let digest = |name| action.meta(name).map(ToString::to_string);
+                        unfenced = digest("digests_all").zip(digest("digests_secure"));
                     }
-                    runner.finish(action, counts);
                 }
             }
         }

@@ -10,7 +10,7 @@ use crate::node::Node;
 use crate::node::joining::expect_member;
 use crate::node::trigger::Trigger;
 use crate::planner::Probes;
-use crate::{AnyNode, Body, Op, Outbox};
+use crate::{AnyNode, Body, Op, Outbox, Scope};
 
 /// Whether the gate knows less of the resource on this host than the history does, so that no plan would probe or stop it
 /// there. `is_refused`: an operation waits for the proof.
@@ -80,9 +80,14 @@ impl Node {
                     && policy.history.pending(node, resource).all(|(key, _)| key.recurs())
             })
         };
-        let mut migratable = policy.limits.resources.iter().filter(|(_, it)| it.migrates);
-        if only.map_or_else(|| migratable.any(|(resource, _)| is_due(resource)), is_due) {
+        let migratable =
+            policy.limits.resources.iter().filter(|(_, it)| it.migrates).map(|(name, _)| name.as_str());
+        let due = Scope::of(
+            only.into_iter().chain(migratable.take_while(|_| only.is_none())).filter(|it| is_due(it)),
+        );
+        if due != Scope::NONE {
             self.trigger(Trigger::Reprobe, None);
+            self.abort(&due);
         }
     }
 

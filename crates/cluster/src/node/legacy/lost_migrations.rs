@@ -108,7 +108,7 @@ impl OpenMigrations<'_> {
 }
 
 fn is_to_come(plan: &Walker, is_meant: impl Fn(&Action) -> bool) -> bool {
-    plan.graph().actions().any(|action| is_meant(action) && plan.outcome(action.id).is_none())
+    plan.graph().actions().any(|action| is_meant(action) && plan.is_open(action.id))
 }
 
 fn probes_source(action: &Action, migration: &Migration) -> bool {

@@ -158,9 +158,6 @@ fn replay_resource<'a>(
     }
     outcome::register_recurring(model, resource, node, &entries);
     outcome::settle(model, &replay);
-    if history.is_stopping && model.applies(Difference::PendingStop) {
-        outcome::finish_stop(model, resource, node);
-    }
     apply_target_role(model, resource);
     let it = &mut model.resources[resource];
     it.current_role = it.current_role.max(previous);

@@ -169,17 +169,6 @@ fn handle(model: &mut Model, resource: ResourceId, node: NodeId, handling: OnFai
     }
 }
 
-/// What is being stopped is stopped, also where it would stay now: what it needs has to wait for that. Not so a connection,
-/// which ends at once: a failed one would have its remote node fenced. What was removed stops in any case, and a failure would
-/// keep its history.
-pub(super) fn finish_stop(model: &mut Model, resource: ResourceId, node: NodeId) {
-    let it = &model.resources[resource];
-    if is_up(model, resource) && it.active_on.contains(&node) && !it.is_remote_connection && !it.removed {
-        mark_failed(model, resource, true);
-        stop(model, resource, node);
-    }
-}
-
 fn stop(model: &mut Model, resource: ResourceId, node: NodeId) -> ActionId {
     book::request(model, resource, Task::Stop, 0, Some(node), false)
 }

@@ -136,7 +136,7 @@ impl Ledger {
         };
         model.colocations.values().any(|it| is_in(it.dependent) || is_in(it.primary))
             || scheduler::Dependencies::of(&model)
-                .dependents(self.failed.iter().map(String::as_str))
-                .contains(resource)
+                .dependents(self.failed.iter().map(|it| cib::base_name(it)))
+                .contains(cib::base_name(resource))
     }
 }

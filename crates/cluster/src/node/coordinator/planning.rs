@@ -1,0 +1,177 @@
+//! Turns a plan into a transition, without the sets that are busy (rule 4.33.1).
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use cib::base_name;
+use scheduler::{Deferred, Dependencies, Sets};
+use transition::{Action, Graph};
+
+use super::runner::{Runner, fencing_target, has_effect};
+use super::{Context, Coordinator, Effect};
+use crate::event::Severity;
+use crate::interface::Output;
+use crate::message::Body;
+use crate::planner::{InputEdits, Planned};
+use crate::request::AttributeUpdate;
+use crate::{AnyNode, NodeName, Scope};
+
+/// At least so long until a planned recheck, in milliseconds (rule 4.25.2).
+const SHORTEST_RECHECK: u64 = 500;
+
+/// The time between two follow-up plans while sets are busy, in milliseconds for each resource. It grows as the cost of a
+/// plan does.
+const BATCH_TIME: u64 = 1;
+
+impl Coordinator {
+    /// Begins a transition with the part of the plan that need not wait, and returns the other part. `writers`: see
+    /// [`crate::node::writers`]. `last`: the number of the last transition.
+    pub fn begin(
+        &mut self,
+        mut planned: Planned,
+        edits: &InputEdits,
+        writers: &BTreeMap<String, Scope>,
+        last: &mut u64,
+        context: &Context<'_>,
+    ) -> (Deferred, Vec<Effect>) {
+        let now = context.now.monotonic;
+        let (recheck_at, batch_until) = (
+            recheck_at(&planned.graph, context),
+            now + planned.dependencies.resource_count() as u64 * BATCH_TIME,
+        );
+        if !planned.violations.is_empty() {
+            let deferred = Deferred::default();
+            self.abort(&Scope::All);
+            self.note_closed(now);
+            self.schedule.planned(&deferred, None, batch_until);
+            let text = format!(
+                "the transition would violate an invariant and is not executed: {}. Please report this with the saved input.",
+                planned.violations.join("; ")
+            );
+            let saved = saved_input(edits, &deferred, Severity::Error, *last, context);
+            return (deferred, vec![saved, Effect::Error(text)]);
+        }
+        let fenced: Vec<NodeName> =
+            planned.graph.actions().filter_map(fencing_target).map(NodeName::from).collect();
+        self.runners.iter_mut().for_each(|runner| runner.skip_fencings_except(&fenced));
+        let mut effects = vec![Effect::WithdrawFences { except: fenced }];
+        let dependencies = self.combined(&planned.dependencies, writers, context);
+        let (sets, deferred) = self.defer(&planned.graph, &dependencies, context);
+        if !deferred.is_empty() {
+            deferred.remove_from(Arc::make_mut(&mut planned.graph), &dependencies);
+        }
+        let is_new =
+            |action: &Action| has_effect(action) && !self.series.has(action) && !self.has_open(action);
+        let has_work = planned.graph.actions().any(is_new);
+        *last += u64::from(has_work || self.schedule.has_triggers());
+        let because = self.schedule.planned(&deferred, recheck_at, batch_until);
+        let is_deferred = |name: &str| {
+            scheduler::resource_of_attribute(name).is_some_and(|it| deferred.resources.contains(it))
+        };
+        let records = planned.failure_records.iter().filter(|it| !is_deferred(&it.name));
+        let updates = Vec::from_iter(records.map(|it| AttributeUpdate::set(&it.node, &it.name, &it.value)));
+        effects.extend((!updates.is_empty()).then_some(Effect::Send(Body::Attributes { updates })));
+        if has_work {
+            effects.push(saved_input(
+                edits,
+                &deferred,
+                planned.severity.unwrap_or(Severity::Info),
+                *last,
+                context,
+            ));
+            // only the newest transition knows all that has to happen before a node leaves
+            self.runners.iter_mut().for_each(Runner::skip_shutdowns);
+            self.runners.push(Runner::new(*last, planned, sets, because));
+        } else if !self.is_busy() {
+            self.series.clear();
+        }
+        (deferred, effects)
+    }
+
+    /// The dependencies of the plan, of the running transitions, and of the pending operations.
+    fn combined(
+        &self,
+        planned: &Dependencies,
+        writers: &BTreeMap<String, Scope>,
+        context: &Context<'_>,
+    ) -> Dependencies {
+        let mut all = planned.clone();
+        self.runners.iter().for_each(|runner| all.extend(runner.dependencies()));
+        for key in context.history.in_flight.keys() {
+            if let AnyNode::Remote(connection) = &key.node {
+                all.add(base_name(&key.resource), connection);
+            }
+        }
+        writers.iter().for_each(|(writer, readers)| readers.join(writer, &mut all));
+        all
+    }
+
+    fn defer(
+        &mut self,
+        graph: &Graph,
+        dependencies: &Dependencies,
+        context: &Context<'_>,
+    ) -> (Sets, Deferred) {
+        self.note_closed(context.now.monotonic);
+        let mut sets = Sets::new(graph, dependencies, &self.busy(context));
+        if let Scope::Resources(aborted) = self.schedule.take_aborted()
+            && !aborted.is_empty()
+        {
+            // the new work of those resources may be in one set with work that was unrelated before
+            let joined = sets.containing(aborted.iter().map(String::as_str));
+            self.abort(&Scope::of(joined.iter().map(|it| &**it)));
+            self.schedule.take_aborted();
+            self.note_closed(context.now.monotonic);
+            sets = Sets::new(graph, dependencies, &self.busy(context));
+        }
+        let mut nodes: BTreeSet<&str> = self.runners.iter().flat_map(Runner::busy_nodes).collect();
+        for (_, operation) in context.history.busy_operations() {
+            let ends = operation
+                .entry
+                .migration
+                .iter()
+                .flat_map(|(source, target)| [source.as_str(), target.as_str()]);
+            nodes.extend(ends.chain(context.members.get(operation.executor).map(|it| it.name())));
+        }
+        let deferred = Deferred::new(graph, dependencies, &sets, &self.busy(context), &nodes);
+        (sets, deferred)
+    }
+
+    fn busy<'a>(&'a self, context: &Context<'a>) -> BTreeSet<&'a str> {
+        let mut busy = self.busy_resources();
+        busy.extend(context.history.busy_operations().map(|(key, _)| base_name(&key.resource)));
+        busy
+    }
+
+    /// Whether it is a fencing or a shutdown that a running transition has too.
+    fn has_open(&self, action: &Action) -> bool {
+        action.instance.is_none()
+            && self.runners.iter().flat_map(Runner::node_actions).any(|it| it.key == action.key)
+    }
+}
+
+fn recheck_at(graph: &Graph, context: &Context<'_>) -> Option<u64> {
+    let (now, interval) = (context.now, context.options().cluster_recheck_interval);
+    let by_graph = graph.recheck_by.map(|at| {
+        let wait = u64::try_from(at * 1000 - now.epoch_ms).unwrap_or(0);
+        now.monotonic + wait.max(SHORTEST_RECHECK)
+    });
+    by_graph.into_iter().chain((interval > 0).then(|| now.monotonic + interval)).min()
+}
+
+fn saved_input(
+    edits: &InputEdits,
+    deferred: &Deferred,
+    severity: Severity,
+    transition: u64,
+    context: &Context<'_>,
+) -> Effect {
+    let options = context.options();
+    let most = match severity {
+        Severity::Info => options.pe_input_series_max,
+        Severity::Warning => options.pe_warn_series_max,
+        Severity::Error => options.pe_error_series_max,
+    };
+    let input = (most != 0).then(|| context.replica.plan_input(edits, deferred, context.now.epoch()));
+    Effect::Output(Output::SavePlanInput { transition, severity, input, most })
+}
