@@ -236,7 +236,7 @@ impl World {
 
     fn begin(&mut self, name: &str, run: AgentRun) {
         self.follow_run(name, &run);
-        let fixed = self.agents.fixed_duration(&run.resource, run.action.as_str());
+        let fixed = self.agents.fixed_duration(&run.resource, run.action.as_str(), name);
         let duration = fixed.unwrap_or_else(|| self.ordinary_duration());
         let duration = self.agents.limit(duration, run.timeout);
         self.begin_agent(name, &run, duration);

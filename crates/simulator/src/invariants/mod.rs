@@ -21,6 +21,7 @@ mod replay;
 mod replicas;
 mod rest;
 mod ticket;
+pub mod transitions;
 mod whereabouts;
 mod wishes;
 
@@ -63,6 +64,8 @@ pub struct Watch {
     pub copies: Option<copies::Copies>,
     /// With `check all`, which also checks progress.
     pub causes: Option<causes::Causes>,
+    /// With `check transitions` or `check all`.
+    pub transitions: Option<transitions::Transitions>,
     /// Only in some runs: it takes several times as long.
     pub replays: Option<Replays>,
 }
@@ -93,6 +96,7 @@ pub fn on_event(world: &mut World, id: NodeId, event: &Event) {
     world.violations.extend(broken);
     copies::learn(world, id, event);
     causes::learn(world, id, event);
+    transitions::learn(world, id, event);
     order::learn(world, event);
     whereabouts::learn(world, event);
 }
@@ -101,6 +105,7 @@ pub fn on_event(world: &mut World, id: NodeId, event: &Event) {
 pub(crate) fn when_idle(world: &mut World) {
     copies::when_idle(world);
     causes::when_idle(world);
+    transitions::when_idle(world);
 }
 
 /// What the scheduler makes of a CIB now.

@@ -17,7 +17,7 @@ pub(super) fn configure(world: &mut World, base: &Base, model: &Model<'_>, measu
     rules.durations = measured;
     // the status has only the last operation of a resource on each node, which is rarely a stop
     for id in model.resources.values().filter(|it| it.is_primitive()).map(|it| &it.configured_id) {
-        let start = rules.fixed_duration(id, "start");
+        let start = rules.fixed_duration(id, "start", "");
         let quick = Some(start.map_or(QUICK, |start| start.min(QUICK)));
         for (action, time) in [("stop", start), ("monitor", quick), ("notify", quick)] {
             if let Some(time) = time {

@@ -107,7 +107,7 @@ impl Rehearsal {
         let base = self.base.clone();
         self.shorten_monitors();
         let part = |it: &Failure| &base.catalog.parts[it.name()];
-        let duration = |it: &Failure| self.world.agents.fixed_duration(it.name(), "monitor").unwrap_or(0);
+        let duration = |it: &Failure| self.world.agents.fixed_duration(it.name(), "monitor", "").unwrap_or(0);
         let detections: Vec<u64> = batch.iter().map(|it| part(it).detection_time() + duration(it)).collect();
         let wait =
             batch.iter().map(|it| self.simulated(part(it).detection_time()) + duration(it)).max()? + SLICE;

@@ -157,4 +157,77 @@ mod tests {
         let events = format!("standby a;after 10s {REPLAN};after 10s property is-managed=true");
         expect(|| Box::new(Misled(accuse_web)), &events, expected);
     }
+
+    /// Asserts the kind of violation with a faulty planner, and that the real one has none.
+    #[track_caller]
+    fn expect_kind(planner: MakePlanner, events: &str, kind: &str) {
+        let player = played(planner, events);
+        assert!(
+            player.violations().first().is_some_and(|it| it.starts_with(kind)),
+            "{:?}",
+            player.violations()
+        );
+        assert_eq!(played(super::super::planner, events).violations(), [""; 0]);
+    }
+
+    fn forget_orders(cib: &mut Cib) {
+        let constraints = &mut std::sync::Arc::make_mut(&mut cib.configuration).constraints;
+        constraints.retain(|it| !matches!(it, cib::config::Constraint::Order(_)));
+    }
+
+    fn forget_options(cib: &mut Cib) {
+        let configuration = std::sync::Arc::make_mut(&mut cib.configuration);
+        configuration.cluster_properties.clear();
+        configuration.resources.iter_mut().for_each(|it| it.meta.clear());
+    }
+
+    #[test]
+    fn related_resources_have_one_transition_at_a_time() {
+        let events = "order o Optional: web other;agent web stop takes 15s;standby c;after 2s standby b";
+        expect_kind(|| Box::new(Misled(forget_orders)), events, "two transitions overlap");
+    }
+
+    #[test]
+    fn orders_hold_in_the_calls_of_agents() {
+        let events =
+            "order o Serialize: web other;property stop-all-resources=true;property stop-all-resources=false";
+        expect_kind(|| Box::new(Misled(forget_orders)), events, "serialized actions overlap");
+        let events = "delete l;clone webs web meta ordered=true";
+        expect_kind(|| Box::new(Misled(forget_options)), events, "instances of an ordered clone overlap");
+    }
+
+    #[test]
+    fn a_limit_holds_in_the_calls_of_agents() {
+        let events = "property batch-limit=1;primitive new Dummy";
+        expect_kind(|| Box::new(Misled(forget_options)), events, "batch-limit is exceeded");
+    }
+
+    /// The scheduler, without the notifications of this type on b.
+    #[derive(Clone, Copy, Debug)]
+    struct Silent(&'static str);
+
+    impl Planner for Silent {
+        fn plan(&mut self, cib: &Cib, now: DateTime) -> Planned {
+            let mut planned = SchedulerPlanner.plan(cib, now);
+            let synapses = &mut std::sync::Arc::make_mut(&mut planned.graph).synapses;
+            let is_dropped = |it: &mut transition::Synapse| {
+                it.action.meta("notify_type").is_some_and(|moment| **moment == *self.0)
+                    && it.action.node.as_ref().is_some_and(|node| *node.name == *"b")
+            };
+            let dropped: Vec<u32> = synapses.extract_if(.., is_dropped).map(|it| it.action.id).collect();
+            synapses.iter_mut().for_each(|it| it.triggers.retain(|trigger| !dropped.contains(&trigger.id)));
+            planned
+        }
+
+        fn another(&self) -> Box<dyn Planner> {
+            Box::new(*self)
+        }
+    }
+
+    #[test]
+    fn each_instance_is_notified_before_and_after() {
+        let events = "delete l;clone webs web meta notify=true;standby a";
+        expect_kind(|| Box::new(Silent("pre")), events, "a pre- notification is missing");
+        expect_kind(|| Box::new(Silent("post")), events, "a post- notification is missing");
+    }
 }

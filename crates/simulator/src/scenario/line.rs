@@ -79,8 +79,9 @@ pub(super) enum Deed {
     Writes {
         resource: String,
         action: String,
+        node: Option<String>,
         name: String,
-        value: String,
+        values: Vec<String>,
     },
     /// Milliseconds until a host that was fenced is back.
     Boot(u64),
@@ -158,7 +159,8 @@ const LINES: &[(&str, &str, fn(&mut Line<'_>) -> Parsed<Deed>)] = &[
     ("status", "status", |_| Ok(Deed::Status)),
     (
         "agent",
-        "agent RESOURCE ACTION takes TIME, or fails [halfway|with CODE]|verifies|retries|works [on NODE], or lies, or writes NAME=VALUE",
+        "agent RESOURCE ACTION takes TIME|fails [halfway|with CODE]|verifies|retries|works [on NODE], or lies, \
+         or writes NAME=VALUE [then VALUE]... [on NODE]",
         agent,
     ),
     ("boot", "boot takes TIME", boot),
@@ -508,11 +510,15 @@ fn agent(line: &mut Line<'_>) -> Parsed<Deed> {
     let action = line.word()?.text.clone();
     if line.has("takes") {
         let conduct = Conduct::Takes(line.time()?);
-        return Ok(Deed::Agent { resource, action, node: None, conduct });
+        return Ok(Deed::Agent { resource, action, node: line.place()?, conduct });
     }
     if line.has("writes") {
         let (name, value) = line.assignment()?;
-        return Ok(Deed::Writes { resource, action, name: name.to_owned(), value: value.to_owned() });
+        let mut values = vec![value.to_owned()];
+        while line.has("then") {
+            values.push(line.word()?.text.clone());
+        }
+        return Ok(Deed::Writes { resource, action, node: line.place()?, name: name.to_owned(), values });
     }
     if line.has("lies") {
         return Ok(Deed::Agent { resource, action, node: None, conduct: Conduct::Lies });

@@ -268,9 +268,10 @@ impl Player {
                 self.instruct(resource, action, node.as_deref(), *conduct);
                 return Ok(());
             }
-            Deed::Writes { resource, action, name, value } => {
-                let writes = self.world.agents.writes.entry(format!("{resource}:{action}")).or_default();
-                writes.insert(name.clone(), value.clone());
+            Deed::Writes { resource, action, node, name, values } => {
+                let on = node.as_ref().map(|node| format!(":{node}")).unwrap_or_default();
+                let writes = self.world.agents.writes.rules.entry(format!("{resource}:{action}{on}"));
+                writes.or_default().insert(name.clone(), values.clone());
                 return Ok(());
             }
             Deed::Boot(time) => {
@@ -467,7 +468,7 @@ impl Player {
         let key = node.map_or_else(|| general.clone(), |node| format!("{general}:{node}"));
         let agents = &mut self.world.agents;
         match conduct {
-            Conduct::Takes(time) => drop(agents.durations.insert(general, time)),
+            Conduct::Takes(time) => drop(agents.durations.insert(key, time)),
             Conduct::Fails(code) => drop(agents.codes.insert(key, i32::from(code))),
             Conduct::Habit(habit) => drop(agents.habits.insert(key, habit)),
             Conduct::Lies => agents.fence_lies = true,
@@ -477,6 +478,7 @@ impl Player {
                 let stays = |known: &String| {
                     *known != key && (node.is_some() || !known.starts_with(&format!("{general}:")))
                 };
+                agents.durations.retain(|known, _| stays(known));
                 agents.codes.retain(|known, _| stays(known));
                 agents.habits.retain(|known, _| stays(known));
             }

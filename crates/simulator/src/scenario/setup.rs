@@ -45,6 +45,7 @@ pub(super) struct Checks {
     pub consistency: bool,
     pub constraints: bool,
     replay: bool,
+    transitions: bool,
 }
 
 /// A host that has power while a resource runs.
@@ -113,15 +114,22 @@ impl Setup {
             "check" => match rest {
                 [what] if what.text == "copies" => self.checks.copies = true,
                 [what] if what.text == "all" => {
-                    self.checks = Checks { copies: true, causes: true, consistency: true, ..self.checks };
+                    self.checks = Checks {
+                        copies: true,
+                        causes: true,
+                        consistency: true,
+                        transitions: true,
+                        ..self.checks
+                    };
                 }
                 [what] if what.text == "consistency" => self.checks.consistency = true,
                 [what] if what.text == "constraints" => self.checks.constraints = true,
+                [what] if what.text == "transitions" => self.checks.transitions = true,
                 [what] if what.text == "replay" => self.checks.replay = true,
                 _ => {
                     return Err(Fault::new(
                         keyword.place,
-                        "expected: check all|copies|consistency|constraints|replay",
+                        "expected: check all|copies|consistency|constraints|replay|transitions",
                     ));
                 }
             },
@@ -317,6 +325,7 @@ impl Beginning {
         world.watchdog_bound = self.watchdog;
         world.level = self.level;
         world.watch.causes = self.checks.causes.then(Default::default);
+        world.watch.transitions = self.checks.transitions.then(Default::default);
         world.watch.replays = self.checks.replay.then(Default::default);
         if self.checks.copies {
             world.watch.copies = Some(Copies::default());

@@ -273,6 +273,13 @@ impl Cluster {
         }
     }
 
+    /// Keeps some neighbours from starting at the same time.
+    pub fn serialize(&mut self, random: &mut Random) {
+        for pair in self.tops().windows(2).filter(|pair| !pair.contains(&"machine") && random.chance(10)) {
+            self.statements.push(format!("order {0}-{1}-apart Serialize: {0} {1}", pair[0], pair[1]));
+        }
+    }
+
     fn constraints(&mut self, random: &mut Random) {
         let (tops, hosts) = (self.tops(), self.hosts());
         for id in &tops {

@@ -242,26 +242,6 @@ fn speeds(cluster: &mut Cluster, random: &mut Random) -> Vec<String> {
     lines
 }
 
-/// Agents that keep promotion scores and other attributes, as those of databases do.
-fn writers(cluster: &Cluster, random: &mut Random) -> Vec<String> {
-    let mut lines = Vec::new();
-    for service in cluster.resources.iter().filter(|it| is_service(it)) {
-        let id = service.id;
-        let (name, values): (String, &[(&str, &str)]) = match service.has_roles() {
-            true => {
-                (format!("master-{id}"), &[("start", "5"), ("promote", "10"), ("demote", "5"), ("stop", "")])
-            }
-            false => (format!("{id}-state"), &[("start", "up"), ("stop", "down")]),
-        };
-        if random.chance(if service.has_roles() { 50 } else { 20 }) {
-            lines.extend(
-                values.iter().map(|(action, value)| format!("agent {id} {action} writes {name}={value}")),
-            );
-        }
-    }
-    lines
-}
-
 /// All lines after the configuration. `late`: options that are set on the way.
 pub(super) fn draw(
     cluster: &mut Cluster,
@@ -270,7 +250,7 @@ pub(super) fn draw(
     random: &mut Random,
 ) -> Vec<String> {
     let mut lines = speeds(cluster, random);
-    lines.extend(writers(cluster, random));
+    lines.extend(super::writers::of_states(cluster, random));
     lines.push("start".to_owned());
     let mut possible: Vec<_> = FAULTS
         .iter()

@@ -6,6 +6,7 @@ mod events;
 mod known;
 mod options;
 mod shrink;
+mod writers;
 
 use random::Random;
 
@@ -56,7 +57,11 @@ fn scenario(seed: u64, has_faults: bool) -> String {
     for setting in early {
         setting.apply(&mut cluster);
     }
+    // with random numbers of their own, these change only the seeds that draw them
+    let mut own = Random::new(!seed);
+    cluster.serialize(&mut own);
     let mut lines = cluster.lines();
+    lines.extend(writers::of_actions(&cluster, &mut own));
     lines.push("check all".to_owned());
     let events = events::draw(&mut cluster, late, has_faults, &mut random);
     let is_waived = |line: &String| BEYOND_CONSTRAINTS.iter().any(|words| line.contains(words));

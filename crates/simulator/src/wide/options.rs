@@ -51,6 +51,9 @@ const FREQUENT: [(u64, &[&str]); 3] = [
             "migration-threshold",
             "allow-migrate",
             "interleave",
+            "ordered",
+            "batch-limit",
+            "node-action-limit",
         ],
     ),
 ];

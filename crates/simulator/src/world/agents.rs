@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::{
-    AgentMetadata, AgentName, AgentRun, AttributeUpdate, Client, ExecutionStatus, ExitCode, FenceRun, Input,
-    NodeId, Op, OperationId, OperationResult, Request, RequestId,
+    AgentMetadata, AgentName, AgentRun, ExecutionStatus, ExitCode, FenceRun, Input, NodeId, Op, OperationId,
+    OperationResult,
 };
 
 use super::World;
 use super::quirk::{FOR_EVER, Quirk};
+use super::writes::Writes;
 use crate::invariants;
 
 /// The agent of a simulated storage switch: it has no reboot, its `on` is automatic, and hosts keep their power.
@@ -100,7 +101,7 @@ pub struct AgentRules {
     /// Devices that switch one power supply each: a host is off when all of them are. Every other device switches the
     /// whole host.
     pub supplies: BTreeSet<String>,
-    /// Fixed durations by `resource:action`, in milliseconds.
+    /// Fixed durations by `resource:action` or `resource:action:node`, in milliseconds.
     pub durations: BTreeMap<String, u64>,
     /// A resource agent that would take too long finishes just in time.
     pub never_time_out: bool,
@@ -109,8 +110,7 @@ pub struct AgentRules {
     /// With the same keys as `codes`.
     pub habits: BTreeMap<String, Habit>,
     pub quirks: BTreeMap<NodeId, Quirk>,
-    /// By `resource:action`: the node attributes that the agent sets while it runs. An empty value deletes one.
-    pub writes: BTreeMap<String, BTreeMap<String, String>>,
+    pub writes: Writes,
 }
 
 impl AgentRules {
@@ -122,8 +122,8 @@ impl AgentRules {
         rule(&self.codes, resource, action, host)
     }
 
-    pub(crate) fn fixed_duration(&self, resource: &str, action: &str) -> Option<u64> {
-        rule(&self.durations, resource, action, "")
+    pub(crate) fn fixed_duration(&self, resource: &str, action: &str, host: &str) -> Option<u64> {
+        rule(&self.durations, resource, action, host)
     }
 
     pub(crate) fn limit(&self, duration: u64, timeout: u64) -> u64 {
@@ -139,7 +139,7 @@ impl AgentRules {
         let fails = |action: &&str| {
             self.fixed_code(resource, action, host).is_some()
                 || self.habit(resource, action, host) == Some(Habit::FailsHalfway)
-                || self.fixed_duration(resource, action) > timeout.or(Some(DEFAULT_TIMEOUT))
+                || self.fixed_duration(resource, action, host) > timeout.or(Some(DEFAULT_TIMEOUT))
         };
         self.hangs > 0 || self.fails > 0 || self.quirk(id) != Quirk::None || ACTIONS.iter().any(fails)
     }
@@ -150,7 +150,7 @@ impl World {
         if let Some(duration) = self.agents.quirk(host).duration(action) {
             return duration;
         }
-        if let Some(fixed) = self.agents.fixed_duration(resource, action) {
+        if let Some(fixed) = self.agents.fixed_duration(resource, action, &self.hosts[&host].name) {
             return fixed;
         }
         if self.agents.hangs > 0 && self.random.chance(self.agents.hangs) {
@@ -165,25 +165,14 @@ impl World {
         self.random.between(shortest, self.agents.longest.max(shortest))
     }
 
-    /// An agent begins on a host of any kind, and will take so many milliseconds. It writes its attributes halfway.
+    /// An agent begins on a host of any kind, and will take so many milliseconds.
     pub(crate) fn begin_agent(&mut self, host: &str, run: &AgentRun, duration: u64) {
         invariants::causes::before_agent(self, host, run);
-        if self.agents.writes.is_empty() {
-            return;
+        invariants::transitions::before_agent(self, host, run);
+        if let Some(calls) = &mut self.calls {
+            calls.push((self.time, host.to_owned(), run.clone()));
         }
-        let key = format!("{}:{}", cib::base_name(&run.resource), run.action);
-        // the tools of a remote host reach the cluster through its connection
-        let daemon = self.id(self.connected_to(host).first().map_or(host, String::as_str));
-        for (name, value) in self.agents.writes.get(&key).cloned().unwrap_or_default() {
-            let request = Request::UpdateAttribute(match value.as_str() {
-                "" => AttributeUpdate::delete(host, &name),
-                value => AttributeUpdate::set(host, &name, value),
-            });
-            self.next_request += 1;
-            let input =
-                Input::Request { id: RequestId(self.next_request), client: Client::default(), request };
-            self.after(daemon, duration.min(run.timeout) / 2, input);
-        }
+        self.write_attributes(host, run, duration.min(run.timeout));
     }
 
     pub(super) fn run_agent(&mut self, id: NodeId, operation: AgentRun) {

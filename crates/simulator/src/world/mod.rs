@@ -9,12 +9,13 @@ mod services;
 mod timeline;
 mod watchers;
 mod wiring;
+mod writes;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::{
-    AlertRun, Client, Event, Input, Node, NodeId, Now, Output, PROTOCOL, PeerProtocol, Phase, Planner, Reply,
-    Request, RequestId,
+    AgentRun, AlertRun, Client, Event, Input, Node, NodeId, Now, Output, PROTOCOL, PeerProtocol, Phase,
+    Planner, Reply, Request, RequestId,
 };
 
 pub use agents::{AgentRules, Habit};
@@ -80,6 +81,8 @@ pub struct World {
     pub oldest_release: BTreeSet<NodeId>,
     /// All messages that are sent, if they are wanted.
     pub recorded: Option<Vec<Vec<u8>>>,
+    /// All calls of resource agents with their times and hosts, if they are wanted.
+    pub calls: Option<Vec<(u64, String, AgentRun)>>,
     /// Called with each plan input that a DC saves.
     pub on_plan_input: fn(&cluster::PlanInput),
     /// Hosts whose daemons send nothing but rubbish.
@@ -145,6 +148,7 @@ impl World {
             oldest_release: BTreeSet::new(),
             ports_switched: Vec::new(),
             recorded: None,
+            calls: None,
             on_plan_input: |_| {},
             garbled: BTreeSet::new(),
             notes: Vec::new(),
@@ -425,6 +429,7 @@ impl World {
                         recorded.push(sent);
                     }
                 }
+                invariants::transitions::on_message(self, id, &message.body);
                 self.bus.broadcast(&message, self.time, &mut self.random);
             }
             Output::Run(operation) => self.run_agent(id, operation),
