@@ -49,21 +49,35 @@ fn daemons_cpu(cluster: &Cluster) -> f64 {
     processes.filter(|(_, name)| is_daemon(name)).map(|(pid, _)| threads_cpu(pid)).sum()
 }
 
-/// A thousand resources loaded at once, probed on every node and started: no daemon ends, no node is lost.
 pub fn thousand(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
+    load_thousand(cluster, "10s", "1,000 Dummies loaded, probed on three nodes and running")
+}
+
+/// For comparing builds: recurring monitors would compete with the remaining starts, and multiply any delay.
+pub fn thousand_starts(cluster: &mut Cluster) -> io::Result<Vec<Figure>> {
+    load_thousand(cluster, "1h", "1,000 Dummies with hourly monitors loaded, probed and running")
+}
+
+/// A thousand resources loaded at once, probed on every node and started: no daemon ends, no node is lost.
+fn load_thousand(cluster: &Cluster, interval: &str, what: &'static str) -> io::Result<Vec<Figure>> {
     if cluster.stack == Stack::Reference {
         // it breaks down: daemons are started anew and nodes are fenced
         return Ok(Vec::new());
     }
     let daemons = managers(cluster);
-    let begun = cluster.timed_replace("resources", &dummies(&names(1000)))?;
-    let running = wait_up_to(LOADING, "1,000 running", || cluster.running().len() == 1000)?;
+    let resources: String = names(1000).iter().map(|name| dummy(name, interval)).collect();
+    let begun = cluster.timed_replace("resources", &resources)?;
+    let running = wait_up_to(LOADING, "1,000 running", || {
+        // counting so many files without a pause would take a large part of a core
+        sleep(Duration::from_millis(100));
+        cluster.running().len() == 1000
+    })?;
     cluster.wait_online(cluster.names().len())?;
     if managers(cluster) != daemons {
         return Err(io::Error::other("a daemon of the manager was started anew"));
     }
     cluster.settle()?;
-    Ok(vec![("1,000 Dummies loaded, probed on three nodes and running", (running - begun).as_secs_f64())])
+    Ok(vec![(what, (running - begun).as_secs_f64())])
 }
 
 /// Processes of the manager on each host.

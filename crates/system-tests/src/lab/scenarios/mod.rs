@@ -1,6 +1,7 @@
 //! What is done to the clusters, and what must come of it. Figures are in seconds.
 
 mod early;
+mod failover;
 mod fences;
 mod incompatible;
 mod kills;
@@ -50,12 +51,15 @@ impl Scenario {
 /// What was measured, and how much. What is not in seconds says its unit in brackets at the end.
 pub type Figure = (&'static str, f64);
 
-pub const ALL: [Scenario; 53] = [
+pub const ALL: [Scenario; 56] = [
     three("cold-start", true, cold_start),
     three("fail", true, failed_resource),
+    three("fail-group", false, failover::group),
+    three("fail-promoted", false, failover::promoted),
     three("standby", true, standby),
     three("hundred", false, load::hundred),
     three("thousand", false, load::thousand),
+    three("thousand-starts", false, load::thousand_starts),
     three("idle", false, load::idle),
     three("idle-watched", false, load::idle_with_fast_detection),
     three("slow-stop", true, load::slow_stop),
