@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Instant;
 
-use system_tests::figures::{median, stolen};
+use system_tests::figures::{compare, median, stolen};
 use system_tests::lab::cluster::{Cluster, Programs, Stack};
 use system_tests::lab::play_one;
 use system_tests::lab::scenarios::{self, Scenario};
@@ -32,6 +32,26 @@ pub struct Options {
     program: Option<PathBuf>,
     /// Another release's program, which every second host runs.
     other: Option<PathBuf>,
+    /// Another build, whose clusters alternate with those of this one.
+    baseline: Option<PathBuf>,
+}
+
+/// What a cluster runs, of the two things that are compared.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Side {
+    This,
+    Reference,
+    Baseline,
+}
+
+impl Side {
+    fn stack(self) -> Stack {
+        if self == Side::Reference { Stack::Reference } else { Stack::Systole }
+    }
+
+    fn name(self) -> &'static str {
+        if self == Side::Baseline { "baseline" } else { self.stack().name() }
+    }
 }
 
 impl Options {
@@ -45,6 +65,7 @@ impl Options {
                 "--only" => options.only.push(known(words.next().ok_or("--only needs a scenario")?)?),
                 "--this" => options.program = Some(program(words.next())?),
                 "--other" => options.other = Some(program(words.next())?),
+                "--baseline" => options.baseline = Some(program(words.next())?),
                 "--runs" => {
                     let count = words.next().and_then(|count| count.parse().ok());
                     options.runs = count.filter(|count| *count > 0).ok_or("--runs needs a number")?;
@@ -56,6 +77,9 @@ impl Options {
                 other => return Err(format!("unknown option {other:?} of lab")),
             }
         }
+        if options.baseline.is_some() && (options.reference || options.other.is_some()) {
+            return Err("--baseline cannot be combined with --reference or --other".to_owned());
+        }
         Ok(options)
     }
 
@@ -64,8 +88,14 @@ impl Options {
         named && (scenario.short || !self.short)
     }
 
-    fn stacks(&self) -> &'static [Stack] {
-        if self.reference { &[Stack::Systole, Stack::Reference] } else { &[Stack::Systole] }
+    /// In the order in which they play this run. Two builds take turns at being first.
+    fn sides(&self, run: usize) -> &'static [Side] {
+        match self.baseline {
+            Some(_) if run % 2 == 0 => &[Side::This, Side::Baseline],
+            Some(_) => &[Side::Baseline, Side::This],
+            None if self.reference => &[Side::This, Side::Reference],
+            None => &[Side::This],
+        }
     }
 }
 
@@ -77,7 +107,8 @@ pub fn help() -> String {
     };
     let scenarios: String = scenarios::ALL.iter().map(scenario).collect();
     format!(
-        "cargo xtask lab [--short] [--reference] [--this PROGRAM] [--other PROGRAM] [--only SCENARIO]... [--runs N] [--first N]     (as root)
+        "cargo xtask lab [--short] [--reference] [--this PROGRAM] [--other PROGRAM] [--baseline PROGRAM]
+                [--only SCENARIO]... [--runs N] [--first N]     (as root)
 
 Makes hosts on this machine, boots Corosync and the manager on them, and has them fail. A watcher outside the cluster
 checks that nothing exclusive is active on two hosts at once. Without --only every scenario is played.
@@ -86,6 +117,8 @@ checks that nothing exclusive is active on two hosts at once. Without --only eve
   --reference      play each also on the reference stack, in turn, and print both with their ratios
   --this PROGRAM   hosts run this one instead of this checkout's release build
   --other PROGRAM  every second host runs this one: the systole of the release before
+  --baseline PROGRAM
+                   play each also on a cluster of this program, in turn, and print both with their ratios
   --only SCENARIO  this one; may be given several times
   --runs N         play each so often, and print medians
   --first N        number the runs from N, not 0: survive draws its cluster from that number
@@ -102,7 +135,7 @@ Examples:
 
 /// The program that an option names.
 fn program(path: Option<&&str>) -> Result<PathBuf, String> {
-    let path = Path::new(path.ok_or("--this and --other need a program")?);
+    let path = Path::new(path.ok_or("--this, --other and --baseline need a program")?);
     let found = path.canonicalize().map_err(|error| format!("{}: {error}", path.display()))?;
     match HIDDEN.iter().find(|folder| found.starts_with(folder)) {
         Some(folder) => {
@@ -152,15 +185,14 @@ pub fn reference_loop(binary: &Path, resources: usize, line: &str) -> io::Result
     }
 }
 
-/// All figures: what was measured, by scenario's words and stack.
-type Figures = BTreeMap<(&'static str, Stack), Vec<f64>>;
+/// All figures: what was measured, by scenario's words and side.
+type Figures = BTreeMap<(&'static str, Side), Vec<f64>>;
 
-/// Plays what is wanted: each scenario on each stack in turn, as often as asked.
+/// Plays what is wanted: each scenario on each side in turn, as often as asked.
 pub fn play(binary: &Path, options: &Options, report: &mut Report) {
-    let programs = Programs { own: binary, other: options.other.as_deref() };
     let mut figures = Figures::new();
     let mut order: Vec<&'static str> = Vec::new();
-    // one cluster for all scenarios of a size; the stacks alternate from run to run
+    // one cluster for all scenarios of a size; the sides alternate from run to run
     let mut sizes: Vec<_> = scenarios::ALL.iter().map(Scenario::setup).collect();
     sizes.dedup();
     for size in sizes {
@@ -170,8 +202,10 @@ pub fn play(binary: &Path, options: &Options, report: &mut Report) {
             continue;
         }
         for run in (options.first..).take(options.runs) {
-            for stack in options.stacks() {
-                on_one_cluster(*stack, run, programs, &wanted, &mut figures, &mut order, report);
+            for side in options.sides(run) {
+                let baseline = options.baseline.as_deref().filter(|_| *side == Side::Baseline);
+                let programs = Programs { own: baseline.unwrap_or(binary), other: options.other.as_deref() };
+                on_one_cluster(*side, run, programs, &wanted, &mut figures, &mut order, report);
             }
         }
     }
@@ -179,7 +213,7 @@ pub fn play(binary: &Path, options: &Options, report: &mut Report) {
 }
 
 fn on_one_cluster(
-    stack: Stack,
+    side: Side,
     run: usize,
     programs: Programs<'_>,
     wanted: &[&Scenario],
@@ -190,7 +224,7 @@ fn on_one_cluster(
     let mut cluster: Option<Cluster> = None;
     for scenario in wanted {
         let (begun, before) = (Instant::now(), stolen());
-        let outcome = play_one(&mut cluster, stack, run, programs, scenario);
+        let outcome = play_one(&mut cluster, side.stack(), run, programs, scenario);
         let seconds = begun.elapsed().as_secs_f64();
         let after = stolen();
         let away = 100.0 * (after.0 - before.0) / (after.1 - before.1).max(0.01);
@@ -201,11 +235,11 @@ fn on_one_cluster(
                 let (name, text) = (scenario.name, text.join("; "));
                 println!(
                     "  ok: {}: {name} ({seconds:.0} s, processors taken away {away:.1} %) {text}",
-                    stack.name()
+                    side.name()
                 );
                 report.pass(1);
                 for (what, value) in list {
-                    figures.entry((what, stack)).or_default().push(value);
+                    figures.entry((what, side)).or_default().push(value);
                     if !order.contains(&what) {
                         order.push(what);
                     }
@@ -215,11 +249,11 @@ fn on_one_cluster(
                 println!("  skipped: {}: {error}", scenario.name);
                 report.skip(format!("lab: {}", scenario.name), error.to_string());
             }
-            Err(error) if stack == Stack::Reference => {
+            Err(error) if side == Side::Reference => {
                 println!("  reference: {}: {error}", scenario.name);
             }
             Err(error) => {
-                println!("  FAILED: {}: {error}", scenario.name);
+                println!("  FAILED: {}: {}: {error}", side.name(), scenario.name);
                 report.fail(format!("lab: {}: {error}", scenario.name), 1);
             }
         }
@@ -232,10 +266,18 @@ fn print(figures: &Figures, order: &[&'static str], options: &Options) {
     }
     println!("\nmedians of {} run(s), in seconds unless said", options.runs);
     for what in order {
-        let median = |stack| figures.get(&(*what, stack)).map(|values| median(values));
-        let own = median(Stack::Systole);
+        let values = |side| figures.get(&(*what, side)).map_or(&[][..], Vec::as_slice);
+        if options.baseline.is_some() {
+            println!(
+                "  {what}: {}",
+                beside_baseline(values(Side::This), values(Side::Baseline), options.runs)
+            );
+            continue;
+        }
+        let median = |side| figures.get(&(*what, side)).map(|values| median(values));
+        let own = median(Side::This);
         let text = |value: Option<f64>| value.map_or("-".to_owned(), |value| format!("{value:.2}"));
-        match (own, median(Stack::Reference)) {
+        match (own, median(Side::Reference)) {
             (Some(own), Some(other)) if own > 0.0 => {
                 println!("  {what}: {own:.2}; reference {other:.2} ({:.1} times)", other / own);
             }
@@ -245,7 +287,42 @@ fn print(figures: &Figures, order: &[&'static str], options: &Options) {
     }
 }
 
+/// Both medians, and the median ratio of the runs that followed each other. After a failed run there are no such pairs.
+fn beside_baseline(own: &[f64], baseline: &[f64], runs: usize) -> String {
+    if own.len() != runs || baseline.len() != runs {
+        return format!("not compared; measured {} times, the baseline {} times", own.len(), baseline.len());
+    }
+    let pairs: Vec<[f64; 2]> = own.iter().zip(baseline).map(|(own, baseline)| [*own, *baseline]).collect();
+    let (own, baseline, ratio) = compare(&pairs);
+    format!("{own:.3}; baseline {baseline:.3} (this / baseline: {ratio:.2})")
+}
+
 /// Seconds, unless the words end with another unit in brackets.
 fn unit(what: &str) -> &'static str {
     if what.ends_with(')') { "" } else { " s" }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_baseline_is_compared_run_by_run() {
+        let text = beside_baseline(&[2.0, 4.0, 9.0], &[1.0, 8.0, 3.0], 3);
+        assert_eq!(text, "4.000; baseline 3.000 (this / baseline: 2.00)");
+        assert!(beside_baseline(&[2.0, 4.0], &[1.0, 8.0, 3.0], 3).starts_with("not compared"));
+    }
+
+    #[test]
+    fn a_baseline_excludes_the_other_comparisons() {
+        let parse = |more: &[&str]| Options::parse(&[&["--baseline", "/bin/sh"], more].concat());
+        let options = parse(&[]).unwrap();
+        assert_eq!(
+            [options.sides(0), options.sides(1)],
+            [[Side::This, Side::Baseline], [Side::Baseline, Side::This]]
+        );
+        for more in [&["--reference"][..], &["--other", "/bin/sh"]] {
+            assert!(parse(more).unwrap_err().contains("cannot be combined"));
+        }
+    }
 }
