@@ -32,7 +32,7 @@ impl Dependencies {
         let uses_capacity = model.options.placement_strategy != PlacementStrategy::Default;
         let mut all = Dependencies::default();
         for (id, it) in model.resources.iter() {
-            all.join(name(id), name(model.top_of(id)));
+            all.join(name(id), name(model.root_of(id)));
             if !it.removed {
                 all.known.insert(name(id).into());
             }

@@ -396,7 +396,8 @@ impl Node {
 
     fn on_execute(&mut self, plan: &PlanNotice, mut work: Vec<Work>, out: &mut Outbox) {
         self.clear_idle();
-        if plan.first {
+        // a join round may have discarded the first message, or added this node
+        if plan.first || self.journal.plan_of(plan.transition).is_empty() {
             let causes = self.journal.take_reasons(&plan.because);
             let kind = EventKind::Planned {
                 transition: plan.transition,
@@ -405,6 +406,8 @@ impl Node {
             };
             let event = self.event(kind, Some(plan.because.join("; ")), causes, out);
             self.journal.planned(plan.transition, event);
+        }
+        if plan.first {
             self.review_proofs(out);
         }
         let actions = Vec::from_iter(work.iter().map(|item| item.action));

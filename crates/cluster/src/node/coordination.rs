@@ -105,7 +105,8 @@ impl Node {
     fn plan(&mut self, out: &mut Outbox) {
         self.flush_history();
         let no_quorum_panic = self.quorum.all_had() && !self.view.quorate;
-        let probes = self.probes_for_proofs();
+        let mut probes = self.probes_for_proofs();
+        self.dc.iter().for_each(|dc| dc.add_probes(&mut probes));
         let edits = InputEdits::new(&self.history, self.lost_instances.all(), probes, no_quorum_panic);
         let mut cib = self.replica.with_histories_of(&|_| true);
         edits.apply(&mut cib);

@@ -180,6 +180,10 @@ impl Node {
                 } else {
                     self.forget_history(&of.node, resource, out);
                 }
+                let is_changing = self.history.pending(&of.node, resource).any(|(_, it)| it.entry.changes_state());
+                if let Some(dc) = self.dc.as_mut().filter(|_| what.by_administrator && is_changing) {
+                    dc.on_refreshed_during_action(&of.node, resource);
+                }
                 forgotten.insert((of.node.clone(), resource.to_owned()));
             }
         }

@@ -25,7 +25,8 @@ use super::repeats::Repeats;
 use super::trigger::Trigger;
 use crate::history::{Entry, History, InFlight, InFlightKey};
 use crate::interface::Output;
-use crate::membership::NodeId;
+use crate::membership::{AnyNode, NodeId};
+use crate::planner::Probes;
 use crate::message::{Body, InterlockMessage, ResultMessage, Task};
 use crate::replica::Replica;
 use crate::request::TransitionStatus;
@@ -50,6 +51,9 @@ pub(super) struct Coordinator {
     #[serde(skip)]
     series: Series,
     unowned: Unowned,
+    /// Resources that were refreshed on a node during an action there. Its result gives them a history again, but they are
+    /// still probed.
+    refreshed: BTreeSet<(AnyNode, String)>,
     /// Since when monitors and clean-up yield to starts and stops.
     low_priority_since: Option<u64>,
     idle: IdleWork,
@@ -127,11 +131,7 @@ impl Coordinator {
     /// Something happened that may change what should be done (rule 4.33.2). `not_before`: by `transition-delay`.
     pub fn trigger(&mut self, what: Trigger, not_before: Option<u64>) {
         self.series.clear();
-        for runner in &mut self.runners {
-            runner.interrupt();
-            // the plan may not know yet what a probe has just found on that node
-            runner.skip_shutdowns();
-        }
+        self.runners.iter_mut().for_each(Runner::interrupt);
         self.abort(&what.scope());
         self.schedule.add(what, not_before);
     }
@@ -311,6 +311,17 @@ impl Coordinator {
     /// The history of a resource on a node was removed, as a transition asked.
     pub fn on_forgotten(&mut self, resource: &str, node: &str) {
         self.runners.iter_mut().for_each(|runner| runner.forgotten(resource, node));
+    }
+
+    pub fn on_refreshed_during_action(&mut self, node: &AnyNode, resource: &str) {
+        self.refreshed.insert((node.clone(), resource.to_owned()));
+    }
+
+    /// Adds the probes that the next plan needs for those.
+    pub fn add_probes(&self, probes: &mut Probes) {
+        for (node, resource) in &self.refreshed {
+            probes.entry(node.clone()).or_default().insert(resource.clone());
+        }
     }
 
     /// Ends a fencing action. Returns it, unless its transition no longer waits for it.

@@ -57,6 +57,7 @@ impl Coordinator {
         let mut effects = vec![Effect::WithdrawFences { except: fenced }];
         let dependencies = self.combined(&planned.dependencies, writers, context);
         let (sets, deferred) = self.defer(&planned.graph, &dependencies, context);
+        self.refreshed.retain(|(_, resource)| deferred.resources.contains(base_name(resource)));
         if !deferred.is_empty() {
             deferred.remove_from(Arc::make_mut(&mut planned.graph), &dependencies);
         }
@@ -102,6 +103,10 @@ impl Coordinator {
                 all.add(base_name(&key.resource), connection);
             }
         }
+        // without the interlock, an open migration holds up actions of other resources, which works only within a transition
+        for migration in context.history.migrations.iter().filter(|_| context.migrations.is_some()) {
+            all.join_with_all(base_name(&migration.resource));
+        }
         writers.iter().for_each(|(writer, readers)| readers.join(writer, &mut all));
         all
     }
@@ -133,7 +138,14 @@ impl Coordinator {
                 .flat_map(|(source, target)| [source.as_str(), target.as_str()]);
             nodes.extend(ends.chain(context.members.get(operation.executor).map(|it| it.name())));
         }
-        let deferred = Deferred::new(graph, dependencies, &sets, &self.busy(context), &nodes);
+        let busy = self.busy(context);
+        // the target of an open migration may have to be probed when the busy sets have finished
+        for migration in context.history.migrations.iter().filter(|_| !busy.is_empty()) {
+            if let AnyNode::Cluster(target) = migration.target {
+                nodes.extend(context.members.get(target).map(|it| it.name()));
+            }
+        }
+        let deferred = Deferred::new(graph, dependencies, &sets, &busy, &nodes);
         (sets, deferred)
     }
 

@@ -156,8 +156,10 @@ impl Runner {
         wants_plan
     }
 
+    /// After an event, the plan may not know all that has to happen before a node leaves.
     pub fn interrupt(&mut self) {
         self.is_interrupted = true;
+        self.skip_shutdowns();
     }
 
     /// Skips what the sets of these and related resources have not dispatched, except `post-` notifications. Returns whether
@@ -180,7 +182,9 @@ impl Runner {
         };
         let skipped = Vec::from_iter(self.open_in(open.iter()).filter(is_skipped).map(|action| action.id));
         skipped.into_iter().for_each(|id| self.skip(id));
-        self.is_interrupted |= !open.is_empty();
+        if !open.is_empty() {
+            self.interrupt();
+        }
         !open.is_empty()
     }
 
@@ -271,7 +275,6 @@ impl Runner {
         for key in Vec::from_iter(vanished.map(|(key, _)| key.clone())) {
             self.finish_sent(&key, false);
             self.abort(&Scope::of([key.resource.as_str()]));
-            self.is_interrupted = true;
         }
     }
 

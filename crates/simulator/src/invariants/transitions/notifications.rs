@@ -210,7 +210,7 @@ impl Notifications {
             let is_named = hosts.split(' ').any(|host| host == new.job.on_node);
             // the variables name one host for each instance, also if it is active on several
             let is_second_copy =
-                new.action() == "stop" && !listed(&new.job, "stop").iter().any(|it| it.1 == new.job.on_node);
+                matches!(new.action(), "stop" | "demote") && !listed(&new.job, new.action()).iter().any(|it| it.1 == new.job.on_node);
             (is_named || is_second_copy)
                 && (step.was_attempted(world, presence) || !step.operation.counts(world, presence))
                 && beside.iter().all(|it| it.job.transition_key != job.transition_key)
