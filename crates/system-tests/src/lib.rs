@@ -17,7 +17,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 /// Tests start their own program again in other namespaces, as a client or a bad cable. A `main` calls this first, and
-/// exits if it returns a code.
+/// exits if it returns a code. `write-stories` is for people: see [`twin`].
 pub fn run_as_helper() -> Option<ExitCode> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
@@ -25,9 +25,17 @@ pub fn run_as_helper() -> Option<ExitCode> {
         ["poll", address, path] => client(live::client::poll, address.parse().ok()?, path),
         ["write", address, path] => client(lab::writer::write, address.parse().ok()?, path),
         ["relay", words @ ..] if !words.first()?.starts_with('-') => test_support::hosts::relay::run(words),
+        ["write-stories", words @ ..] => write_stories(words),
         _ => return None,
     };
     Some(test_support::report::exit(outcome.map(|()| true)))
+}
+
+fn write_stories(words: &[&str]) -> Result<(), String> {
+    let [folder, count] = words else { return Err("usage: write-stories FOLDER COUNT".to_owned()) };
+    let count = count.parse().map_err(|_| format!("write-stories: {count} is not a number of stories"))?;
+    twin::generate::write(&test_support::workspace_root().join(folder), count)
+        .map_err(|error| format!("{folder}: {error}"))
 }
 
 fn client(

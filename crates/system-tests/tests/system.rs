@@ -41,13 +41,18 @@ fn main() -> ExitCode {
 }
 
 fn tests() -> Vec<Trial> {
-    let scripts = script::all().unwrap_or_else(|error| panic!("{error}"));
+    let other = std::env::var_os("TWIN_STORIES").map(|folder| workspace_root().join(folder));
+    let scripts = other.as_deref().map_or_else(script::all, system_tests::twin::stories_in);
+    let scripts = scripts.unwrap_or_else(|error| panic!("{error}"));
     let of_script = |one: script::Test| {
         let ready = if one.backend == Backend::Processes { &WANTED } else { &READY };
         let run = if one.name.starts_with("twin::") { story } else { play::run };
         test(&one.name.clone(), one.is_in_ci, ready, move |binary, report| run(&one, binary, report))
     };
     let mut tests: Vec<Trial> = scripts.into_iter().map(of_script).collect();
+    if other.is_some() {
+        return tests;
+    }
     tests.extend(scenarios::ALL.map(|scenario| {
         test(&format!("lab::{}", scenario.name), scenario.short, &READY, move |binary, report| {
             lab(scenario, binary, report)

@@ -65,9 +65,15 @@ impl Test {
 
 /// The tests of all scripts, by name.
 pub fn all() -> io::Result<Vec<Test>> {
+    let groups = fs::read_dir(cluster::folder())?.map(|group| Ok(group?.path()));
+    in_folders(&groups.collect::<io::Result<Vec<_>>>()?)
+}
+
+/// The tests of the scripts in these folders, by name. A path that is not a folder has none.
+pub fn in_folders(groups: &[PathBuf]) -> io::Result<Vec<Test>> {
     let mut files = Vec::new();
-    for group in fs::read_dir(cluster::folder())? {
-        let entries = fs::read_dir(group?.path()).into_iter().flatten().flatten();
+    for group in groups {
+        let entries = fs::read_dir(group).into_iter().flatten().flatten();
         files.extend(entries.map(|entry| entry.path()));
     }
     files.retain(|file| file.extension().is_some_and(|extension| extension == "txt"));

@@ -23,10 +23,18 @@
 //! | `varies PATTERN` | Pacemaker itself does not always give these facts the same value |
 //!
 //! A fact passes if it agrees with either version. [`verdict`] describes the exceptions.
+//!
+//! With `TWIN_STORIES=FOLDER`, the test program has only the stories of that folder, with answers in `FOLDER/answers` and the
+//! usual exceptions. This command writes 100 [generated](generate) stories there:
+//!
+//! ```text
+//! cargo test --workspace --test system -- write-stories FOLDER 100
+//! ```
 
 mod answers;
 mod calls;
 mod facts;
+pub mod generate;
 mod state;
 mod story;
 mod verdict;
@@ -35,7 +43,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use crate::cluster::{self, SYSTOLE};
-use crate::script::Test;
+use crate::script::{self, Test};
 use verdict::Exceptions;
 
 /// The versions of Pacemaker whose answers are recorded: Debian 12's and Debian 13's.
@@ -44,7 +52,7 @@ const VERSIONS: [&str; 2] = ["2.1.5", "3.0.0"];
 /// Plays a story, and gives the notes of a pass. The error lists the differences.
 pub fn run(test: &Test, binary: &Path) -> io::Result<Vec<String>> {
     let name = test.name.trim_start_matches("twin::");
-    let file = folder().join(format!("answers/{name}.txt"));
+    let file = test.file.with_file_name(format!("answers/{name}.txt"));
     if std::env::var_os("UPDATE").is_some() {
         let record = |version| {
             let steps = story::play(test, binary, version)?;
@@ -63,6 +71,18 @@ pub fn run(test: &Test, binary: &Path) -> io::Result<Vec<String>> {
     exceptions.judge(name, &differences).map_err(io::Error::other)
 }
 
+/// The stories of a folder other than `twin/`. It is an error if there are none.
+pub fn stories_in(folder: &Path) -> io::Result<Vec<Test>> {
+    let mut stories = script::in_folders(&[folder.to_owned()])?;
+    if stories.is_empty() {
+        return Err(io::Error::other(format!("{}: no stories found", folder.display())));
+    }
+    for story in &mut stories {
+        story.name = format!("twin::{}", story.name.rsplit("::").next().unwrap_or_default());
+    }
+    Ok(stories)
+}
+
 fn folder() -> PathBuf {
     cluster::folder().join("twin")
 }
@@ -73,7 +93,7 @@ mod tests {
 
     #[test]
     fn every_story_has_answers_and_every_answer_a_story() {
-        let mut stories = crate::script::all().unwrap();
+        let mut stories = script::all().unwrap();
         stories.retain(|test| test.name.starts_with("twin::"));
         for test in &stories {
             answers::of(test, &folder().join("answers").join(test.file.file_name().unwrap())).unwrap();
