@@ -17,8 +17,8 @@ const HELD: [&str; 25] = [
     "start", "stop", "pre-promote", "post-promote", "pre-demote", "post-demote", "migrate_to",
 ];
 
-/// Pacemaker 2.1 moves instances from node to node if a free node has a better score, depending on their numbers.
-const STICKY: &str = "resource-stickiness=100";
+/// Pacemaker 2.1 moves an instance, chosen by its number, to a free node with a better location or promotion score.
+const STICKY: &str = "resource-stickiness=10000";
 
 /// Writes the stories of the seeds from 1 to `count`, as `generated-001.txt` and so on.
 pub fn write(folder: &Path, count: u64) -> io::Result<()> {
@@ -250,7 +250,7 @@ impl Chain {
             let actions = "pre-demote@node1 pre-demote@node2 demote@node1 post-demote@node1 post-demote@node2 \
                            pre-promote@node1 pre-promote@node2 promote@node2 post-promote@node1 post-promote@node2 \
                            promote+monitor@node2";
-            triggers.push(run("score node2 1000", Some("score node2 200"), actions));
+            triggers.push(run("score node2 1000 main", Some("score node2 200 main"), actions));
             triggers
                 .push(ban("node1", "pre-demote@node2 demote@node1 stop@node1 post-stop@node2 promote@node2"));
         }
@@ -310,8 +310,8 @@ impl Chain {
         ];
         commands.extend(trigger.undo.clone().map(|undo| ("the change is undone", undo)));
         if self.shape == Shape::Promotable {
-            commands.push(("node3 gets the best score", "score node3 2000".to_owned()));
-            commands.push(("a score changes without effect", "score node3 50".to_owned()));
+            commands.push(("node3 gets the best score", "score node3 2000 main".to_owned()));
+            commands.push(("a score changes without effect", "score node3 50 main".to_owned()));
         } else {
             commands.push(("its reloadable parameter changes", "param main soft 3".to_owned()));
             commands.push(("it is refreshed", "erase_history -r main --refresh".to_owned()));
