@@ -37,6 +37,13 @@ pub fn of(test: &Test, file: &Path) -> io::Result<Answers> {
     }
 }
 
+/// Replaces the steps of the version with this index. Without earlier answers, they stand for the other version too.
+pub fn with_version(earlier: Option<Answers>, index: usize, steps: Vec<Facts>) -> Answers {
+    let mut answers = earlier.unwrap_or_else(|| [steps.clone(), steps.clone()]);
+    answers[index] = steps;
+    answers
+}
+
 fn read(text: &str) -> Answers {
     VERSIONS.map(|version| {
         let own = |line| match str::split_once(line, '|') {
@@ -187,6 +194,14 @@ fn decode<'a>(lines: impl Iterator<Item = &'a str>) -> Vec<Facts> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_versions_can_be_recorded_one_by_one() {
+        let steps = |title: &str| vec![Facts { title: title.to_owned(), ..Facts::default() }];
+        let first = with_version(None, 0, steps("old"));
+        assert_eq!(first, [steps("old"), steps("old")]);
+        assert_eq!(with_version(Some(first), 1, steps("new")), [steps("old"), steps("new")]);
+    }
 
     #[test]
     fn answers_are_read_as_they_were_written() {

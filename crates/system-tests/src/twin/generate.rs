@@ -136,7 +136,7 @@ impl Chain {
         let limits =
             if is_clone || chain.has_cloned_base { "migration-limit=1" } else { "node-action-limit=1" };
         chain.below.extend(random.chance(35).then(|| format!("property {limits}")));
-        let default = random.word(&[STICKY, "migration-threshold=1"]);
+        let default = random.word(&["resource-stickiness=100", "migration-threshold=1"]);
         chain.below.extend(random.chance(35).then(|| format!("rsc_defaults {default}")));
         chain
     }
@@ -305,7 +305,11 @@ impl Chain {
                 "a resource is added",
                 format!("add 'service new' 'prefer new' 'order before-new Mandatory: {parent} new'"),
             ),
-            ("the top is deleted", delete("top")),
+            // erasing its history would abort the next transition at any point, and notifications would be repeated
+            match self.notifies {
+                true => ("the top is disabled", "meta top target-role Stopped".to_owned()),
+                false => ("the top is deleted", delete("top")),
+            },
             ("it is deleted", delete(parent)),
         ];
         commands.extend(trigger.undo.clone().map(|undo| ("the change is undone", undo)));

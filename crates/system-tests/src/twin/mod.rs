@@ -7,6 +7,7 @@
 //!
 //! The second command records the [`answers`] of Pacemaker 2.1 and 3.0 again. With `TWIN_PEER=2.1.5` or `3.0.0`, the first plays
 //! that version against the record, which shows whether a story is steady. Each play leaves its calls and logs in `target/twin`.
+//! With `TWIN_PEER`, the second records only that version; in a new file, its answers stand for both. Commit only answers of both.
 //!
 //! A story is a [script](crate::script) in `twin/`, with the functions of `twin/story.sh`. It begins with idle nodes, no resources
 //! and fencing off. The header `members COUNT` says how many hosts are cluster nodes, if not three. A fenced host stays off until
@@ -61,7 +62,16 @@ pub fn run(test: &Test, binary: &Path) -> io::Result<Vec<String>> {
                 None => Ok(steps),
             }
         };
-        fs::write(file, answers::write(&[record(VERSIONS[0])?, record(VERSIONS[1])?])?)?;
+        let recorded = match std::env::var("TWIN_PEER") {
+            Err(_) => [record(VERSIONS[0])?, record(VERSIONS[1])?],
+            Ok(peer) => {
+                let unknown =
+                    || io::Error::other(format!("TWIN_PEER: cannot record {peer}, only {VERSIONS:?}"));
+                let index = VERSIONS.iter().position(|version| *version == peer).ok_or_else(unknown)?;
+                answers::with_version(answers::of(test, &file).ok(), index, record(VERSIONS[index])?)
+            }
+        };
+        fs::write(file, answers::write(&recorded)?)?;
         return Ok(Vec::new());
     }
     let recorded = answers::of(test, &file)?;
