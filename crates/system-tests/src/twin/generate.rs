@@ -29,7 +29,7 @@ pub fn write(folder: &Path, count: u64) -> io::Result<()> {
 fn story(seed: u64) -> String {
     let random = &mut Random::new(seed);
     let op = HELD[(seed % HELD.len() as u64) as usize];
-    let (chain, mut cases) = loop {
+    let (mut chain, mut cases) = loop {
         let chain = Chain::new(random);
         let cases = chain.cases(op);
         if !cases.is_empty() {
@@ -37,6 +37,10 @@ fn story(seed: u64) -> String {
         }
     };
     let (trigger, action) = cases.swap_remove(random.below(cases.len()));
+    // probes and first monitors run beside other actions, and it is open which of them would get a node's only slot
+    if trigger.command.is_none() || op == "monitor" {
+        chain.below.retain(|statement| !statement.contains("node-action-limit"));
+    }
     let events = chain.events(&trigger, action);
     let (title, event) = random.choose(&events);
     let header = format!("; Generated from the seed {seed}.\nhosts namespaces 3\n");
