@@ -131,6 +131,11 @@ impl InputEdits {
         InputEdits { no_quorum_panic, histories, fenced, probes }
     }
 
+    /// Leaves out the history of a resource on a node.
+    pub(crate) fn hide(&mut self, history: (AnyNode, String)) {
+        self.histories.insert(history, None);
+    }
+
     fn is_already_fenced(&self, id: &str) -> bool {
         self.fenced.contains(&AnyNode::from_id(id))
     }

@@ -12,27 +12,37 @@ use crate::operation::{ExecutionStatus, Op, OperationResult};
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Started {
     parameters: BTreeMap<String, BTreeMap<String, String>>,
+    /// Those of probes that found nothing. A deleted resource may still have to be stopped here, as the target of a migration.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    probed: BTreeMap<String, BTreeMap<String, String>>,
 }
 
 impl Started {
-    /// Remembers what a start, a reload or a probe that found the resource was given; a stop that succeeded
+    /// Remembers what a start, an incoming migration, a reload or a probe that found the resource was given; a stop that succeeded
     /// ends the memory.
     pub fn learn(&mut self, order: &Job, result: &OperationResult) {
         let runs = result.status == ExecutionStatus::Done && result.exit_code.is_active();
+        let own = || {
+            let own = order.parameters.iter().filter(|(name, _)| !is_meta(name));
+            own.map(|(name, value)| (name.clone(), value.clone())).collect()
+        };
         match order.operation {
-            Op::Start | Op::Reload | Op::ReloadAgent | Op::Monitor if runs && order.interval == 0 => {
-                let own = order.parameters.iter().filter(|(name, _)| !is_meta(name));
-                let own = own.map(|(name, value)| (name.clone(), value.clone())).collect();
-                self.parameters.insert(order.resource.clone(), own);
+            Op::Start | Op::MigrateFrom | Op::Reload | Op::ReloadAgent | Op::Monitor
+                if runs && order.interval == 0 =>
+            {
+                self.parameters.insert(order.resource.clone(), own());
             }
-            Op::Stop if runs => self.forget(&order.resource),
+            Op::Monitor if order.interval == 0 && order.parameters.keys().any(|name| !is_meta(name)) => {
+                self.probed.insert(order.resource.clone(), own());
+            }
+            Op::Stop if runs => drop(self.parameters.remove(&order.resource)),
             _ => {}
         }
     }
 
-    /// Ends the memory of a resource.
-    pub fn forget(&mut self, resource: &str) {
-        self.parameters.remove(resource);
+    /// The resource's history is removed.
+    pub fn forget_probe(&mut self, resource: &str) {
+        self.probed.remove(resource);
     }
 
     /// The resources that were started, or found, here and not stopped since.
@@ -43,7 +53,8 @@ impl Started {
     /// What the agent gets: for a stop what the resource was started with, and the order's meta attributes.
     pub fn parameters(&self, order: &Job) -> BTreeMap<String, String> {
         let given = &order.parameters;
-        match self.parameters.get(&order.resource) {
+        let probed = || self.probed.get(&order.resource).filter(|_| given.keys().all(|name| is_meta(name)));
+        match self.parameters.get(&order.resource).or_else(probed) {
             Some(started) if order.operation == Op::Stop => {
                 let meta = given.iter().filter(|(name, _)| is_meta(name));
                 let meta = meta.map(|(name, value)| (name.clone(), value.clone()));

@@ -19,6 +19,8 @@ pub struct World {
     pub exclusive: BTreeMap<Name, Vec<Name>>,
     /// Active resources that stop before something they need may stop.
     pub needs: Vec<Need>,
+    /// The instances that have migrated, with the nodes that they came from. A stop there only cleans up.
+    pub migrated_from: BTreeSet<(Name, Name)>,
     /// Instance names of what is active in one place, is well and is to stay there: stopped only to be started
     /// again. For [`crate::cut`] only.
     pub well: BTreeSet<Name>,
@@ -278,7 +280,13 @@ fn still_needed(graph: &Graph, inputs: &Inputs, world: &World) -> Vec<Fault> {
         }
         for &index in of(&need.primary) {
             let action = &graph.synapses[index].action;
-            if action.is_pseudo() || arrives.contains(&need.primary) {
+            let cleans_up = |node: &crate::NodeRef| {
+                world.migrated_from.contains(&(need.primary.clone(), node.name.clone()))
+            };
+            if action.is_pseudo()
+                || arrives.contains(&need.primary)
+                || action.node.as_ref().is_some_and(cleans_up)
+            {
                 continue;
             }
             let waits = dependents.iter().all(|stop| inputs.follows(index, &|step| step == *stop));

@@ -214,6 +214,7 @@ impl Executor {
     /// Ends all recurring operations of a resource, whose history is being forgotten.
     /// Returns the results of what never ran.
     pub fn forget(&mut self, resource: &str, out: &mut Outbox) -> Vec<Finished> {
+        self.started.forget_probe(resource);
         self.end(resource, |_| true, out)
     }
 

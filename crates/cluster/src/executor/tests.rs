@@ -545,3 +545,16 @@ fn a_monitor_that_began_before_an_alarm_runs_once_more() {
     assert_eq!(failure[0].alarm.as_ref().map(|alarm| alarm.age), Some(999));
     assert_eq!(executor.next_deadline(), Some(61_000));
 }
+
+#[test]
+fn a_deleted_resource_is_stopped_with_its_parameters_on_the_target_of_a_migration() {
+    for (operation, exit_code) in [("migrate_from", 0), ("monitor", 7)] {
+        let parameters = BTreeMap::from([("config".to_owned(), "vm.xml".to_owned())]);
+        let mut started = Started::default();
+        started.learn(
+            &Job { parameters: parameters.clone(), ..order(operation, 0) },
+            &ended(OperationId(1), exit_code),
+        );
+        assert_eq!(started.parameters(&order("stop", 0)), parameters);
+    }
+}

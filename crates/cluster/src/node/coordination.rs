@@ -1,6 +1,6 @@
 //! Connects the node to its [`Coordinator`]: passes events to it, makes the plans that it asks for, and applies its effects.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use cib::base_name;
 
@@ -15,7 +15,8 @@ use crate::fencing::DC_CLIENT;
 use crate::fencing::owner::Waiting;
 use crate::history::InFlightKey;
 use crate::interface::Outbox;
-use crate::membership::AnyNode;
+use crate::join::{Decision, Hello};
+use crate::membership::{AnyNode, NodeId};
 use crate::message::{Body, ResultMessage};
 use crate::operation::{ExecutionStatus, FenceAction, Op};
 use crate::planner::InputEdits;
@@ -105,9 +106,10 @@ impl Node {
     fn plan(&mut self, out: &mut Outbox) {
         self.flush_history();
         let no_quorum_panic = self.quorum.all_had() && !self.view.quorate;
-        let mut probes = self.probes_for_proofs();
-        self.dc.iter().for_each(|dc| dc.add_probes(&mut probes));
-        let edits = InputEdits::new(&self.history, self.lost_instances.all(), probes, no_quorum_panic);
+        let probes = self.probes_for_proofs();
+        let mut edits = InputEdits::new(&self.history, self.lost_instances.all(), probes, no_quorum_panic);
+        let refreshed = self.dc.iter().flat_map(Coordinator::refreshed);
+        refreshed.filter(|(node, _)| !self.is_out_of_sight(node)).for_each(|it| edits.hide(it.clone()));
         let mut cib = self.replica.with_histories_of(&|_| true);
         edits.apply(&mut cib);
         let planned = self.planner.plan(&cib, self.now.local());
@@ -213,6 +215,22 @@ impl Node {
         {
             self.apply(effect, out);
         }
+    }
+
+    /// Whether a join round has found nothing new but the loss of nodes that this DC is fencing, or has fenced. As in Pacemaker,
+    /// that aborts no transition (rule 4.33.2).
+    pub(super) fn is_expected_round(&self, decision: &Decision, hellos: &BTreeMap<NodeId, Hello>) -> bool {
+        let Some(dc) = self.dc.as_ref().filter(|dc| !dc.is_idle()) else { return false };
+        let has_stayed = |id: &NodeId| {
+            self.members.contains(*id) && self.members.run(*id) == hellos.get(id).map(|it| &it.incarnation)
+        };
+        let mut lost = self.members.ids().filter(|id| !decision.members.contains(id));
+        decision.members.iter().all(has_stayed)
+            && lost.all(|id| dc.is_fencing(&self.name_of(id)))
+            && self.view.quorate == self.replica.states().root.have_quorum
+            && decision.status_from.is_some()
+            && !decision.copy_needed
+            && !self.round.is_outdated()
     }
 
     /// Quorum changed without a change of members.

@@ -180,9 +180,11 @@ impl Node {
                 } else {
                     self.forget_history(&of.node, resource, out);
                 }
-                let is_changing = self.history.pending(&of.node, resource).any(|(_, it)| it.entry.changes_state());
-                if let Some(dc) = self.dc.as_mut().filter(|_| what.by_administrator && is_changing) {
-                    dc.on_refreshed_during_action(&of.node, resource);
+                // the history of a migration also tells of its other end
+                let is_changing = (self.history.pending(&of.node, resource))
+                    .any(|(_, it)| it.entry.changes_state() && it.entry.migration.is_none());
+                if what.by_administrator && is_changing && self.is_looked_for(resource, &of.name) {
+                    self.dc.iter_mut().for_each(|dc| dc.on_refreshed_during_action(&of.node, resource));
                 }
                 forgotten.insert((of.node.clone(), resource.to_owned()));
             }
@@ -191,7 +193,7 @@ impl Node {
 
     /// Whether nobody can look at what runs on a node, or soon nobody can: it is away or wants to leave, or is a remote one
     /// without a connection that works.
-    fn is_out_of_sight(&self, node: &AnyNode) -> bool {
+    pub(super) fn is_out_of_sight(&self, node: &AnyNode) -> bool {
         let is_there = match node {
             AnyNode::Cluster(id) => {
                 let cib = self.replica.states();

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Node;
 use super::commands::id_in_status;
-use super::coordinator::Coordinator;
 use super::legacy::Doubts;
 use super::members::Members;
 use cib::options::NoQuorumPolicy;
@@ -336,6 +335,7 @@ impl Node {
         self.fenced_hosts.end_round();
         self.incompatible.end_round();
         let round = Incarnation::from(format!("{}.{}", self.view.id.0, self.round.number()));
+        let is_expected = self.is_expected_round(&decision, &hellos);
         self.members = Members::new(&decision, &hellos, &round);
         self.doubt_fences(&decision, &hellos, &round);
         if decision.status_from.is_none() {
@@ -344,7 +344,7 @@ impl Node {
         self.take_history(&decision, &hellos);
         self.lost_instances.retain(|node, _| !decision.members.contains(&node));
         self.dc = self.is_dc().then(|| self.dc.take().unwrap_or_default());
-        self.as_dc(Coordinator::after_round);
+        self.as_dc(|dc, context| dc.after_round(is_expected, context));
         self.take_attributes(&decision, dc, &hellos);
         self.take_fencing(&decision, dc, &hellos, out);
         let changes = self.join_changes(&decision, dc, &hellos);

@@ -98,7 +98,10 @@ impl Trigger {
         match self {
             Trigger::Sequel | Trigger::Recheck => Scope::NONE,
             // their senders know the resources
-            Trigger::AttributeChanged { .. } | Trigger::AttributesWritten | Trigger::Reprobe => Scope::NONE,
+            Trigger::AttributeChanged { .. }
+            | Trigger::AttributesWritten
+            | Trigger::Reprobe
+            | Trigger::MembershipChanged => Scope::NONE,
             _ => self.resource().map_or(Scope::All, |resource| Scope::of([resource])),
         }
     }

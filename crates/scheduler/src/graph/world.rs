@@ -16,6 +16,7 @@ pub fn world(model: &Model<'_>) -> World {
             .collect(),
         exclusive: exclusive(model),
         needs: needs(model),
+        migrated_from: migrated_from(model),
         well: well(model),
         guests: guests(model),
     }
@@ -36,6 +37,16 @@ fn exclusive(model: &Model<'_>) -> BTreeMap<Name, Vec<Name>> {
         }
     }
     active
+}
+
+fn migrated_from(model: &Model<'_>) -> BTreeSet<(Name, Name)> {
+    let mut all = BTreeSet::new();
+    for it in model.resources.values() {
+        all.extend(
+            it.dangling_migration_sources.iter().map(|node| (it.id.clone(), model.nodes[*node].name.clone())),
+        );
+    }
+    all
 }
 
 /// Primitives that are active where they are to be, without a failure.

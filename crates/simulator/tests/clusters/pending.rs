@@ -1,4 +1,4 @@
-//! A pending operation stands in only for the same one in a new plan (rule 4.33.1).
+//! A change during an action is planned when that action has ended (rule 4.33.1).
 
 use cluster::message::Task;
 use cluster::{AttributeUpdate, Body, Message, Op, Request};
@@ -53,12 +53,14 @@ fn the_promoted_instance_was_named_in_its_last_pre_promote() {
     assert_eq!(notifications(&world, "node3"), expected, "{}", world.timeline_text());
 }
 
+/// As in Pacemaker.
 #[test]
-fn the_same_notification_is_not_repeated() {
+fn any_new_score_aborts_the_promotion() {
     let mut world = promoting_node2(1102);
     score(&mut world, "node3", "50");
     settled(&mut world, 60_000);
-    assert_eq!(notifications(&world, "node3"), ["notify pre promote node2", "notify post promote node2"]);
+    let expected = ["notify pre promote node2", "notify pre promote node2", "notify post promote node2"];
+    assert_eq!(notifications(&world, "node3"), expected);
 }
 
 fn set(world: &mut World, name: &str, value: u8) {

@@ -75,6 +75,8 @@ fn a_stop_waits_for_those_that_need_it() {
         check(&wrong, &world),
         [Violation::StillNeeded { key: "ip_stop_0".into(), dependent: "app".into() }]
     );
+    let migrated = World { migrated_from: [("ip".into(), "n".into())].into(), ..world };
+    assert_eq!(check(&wrong, &migrated), []);
 }
 
 fn away(mut synapse: Synapse, router: &str) -> Synapse {

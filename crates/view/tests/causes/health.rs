@@ -191,3 +191,24 @@ fn the_states_of_real_clusters_are_explained() {
         [Level::Ok, Level::Problem]
     );
 }
+
+#[test]
+fn a_resource_names_the_running_action_that_it_waits_for() {
+    let case = |constraints: &str, readers: &[&str]| {
+        let pending = vec![cluster::PendingOperation {
+            resource: "A".to_owned(),
+            node: "node1".to_owned(),
+            action: "post-start notification".to_owned(),
+            readers: cluster::Scope::Resources(readers.iter().map(ToString::to_string).collect()),
+        }];
+        let (resources, constraints) = (dummy("A", "") + &dummy("B", ""), constraints.to_owned());
+        Case { resources, constraints, facts: Facts { pending, ..running().facts }, ..running() }
+    };
+    let wait = "for the post-start notification of A on node1";
+    for related in [case(r#"<rsc_order id="o" first="A" then="B"/>"#, &[]), case("", &["B"])] {
+        assert!(related.health().verdict().ends_with(&format!("Waiting: B {wait}")));
+        let why = related.why("B").expect("B exists");
+        assert_eq!(why.parts[0].remarks, [format!("waits {wait}, which is still running")]);
+    }
+    assert!(case("", &[]).health().waits.is_empty());
+}

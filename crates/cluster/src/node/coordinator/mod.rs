@@ -26,7 +26,6 @@ use super::trigger::Trigger;
 use crate::history::{Entry, History, InFlight, InFlightKey};
 use crate::interface::Output;
 use crate::membership::{AnyNode, NodeId};
-use crate::planner::Probes;
 use crate::message::{Body, InterlockMessage, ResultMessage, Task};
 use crate::replica::Replica;
 use crate::request::TransitionStatus;
@@ -51,8 +50,8 @@ pub(super) struct Coordinator {
     #[serde(skip)]
     series: Series,
     unowned: Unowned,
-    /// Resources that were refreshed on a node during an action there. Its result gives them a history again, but they are
-    /// still probed.
+    /// Resources that were refreshed on a node during an action there. A success gives them a history again, which the
+    /// next plan does not see, so that it probes them as Pacemaker does.
     refreshed: BTreeSet<(AnyNode, String)>,
     /// Since when monitors and clean-up yield to starts and stops.
     low_priority_since: Option<u64>,
@@ -114,14 +113,18 @@ impl Coordinator {
         self.idle = IdleWork::default();
     }
 
-    /// Takes the members and the pending operations that a join round has found.
-    pub fn after_round(&mut self, context: &Context<'_>) {
+    /// Takes the members and the pending operations that a join round has found. Unless it `is_expected`, it aborts all sets.
+    pub fn after_round(&mut self, is_expected: bool, context: &Context<'_>) {
         self.runners.iter_mut().for_each(|runner| runner.after_round(context));
         let operations = context.history.in_flight.iter();
         for (key, operation) in operations.filter(|(key, _)| !self.runners.iter().any(|it| it.awaits(key))) {
             self.unowned.add(key, operation, context);
         }
         self.release_delayed_monitors(context);
+        self.refreshed.clear();
+        if !is_expected {
+            self.abort(&Scope::All);
+        }
     }
 
     pub fn hold(&mut self, until: u64) {
@@ -294,6 +297,9 @@ impl Coordinator {
     /// Takes the result of a pending operation. Returns whether it is one that changes no plan (rule 4.33.3).
     pub fn on_result(&mut self, key: &InFlightKey, result: &ResultMessage) -> bool {
         let is_success = !result.entry.is_failure();
+        if !is_success || result.entry.status == ExecutionStatus::Cancelled && result.entry.changes_state() {
+            self.refreshed.remove(&(key.node.clone(), key.resource.clone()));
+        }
         let awaited =
             self.runners.iter_mut().find_map(|runner| runner.resolve(key, is_success).then_some(runner));
         let is_planned = match awaited {
@@ -317,11 +323,8 @@ impl Coordinator {
         self.refreshed.insert((node.clone(), resource.to_owned()));
     }
 
-    /// Adds the probes that the next plan needs for those.
-    pub fn add_probes(&self, probes: &mut Probes) {
-        for (node, resource) in &self.refreshed {
-            probes.entry(node.clone()).or_default().insert(resource.clone());
-        }
+    pub fn refreshed(&self) -> &BTreeSet<(AnyNode, String)> {
+        &self.refreshed
     }
 
     /// Ends a fencing action. Returns it, unless its transition no longer waits for it.
@@ -330,12 +333,12 @@ impl Coordinator {
     }
 
     /// The resources of the transitions that are waiting for the fencing of this node, and so will notify of its instances.
-    pub fn awaiting_fencing<'a>(&'a self, node: &'a str) -> BTreeSet<&'a str> {
-        let runners = self
-            .runners
-            .iter()
-            .filter(|runner| runner.fencings().any(|(_, target)| NodeName::same(node, target)));
-        runners.flat_map(Runner::open_resources).collect()
+    pub fn awaiting_fencing(&self, node: &str) -> BTreeSet<&str> {
+        self.runners.iter().filter(|runner| runner.fences(node)).flat_map(Runner::open_resources).collect()
+    }
+
+    pub fn is_fencing(&self, node: &str) -> bool {
+        self.runners.iter().any(|runner| runner.fences(node))
     }
 
     /// A member was fenced, so its actions fail (rule 4.31.7).

@@ -111,6 +111,10 @@ impl Runner {
         self.open_actions().filter_map(|action| Some((action.id, fencing_target(action)?)))
     }
 
+    pub fn fences(&self, node: &str) -> bool {
+        self.fencings().any(|(_, target)| NodeName::same(node, target))
+    }
+
     pub fn busy_resources(&self) -> impl Iterator<Item = &str> {
         self.open_actions().filter_map(|action| self.dependencies.resource_of(action))
     }

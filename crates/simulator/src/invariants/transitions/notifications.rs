@@ -209,8 +209,8 @@ impl Notifications {
             let hosts = job.meta(&format!("notify_{}_uname", new.action())).unwrap_or_default();
             let is_named = hosts.split(' ').any(|host| host == new.job.on_node);
             // the variables name one host for each instance, also if it is active on several
-            let is_second_copy =
-                matches!(new.action(), "stop" | "demote") && !listed(&new.job, new.action()).iter().any(|it| it.1 == new.job.on_node);
+            let is_second_copy = matches!(new.action(), "stop" | "demote")
+                && !listed(&new.job, new.action()).iter().any(|it| it.1 == new.job.on_node);
             (is_named || is_second_copy)
                 && (step.was_attempted(world, presence) || !step.operation.counts(world, presence))
                 && beside.iter().all(|it| it.job.transition_key != job.transition_key)
