@@ -270,11 +270,6 @@ impl Action {
         self.meta("op_target_rc").and_then(|text| text.parse().ok()).unwrap_or(0)
     }
 
-    /// Whether it counts as done as soon as it is sent.
-    pub fn no_wait(&self) -> bool {
-        self.meta("op_no_wait").is_some_and(|text| &**text == "true")
-    }
-
     /// The operation that a cancel ends.
     pub fn cancelled_operation(&self) -> Option<&Name> {
         (&*self.operation == "cancel").then(|| self.meta("operation")).flatten()

@@ -55,10 +55,9 @@ impl Node {
         if let Some(event) = cause {
             self.journal.note_reason(&what, event);
         }
-        let Some(dc) = &mut self.dc else { return };
-        let delay = self.replica.options(self.now.local()).transition_delay;
-        self.idle.clear();
-        dc.trigger(what, (delay > 0).then_some(self.now.monotonic + delay));
+        if self.as_dc(|dc, context| dc.trigger(what, context)).is_some() {
+            self.idle.clear();
+        }
     }
 
     /// Aborts more than the trigger says.
@@ -125,7 +124,7 @@ impl Node {
         self.last_transition = last;
         // an unmanaged instance among them may have blocked other resources
         if self.lost_instances.retain(|_, resource| deferred.resources.contains(base_name(resource))) {
-            self.as_dc(|dc, context| dc.follow_up(context.now.monotonic));
+            self.dc.iter_mut().for_each(Coordinator::follow_up);
         }
         effects.into_iter().for_each(|effect| self.apply(effect, out));
     }

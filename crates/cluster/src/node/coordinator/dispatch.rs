@@ -195,6 +195,11 @@ impl Runner {
                     && !context.history.is_connected(node)
                     && is_to_come(&|it| starts(it, node))
             }
+            // the graph does not order every notification after the connection that is being made
+            Kind::Operation if action.router.is_some() => {
+                let start = OperationKey::new(node, &Op::Start, 0);
+                self.sent.keys().any(|it| it.key == start)
+            }
             // a probe may yet find what must be stopped before the node leaves
             Kind::Shutdown => is_to_come(&|it| {
                 it.work() == Kind::Operation

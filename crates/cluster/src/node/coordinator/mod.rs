@@ -33,7 +33,7 @@ use crate::time::Now;
 use crate::{ExecutionStatus, ExitCode, Incarnation, NodeName, Scope};
 pub(super) use idle::IdleWork;
 use runner::Runner;
-use schedule::Schedule;
+use schedule::{FollowUp, Schedule};
 use unowned::Unowned;
 
 /// When a node is at its action limit: longest time that monitors and clean-up yield to starts and stops, in milliseconds.
@@ -131,12 +131,13 @@ impl Coordinator {
         self.schedule.hold(Some(until));
     }
 
-    /// Something happened that may change what should be done (rule 4.33.2). `not_before`: by `transition-delay`.
-    pub fn trigger(&mut self, what: Trigger, not_before: Option<u64>) {
+    /// Something happened that may change what should be done (rule 4.33.2).
+    pub fn trigger(&mut self, what: Trigger, context: &Context<'_>) {
         self.series.clear();
         self.runners.iter_mut().for_each(Runner::interrupt);
         self.abort(&what.scope());
-        self.schedule.add(what, not_before);
+        let delay = context.options().transition_delay;
+        self.schedule.add(what, (delay > 0).then_some(context.now.monotonic + delay));
     }
 
     /// The sets of these resources, and of those that are related to them, dispatch only `post-` notifications from now on.
@@ -150,8 +151,8 @@ impl Coordinator {
     }
 
     /// Asks for another plan without an event.
-    pub fn follow_up(&mut self, now: u64) {
-        self.schedule.follow_up(now);
+    pub fn follow_up(&mut self) {
+        self.schedule.follow_up(FollowUp::Soon);
     }
 
     /// Everything that the transitions may dispatch now.
@@ -160,22 +161,26 @@ impl Coordinator {
         let mut effects = self.time_out(context);
         self.runners.iter_mut().for_each(|runner| runner.fail_vanished(context.history));
         if self.unowned.drop_vanished(context.history) {
-            self.follow_up(now);
+            self.follow_up();
         }
-        self.note_closed(now);
+        self.note_closed();
         self.age_low_priority(now);
         let mut usage = self.unowned.usage(context);
         self.runners.iter().for_each(|runner| usage.add(&runner.usage(now)));
         // the next plan may have the second half of a migration
-        usage.add_arrivals(usize::from(self.schedule.is_wanted()));
+        usage.add_arrivals(usize::from(self.schedule.is_imminent()));
         // the newest transition recovers from the newest event
         for runner in self.runners.iter_mut().rev() {
             usage.subtract(&runner.usage(now));
             runner.advance(context, &usage, &mut effects);
             usage.add(&runner.usage(now));
         }
-        self.note_closed(now);
-        self.runners.retain(|runner| !runner.end(&mut effects));
+        self.note_closed();
+        if self.runners.extract_if(.., |runner| runner.end(&mut effects)).count() > 0
+            && self.schedule.is_wanted()
+        {
+            self.follow_up();
+        }
         if let [runner] = &self.runners[..]
             && effects.is_empty()
             && context.history.in_flight.is_empty()
@@ -195,10 +200,10 @@ impl Coordinator {
             has_failed |= runner.take_overdue(context, &mut overdue);
         }
         if has_failed {
-            self.trigger(Trigger::ActionTimedOut, None);
+            self.trigger(Trigger::ActionTimedOut, context);
         }
-        if self.schedule.take_due(now) {
-            self.trigger(Trigger::Recheck, None);
+        if self.schedule.take_due(now, self.is_busy()) {
+            self.trigger(Trigger::Recheck, context);
         }
         self.idle.take_due(now);
         let pending = overdue.iter().filter_map(|key| context.history.in_flight.get_key_value(key));
@@ -206,10 +211,10 @@ impl Coordinator {
     }
 
     /// Asks for another plan if a set has finished.
-    fn note_closed(&mut self, now: u64) {
+    fn note_closed(&mut self) {
         for runner in &mut self.runners {
-            if runner.take_closed(&mut self.series) {
-                self.schedule.follow_up(now);
+            if let Some(when) = runner.take_closed(&mut self.series) {
+                self.schedule.follow_up(when);
             }
         }
     }
@@ -265,7 +270,7 @@ impl Coordinator {
     pub fn next_deadline(&self) -> Option<u64> {
         let low_priority = self.low_priority_since.map(|since| since + LOW_PRIORITY_WAIT);
         let own = [
-            self.schedule.next_deadline(),
+            self.schedule.next_deadline(self.is_busy()),
             self.unowned.next_deadline(),
             self.idle.next_deadline(),
             low_priority,

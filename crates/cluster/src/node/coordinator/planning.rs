@@ -19,10 +19,6 @@ use crate::{AnyNode, NodeName, Scope};
 /// At least so long until a planned recheck, in milliseconds (rule 4.25.2).
 const SHORTEST_RECHECK: u64 = 500;
 
-/// The time between two follow-up plans while sets are busy, in milliseconds for each resource. It grows as the cost of a
-/// plan does.
-const BATCH_TIME: u64 = 1;
-
 impl Coordinator {
     /// Begins a transition with the part of the plan that need not wait, and returns the other part. `writers`: see
     /// [`crate::node::writers`]. `last`: the number of the last transition.
@@ -35,15 +31,12 @@ impl Coordinator {
         context: &Context<'_>,
     ) -> (Deferred, Vec<Effect>) {
         let now = context.now.monotonic;
-        let (recheck_at, batch_until) = (
-            recheck_at(&planned.graph, context),
-            now + planned.dependencies.resource_count() as u64 * BATCH_TIME,
-        );
+        let (recheck_at, size) = (recheck_at(&planned.graph, context), planned.dependencies.resource_count());
         if !planned.violations.is_empty() {
             let deferred = Deferred::default();
             self.abort(&Scope::All);
-            self.note_closed(now);
-            self.schedule.planned(&deferred, None, batch_until);
+            self.note_closed();
+            self.schedule.planned(&deferred, None, size, now);
             let text = format!(
                 "the transition would violate an invariant and is not executed: {}. Please report this with the saved input.",
                 planned.violations.join("; ")
@@ -65,7 +58,7 @@ impl Coordinator {
             |action: &Action| has_effect(action) && !self.series.has(action) && !self.has_open(action);
         let has_work = planned.graph.actions().any(is_new);
         *last += u64::from(has_work || self.schedule.has_triggers());
-        let because = self.schedule.planned(&deferred, recheck_at, batch_until);
+        let because = self.schedule.planned(&deferred, recheck_at, size, now);
         let is_deferred = |name: &str| {
             scheduler::resource_of_attribute(name).is_some_and(|it| deferred.resources.contains(it))
         };
@@ -117,7 +110,7 @@ impl Coordinator {
         dependencies: &Dependencies,
         context: &Context<'_>,
     ) -> (Sets, Deferred) {
-        self.note_closed(context.now.monotonic);
+        self.note_closed();
         let mut sets = Sets::new(graph, dependencies, &self.busy(context));
         if let Scope::Resources(aborted) = self.schedule.take_aborted()
             && !aborted.is_empty()
@@ -126,7 +119,7 @@ impl Coordinator {
             let joined = sets.containing(aborted.iter().map(String::as_str));
             self.abort(&Scope::of(joined.iter().map(|it| &**it)));
             self.schedule.take_aborted();
-            self.note_closed(context.now.monotonic);
+            self.note_closed();
             sets = Sets::new(graph, dependencies, &self.busy(context));
         }
         let mut nodes: BTreeSet<&str> = self.runners.iter().flat_map(Runner::busy_nodes).collect();

@@ -9,6 +9,7 @@ use transition::{Action, Outcome, Progress, Series, Walker, Work as Kind};
 
 use super::job::transition_key;
 use super::limits::Usage;
+use super::schedule::FollowUp;
 use super::{Context, Effect};
 use crate::history::{History, InFlight, InFlightKey};
 use crate::load::SLOW;
@@ -146,18 +147,22 @@ impl Runner {
         self.leave.take_if(|leave| *leave == action);
     }
 
-    /// Takes note of the actions that have ended. Returns whether another plan should follow (rule 4.33.5).
-    pub fn take_closed(&mut self, series: &mut Series) -> bool {
-        let mut wants_plan = false;
+    /// Takes note of the actions that have ended. Returns when another plan should follow (rule 4.33.5).
+    pub fn take_closed(&mut self, series: &mut Series) -> Option<FollowUp> {
+        let mut wanted = None;
         for id in self.walker.take_closed() {
             let set = self.sets.of_action(id);
             let Some(open) = self.open.get_mut(&set).filter(|open| open.contains(&id)) else { continue };
             open.remove(&id);
             // after an event, other work may be waiting for just this action
-            wants_plan |= self.is_interrupted || open.is_empty() || set.is_none();
+            if self.is_interrupted || set.is_none() {
+                wanted = Some(FollowUp::Soon);
+            } else if open.is_empty() {
+                wanted.get_or_insert(FollowUp::Later);
+            }
             series.add(self.walker.action(id).filter(|_| !self.is_interrupted));
         }
-        wants_plan
+        wanted
     }
 
     /// After an event, the plan may not know all that has to happen before a node leaves.

@@ -19,10 +19,23 @@ pub(super) struct Schedule {
     aborted: Scope,
     /// Earlier events whose work had to wait for a busy set.
     deferred: Vec<Trigger>,
-    /// A set has finished since the last plan.
-    wants_follow_up: bool,
-    /// While other sets are busy, follow-up plans wait for this moment, so that many sets share one.
-    batch_until: Option<u64>,
+    /// When the finished sets get their next plan, if others are still busy then.
+    follow_up_at: Option<u64>,
+    /// That moment has come.
+    is_follow_up_due: bool,
+    planned_at: u64,
+    /// The number of resources in the last plan, and so its cost.
+    size: u64,
+}
+
+/// While sets are busy, those that finish share their next plan. This is the time after the last one, in milliseconds for each
+/// configured resource.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum FollowUp {
+    /// Other work may be waiting.
+    Soon = 1,
+    /// The set did as planned, so there is seldom more to do.
+    Later = 100,
 }
 
 impl Schedule {
@@ -41,14 +54,20 @@ impl Schedule {
         self.aborted.add(scope);
     }
 
-    pub fn follow_up(&mut self, now: u64) {
-        self.wants_follow_up = true;
-        // no other input may come
-        self.batch_until.get_or_insert(now);
+    pub fn follow_up(&mut self, when: FollowUp) {
+        let at = self.planned_at + self.size * when as u64;
+        self.follow_up_at = Some(self.follow_up_at.map_or(at, |known| known.min(at)));
     }
 
     pub fn is_wanted(&self) -> bool {
-        self.has_triggers() || self.wants_follow_up
+        self.has_triggers() || self.is_follow_up_due || self.follow_up_at.is_some()
+    }
+
+    /// Whether a plan is about to be made.
+    pub fn is_imminent(&self) -> bool {
+        self.has_triggers()
+            || self.is_follow_up_due
+            || self.follow_up_at.is_some_and(|at| at <= self.planned_at + self.size)
     }
 
     pub fn has_triggers(&self) -> bool {
@@ -56,21 +75,22 @@ impl Schedule {
     }
 
     pub fn is_due(&self, now: u64, is_busy: bool) -> bool {
-        let is_batched = is_busy && !self.has_triggers() && self.batch_until.is_some_and(|until| until > now);
-        self.is_wanted() && !is_batched && self.hold_until.is_none() && self.delay_until.is_none()
+        let follows = self.is_follow_up_due || self.follow_up_at.is_some_and(|at| at <= now || !is_busy);
+        (self.has_triggers() || follows) && self.hold_until.is_none() && self.delay_until.is_none()
     }
 
-    pub fn next_deadline(&self) -> Option<u64> {
-        let waits =
-            [self.hold_until, self.delay_until, self.batch_until].into_iter().filter(|_| self.is_wanted());
+    /// A moment in the past asks for a step at once: no other input may come.
+    pub fn next_deadline(&self, is_busy: bool) -> Option<u64> {
+        let follow_up = self.follow_up_at.map(|at| if is_busy { at } else { self.planned_at });
+        let waits = [self.hold_until, self.delay_until, follow_up].into_iter().filter(|_| self.is_wanted());
         waits.chain([self.recheck_at]).flatten().min()
     }
 
     /// Takes the moments that have come. Returns whether it is time for a recheck.
-    pub fn take_due(&mut self, now: u64) -> bool {
-        for moment in [&mut self.hold_until, &mut self.delay_until, &mut self.batch_until] {
-            moment.take_if(|at| *at <= now);
-        }
+    pub fn take_due(&mut self, now: u64, is_busy: bool) -> bool {
+        self.hold_until.take_if(|at| *at <= now);
+        self.delay_until.take_if(|at| *at <= now);
+        self.is_follow_up_due |= self.follow_up_at.take_if(|at| *at <= now || !is_busy).is_some();
         self.recheck_at.take_if(|at| *at <= now).is_some()
     }
 
@@ -79,9 +99,15 @@ impl Schedule {
     }
 
     /// A plan was made. Returns its reasons, and keeps those of the work that it has deferred.
-    pub fn planned(&mut self, deferred: &Deferred, recheck_at: Option<u64>, batch_until: u64) -> Vec<String> {
-        (self.recheck_at, self.batch_until) = (recheck_at, Some(batch_until));
-        let is_follow_up = std::mem::take(&mut self.wants_follow_up);
+    pub fn planned(
+        &mut self,
+        deferred: &Deferred,
+        recheck_at: Option<u64>,
+        size: usize,
+        now: u64,
+    ) -> Vec<String> {
+        (self.recheck_at, self.size, self.planned_at) = (recheck_at, size as u64, now);
+        let is_follow_up = self.follow_up_at.take().is_some() | std::mem::take(&mut self.is_follow_up_due);
         let is_waiting = |it: &Trigger| it.resource().is_some_and(|name| deferred.resources.contains(name));
         self.deferred.retain(|it| !self.triggers.contains(it));
         let earlier = self.deferred.iter().filter(|it| is_follow_up || it.resource().is_some());

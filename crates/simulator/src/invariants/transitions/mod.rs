@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use cluster::message::{ResultMessage, Task, Work};
-use cluster::{AgentRun, Body, Event, ExecutionStatus, NodeId};
+use cluster::{AgentRun, Body, Event, EventKind, ExecutionStatus, NodeId};
 
 use self::notifications::Notifications;
 use self::operation::Operation;
@@ -56,6 +56,12 @@ pub(crate) fn on_message(world: &mut World, id: NodeId, body: &Body) {
 pub(super) fn learn(world: &mut World, id: NodeId, event: &Event) {
     update(world, |all, world| {
         all.presence.learn(world, Daemon::on(world, id), &event.kind);
+        // these cancel the recurring monitors of what they name
+        if let EventKind::Requested { request, .. } = &event.kind
+            && ["refresh of", "cleanup of"].iter().any(|it| request.starts_with(it))
+        {
+            all.pending.retain(|it| it.job.interval == 0);
+        }
         None
     });
 }

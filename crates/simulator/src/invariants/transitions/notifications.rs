@@ -106,6 +106,16 @@ impl Round {
         })
     }
 
+    /// Whether the scheduler would probe the resource first.
+    fn has_probes(&self) -> bool {
+        let Operation { transition, job, .. } = self.first();
+        let plan = scheduler::plan(&transition.cib, transition.now.local().into(), PlanOptions::default());
+        plan.graph.actions().any(|action| {
+            (&*action.operation, action.interval()) == ("monitor", 0)
+                && action.primitive.as_ref().is_some_and(|it| base_name(&it.id) == base_name(&job.resource))
+        })
+    }
+
     /// An instance that lacks its notification. `is_done` accepts one that was dispatched.
     fn uninformed(
         &self,
@@ -128,13 +138,14 @@ impl Round {
         let first = self.first();
         let (transition, change) = (&first.transition, change(&first.job).unwrap_or_default());
         let actions = || self.0.iter().filter(|step| step.operation.job.operation != Op::Notify);
-        // an abort can hold back an implied action through a missing `pre-`, or through the action of another resource
+        // an abort can hold back an implied action through a missing `pre-` or probe, or through the action of another resource
         let is_released = || {
             actions().next().is_some()
                 || !transition.relations().any(|pair| pair.contains(&first.top()))
                     && self
                         .uninformed(world, presence, "pre", |it| it.was_attempted(world, presence))
                         .is_none()
+                    && !self.has_probes()
         };
         let is_over = |instance: &Instance<'_>| {
             actions().any(|step| step.is_for(None, *instance) && step.was_attempted(world, presence))

@@ -32,8 +32,16 @@ pub(super) struct Presence {
     leaders: BTreeMap<Daemon, usize>,
     /// When the connection to a remote or guest node last failed, started, stopped or moved.
     disconnected: BTreeMap<String, usize>,
-    /// By daemon and host: when each fencing ended, and whether it succeeded.
-    fencings: BTreeMap<(Daemon, String), Vec<(usize, bool)>>,
+    /// By daemon and host: the fencings that have ended.
+    fencings: BTreeMap<(Daemon, String), Vec<Fencing>>,
+}
+
+#[derive(Clone, Debug)]
+struct Fencing {
+    ended: usize,
+    is_done: bool,
+    /// When the host joined, if it was a member at the end.
+    joined: Option<usize>,
 }
 
 impl Presence {
@@ -54,8 +62,14 @@ impl Presence {
                 }
             }
             EventKind::FenceDone(record) if record.action != FenceAction::On => {
+                let joined =
+                    self.members.get(&daemon).and_then(|members| members.get(&*record.target)).copied();
                 let ends = self.fencings.entry((daemon, record.target.to_string())).or_default();
-                ends.push((world.happened, record.state == FenceState::Done));
+                ends.push(Fencing {
+                    ended: world.happened,
+                    is_done: record.state == FenceState::Done,
+                    joined,
+                });
             }
             _ => {}
         }
@@ -84,9 +98,10 @@ impl Presence {
         daemon.node(world).is_some() && self.leaders.get(&daemon).is_some_and(|at| *at < since)
     }
 
-    /// Whether the first fencing since then succeeded. A retry belongs to another transition.
+    /// Whether the first fencing since then succeeded before the host had rejoined. A retry belongs to another transition.
     pub fn was_fenced(&self, daemon: Daemon, host: &str, since: usize) -> bool {
         let mut ends = self.fencings.get(&(daemon, host.to_owned())).into_iter().flatten();
-        ends.find(|(at, _)| *at >= since).is_some_and(|(_, is_done)| *is_done)
+        ends.find(|it| it.ended >= since)
+            .is_some_and(|it| it.is_done && it.joined.is_none_or(|at| at < since))
     }
 }
