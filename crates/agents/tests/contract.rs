@@ -43,7 +43,13 @@ impl Host {
     fn file(&self, name: &str, text: &str, mode: u32) {
         let path = self.path(name);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
-        fs::write(&path, text).unwrap();
+        // a file that this process has open for writing may be open in a child of another test too, and cannot be executed then
+        let write = std::process::Command::new("/bin/sh")
+            .args(["-c", r#"printf %s "$1" >"$0""#])
+            .arg(&path)
+            .arg(text)
+            .status();
+        assert!(write.unwrap().success());
         fs::set_permissions(path, fs::Permissions::from_mode(mode)).unwrap();
     }
 

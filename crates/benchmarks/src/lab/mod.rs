@@ -91,7 +91,7 @@ impl Options {
     /// In the order in which they play this run. Two builds take turns at being first.
     fn sides(&self, run: usize) -> &'static [Side] {
         match self.baseline {
-            Some(_) if run % 2 == 0 => &[Side::This, Side::Baseline],
+            Some(_) if run.is_multiple_of(2) => &[Side::This, Side::Baseline],
             Some(_) => &[Side::Baseline, Side::This],
             None if self.reference => &[Side::This, Side::Reference],
             None => &[Side::This],

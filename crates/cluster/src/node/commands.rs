@@ -12,8 +12,6 @@
 //! The last result of a connection resource says who holds the connection ([`crate::history::History::executor_of`]); that
 //! member presents the remote node's history in join rounds, and if there is none the CIB's status does.
 
-use std::collections::BTreeSet;
-
 use cib::live::HistoryChange;
 use cib::status::NodeState;
 use xml::Document;
@@ -24,6 +22,7 @@ use super::joining::{SHUTDOWN, delete, modify_status};
 use super::members::{Member, Members};
 use super::pretended::Pretended;
 use super::trigger::Trigger;
+use crate::NodeName;
 use crate::alerts::Occasion;
 use crate::attributes::{AttributeChange, Updated};
 use crate::changes::Made;
@@ -40,7 +39,6 @@ use crate::replica::{Version, node_state_path};
 use crate::request::{
     AttributeAction, AttributeUpdate, CibChange, Client, Edit, Phase, Refusal, RefusalCode, Reply,
 };
-use crate::{NodeName, Scope};
 
 /// The protocol level from which members keep the attributes of unknown nodes, in memory only (rule 4.27.2).
 const UNKNOWN_NODES_LEVEL: u16 = 3;
@@ -182,6 +180,7 @@ impl Node {
                 let after = self.replica.version();
                 let configuration = self.after_own_change(before);
                 if let Some(was) = was.filter(|_| configuration) {
+                    self.note_writers_of_permanent(&was, from);
                     self.remember_change(&was, client, &origin, at, out);
                 }
                 if after != before {
@@ -288,25 +287,6 @@ impl Node {
             }
         }
         self.flush_attributes(&updated.write, out);
-    }
-
-    /// A client on `sender` has changed an attribute. As in Pacemaker, writing it to the CIB aborts the writer's transition.
-    fn note_writers(&mut self, attribute: &str, sender: NodeId, is_written: bool) {
-        if self.replica.owner_of(attribute).is_some()
-            || self.attributes.table().is_private(attribute) == Some(true)
-        {
-            return;
-        }
-        let pending = self.history.busy_operations().filter(|(_, operation)| operation.executor == sender);
-        let writers: BTreeSet<String> =
-            pending.map(|(key, _)| cib::base_name(&key.resource).to_owned()).collect();
-        let readers = self.replica.readers_of(attribute);
-        if readers != Scope::NONE {
-            writers.iter().for_each(|writer| self.writers.add(writer, &readers));
-        }
-        if is_written {
-            self.abort(&Scope::Resources(writers));
-        }
     }
 
     /// The updates an expression stands for (rule 4.27.1).

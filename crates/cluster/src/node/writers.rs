@@ -1,11 +1,13 @@
 //! Agents write node attributes while they work, and assume that nothing is decided on them until they are done (rule 4.33.1).
 //! The writer of an attribute is not known, so each resource with a pending operation on the sending member counts as one.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
+use xml::{Document, Element};
 
-use crate::Scope;
+use super::Node;
+use crate::{NodeId, Scope};
 
 /// By writer, the resources that read its attributes. Every member keeps this, for its clients and for a new DC.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -23,4 +25,47 @@ impl Writers {
     pub fn retain(&mut self, is_busy: impl Fn(&str) -> bool) {
         self.0.retain(|writer, _| is_busy(writer));
     }
+}
+
+impl Node {
+    /// A client on `sender` has changed an attribute. As in Pacemaker, writing it to the CIB aborts the writer's transition.
+    pub(super) fn note_writers(&mut self, attribute: &str, sender: NodeId, is_written: bool) {
+        if self.replica.owner_of(attribute).is_some()
+            || self.attributes.table().is_private(attribute) == Some(true)
+        {
+            return;
+        }
+        let pending = self.history.busy_operations().filter(|(_, operation)| operation.executor == sender);
+        let writers: BTreeSet<String> =
+            pending.map(|(key, _)| cib::base_name(&key.resource).to_owned()).collect();
+        let readers = self.replica.readers_of(attribute);
+        // attributes such as `standby` come from administrators, and must not wait for an unrelated action
+        if readers != Scope::NONE && !scheduler::NODE_ATTRIBUTES.contains(&attribute) {
+            writers.iter().for_each(|writer| self.writers.add(writer, &readers));
+        }
+        if is_written {
+            self.abort(&Scope::Resources(writers));
+        }
+    }
+
+    /// The same for the attributes in `nodes`. `before`: the configuration before the change.
+    pub(super) fn note_writers_of_permanent(&mut self, before: &Document, sender: NodeId) {
+        if !self.history.busy_operations().any(|(_, operation)| operation.executor == sender) {
+            return;
+        }
+        let after = self.replica.configuration();
+        for (_, name, _) in permanent_values(before).symmetric_difference(&permanent_values(&after)) {
+            self.note_writers(name, sender, false);
+        }
+    }
+}
+
+/// Node, name and value of each attribute in `nodes`.
+fn permanent_values(configuration: &Document) -> BTreeSet<(&str, &str, &str)> {
+    let section = configuration.root_element().child("configuration").and_then(|it| it.child("nodes"));
+    let nodes = section.into_iter().flat_map(Element::children);
+    let pairs = nodes.flat_map(|node| node.descendants().map(move |pair| (node, pair)));
+    pairs
+        .filter_map(|(node, pair)| Some((node.attr("id")?, pair.attr("name")?, pair.attr("value")?)))
+        .collect()
 }

@@ -160,6 +160,12 @@ fn is_lost(model: &Model<'_>, node: NodeId) -> bool {
     let it = &model.nodes[node];
     match connection_state(model, node) {
         ConnectionState::Failed => true,
+        // after a refresh, a probe may still find the connection over which the node has asked to leave
+        ConnectionState::Stopped
+            if it.shutdown && it.connection.is_some_and(|it| may_be_found(model, it)) =>
+        {
+            false
+        }
         ConnectionState::Stopped if model.options.fencing_enabled && !it.maintenance => {
             model.cib.status.node(&it.id).is_some_and(|state| state.expected.as_deref() == Some("member"))
         }

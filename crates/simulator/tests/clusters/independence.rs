@@ -23,7 +23,7 @@ const SLOW_STOP: &str = "agent slow stop takes 60s;fail slow;after 5s";
 /// Lines are separated by semicolons.
 fn played(constraints: &str, events: &str) -> World {
     let text = format!("{CLUSTER};{constraints};start;{events};").replace(';', "\n");
-    let world = world_after(&text).unwrap();
+    let world = world_after(&text).expect("it plays");
     assert_eq!(world.violations, [""; 0], "{}", world.timeline_text());
     world
 }
@@ -37,7 +37,7 @@ fn recovery_time(world: &World) -> u64 {
     let failure = world.events.iter().rfind(|(.., event)| {
         matches!(&event.kind, EventKind::OperationDone { resource, failed: true, .. } if resource == "web")
     });
-    last(world, "start web node1") - failure.unwrap().0
+    last(world, "start web node1") - failure.expect("web has failed").0
 }
 
 #[test]
@@ -132,4 +132,39 @@ fn two_hundred_independent_starts_need_few_scheduler_runs() {
     assert!(names.iter().all(|name| world.active_on(name).len() == 1));
     let runs = SCHEDULER_RUNS.load(Ordering::Relaxed) - before;
     assert!((1..=5).contains(&runs), "{runs} scheduler runs");
+}
+
+#[test]
+fn a_permanent_attribute_counts_only_when_the_actions_on_its_writers_node_have_ended() {
+    let change = |value| format!("at node1 node node1 attributes ready={value}");
+    let events = format!("{SLOW_STOP} {};after 5s {}", change(0), change(1));
+    let world = played("location l web rule -inf: ready eq 0", &events);
+    assert_eq!(hand_outs(&world, "node1", "stop web node1"), [0; 0], "{}", world.timeline_text());
+}
+
+#[test]
+fn an_infinite_priority_does_not_outlast_a_failed_fencing() {
+    let urgent = "primitive urgent Dummy meta priority=INFINITY;location u urgent 10: node3;property stonith-max-attempts=1";
+    let world = played(urgent, "agent pdu reboot fails;power off node3;after 2m status");
+    for node in ["node1", "node2"] {
+        assert_eq!(
+            hand_outs(&world, "node1", &format!("start urgent {node}")),
+            [0; 0],
+            "{}",
+            world.timeline_text()
+        );
+    }
+}
+
+#[test]
+fn a_standby_moves_a_service_at_once_during_an_unrelated_stop() {
+    let world = played(
+        "location d web 5: node2;location e slow 5: node2",
+        &format!("{SLOW_STOP} at node1 standby node1"),
+    );
+    assert!(
+        last(&world, "start web node2") + 45_000 < last(&world, "start slow node2"),
+        "{}",
+        world.timeline_text()
+    );
 }

@@ -28,7 +28,7 @@ fn cluster(promoted: Option<&str>, is_early: bool) -> World {
          primitive pdu stonith:fence_apc params pcmk_host_list=node1,node2,node3;\
          primitive db Stateful;clone dbs db meta notify=true {roles};agent pdu status takes 300ms;start;"
     );
-    let mut world = world_after(&text.replace(';', "\n")).unwrap();
+    let mut world = world_after(&text.replace(';', "\n")).expect("it plays");
     // early fencing needs a tested device
     let input = cib::rule::RuleInput::at(cib::iso8601::DateTime::EPOCH);
     let devices = Devices::read(&world.node("node2").cib(), &input);

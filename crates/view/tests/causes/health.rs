@@ -206,9 +206,10 @@ fn a_resource_names_the_running_action_that_it_waits_for() {
     };
     let wait = "for the post-start notification of A on node1";
     for related in [case(r#"<rsc_order id="o" first="A" then="B"/>"#, &[]), case("", &["B"])] {
-        assert!(related.health().verdict().ends_with(&format!("Waiting: B {wait}")));
+        let verdict = related.health().verdict();
+        assert!(verdict.contains(". Waiting: ") && verdict.ends_with(&format!("B {wait}")), "{verdict}");
         let why = related.why("B").expect("B exists");
         assert_eq!(why.parts[0].remarks, [format!("waits {wait}, which is still running")]);
     }
-    assert!(case("", &[]).health().waits.is_empty());
+    assert!(!case("", &[]).health().waits.contains_key("B"));
 }

@@ -66,6 +66,7 @@ pub(super) struct Allowance<'a> {
     /// By member.
     pub operations: BTreeMap<&'a str, usize>,
     migration_limit: Option<usize>,
+    has_arrivals: bool,
     others: &'a Usage,
 }
 
@@ -89,6 +90,7 @@ impl<'a> Allowance<'a> {
             batch: reduced.map(|limit| limit.saturating_sub(running)),
             operations: context.members.all().map(of_member).collect(),
             migration_limit: graph.migration_limit.and_then(|limit| usize::try_from(limit).ok()),
+            has_arrivals: own.get(&Counter::Arrivals) + others.get(&Counter::Arrivals) > 0,
             others,
         }
     }
@@ -96,7 +98,7 @@ impl<'a> Allowance<'a> {
     pub fn migrations(&self, action: &Action, node: &str) -> Option<usize> {
         let limit =
             self.migration_limit?.saturating_sub(self.others.get(&Counter::Migrations(node.to_owned())));
-        let has_to_yield = Op::of(action) == Op::MigrateTo && self.others.get(&Counter::Arrivals) > 0;
+        let has_to_yield = Op::of(action) == Op::MigrateTo && self.has_arrivals;
         Some(if has_to_yield { 0 } else { limit })
     }
 }

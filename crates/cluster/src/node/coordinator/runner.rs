@@ -184,11 +184,7 @@ impl Runner {
             }
             _ => self.open.values().flatten().copied().collect(),
         };
-        let is_skipped = |action: &&Action| {
-            let is_post =
-                action.meta("notify_type").is_some_and(|it| &**it == "post") && Op::of(action) == Op::Notify;
-            !action.is_pseudo() && !is_post && !self.is_dispatched(action.id)
-        };
+        let is_skipped = |action: &&Action| !outlasts_abort(action) && !self.is_dispatched(action.id);
         let skipped = Vec::from_iter(self.open_in(open.iter()).filter(is_skipped).map(|action| action.id));
         skipped.into_iter().for_each(|id| self.skip(id));
         if !open.is_empty() {
@@ -216,6 +212,14 @@ impl Runner {
 
     pub fn finish_fencing(&mut self, id: u32, is_success: bool) -> Option<Action> {
         let action = self.walker.awaited(id)?.clone();
+        if !is_success {
+            // there may be no retry, and so no abort; and a failure does not hold back a resource of infinite priority
+            let graph = self.walker.graph().clone();
+            let followers = graph.with_followers(|it| it.id == id);
+            let skipped =
+                graph.actions().filter(|it| it.id != id && followers.contains(&it.id) && !outlasts_abort(it));
+            skipped.for_each(|it| self.walker.skip(it.id));
+        }
         self.finish(id, is_success);
         Some(action)
     }
@@ -408,6 +412,11 @@ impl Runner {
             "what has ended does not begin again"
         );
     }
+}
+
+fn outlasts_abort(action: &Action) -> bool {
+    action.is_pseudo()
+        || Op::of(action) == Op::Notify && action.meta("notify_type").is_some_and(|it| &**it == "post")
 }
 
 /// The fencing of a guest is a pseudo-action, but the members have to be told.
