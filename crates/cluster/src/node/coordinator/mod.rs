@@ -351,7 +351,7 @@ impl Coordinator {
         self.runners.iter_mut().for_each(|runner| runner.fail_without_executor(members));
     }
 
-    /// A node is down, whoever fenced it. No transition needs to fence it again.
+    /// A node was fenced, by a transition or otherwise. No transition needs to fence it again.
     pub fn on_fenced(&mut self, node: &str) {
         for runner in &mut self.runners {
             let fencings = runner.fencings().filter(|(_, target)| NodeName::same(node, target));

@@ -31,7 +31,7 @@ fn has_flag(resource: &Resource, flag: &str) -> bool {
 /// Promotions and demotions are left out: only those of neighbouring instances are ordered.
 fn are_ordered(transition: &Transition, one: &Operation, other: &Operation) -> bool {
     let is_ordered = |top: &Resource| matches!(top.kind, ResourceKind::Clone(_)) && has_flag(top, "ordered");
-    // each transition numbers anonymous instances anew
+    // each transition renumbers anonymous instances
     let is_same_instance =
         one.transition == other.transition && one.job.meta("clone") == other.job.meta("clone");
     matches!((one.action(), other.action()), ("start", "start") | ("stop", "stop"))
