@@ -21,6 +21,7 @@ mod end;
 pub mod event_log;
 mod journal;
 mod load;
+mod logging;
 mod memory;
 pub mod pacemaker;
 mod pulse;

@@ -9,7 +9,8 @@ use std::path::{Path, PathBuf};
 use agents::{Agents, SearchPath, Systemd};
 use platform::{Access, FileMark};
 
-use crate::setup::{STATE_VARIABLE, is_wanted};
+use crate::logging::is_wanted;
+use crate::setup::STATE_VARIABLE;
 use crate::{Log, Paths, directories};
 
 /// The name by which agents know what runs them.

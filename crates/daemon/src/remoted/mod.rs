@@ -57,7 +57,7 @@ async fn serve(config: &RemoteConfig) -> Result<i32, DaemonError> {
         return Err(DaemonError::AlreadyRunning { pid: pid.trim().to_owned() });
     }
     setup::prepare(paths)?;
-    setup::log_to(&config.log)?;
+    crate::logging::log_to(&config.log)?;
     let socket = listener::bind(config.port).await?;
     let journal = Arc::new(Journal::new(&rustix::system::uname().nodename().to_string_lossy()));
     if let Err(end) = Credentials::of_host(Side::Server) {
