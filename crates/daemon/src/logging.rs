@@ -1,61 +1,111 @@
-//! Where the daemon's log lines go.
+//! Where the daemon's log lines go. Each destination has a bounded queue and a thread, so none can block or end the daemon, or
+//! hold up the other.
 
-use std::fs;
+mod file;
+mod queue;
+mod stderr;
+
+use std::backtrace::{Backtrace, BacktraceStatus};
 use std::io;
-use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
+use std::time::Instant;
 
 use tracing::Level;
 use tracing_subscriber::filter::Targets;
-use tracing_subscriber::fmt::writer::{BoxMakeWriter, MakeWriterExt};
 use tracing_subscriber::prelude::*;
 
 use crate::{DaemonError, Log};
 
 pub(crate) fn log_to(log: &Log) -> Result<(), DaemonError> {
-    let writer = match log {
+    let destinations = match log {
         Log::Caller => return Ok(()),
-        Log::Stderr => match host_log(crate::host_setting("logfile")).map(|path| open_host_log(&path)) {
-            Some(Ok(file)) => BoxMakeWriter::new(io::stderr.and(std::sync::Mutex::new(file))),
-            failed => {
-                if let Some(Err(error)) = failed {
-                    // no reason to keep a node out of the cluster
-                    eprintln!("systole daemon: cannot log to a file: {error}");
-                }
-                BoxMakeWriter::new(io::stderr)
+        Log::Stderr => {
+            stderr::start();
+            let path = host_log(crate::host_setting("logfile"));
+            if let Some(path) = &path
+                && let Err(error) = file::start(path.clone(), file::open_host_log)
+            {
+                // no reason to keep a node out of the cluster
+                stderr_line(&format!("systole daemon: cannot log to a file: {}: {error}", path.display()));
             }
-        },
-        Log::File(path) => BoxMakeWriter::new(std::sync::Mutex::new(open_log(path)?)),
+            Destinations { stderr: true, file: path.is_some() }
+        }
+        Log::File(path) => {
+            stderr::start();
+            let fail = |source| DaemonError::File { path: path.clone(), source };
+            file::start(path.clone(), file::open_log).map_err(fail)?;
+            Destinations { stderr: false, file: true }
+        }
     };
     let filter = filter(std::env::var("SYSTOLE_LOG").ok(), crate::host_setting("debug"));
-    let lines = tracing_subscriber::fmt().with_max_level(Level::TRACE).with_ansi(false).with_writer(writer);
+    let lines = tracing_subscriber::fmt().with_max_level(Level::TRACE).with_ansi(false);
     // a second subscriber, set by the caller or an earlier run in this process, is no reason to stop
-    let _ = lines.finish().with(filter).try_init();
+    let _ = lines.with_writer(move || destinations).finish().with(filter).try_init();
+    log_panics(Destinations { stderr: true, ..destinations });
     Ok(())
+}
+
+/// Writes a line to standard error. It needs no set-up, and never blocks or panics.
+pub(crate) fn stderr_line(line: &str) {
+    stderr::push(format!("{line}\n").as_bytes());
+}
+
+/// Waits until all lines are written, but at most a second. Call it before the process ends or is replaced.
+pub(crate) fn flush() {
+    let start = Instant::now();
+    stderr::start();
+    stderr::QUEUE.flush(start);
+    file::QUEUE.flush(start);
+}
+
+#[derive(Clone, Copy)]
+struct Destinations {
+    stderr: bool,
+    file: bool,
+}
+
+impl Destinations {
+    fn push(self, line: &[u8]) {
+        if self.stderr {
+            stderr::push(line);
+        }
+        if self.file {
+            file::QUEUE.push(line);
+        }
+    }
+}
+
+/// The subscriber writes each line with one call.
+impl io::Write for Destinations {
+    fn write(&mut self, line: &[u8]) -> io::Result<usize> {
+        self.push(line);
+        Ok(line.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// Rust's own report of a panic would wait for standard error.
+fn log_panics(destinations: Destinations) {
+    std::panic::set_hook(Box::new(move |panic| {
+        let (thread, trace) = (std::thread::current(), Backtrace::capture());
+        let name = thread.name().unwrap_or("<unnamed>");
+        let trace =
+            if trace.status() == BacktraceStatus::Captured { trace.to_string() } else { String::new() };
+        destinations.push(format!("thread '{name}' {panic}\n{trace}").as_bytes());
+        if name == "main" {
+            // the process may end now
+            flush();
+        }
+    }));
 }
 
 /// What is logged: `asked`, such as `debug` or `info,daemon::driver=trace`, or else what `PCMK_debug` says.
 fn filter(asked: Option<String>, debug: Option<String>) -> Targets {
     let asked = asked.and_then(|text| text.trim_matches([',', ' ']).parse().ok());
     asked.unwrap_or_else(|| Targets::new().with_default(level(debug)))
-}
-
-fn open_log(path: &Path) -> Result<fs::File, DaemonError> {
-    let file = fs::OpenOptions::new().create(true).append(true).mode(0o660).open(path);
-    file.map_err(|source| DaemonError::File { path: path.to_path_buf(), source })
-}
-
-/// A new log gets the owner and mode that Pacemaker gives it: alert agents and logrotate write to it as `hacluster`.
-fn open_host_log(path: &Path) -> Result<fs::File, DaemonError> {
-    let is_new = !path.exists();
-    let file = open_log(path)?;
-    if is_new
-        && let Err(error) = platform::users::give_to_cluster_user(path)
-            .and_then(|()| file.set_permissions(fs::Permissions::from_mode(0o660)))
-    {
-        eprintln!("systole daemon: cannot set the permissions of {}: {error}", path.display());
-    }
-    Ok(file)
 }
 
 /// Where log lines go beside standard error: `PCMK_logfile`, if it is set (rule 4.40.1).

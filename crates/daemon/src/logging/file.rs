@@ -1,0 +1,77 @@
+//! The log file. Its thread also opens it, because that blocks on a frozen file system.
+
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
+use std::path::{Path, PathBuf};
+use std::sync::mpsc;
+use std::time::Duration;
+
+use super::queue::Queue;
+use super::stderr_line;
+use crate::stalls;
+
+/// How long the start waits to learn whether the file can be opened.
+const OPENING: Duration = Duration::from_millis(500);
+
+pub(super) static QUEUE: Queue = Queue::new();
+
+pub(super) type Open = fn(&Path) -> io::Result<File>;
+
+/// Starts the thread. After an error it opens the file again for each line.
+///
+/// # Errors
+/// There is no thread, or the first attempt to open the file has failed at once.
+pub(super) fn start(path: PathBuf, open: Open) -> io::Result<()> {
+    let (detached_in, detached) = mpsc::channel::<()>();
+    let (opened_in, opened) = mpsc::channel();
+    let work = move || {
+        detach_descriptors();
+        drop(detached_in);
+        let mut file = None;
+        // the start may have gone on
+        let _ = opened_in.send(stalls::watch(&path, || open(&path)).map(|it| file = Some(it)));
+        QUEUE.serve(|line| {
+            stalls::watch(&path, || {
+                let mut opened = file.take().map_or_else(|| open(&path), Ok)?;
+                opened.write_all(line)?;
+                file = Some(opened);
+                Ok(())
+            })
+        })
+    };
+    std::thread::Builder::new().name("log-file".to_owned()).spawn(work)?;
+    // the thread must get no copy of a descriptor that is opened later
+    let _ = detached.recv();
+    opened.recv_timeout(OPENING).unwrap_or(Ok(()))
+}
+
+/// Gives this thread a descriptor table of its own. A thread that waits for a frozen file system outlives its process, and
+/// would keep the daemon's sockets open: Corosync would count a dead daemon as a member.
+fn detach_descriptors() {
+    let mut all = std::mem::MaybeUninit::<libc::sigset_t>::uninit();
+    // SAFETY: the set is filled before it is read. This thread uses no descriptor of another one but standard error, and
+    // runs no signal handler, which would. If the kernel refuses, the table stays shared.
+    unsafe {
+        libc::sigfillset(all.as_mut_ptr());
+        libc::pthread_sigmask(libc::SIG_BLOCK, all.as_ptr(), std::ptr::null_mut());
+        libc::unshare(libc::CLONE_FILES);
+    }
+}
+
+pub(super) fn open_log(path: &Path) -> io::Result<File> {
+    File::options().create(true).append(true).mode(0o660).open(path)
+}
+
+/// A new log gets the owner and mode that Pacemaker gives it: alert agents and logrotate write to it as `hacluster`.
+pub(super) fn open_host_log(path: &Path) -> io::Result<File> {
+    let is_new = !path.exists();
+    let file = open_log(path)?;
+    if is_new
+        && let Err(error) = platform::users::give_to_cluster_user(path)
+            .and_then(|()| file.set_permissions(fs::Permissions::from_mode(0o660)))
+    {
+        stderr_line(&format!("systole daemon: cannot set the permissions of {}: {error}", path.display()));
+    }
+    Ok(file)
+}
