@@ -2,6 +2,7 @@
 //! permission and runs the ordinary command in a child process.
 
 use std::ffi::OsString;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use agents::process::{self, Control, End, Environment, Spec};
@@ -12,6 +13,7 @@ use tokio::sync::Semaphore;
 
 use super::caller::Caller;
 use super::routes::{Answer, Sent};
+use super::stored::from_disk;
 use super::{rights, routes};
 
 /// Longer than the stop timeout of the systemd unit.
@@ -69,8 +71,10 @@ pub(super) async fn report(
 ) -> Answer<([(&'static str, &'static str); 1], Vec<u8>)> {
     let Json(rights) = rights::rights(caller.clone()).await?;
     permit(&caller, rights.read_all && rights.write_all, "a report needs write permission for all of /cib")?;
-    let folder = tempfile::tempdir_in(&caller.context.paths.state).map_err(failed)?;
-    let archive = folder.path().join("report.tar.gz");
+    let paths = caller.context.paths.clone();
+    let folder = from_disk(move || tempfile::tempdir_in(&paths.state)).await?.map_err(failed)?;
+    let folder = Folder(folder.keep());
+    let archive = folder.0.join("report.tar.gz");
     let mut arguments = vec![
         "crm_report".to_owned(),
         format!("--from={}", local_time(asked.from)?),
@@ -79,11 +83,21 @@ pub(super) async fn report(
     ];
     arguments.extend(asked.masks.iter().map(|mask| format!("--mask={mask}")));
     run(caller, arguments).await?;
-    let read = tokio::task::spawn_blocking(move || match archive.metadata().map_err(failed)?.len() {
+    let read = from_disk(move || match archive.metadata().map_err(failed)?.len() {
         ..=MAX_REPORT => std::fs::read(archive).map_err(failed),
         _ => Err(failed("the report is too large: choose a shorter period, or run crm_report on a node")),
     });
-    Ok(([("content-type", "application/gzip")], read.await.map_err(failed)??))
+    Ok(([("content-type", "application/gzip")], read.await??))
+}
+
+/// A temporary directory that another thread removes, because the disk may hang.
+struct Folder(PathBuf);
+
+impl Drop for Folder {
+    fn drop(&mut self) {
+        let path = std::mem::take(&mut self.0);
+        tokio::task::spawn_blocking(move || std::fs::remove_dir_all(path));
+    }
 }
 
 fn permit(caller: &Caller, is_permitted: bool, reason: &str) -> Result<(), Problem> {

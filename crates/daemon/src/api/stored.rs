@@ -2,14 +2,22 @@
 
 use std::fs::File;
 use std::io;
+use std::time::Duration;
 
 use api::Problem;
 use axum::Json;
 use axum::extract::Path;
+use tokio::sync::Semaphore;
 
 use super::caller::Caller;
 use super::rights::check_reads_all;
 use super::routes::{Answer, Xml, xml};
+
+/// How long a request waits for the disk.
+const DISK_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// Threads that requests may have waiting for the disk.
+static DISK_THREADS: Semaphore = Semaphore::const_new(4);
 
 /// Notable events of this and earlier runs of the daemon, oldest first; those of the last second may be missing.
 #[utoipa::path(get, path = "/v1/events/stored",
@@ -42,8 +50,20 @@ fn is_plan_input(file: &str) -> bool {
     })
 }
 
-async fn from_disk<T: Send + 'static>(read: impl FnOnce() -> T + Send + 'static) -> Result<T, Problem> {
-    tokio::task::spawn_blocking(read).await.map_err(|error| Problem::new("failed", 70, error.to_string()))
+/// Runs `work` on another thread. If the disk hangs, the request fails and the thread is left to it.
+pub(super) async fn from_disk<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, Problem> {
+    let done = tokio::time::timeout(DISK_TIMEOUT, async {
+        let turn = DISK_THREADS.acquire().await;
+        tokio::task::spawn_blocking(move || {
+            let _turn = turn;
+            work()
+        })
+        .await
+    });
+    let late = |_| Problem::new("timeout", 124, "the disk with this node's state does not respond");
+    done.await.map_err(late)?.map_err(|error| Problem::new("failed", 70, error.to_string()))
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! The task that stores this node's events, and exchanges missed ones with other nodes.
+//! The thread that stores this node's events, and exchanges missed ones with other nodes.
 
 use std::io;
 use std::path::PathBuf;
@@ -36,11 +36,17 @@ impl Inbox {
 }
 
 impl Writer {
-    /// Writes new events to the state directory until the runtime ends.
-    pub fn start(journal: Arc<Journal>, state: PathBuf, commands: mpsc::Sender<Command>) -> Writer {
+    /// Writes new events to the state directory until the process ends.
+    pub fn start(
+        journal: Arc<Journal>,
+        state: PathBuf,
+        commands: mpsc::Sender<Command>,
+    ) -> io::Result<Writer> {
         let (sender, jobs) = mpsc::channel(WAITING);
-        tokio::spawn(run(Log { journal, state, commands, last: 0, is_failing: false }, jobs));
-        Writer(sender)
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build()?;
+        let log = Log { journal, state, commands, last: 0, is_failing: false };
+        std::thread::Builder::new().name("events".to_owned()).spawn(move || run(log, jobs, &runtime))?;
+        Ok(Writer(sender))
     }
 
     pub fn inbox(&self) -> Inbox {
@@ -56,19 +62,20 @@ impl Writer {
     }
 }
 
-async fn run(mut log: Log, mut jobs: mpsc::Receiver<Job>) {
-    let mut newest = log.journal.watch();
+fn run(mut log: Log, mut jobs: mpsc::Receiver<Job>, runtime: &tokio::runtime::Runtime) {
+    let (mut newest, state) = (log.journal.watch(), log.state.clone());
     loop {
         let batch = async {
             let _ = newest.wait_for(|newest| *newest > log.last).await;
             tokio::time::sleep(BATCH).await;
         };
-        let job = tokio::select! {
-            Some(job) = jobs.recv() => Some(job),
-            () = batch => None,
-        };
-        let Ok(next) = tokio::task::spawn_blocking(move || log.work(job)).await else { return };
-        log = next;
+        let job = runtime.block_on(async {
+            tokio::select! {
+                Some(job) = jobs.recv() => Some(job),
+                () = batch => None,
+            }
+        });
+        crate::stalls::watch(&state, || log.work(job));
     }
 }
 
@@ -82,7 +89,7 @@ struct Log {
 }
 
 impl Log {
-    fn work(mut self, job: Option<Job>) -> Log {
+    fn work(&mut self, job: Option<Job>) {
         let mut outcome = self.store_own();
         match job {
             Some(Job::Received(events)) => outcome = outcome.and_then(|()| self.store_missed(&events)),
@@ -92,7 +99,7 @@ impl Log {
         if let (Err(error), false) = (&outcome, self.is_failing) {
             tracing::warn!(%error, "events are not stored");
         }
-        Log { is_failing: outcome.is_err(), ..self }
+        self.is_failing = outcome.is_err();
     }
 
     fn store_own(&mut self) -> io::Result<()> {

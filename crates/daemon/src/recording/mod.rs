@@ -4,7 +4,7 @@
 mod files;
 
 use std::path::PathBuf;
-use std::sync::mpsc::{SyncSender, sync_channel};
+use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::thread::JoinHandle;
 
 use cluster::{Input, Node, Now, recording};
@@ -28,7 +28,9 @@ const WAITING: usize = 64;
 
 /// The recorder of one run of a daemon.
 pub(crate) struct Recorder {
-    directory: PathBuf,
+    /// Hands the batches of each new file to the thread that writes. One file may wait, so a disk that hangs holds two.
+    files: Option<SyncSender<Receiver<Vec<u8>>>>,
+    writer: JoinHandle<()>,
     file: Option<OpenFile>,
     /// No file begins before this monotonic millisecond.
     paused_until: u64,
@@ -36,10 +38,9 @@ pub(crate) struct Recorder {
     due: Option<u64>,
 }
 
-/// A file with the thread that writes it.
+/// The file that is being recorded.
 struct OpenFile {
     batches: SyncSender<Vec<u8>>,
-    writer: JoinHandle<()>,
     /// Bytes of steps so far.
     size: usize,
 }
@@ -49,7 +50,28 @@ impl Recorder {
     pub fn new(directory: PathBuf) -> Option<Recorder> {
         let is_wanted =
             std::env::var("SYSTOLE_RECORD").map_or(true, |value| cib::value::is_true(Some(&value)));
-        is_wanted.then(|| Recorder { directory, file: None, paused_until: 0, lines: Vec::new(), due: None })
+        if !is_wanted {
+            return None;
+        }
+        let (files, waiting) = sync_channel::<Receiver<Vec<u8>>>(1);
+        let write = move || {
+            for batches in waiting {
+                if let Err(error) = files::write(&directory, batches) {
+                    tracing::warn!("no recording for 'systole replay' in {}: {error}", directory.display());
+                }
+            }
+        };
+        let writer = std::thread::Builder::new().name("recording".to_owned()).spawn(write);
+        let writer =
+            writer.inspect_err(|error| tracing::warn!("no recording for 'systole replay': {error}")).ok()?;
+        Some(Recorder {
+            files: Some(files),
+            writer,
+            file: None,
+            paused_until: 0,
+            lines: Vec::new(),
+            due: None,
+        })
     }
 
     /// Notes a step before the node takes it, so that one in which it panics is there too. `payloads`: of its messages.
@@ -81,14 +103,9 @@ impl Recorder {
     fn begin_file(&mut self, node: &Node, now: u64) {
         let Some(beginning) = recording::beginning(node) else { return };
         self.flush(now);
-        let (directory, (batches, waiting)) = (self.directory.clone(), sync_channel(WAITING));
-        let write = move || {
-            if let Err(error) = files::write(&directory, waiting) {
-                tracing::warn!("no recording for 'systole replay' in {}: {error}", directory.display());
-            }
-        };
-        let writer = std::thread::Builder::new().name("recording".to_owned()).spawn(write);
-        self.file = writer.ok().map(|writer| OpenFile { batches, writer, size: 0 });
+        let (batches, waiting) = sync_channel(WAITING);
+        let is_taken = self.files.as_ref().is_some_and(|files| files.try_send(waiting).is_ok());
+        self.file = is_taken.then_some(OpenFile { batches, size: 0 });
         self.lines = beginning;
         self.flush(now);
     }
@@ -109,8 +126,8 @@ impl Drop for Recorder {
     /// The last steps matter most, but a node that has to end does not wait for a disk that hangs.
     fn drop(&mut self) {
         self.flush(0);
-        let Some(writer) = self.file.take().map(|file| file.writer) else { return };
-        for _ in (0..50).take_while(|_| !writer.is_finished()) {
+        (self.file, self.files) = (None, None);
+        for _ in (0..50).take_while(|_| !self.writer.is_finished()) {
             std::thread::sleep(std::time::Duration::from_millis(2));
         }
     }

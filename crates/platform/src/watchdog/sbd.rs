@@ -125,7 +125,10 @@ pub(super) fn stored_timeout(disks: &[String]) -> Option<u64> {
         let (answer_in, answer) = std::sync::mpsc::channel();
         let path = disk.clone();
         // storage that hangs must not hold up the node: the thread is left to it
-        std::thread::spawn(move || answer_in.send(read_header(&path)));
+        if std::thread::Builder::new().spawn(move || answer_in.send(read_header(&path))).is_err() {
+            // no process id is free, and a wrong timeout would be worse than a wait
+            return read_header(disk);
+        }
         answer.recv_timeout(DISK_ANSWERS_WITHIN).ok()?
     })
 }

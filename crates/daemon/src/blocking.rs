@@ -1,0 +1,15 @@
+//! The main thread's runtime, and its threads for calls that block.
+
+use std::io;
+use std::time::Duration;
+
+use tokio::runtime::{Builder, Runtime};
+
+/// Tokio panics in `spawn_blocking`, in `tokio::fs` and in a name lookup if it has no thread for them and cannot create one,
+/// as on a host without free process ids. With one thread it queues the call. So one is made now, and none ever ends.
+pub(crate) fn runtime() -> io::Result<Runtime> {
+    let for_ever = Duration::from_secs(u32::MAX.into());
+    let runtime = Builder::new_current_thread().enable_all().thread_keep_alive(for_ever).build()?;
+    runtime.spawn_blocking(|| ());
+    Ok(runtime)
+}
