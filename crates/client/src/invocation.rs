@@ -12,6 +12,7 @@ pub fn begin() {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_nanos();
     let id = std::env::var(VARIABLE).unwrap_or_else(|_| format!("{:x}-{now:x}", std::process::id()));
     *CURRENT.lock().unwrap_or_else(PoisonError::into_inner) = Some(id);
+    crate::unstored::reset();
 }
 
 /// Makes a child process a part of the present command.

@@ -10,6 +10,7 @@ mod events;
 pub mod invocation;
 mod shell;
 mod stand_in;
+mod unstored;
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -179,6 +180,12 @@ impl Client {
             Some(answer) => answer,
             None => self.post("/cib", change),
         }
+    }
+
+    /// The node's warning if the last request made a change that it could not store. The first one of a command is also
+    /// printed on standard error.
+    pub fn not_stored(&self) -> Option<&str> {
+        self.connection.not_stored.as_deref()
     }
 
     /// State of the node.

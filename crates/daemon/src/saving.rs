@@ -1,88 +1,144 @@
 //! The threads that write to disk what the node wants kept, so that it never waits for one.
 
+mod mailbox;
+mod progress;
+
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc as blocking;
+use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use cluster::{Changes, CibWriteError, Input};
 use tokio::sync::mpsc;
 
+use self::mailbox::Mailbox;
+pub(crate) use self::progress::Progress;
 use crate::driver::{PlanInput, Save};
 use crate::journal::Journal;
 use crate::storage::{PlanInputs, Storage};
-use crate::{DaemonError, Paths};
+use crate::{DaemonError, Paths, changes, stalls};
 
-/// The thread that writes. Its answers go to the node like any other result.
-pub(crate) fn start_storage(
-    paths: &Paths,
-    saves: blocking::Receiver<Save>,
-    results: mpsc::Sender<Input>,
-    journal: Arc<Journal>,
-) -> Result<std::thread::JoinHandle<()>, DaemonError> {
-    let mut storage = Storage::new(&paths.cib);
-    let fail = |source| DaemonError::File { path: paths.state.clone(), source };
-    let (plans_in, plans) = start_plan_inputs(paths, journal).map_err(fail)?;
-    let state = paths.state.clone();
-    let work = move || {
-        let mut history = HistoryWriter { unwritten: None, not_before: Instant::now() };
-        while let Some(save) = history.next_save(&saves, &state) {
-            match save {
-                Save::Cib { serial, text, digest } => {
-                    let error = storage.write(&text, &digest).err().map(CibWriteError::from);
-                    // at the end of the daemon nobody waits for it
-                    let _ = results.blocking_send(Input::CibWritten { serial, error });
-                }
-                Save::QuorumRound(number) => {
-                    if let Err(error) = crate::storage::keep_quorum_round(&state, number) {
-                        tracing::warn!("the number of the last round with quorum was not stored: {error}");
-                    }
-                }
-                Save::Silences(silences) => {
-                    if let Err(error) = crate::silences::keep(&state, silences) {
-                        tracing::warn!("the link silence statistics were not stored: {error}");
-                    }
-                }
-                Save::Changes(changes) => history.unwritten = Some(changes),
-                Save::PlanInput(input) => {
-                    let transition = input.transition;
-                    if plans_in.try_send(input).is_err() {
-                        tracing::warn!(
-                            "the input of transition {transition} was not saved: earlier ones are still being saved"
-                        );
-                    }
-                }
-            }
-        }
-        drop(plans_in);
-        let _ = plans.join();
-    };
-    std::thread::Builder::new().name("storage".to_owned()).spawn(work).map_err(fail)
+/// Takes what the node wants kept, without waiting. The threads finish their work and end when it is dropped.
+pub(crate) struct Saves {
+    cib: Arc<Mailbox>,
+    state: Arc<Mailbox>,
+    plans: blocking::SyncSender<PlanInput>,
+    progress: Progress,
 }
 
-/// The history of the configuration is written whole, so in a burst of changes only once in this time.
+impl Saves {
+    pub fn send(&self, save: Save) {
+        match save {
+            Save::Cib { .. } => self.cib.put(save),
+            Save::PlanInput(input) => {
+                let transition = input.transition;
+                if self.plans.try_send(input).is_err() {
+                    tracing::warn!(
+                        "the input of transition {transition} was not saved: earlier ones are still being saved"
+                    );
+                }
+            }
+            _ => self.state.put(save),
+        }
+    }
+
+    pub fn progress(&self) -> Progress {
+        self.progress.clone()
+    }
+}
+
+impl Drop for Saves {
+    fn drop(&mut self) {
+        self.cib.close();
+        self.state.close();
+    }
+}
+
+/// Starts a thread each for the CIB, the state directory and the inputs of plans: commands wait for the first, and the
+/// others may be on another disk. The returned thread ends last. Its answers go to the node like any other result.
+pub(crate) fn start_storage(
+    paths: &Paths,
+    results: mpsc::Sender<Input>,
+    journal: Arc<Journal>,
+) -> Result<(Saves, JoinHandle<()>), DaemonError> {
+    let fail = |source| DaemonError::File { path: paths.state.clone(), source };
+    let (plans_in, plans) = start_plan_inputs(paths, journal).map_err(fail)?;
+    let progress = Progress::new(paths.cib.clone());
+    tokio::spawn(progress.clone().report_hangs(results.clone()));
+    let saves = Saves { cib: Arc::default(), state: Arc::default(), plans: plans_in, progress };
+
+    let (mailbox, directory) = (saves.state.clone(), paths.state.clone());
+    let work = move || write_state(&mailbox, &directory);
+    let state = std::thread::Builder::new().name("state".to_owned()).spawn(work).map_err(fail)?;
+
+    let (mailbox, progress, mut storage) = (saves.cib.clone(), saves.progress(), Storage::new(&paths.cib));
+    let work = move || {
+        while let Ok(Save::Cib { serial, text, digest }) = mailbox.take(Duration::MAX) {
+            let write = || storage.write(&text, &digest).err().map(CibWriteError::from);
+            let error = progress.during(serial, &text, write);
+            // at the end of the daemon nobody waits for it
+            let _ = results.blocking_send(Input::CibWritten { serial, error });
+        }
+        let _ = (state.join(), plans.join());
+    };
+    Ok((saves, std::thread::Builder::new().name("storage".to_owned()).spawn(work).map_err(fail)?))
+}
+
+/// Writes the files of the state directory until the mailbox is closed.
+fn write_state(saves: &Mailbox, state: &Path) {
+    let mut history = HistoryWriter::new(state);
+    while let Some(save) = history.next_save(saves, state) {
+        match save {
+            Save::QuorumRound(number) => {
+                if let Err(error) = stalls::watch(state, || crate::storage::keep_quorum_round(state, number))
+                {
+                    tracing::warn!("the number of the last round with quorum was not stored: {error}");
+                }
+            }
+            Save::Silences(silences) => {
+                if let Err(error) = stalls::watch(state, || crate::silences::keep(state, silences)) {
+                    tracing::warn!("the link silence statistics were not stored: {error}");
+                }
+            }
+            Save::Changes(changes) => history.unwritten = Some(changes),
+            // these have their own threads
+            Save::Cib { .. } | Save::PlanInput(_) => {}
+        }
+    }
+    if let Err(error) = history.files.fold() {
+        tracing::warn!("the log of the configuration history was not folded into its snapshot: {error}");
+    }
+}
+
+/// In a burst of changes, the history of the configuration is written only once in this time.
 const BETWEEN_HISTORIES: Duration = Duration::from_millis(100);
 
 /// The time after a failed write, as on a full disk, until the next attempt.
 const RETRY: Duration = Duration::from_secs(10);
 
 struct HistoryWriter {
+    files: changes::Writer,
     /// The newest, which has the earlier ones in it.
     unwritten: Option<Changes>,
     not_before: Instant,
 }
 
 impl HistoryWriter {
+    fn new(state: &Path) -> HistoryWriter {
+        HistoryWriter { files: changes::Writer::new(state), unwritten: None, not_before: Instant::now() }
+    }
+
     /// Waits for something to save, and writes the history meanwhile when that is due. Nothing at the daemon's end.
-    fn next_save(&mut self, saves: &blocking::Receiver<Save>, state: &Path) -> Option<Save> {
+    fn next_save(&mut self, saves: &Mailbox, state: &Path) -> Option<Save> {
         while let Some(changes) = &self.unwritten {
             let pause = self.not_before.checked_duration_since(Instant::now());
-            let is_end = match pause.map(|pause| saves.recv_timeout(pause)) {
+            let is_end = match pause.map(|pause| saves.take(pause)) {
                 Some(Ok(save)) => return Some(save),
                 other => matches!(other, Some(Err(blocking::RecvTimeoutError::Disconnected))),
             };
-            match crate::changes::keep(state, changes.clone()) {
+            match stalls::watch(state, || self.files.keep(changes)) {
                 Ok(()) => (self.unwritten, self.not_before) = (None, Instant::now() + BETWEEN_HISTORIES),
                 Err(error) => {
                     tracing::warn!("the configuration history was not stored: {error}");
@@ -93,7 +149,7 @@ impl HistoryWriter {
                 return None;
             }
         }
-        saves.recv().ok()
+        saves.take(Duration::MAX).ok()
     }
 }
 
@@ -113,7 +169,7 @@ const MOST_UNCOMPRESSED: usize = 8 << 20;
 fn start_plan_inputs(
     paths: &Paths,
     journal: Arc<Journal>,
-) -> io::Result<(blocking::SyncSender<PlanInput>, std::thread::JoinHandle<()>)> {
+) -> io::Result<(blocking::SyncSender<PlanInput>, JoinHandle<()>)> {
     let mut plans = PlanInputs::new(&paths.plans);
     let (plans_in, waiting) = blocking::sync_channel::<PlanInput>(WAITING_PLANS);
     let work = move || {
@@ -167,29 +223,31 @@ fn take_plan(plans: &mut PlanInputs, input: PlanInput, journal: &Journal) {
 mod tests {
     use super::*;
 
+    /// A closed mailbox with one thing to save.
+    fn last_save() -> Mailbox {
+        let saves = Mailbox::default();
+        saves.put(Save::QuorumRound(1));
+        saves.close();
+        saves
+    }
+
     #[test]
     fn a_failed_write_is_repeated() {
-        let state = tempfile::tempdir().unwrap();
-        let mut history =
-            HistoryWriter { unwritten: Some(Changes::default()), not_before: Instant::now() - RETRY };
-        let (sender, saves) = blocking::channel();
-        sender.send(Save::QuorumRound(1)).unwrap();
-        drop(sender);
-        assert!(history.next_save(&saves, &state.path().join("missing")).is_some());
-        assert!(
-            history.next_save(&saves, state.path()).is_none() && state.path().join("changes.json").exists()
-        );
+        let directory = tempfile::tempdir().unwrap();
+        let (state, saves) = (&directory.path().join("missing"), last_save());
+        let (unwritten, not_before) = (Some(Changes::default()), Instant::now() - RETRY);
+        let mut history = HistoryWriter { unwritten, not_before, ..HistoryWriter::new(state) };
+        assert!(history.next_save(&saves, state).is_some());
+        std::fs::create_dir(state).unwrap();
+        assert!(history.next_save(&saves, state).is_none() && state.join("changes.json").exists());
     }
 
     #[test]
     fn a_history_that_waits_is_written_at_the_end_and_holds_up_nothing_else() {
-        let state = tempfile::tempdir().unwrap();
+        let (state, saves) = (tempfile::tempdir().unwrap(), last_save());
         let is_written = || state.path().join("changes.json").exists();
-        let not_before = Instant::now() + Duration::from_secs(3600);
-        let mut history = HistoryWriter { unwritten: Some(Changes::default()), not_before };
-        let (sender, saves) = blocking::channel();
-        sender.send(Save::QuorumRound(1)).unwrap();
-        drop(sender);
+        let (unwritten, not_before) = (Some(Changes::default()), Instant::now() + Duration::from_secs(3600));
+        let mut history = HistoryWriter { unwritten, not_before, ..HistoryWriter::new(state.path()) };
         assert!(history.next_save(&saves, state.path()).is_some() && !is_written());
         assert!(history.next_save(&saves, state.path()).is_none() && is_written());
     }

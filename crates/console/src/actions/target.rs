@@ -77,7 +77,9 @@ impl Target for Client {
     }
 
     fn change(&mut self, change: &CibChange) -> Result<CibChanged, Problem> {
-        Ok(self.change_cib(change)?)
+        let mut changed = self.change_cib(change)?;
+        changed.warnings.extend(self.not_stored().map(str::to_owned));
+        Ok(changed)
     }
 
     fn operate(&mut self, operation: &Operation) -> Result<(), Problem> {

@@ -11,6 +11,7 @@ use xml::Document;
 
 use super::caller::Caller;
 use super::routes::{Answer, Asked, Sent, change_cib};
+use super::unstored::NotStored;
 use super::{ANSWER, Failure};
 
 /// The history of the configuration, the oldest change first. With access control: for users who may read and write all of the CIB.
@@ -27,9 +28,11 @@ pub(super) async fn changes(
 
 /// Undoes one change and keeps later ones. Conflicts with later changes are refused and listed.
 #[utoipa::path(post, path = "/v1/changes/undo", request_body = Undo,
-    responses((status = 200, body = CibChanged), (status = 403, body = Problem), (status = 404, body = Problem),
+    responses((status = 200, body = CibChanged,
+               headers(("x-not-stored" = String, description = "Why the change is not on the disk of this node"))),
+              (status = 403, body = Problem), (status = 404, body = Problem),
               (status = 409, body = Problem)))]
-pub(super) async fn undo(caller: Caller, Sent(undo): Sent<Undo>) -> Answer<Json<CibChanged>> {
+pub(super) async fn undo(caller: Caller, Sent(undo): Sent<Undo>) -> Answer<(NotStored, Json<CibChanged>)> {
     let all = known(&caller, 0).await?;
     let all: Vec<_> = all.into_iter().map(|it| told(it, true)).collect();
     let Some(found) = all.iter().find(|it| it.number == undo.number) else {
@@ -46,9 +49,9 @@ pub(super) async fn undo(caller: Caller, Sent(undo): Sent<Undo>) -> Answer<Json<
     let (patch, kept) = without(now, found, &Origins::of(&all))?;
     change.xml = Some(patch);
     change.dry_run = undo.dry_run;
-    let mut answer = change_cib(caller, Sent(change)).await?;
+    let (not_stored, mut answer) = change_cib(caller, Sent(change)).await?;
     answer.warnings.extend(kept);
-    Ok(answer)
+    Ok((not_stored, answer))
 }
 
 /// The warnings about data guards for a dry run, which the node answers only with the resulting CIB.

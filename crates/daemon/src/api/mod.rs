@@ -16,6 +16,7 @@ mod routes;
 mod secrets;
 mod sessions;
 mod stored;
+mod unstored;
 
 use std::convert::Infallible;
 use std::io;
@@ -66,6 +67,8 @@ pub(crate) struct Context {
     pub evicted: crate::pacemaker::Evicted,
     /// None on a remote host.
     pub engine: Option<Arc<dyn messaging::Engine>>,
+    /// None on a remote host, which stores no configuration.
+    pub stored: Option<crate::saving::Progress>,
 }
 
 impl Context {

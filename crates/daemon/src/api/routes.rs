@@ -12,6 +12,7 @@ use cluster::Reply;
 use serde::de::DeserializeOwned;
 
 use super::caller::Caller;
+use super::unstored::NotStored;
 use super::{ANSWER, Failure, PATIENCE, Unreadable, convert, unreadable};
 
 pub(super) type Answer<T> = Result<T, Failure>;
@@ -98,36 +99,47 @@ pub(super) async fn cib(caller: Caller, Asked(query): Asked<CibQuery>) -> Answer
     }
 }
 
-/// Changes the configuration on all nodes; returns when this node has applied it.
+/// Changes the configuration on all nodes; returns when this node has applied it, and has stored it or failed to.
 #[utoipa::path(post, path = "/v1/cib", request_body = CibChange,
-    responses((status = 200, body = CibChanged), (status = 400, body = Problem), (status = 403, body = Problem),
+    responses((status = 200, body = CibChanged,
+               headers(("x-not-stored" = String, description = "Why the change is not on the disk of this node"))),
+              (status = 400, body = Problem), (status = 403, body = Problem),
               (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem),
               (status = 503, body = Problem)))]
-pub(super) async fn change_cib(caller: Caller, Sent(change): Sent<CibChange>) -> Answer<Json<CibChanged>> {
+pub(super) async fn change_cib(
+    caller: Caller,
+    Sent(change): Sent<CibChange>,
+) -> Answer<(NotStored, Json<CibChanged>)> {
     let caller = caller.using(&change.client);
     let change = convert::cib_change(change)?;
     let tried = change.dry_run.then(|| change.operation.clone());
-    match caller.ask(cluster::Request::Change(change), Some(ANSWER)).await? {
+    let changed = match caller.ask(cluster::Request::Change(change), Some(ANSWER)).await? {
         Reply::Changed { version, configuration, warnings } => {
-            Ok(Json(CibChanged { version: convert::version(&version), configuration, xml: None, warnings }))
+            CibChanged { version: convert::version(&version), configuration, xml: None, warnings }
         }
         Reply::Xml(text) => {
             let warnings = super::changes::guard_warnings(&caller, tried).await.unwrap_or_default();
-            Ok(Json(CibChanged { xml: Some(text), warnings, ..CibChanged::default() }))
+            CibChanged { xml: Some(text), warnings, ..CibChanged::default() }
         }
-        Reply::Done => Ok(Json(CibChanged::default())),
-        other => Err(unexpected(&other)),
-    }
+        Reply::Done => CibChanged::default(),
+        other => return Err(unexpected(&other)),
+    };
+    let not_stored = match changed.configuration {
+        true => NotStored::of(&caller, changed.version).await,
+        false => NotStored::default(),
+    };
+    Ok((not_stored, Json(changed)))
 }
 
 /// The status of this node and its cluster.
 #[utoipa::path(get, path = "/v1/status", responses((status = 200, body = Status)))]
 pub(super) async fn status(caller: Caller) -> Answer<Json<Status>> {
     let context = &caller.context;
+    let problems = context.problems.iter().cloned().chain(context.evicted.problems());
     let frame = convert::Frame {
         uptime_ms: u64::try_from(context.start.elapsed().as_millis()).unwrap_or(u64::MAX),
         last_event: context.journal.newest(),
-        problems: context.problems.iter().cloned().chain(context.evicted.problems()).collect(),
+        problems: problems.chain(crate::stalls::problems()).collect(),
         plans: context.journal.plan_times(),
         quorum: context.engine.as_ref().and_then(|engine| engine.quorum()),
         cluster: context.engine.as_ref().and_then(|engine| engine.cluster_name()).map(str::to_owned),
@@ -184,15 +196,21 @@ pub(super) async fn change_attribute(
 
 /// Administrative operations. Fencing and `wait_settled` return when they finish.
 #[utoipa::path(post, path = "/v1/operations", request_body = Operation,
-    responses((status = 200, body = Done), (status = 400, body = Problem), (status = 403, body = Problem),
+    responses((status = 200, body = Done,
+               headers(("x-not-stored" = String, description = "Why the change is not on the disk of this node"))),
+              (status = 400, body = Problem), (status = 403, body = Problem),
               (status = 404, body = Problem), (status = 502, body = Problem)))]
-pub(super) async fn operate(caller: Caller, Sent(operation): Sent<Operation>) -> Answer<Json<Done>> {
+pub(super) async fn operate(
+    caller: Caller,
+    Sent(operation): Sent<Operation>,
+) -> Answer<(NotStored, Json<Done>)> {
     // these take as long as they take; the client has its own patience
     let limit = match operation {
         Operation::WaitSettled | Operation::Fence { .. } => None,
         _ => Some(ANSWER),
     };
     let is_leaving = matches!(operation, Operation::Shutdown { .. });
+    let removes_node = matches!(operation, Operation::RemoveNode { .. });
     let local = match &caller.context.engine {
         Some(engine) => engine.local().name.to_string(),
         None => match caller.ask(cluster::Request::Status, Some(ANSWER)).await? {
@@ -201,15 +219,30 @@ pub(super) async fn operate(caller: Caller, Sent(operation): Sent<Operation>) ->
         },
     };
     let request = convert::operation(operation, &local, &caller.client.program);
-    match caller.ask(request, limit).await? {
+    let reply = caller.ask(request, limit).await?;
+    let version = match &reply {
+        Reply::Changed { version, configuration, .. } => configuration.then(|| version.clone()),
+        // its reply has no version
+        _ if removes_node => match caller.ask(cluster::Request::Status, Some(ANSWER)).await {
+            Ok(Reply::Status(status)) => Some(status.cib_version),
+            _ => None,
+        },
+        _ => None,
+    };
+    let not_stored = match version {
+        Some(version) => NotStored::of(&caller, convert::version(&version)).await,
+        None => NotStored::default(),
+    };
+    let messages = match reply {
         Reply::Fenced(record) => {
             let record = convert::fencing(record);
             let by = record.executor.map(|name| format!(" by {name}")).unwrap_or_default();
-            Ok(Json(Done { messages: vec![format!("{} of {} done{by}", record.action, record.target)] }))
+            vec![format!("{} of {} done{by}", record.action, record.target)]
         }
-        _ if is_leaving => Ok(Json(Done { messages: vec!["this node is leaving the cluster".to_owned()] })),
-        _ => Ok(Json(Done::default())),
-    }
+        _ if is_leaving => vec!["this node is leaving the cluster".to_owned()],
+        _ => Vec::new(),
+    };
+    Ok((not_stored, Json(Done { messages })))
 }
 
 /// Agent classes, providers or types of this host.

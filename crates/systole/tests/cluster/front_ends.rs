@@ -288,3 +288,33 @@ fn a_conflict_is_reported_by_the_change_that_causes_it_and_later_by_doctor() {
     assert_eq!((later.code, later.err.contains(conflict)), (0, false), "{}", later.err);
     says(&run(&host, "systole doctor | grep '^.41'"), 0, conflict);
 }
+
+#[test]
+fn all_front_ends_warn_once_of_a_change_that_is_not_stored() {
+    const WARNING: &str = "the change is in effect, but is not stored on this node";
+    let host = Host::start(CONFIGURATION);
+    says(&run(&host, "rm node/cib/cib.last && mkdir node/cib/cib.last"), 0, "");
+    host.tools.write("edit", "property batch-limit=3");
+    for line in [
+        "cibadmin --create --scope resources --xml-text '<primitive id=\"N\" class=\"ocf\" provider=\"pacemaker\" type=\"Dummy\"/>'",
+        "crm_attribute --node node1 --name note --update 1",
+        "crm_resource --resource A --meta --set-parameter priority --parameter-value 1",
+        "pcs resource delete N",
+        "pcs node standby node1",
+        "systole crm configure property batch-limit=2",
+        "systole apply edit",
+        "systole undo",
+    ] {
+        let answer = run(&host, line);
+        assert_eq!((answer.code, answer.err.matches(WARNING).count()), (0, 1), "{line}: {answer:#?}");
+    }
+    for line in [
+        "crm_attribute --node node1 --lifetime reboot --name note --update 1",
+        "pcs resource disable A --dry-run",
+    ] {
+        let answer = run(&host, line);
+        assert!(answer.code == 0 && !answer.err.contains(WARNING), "{line}: {answer:#?}");
+    }
+    let (_, text) = Console::start(&host).edit(r#"{"do":"disable","resource":"A"}"#);
+    assert!(text.contains(WARNING), "{text}");
+}
