@@ -353,8 +353,8 @@ async fn apply(
     Json(order): Json<Order>,
 ) -> Response {
     work(&WRITERS, account, move |account| {
-        actions::apply(account, &order.wishes, &order.promise, from.to_canonical())?;
-        Ok(Json(json!({})).into_response())
+        let warning = actions::apply(account, &order.wishes, &order.promise, from.to_canonical())?;
+        Ok(Json(warning.map_or_else(|| json!({}), |text| json!({ "warning": text }))).into_response())
     })
     .await
 }

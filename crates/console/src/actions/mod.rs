@@ -47,11 +47,16 @@ fn refusal(text: impl Into<String>) -> Problem {
     Problem::new(1, text)
 }
 
-/// Carries out wishes whose preview had this `promise`.
+/// Carries out wishes whose preview had this `promise`. Returns the node's warning if it could not store the change.
 ///
 /// # Errors
 /// The preview would be different now, or the cluster refuses.
-pub fn apply(account: &Arc<Account>, wishes: &[Wish], promise: &str, from: IpAddr) -> Result<(), Problem> {
+pub fn apply(
+    account: &Arc<Account>,
+    wishes: &[Wish],
+    promise: &str,
+    from: IpAddr,
+) -> Result<Option<String>, Problem> {
     let cluster = &account.cluster;
     let mut client = client_for(cluster, wishes)?;
     let scene = cluster.scene()?;
@@ -81,6 +86,7 @@ pub fn apply(account: &Arc<Account>, wishes: &[Wish], promise: &str, from: IpAdd
     tracing::info!(user = account.user, command, "a change is requested");
     client.set_command(&command);
     configure(cluster, &scene, wishes, &mut client)?;
+    let warning = client.not_stored().map(str::to_owned);
     client.set_timeout(LONGEST_JOB);
     let operated = operate(&scene, wishes, &mut client);
     if has_job {
@@ -92,7 +98,7 @@ pub fn apply(account: &Arc<Account>, wishes: &[Wish], promise: &str, from: IpAdd
             _ => moves::finish(&wishes, &mut client),
         });
     }
-    operated
+    operated.map(|()| warning)
 }
 
 fn client_for(cluster: &Cluster, wishes: &[Wish]) -> Result<client::Client, Problem> {

@@ -77,9 +77,7 @@ impl Target for Client {
     }
 
     fn change(&mut self, change: &CibChange) -> Result<CibChanged, Problem> {
-        let mut changed = self.change_cib(change)?;
-        changed.warnings.extend(self.not_stored().map(str::to_owned));
-        Ok(changed)
+        Ok(self.change_cib(change)?)
     }
 
     fn operate(&mut self, operation: &Operation) -> Result<(), Problem> {

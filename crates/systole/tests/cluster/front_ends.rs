@@ -303,7 +303,7 @@ fn all_front_ends_warn_once_of_a_change_that_is_not_stored() {
         "pcs node standby node1",
         "systole crm configure property batch-limit=2",
         "systole apply edit",
-        "systole undo",
+        "systole undo 4",
     ] {
         let answer = run(&host, line);
         assert_eq!((answer.code, answer.err.matches(WARNING).count()), (0, 1), "{line}: {answer:#?}");

@@ -40,9 +40,9 @@
     const accepted = preview!;
     [busy, problem] = [true, ''];
     try {
-      await ask('/data/apply', { wishes, promise: accepted.promise });
+      const { warning } = await ask<{ warning?: string }>('/data/apply', { wishes, promise: accepted.promise });
       if (asked.kind === 'change set') setChangeSet(shared.changeSet.filter((it) => !asked.proposals.includes(it)));
-      finish('accepted by the cluster');
+      finish(warning ?? 'accepted by the cluster', Boolean(warning));
       void refresh();
     } catch (error) {
       const { status, message } = error as Refusal;
@@ -68,8 +68,8 @@
     if (shared.asked === asked) shared.asked = null;
   }
 
-  function finish(outcome: string) {
-    shared.said = { text: `${asked.title}: ${outcome}.`, failed: false };
+  function finish(outcome: string, failed = false) {
+    shared.said = { text: `${asked.title}: ${outcome}.`, failed };
     if (shared.asked === asked) asked.done?.();
     close();
   }
