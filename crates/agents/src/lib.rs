@@ -10,6 +10,7 @@ mod plugin;
 pub mod process;
 mod run;
 pub mod search;
+mod secrets;
 mod spawn;
 pub mod systemd;
 pub mod watch;

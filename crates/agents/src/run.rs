@@ -5,10 +5,9 @@ use std::collections::BTreeMap;
 use std::ffi::{CString, OsString};
 use std::io::ErrorKind;
 use std::os::unix::ffi::OsStrExt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use md5::{Digest, Md5};
 use rustix::fs::Mode;
 
 use crate::plugin;
@@ -28,8 +27,13 @@ const UMASK: Mode = Mode::from_bits_truncate(0o026);
 /// Longest pause between two attempts of a nagios plugin's start (rule 4.9.3).
 const NAGIOS_PAUSE: Duration = Duration::from_secs(2);
 
-/// Number of parameters of a fence run or resource whose secret could not be read.
-type Secrets<'a> = Result<Cow<'a, BTreeMap<String, String>>, ()>;
+/// How long a result waits for the secrets that are masked in its messages.
+const MASKING: Duration = Duration::from_secs(5);
+
+const SECRETS_HANG: &str = "the disk with the CIB secrets does not respond";
+
+/// The parameters of a fence run or resource with their secrets; else the result of a run that lacks them.
+type Secrets<'a> = Result<Cow<'a, BTreeMap<String, String>>, Outcome>;
 
 impl Outcome {
     /// The texts that explain the result.
@@ -57,12 +61,12 @@ impl Agents {
                 "a fence agent is run with a fencing action, not as a resource agent",
             ),
         };
-        self.mask_secrets(outcome, &run.agent.kind, &run.resource, &run.parameters, &[])
+        self.mask_secrets(outcome, &run.agent.kind, &run.resource, &run.parameters, &[]).await
     }
 
     /// Agents quote their parameters in error messages, which go to the log, the events and the CIB's status. `private`
     /// names further secret parameters. The standard output of a successful run is an answer, and stays as it is.
-    pub fn mask_secrets(
+    pub async fn mask_secrets(
         &self,
         mut outcome: Outcome,
         agent: &str,
@@ -73,14 +77,23 @@ impl Agents {
         if outcome.messages().all(|text| text.is_empty()) {
             return outcome;
         }
+        let Some(stashed) = crate::secrets::read(&self.search.secrets, resource, parameters, MASKING).await
+        else {
+            // any part of them may be a secret
+            outcome
+                .messages()
+                .filter(|text| !text.is_empty())
+                .for_each(|text| *text = SECRETS_HANG.to_owned());
+            return outcome;
+        };
         let mut secrets = api::SecretValues::default();
         let (hidden, public): (Vec<_>, Vec<_>) = parameters.iter().partition(|(name, value)| {
             *value == api::STASHED || api::sounds_secret(name) || private.contains(name)
         });
         for (name, value) in hidden {
-            let stashed = (value == api::STASHED).then(|| self.secret(resource, name)).flatten();
-            secrets.add(name, stashed.as_ref().unwrap_or(value));
-            secrets.add_urls(stashed.as_ref().unwrap_or(value));
+            let value = stashed.get(name).and_then(Option::as_ref).unwrap_or(value);
+            secrets.add(name, value);
+            secrets.add_urls(value);
         }
         public.iter().for_each(|(_, value)| secrets.add_urls(value));
         for (name, value) in public {
@@ -128,11 +141,13 @@ impl Agents {
         let Some(program) = self.search.ocf_agent(provider, &run.agent.kind) else {
             return not_installed(&run.agent);
         };
-        let parameters = match self.secrets(&run.resource, &run.parameters) {
+        let parameters = match self.secrets(&run.resource, &run.parameters, run.timeout, Status::Done).await {
             Ok(parameters) => parameters,
             // rule 4.12.2: a stop is tried with what there is
-            Err(()) if run.action == "stop" => Cow::Borrowed(&run.parameters),
-            Err(()) => return no_secrets(Status::Done),
+            Err(outcome) if run.action == "stop" && outcome.status != Status::TimedOut => {
+                Cow::Borrowed(&run.parameters)
+            }
+            Err(outcome) => return outcome,
         };
         let mut spec = self.spec(program, vec![run.action.clone().into()], run.timeout, run.spare_group);
         self.add_ocf_environment(&mut spec, run, &parameters);
@@ -188,9 +203,9 @@ impl Agents {
         let arguments = if probe {
             vec!["--version".into()]
         } else {
-            match self.secrets(&run.resource, &run.parameters) {
+            match self.secrets(&run.resource, &run.parameters, run.timeout, Status::Done).await {
                 Ok(parameters) => nagios_arguments(&parameters),
-                Err(()) => return no_secrets(Status::Done),
+                Err(outcome) => return outcome,
             }
         };
         let spec = self.spec(program, arguments, run.timeout, run.spare_group);
@@ -219,7 +234,10 @@ impl Agents {
             );
         };
         let pairs: BTreeMap<String, String> = run.input.iter().cloned().collect();
-        let Ok(secrets) = self.secrets(&run.device, &pairs) else { return no_secrets(Status::NoSecrets) };
+        let secrets = match self.secrets(&run.device, &pairs, run.timeout, Status::NoSecrets).await {
+            Ok(secrets) => secrets,
+            Err(outcome) => return outcome,
+        };
         let filled =
             run.input.iter().map(|(name, value)| (name.clone(), secrets.get(name).unwrap_or(value).clone()));
         let filled: Vec<(String, String)> = filled.collect();
@@ -232,7 +250,7 @@ impl Agents {
             Err(refusal) => return refusal,
         };
         let outcome = fence_outcome(outcome(ended, "Fence agent", run.timeout, |code| code));
-        self.mask_secrets(outcome, &run.agent, &run.device, &pairs, &[])
+        self.mask_secrets(outcome, &run.agent, &run.device, &pairs, &[]).await
     }
 
     /// How a fence agent is run that reads its parameters from standard input; `input` has its secrets filled in.
@@ -274,7 +292,7 @@ impl Agents {
         spec.identity = identity;
         let ended = process::execute(&spec, Control::default()).await;
         let outcome = outcome(ended, "Alert agent", timeout, |code| code);
-        self.mask_secrets(outcome, "", "", &environment.iter().cloned().collect(), &[])
+        self.mask_secrets(outcome, "", "", &environment.iter().cloned().collect(), &[]).await
     }
 
     /// Common part of every run (rule 4.2.1). `arguments`: the action for agents of classes `ocf` and `lsb`, nothing
@@ -297,24 +315,21 @@ impl Agents {
 
     /// Parameters with their secrets filled in (rule 4.12.1), whatever the class: they are read here and nowhere
     /// earlier, so that digests are made of the text that stands for them (rule 4.12.3).
-    fn secrets<'a>(&self, resource: &str, parameters: &'a BTreeMap<String, String>) -> Secrets<'a> {
+    async fn secrets<'a>(
+        &self,
+        resource: &str,
+        parameters: &'a BTreeMap<String, String>,
+        timeout: Duration,
+        if_missing: Status,
+    ) -> Secrets<'a> {
+        let values = crate::secrets::read(&self.search.secrets, resource, parameters, timeout).await;
         let mut filled = Cow::Borrowed(parameters);
-        for (name, _) in parameters.iter().filter(|(_, value)| *value == api::STASHED) {
-            filled.to_mut().insert(name.clone(), self.secret(resource, name).ok_or(())?);
+        for (name, value) in
+            values.ok_or_else(|| Outcome::plain(Status::TimedOut, exit_code::ERROR, SECRETS_HANG))?
+        {
+            filled.to_mut().insert(name, value.ok_or_else(|| no_secrets(if_missing))?);
         }
         Ok(filled)
-    }
-
-    fn secret(&self, resource: &str, parameter: &str) -> Option<String> {
-        if [resource, parameter].iter().any(|part| part.contains('/') || part.starts_with('.')) {
-            return None;
-        }
-        let file = self.search.secrets.join(resource).join(parameter);
-        let value = std::fs::read_to_string(&file).ok()?;
-        let signature = std::fs::read_to_string(Path::new(&format!("{}.sign", file.display()))).ok()?;
-        let value = value.trim_end();
-        let digest: String = Md5::digest(value).iter().map(|byte| format!("{byte:02x}")).collect();
-        (digest == signature.trim()).then(|| value.to_owned())
     }
 }
 

@@ -393,6 +393,25 @@ fn rule_4_12_2_without_its_secret_only_a_stop_is_tried() {
 }
 
 #[test]
+fn a_secret_on_a_disk_that_hangs_times_out_and_blocks_nothing() {
+    let host = Host::new();
+    host.script("sbin/fence_it", "true");
+    let file = host.path("secrets/R/pw");
+    fs::create_dir_all(file.parent().unwrap()).unwrap();
+    assert!(std::process::Command::new("mkfifo").arg(&file).status().unwrap().success());
+    let input = vec![("pw".to_owned(), "lrm://".to_owned())];
+    let run =
+        FenceRun { agent: "fence_it".into(), device: "R".into(), input, timeout: Duration::from_secs(1) };
+    let outcome = block_on(async {
+        let outcome = host.agents.fence(&run, Control::default()).await;
+        // ends the thread that waits
+        fs::write(&file, "").unwrap();
+        outcome
+    });
+    assert_eq!(outcome.status, Status::TimedOut);
+}
+
+#[test]
 fn rule_4_15_1_what_an_agent_leaves_behind_lives_on() {
     let host = Host::new();
     host.script("ocf/x/it", "sleep 300 </dev/null >/dev/null 2>&1 & echo $!");

@@ -80,6 +80,8 @@ pub(crate) struct Connection {
     pub(crate) session: Option<String>,
     /// What the history records instead of the command line, encoded.
     pub(crate) command: Option<String>,
+    /// See [`crate::Client::not_stored`].
+    pub(crate) not_stored: Option<String>,
 }
 
 impl Connection {
@@ -90,7 +92,14 @@ impl Connection {
         let handshake = runtime.block_on(http1::handshake(TokioIo::new(socket)));
         let (sender, http) = handshake.map_err(|error| broken(path, error))?;
         let driver = Driver { http: Some(http), runtime };
-        Ok(Connection { driver, sender, path: path.to_path_buf(), session: None, command: None })
+        Ok(Connection {
+            driver,
+            sender,
+            path: path.to_path_buf(),
+            session: None,
+            command: None,
+            not_stored: None,
+        })
     }
 
     /// One exchange; the whole answer, or the problem that the node sent.
@@ -103,6 +112,7 @@ impl Connection {
     ) -> Result<Vec<u8>> {
         let limit = Limit::from_now(timeout);
         let answer = self.exchange(method, target, body, limit)?;
+        self.not_stored = crate::unstored::warn(answer.headers());
         let status = answer.status();
         let bytes = self.read(answer.into_body(), limit)?;
         if status.is_success() { Ok(bytes) } else { Err(self.problem(status, &bytes)) }

@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::mpsc as blocking;
 use std::time::{Duration, Instant, SystemTime};
 
 use api::Severity;
@@ -77,7 +76,7 @@ pub(crate) struct Driver {
     pub journal: Arc<Journal>,
     pub orders: mpsc::UnboundedSender<Job>,
     pub alerts: Arc<Alerts>,
-    pub saves: blocking::Sender<Save>,
+    pub saves: crate::saving::Saves,
     /// Takes the events that other nodes share.
     pub past_events: crate::event_log::Inbox,
     pub start: Instant,
@@ -368,7 +367,7 @@ impl Driver {
     }
 
     fn save(&self, save: Save) {
-        let _ = self.saves.send(save);
+        self.saves.send(save);
     }
 }
 

@@ -13,6 +13,7 @@
 mod agent_runs;
 mod alerts;
 mod api;
+mod blocking;
 mod changes;
 mod directories;
 mod directory;
@@ -34,6 +35,7 @@ mod sbd;
 mod setup;
 mod shutdown;
 mod silences;
+mod stalls;
 pub mod storage;
 mod supervisor;
 mod surroundings;

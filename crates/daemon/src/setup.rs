@@ -6,7 +6,6 @@ use std::io;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::mpsc as blocking;
 use std::time::Instant;
 
 use ::api::Severity;
@@ -40,6 +39,12 @@ const NODE_STACK: usize = 16 << 20;
 
 /// Runs the daemon until its node ends. Gives the process's exit code (0, or 100: stay down).
 pub fn run(config: DaemonConfig) -> Result<i32, DaemonError> {
+    let ended = run_node(config);
+    crate::logging::flush();
+    ended
+}
+
+fn run_node(config: DaemonConfig) -> Result<i32, DaemonError> {
     let start = Instant::now();
     agents::process::keep_descriptors();
     agents::process::raise_file_limit();
@@ -54,9 +59,7 @@ pub fn run(config: DaemonConfig) -> Result<i32, DaemonError> {
     watchdog::start_delay::wait();
     let (engine, events) = messaging::open(config.messaging.clone())?;
     let engine: Arc<dyn Engine> = Arc::from(engine);
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
+    let runtime = crate::blocking::runtime()
         .map_err(|source| DaemonError::File { path: config.paths.state.clone(), source })?;
     let alerts = Alerts::new();
     let sbd = crate::sbd::Server::start(engine.local().clone());
@@ -134,7 +137,6 @@ async fn serve(
     let (results_in, results) = mpsc::channel(1024);
     let (commands_in, commands) = mpsc::channel(256);
     let (orders_in, orders) = mpsc::unbounded_channel();
-    let (saves_in, saves) = blocking::channel();
     let executor = AgentRuns::new(agents.clone(), results_in.clone(), records);
     executor.watch(leftovers);
     if !paths.shared {
@@ -143,9 +145,10 @@ async fn serve(
         tokio::spawn(shutdown::watch(commands_in.clone()));
     }
     tokio::spawn(executor.serve(orders));
-    let storage = crate::saving::start_storage(paths, saves, results_in.clone(), journal.clone())?;
+    let (saves_in, storage) = crate::saving::start_storage(paths, results_in.clone(), journal.clone())?;
     let event_log =
-        crate::event_log::Writer::start(journal.clone(), paths.state.clone(), commands_in.clone());
+        crate::event_log::Writer::start(journal.clone(), paths.state.clone(), commands_in.clone())
+            .map_err(|source| DaemonError::File { path: paths.state.clone(), source })?;
     let past_events = event_log.inbox();
 
     let pacemaker =
@@ -159,6 +162,7 @@ async fn serve(
         problems,
         evicted: pacemaker.evicted(),
         engine: Some(engine.clone()),
+        stored: Some(saves_in.progress()),
     };
     let listener = api::listen(&paths.socket)
         .map_err(|source| DaemonError::File { path: paths.socket.clone(), source })?;
@@ -242,6 +246,7 @@ async fn finish(
         }
         Ending::Panic { reason } => {
             tracing::error!(reason, "this node is fencing itself");
+            crate::logging::flush();
             end::panic(config.panic, &config.paths.state);
             101
         }

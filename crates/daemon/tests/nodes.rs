@@ -20,6 +20,8 @@ use test_support::{guard, harness};
 // files beside this one would be test programs of their own
 #[path = "nodes/alerts.rs"]
 mod alerts;
+#[path = "nodes/disks.rs"]
+mod disks;
 #[path = "nodes/fencing.rs"]
 mod fencing;
 #[path = "nodes/kills.rs"]
@@ -254,6 +256,9 @@ fn scenarios() -> ExitCode {
         ("a_handover_is_no_failure_even_with_fail_fast", a_handover_is_no_failure_even_with_fail_fast),
         ("a_daemon_that_still_waits_is_ended_at_once", a_daemon_that_still_waits_is_ended_at_once),
         ("an_upgrade_of_the_program_stops_nothing", an_upgrade_of_the_program_stops_nothing),
+        ("logs_that_hang_or_close_hold_up_nothing", disks::logs_that_hang_or_close_hold_up_nothing),
+        ("a_change_that_is_not_stored_gets_a_warning", disks::a_change_that_is_not_stored_gets_a_warning),
+        ("the_history_survives_a_kill_and_is_folded", disks::the_history_survives_a_kill_and_is_folded),
         ("one_node_starts_and_stops", one_node_starts_and_stops),
         ("three_nodes_run_a_resource_and_survive", three_nodes_run_a_resource_and_survive),
         ("a_damaged_file_is_replaced", a_damaged_file_is_replaced),

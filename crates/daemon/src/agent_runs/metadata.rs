@@ -84,7 +84,7 @@ pub(super) async fn mask_private(
         (names, true) => names,
         (_, false) => own().map(|(name, _)| name.clone()).collect(),
     };
-    agents.mask_secrets(outcome, &agent.kind, resource, parameters, &private)
+    agents.mask_secrets(outcome, &agent.kind, resource, parameters, &private).await
 }
 
 fn mark(agents: &Agents, agent: &Agent) -> Option<FileMark> {

@@ -36,13 +36,15 @@ pub struct RemoteConfig {
 /// Runs the remote daemon until it has shut down. Returns the exit code: 0, or 100 if it must stay down.
 pub fn run_remote(config: &RemoteConfig) -> Result<i32, DaemonError> {
     let failed = |source| DaemonError::File { path: config.paths.state.clone(), source };
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(failed)?;
+    let runtime = crate::blocking::runtime().map_err(failed)?;
     if init::is_wanted() {
         return runtime.block_on(init::run()).map_err(failed);
     }
     agents::process::keep_descriptors();
     agents::process::raise_file_limit();
-    let code = runtime.block_on(serve(config))?;
+    let code = runtime.block_on(serve(config));
+    crate::logging::flush();
+    let code = code?;
     // running agents outlive this daemon; its successor finds their records
     std::mem::forget(runtime);
     let _ = std::fs::remove_file(&config.paths.socket);
@@ -89,6 +91,7 @@ async fn serve(config: &RemoteConfig) -> Result<i32, DaemonError> {
         evicted: crate::pacemaker::Evicted::default(),
         paths: Arc::new(paths.clone()),
         engine: None,
+        stored: None,
     };
     tokio::spawn(api::serve(tools, context));
     tokio::spawn(relay::watch(cluster.clone(), journal.clone()));

@@ -1,0 +1,48 @@
+//! The values that `cibsecret` keeps out of the CIB (rule 4.12.1). Another thread reads them, because their disk may hang.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+use std::time::Duration;
+
+use md5::{Digest, Md5};
+use tokio::sync::Semaphore;
+
+/// Threads that may be waiting for the disk.
+static READERS: Semaphore = Semaphore::const_new(4);
+
+/// The stashed ones of these parameters, each with its value if that can be read. `None` if the disk does not respond in time.
+pub(crate) async fn read(
+    directory: &Path,
+    resource: &str,
+    parameters: &BTreeMap<String, String>,
+    timeout: Duration,
+) -> Option<BTreeMap<String, Option<String>>> {
+    let stashed = parameters.iter().filter(|(_, value)| *value == api::STASHED);
+    let names = Vec::from_iter(stashed.map(|(name, _)| name.clone()));
+    if names.is_empty() {
+        return Some(BTreeMap::new());
+    }
+    let (directory, resource) = (directory.to_owned(), resource.to_owned());
+    let values = async {
+        let turn = READERS.acquire().await;
+        let work = move || {
+            let _turn = turn;
+            names.iter().map(|name| (name.clone(), read_one(&directory, &resource, name))).collect()
+        };
+        tokio::task::spawn_blocking(work).await.ok()
+    };
+    tokio::time::timeout(timeout, values).await.ok()?
+}
+
+fn read_one(directory: &Path, resource: &str, parameter: &str) -> Option<String> {
+    if [resource, parameter].iter().any(|part| part.contains('/') || part.starts_with('.')) {
+        return None;
+    }
+    let file = directory.join(resource).join(parameter);
+    let value = fs::read_to_string(&file).ok()?;
+    let signature = fs::read_to_string(format!("{}.sign", file.display())).ok()?;
+    let value = value.trim_end();
+    let digest: String = Md5::digest(value).iter().map(|byte| format!("{byte:02x}")).collect();
+    (digest == signature.trim()).then(|| value.to_owned())
+}
