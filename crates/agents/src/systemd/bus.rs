@@ -36,27 +36,47 @@ pub(super) enum BusError {
     },
 }
 
+/// Errors of the bus while systemd is not on it.
+const GONE: [&str; 8] = [
+    "ServiceUnknown",
+    "NameHasNoOwner",
+    "NoReply",
+    "Disconnected",
+    "NoServer",
+    "Spawn.",
+    "TimedOut",
+    "Timeout",
+];
+
+/// Errors of a bus at its limits, as when many calls wait for a systemd that reloads.
+const OVERLOADED: [&str; 2] = ["LimitsExceeded", "NoMemory"];
+
+fn is_among(name: &str, errors: &[&str]) -> bool {
+    name.strip_prefix("org.freedesktop.DBus.Error.")
+        .is_some_and(|it| errors.iter().any(|error| it.starts_with(error)))
+}
+
+impl BusError {
+    /// Whether the same call may succeed a moment later.
+    pub(super) fn is_transient(&self) -> bool {
+        match self {
+            BusError::Unavailable(_) | BusError::Lost(_) => true,
+            BusError::Refused { name, .. } => is_among(name, &OVERLOADED),
+        }
+    }
+}
+
 impl From<zbus::Error> for BusError {
     fn from(error: zbus::Error) -> BusError {
         use zbus::DBusError;
-        match error {
-            zbus::Error::MethodError(name, text, _) => {
-                let name = name.to_string();
-                BusError::Refused { text: text.unwrap_or_else(|| name.clone()), name }
-            }
-            zbus::Error::FDO(error) => {
-                let (name, text) = (error.name().to_string(), error.description().unwrap_or("").to_owned());
-                let gone =
-                    ["ServiceUnknown", "NameHasNoOwner", "NoReply", "Disconnected", "NoServer", "Spawn."];
-                if gone.iter().any(|word| name.contains(&format!("Error.{word}"))) {
-                    BusError::Unavailable(if text.is_empty() { name } else { text })
-                } else {
-                    BusError::Refused { text: if text.is_empty() { name.clone() } else { text }, name }
-                }
-            }
-            zbus::Error::InputOutput(error) => BusError::Lost(error.to_string()),
-            other => BusError::Unavailable(other.to_string()),
-        }
+        let (name, text) = match error {
+            zbus::Error::MethodError(name, text, _) => (name.to_string(), text),
+            zbus::Error::FDO(error) => (error.name().to_string(), error.description().map(str::to_owned)),
+            zbus::Error::InputOutput(error) => return BusError::Lost(error.to_string()),
+            other => return BusError::Unavailable(other.to_string()),
+        };
+        let text = text.filter(|text| !text.is_empty()).unwrap_or_else(|| name.clone());
+        if is_among(&name, &GONE) { BusError::Unavailable(text) } else { BusError::Refused { name, text } }
     }
 }
 
@@ -125,6 +145,14 @@ pub(super) struct Bus {
     connection: Connection,
     /// Never read; others start from it.
     signals: broadcast::Receiver<Signal>,
+    /// Runs [`pass_on`], which keeps the connection open.
+    reader: tokio::task::JoinHandle<()>,
+}
+
+impl Drop for Bus {
+    fn drop(&mut self) {
+        self.reader.abort();
+    }
 }
 
 impl Bus {
@@ -137,18 +165,21 @@ impl Bus {
     async fn over(connection: Connection) -> Result<Bus, BusError> {
         let (sender, signals) = broadcast::channel(KEPT_SIGNALS);
         let stream = ServiceSignals::new(&connection, SYSTEMD).await?;
-        tokio::spawn(pass_on(stream, sender));
-        let bus = Bus { connection, signals };
+        let reader = tokio::spawn(pass_on(connection.clone(), stream, sender));
+        let bus = Bus { connection, signals, reader };
         bus.add_match(&format!(
             "type='signal',sender='{SYSTEMD}',path='{ROOT}',interface='{MANAGER}',member='JobRemoved'"
         ))
         .await?;
-        bus.manager("Subscribe", &()).await?;
-        Ok(bus)
+        match bus.manager("Subscribe", &()).await {
+            // systemd came to the bus just now, and `pass_on` was first
+            Err(BusError::Refused { name, .. }) if name.ends_with(".AlreadySubscribed") => Ok(bus),
+            subscribed => subscribed.map(|_| bus),
+        }
     }
 
     pub(super) fn is_open(&self) -> bool {
-        !self.connection.is_closed()
+        !self.connection.is_closed() && !self.reader.is_finished()
     }
 
     /// All signals from now on.
@@ -268,13 +299,23 @@ fn path_in(message: &Message) -> Result<String, BusError> {
 }
 
 /// Reads every message at once: one that is left lying holds up all that come after it, answers included.
-async fn pass_on(mut messages: ServiceSignals, sender: broadcast::Sender<Signal>) {
+async fn pass_on(connection: Connection, mut messages: ServiceSignals, sender: broadcast::Sender<Signal>) {
     while let Some(message) = messages.next().await {
         if let Some(signal) = signal(&message) {
+            if signal == Signal::Restarted && messages.has_owner() {
+                // a failure is the loss of the connection, which ends this loop
+                let _ = subscribe_again(&connection).await;
+            }
             // nobody may be interested at the moment
             let _ = sender.send(signal);
         }
     }
+}
+
+/// systemd may forget its subscribers when it returns to the bus. The answer does not matter, and later calls stay behind this one.
+async fn subscribe_again(connection: &Connection) -> zbus::Result<()> {
+    let call = Message::method_call(ROOT, "Subscribe").destination(SYSTEMD).interface(MANAGER).build(&())?;
+    connection.send(&call).await
 }
 
 fn signal(message: &Message) -> Option<Signal> {

@@ -1,6 +1,6 @@
 //! systemd units as resources (rules 4.6.1 to 4.6.7): what an action asks of systemd over D-Bus, and what its
 //! answers mean. A start or stop is over when systemd announces the end of its job, a unit between two states
-//! is looked at again when systemd announces a change: nothing here asks again and again.
+//! is looked at again when systemd announces a change: only a call that did not reach systemd is repeated.
 //!
 //! Everything is asynchronous and bounded by the operation's time limit, so a bus that hangs holds up nothing
 //! but the operation that waits for it.
@@ -16,6 +16,7 @@ mod tests;
 pub mod units;
 mod watch;
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -24,15 +25,15 @@ use tokio::sync::oneshot;
 use crate::process::wait_for;
 use crate::run::readable;
 use crate::{Outcome, Status, exit_code};
-use bus::{Bus, BusError, Missed, Signal, Signals, UnitState};
+use bus::{Bus, BusError, Signal, Signals, UnitState};
 use overrides::Overrides;
 use units::Unit;
 
 /// What systemd gets beyond an operation's own time limit to end a job and say so (rule 4.6.4).
 const SLACK: Duration = Duration::from_secs(5);
 
-/// Pause between attempts to reach a bus that went away under a running operation.
-const RECONNECT: Duration = Duration::from_secs(1);
+/// Pause between attempts to reach systemd while it or the bus restarts.
+const RECONNECT: Duration = Duration::from_millis(250);
 
 /// Time for a last look at a unit whose operation has failed, and for taking back its job.
 const LAST_LOOK: Duration = Duration::from_secs(1);
@@ -52,6 +53,7 @@ struct Inner {
     /// Address of the bus; none: the system's.
     address: Option<String>,
     bus: tokio::sync::Mutex<Option<Arc<Bus>>>,
+    was_reached: AtomicBool,
     overrides: Overrides,
 }
 
@@ -102,7 +104,7 @@ impl Verb {
 }
 
 /// The job that an operation waits for, for whoever gives up waiting.
-type Waiting = Mutex<Option<(Arc<Bus>, String)>>;
+type Waiting = Mutex<Option<String>>;
 
 /// Result of a job that failed in nothing.
 const DONE: &str = "done";
@@ -111,8 +113,8 @@ const DONE: &str = "done";
 enum JobEnd {
     /// systemd said so.
     Removed(String),
-    /// Unseen; this is what its unit is now.
-    Unseen(UnitState),
+    /// Unseen; this is what a monitor of its unit finds now.
+    Unseen(Outcome),
 }
 
 impl Systemd {
@@ -121,12 +123,13 @@ impl Systemd {
     fn at(address: &str, drop_ins: &std::path::Path) -> Systemd {
         Systemd(Arc::new(Inner {
             address: Some(address.to_owned()),
-            bus: tokio::sync::Mutex::default(),
             overrides: Overrides::below(drop_ins),
+            ..Inner::default()
         }))
     }
 
-    /// Carries out one action of a resource.
+    /// Carries out one action of a resource. A start that follows one whose caller has died waits for that one's job, or
+    /// reports its result, and does not start the unit again.
     pub async fn run(
         &self,
         kind: &str,
@@ -145,10 +148,11 @@ impl Systemd {
             outcome = self.perform(&unit, task, timeout, &waiting) => outcome,
             () = tokio::time::sleep(limit) => self.late(&unit, action, timeout).await,
             Ok(()) = wait_for(&mut cancelled) => {
-                take_back(&waiting).await;
+                self.take_back(&waiting).await;
                 Outcome::plain(Status::Cancelled, exit_code::ERROR, "")
             }
         };
+        self.0.overrides.forget_start(&unit);
         outcome.executed = began.elapsed();
         outcome
     }
@@ -163,9 +167,10 @@ impl Systemd {
         }
     }
 
-    /// Whether there is such a unit (rule 4.6.2). False if systemd cannot be asked.
+    /// Whether there is such a unit (rule 4.6.2). False on a host without systemd. True while systemd is away: the action
+    /// waits for it, and then finds out.
     pub async fn knows(&self, kind: &str) -> bool {
-        matches!(self.describe(kind).await, Ok(Some(_)))
+        self.describe(kind).await.map_or_else(|error| self.will_pass(&error), |found| found.is_some())
     }
 
     /// The description of a unit, none if there is no such unit. If systemd cannot be asked, what the unit's
@@ -204,17 +209,27 @@ impl Systemd {
         }
         let bus = Arc::new(Bus::connect(self.0.address.as_deref()).await?);
         *known = Some(bus.clone());
+        self.0.was_reached.store(true, Ordering::Relaxed);
         Ok(bus)
     }
 
-    /// A new connection after one was lost under a running operation; waits until there is one, since what
-    /// systemd does meanwhile is not lost with the connection.
-    async fn regained(&self) -> Arc<Bus> {
+    /// Whether waiting may help: not on a host without systemd or D-Bus.
+    fn will_pass(&self, error: &BusError) -> bool {
+        let is_there = || self.0.address.is_none() && units::host_has_bus();
+        error.is_transient() && (self.0.was_reached.load(Ordering::Relaxed) || is_there())
+    }
+
+    /// Repeats calls until systemd answers them (rule 4.6.8). The caller limits the time.
+    async fn retry<T, F>(&self, calls: impl Fn(Arc<Bus>) -> F) -> Result<T, BusError>
+    where
+        F: Future<Output = Result<T, BusError>>,
+    {
         loop {
-            match self.bus().await {
-                Ok(bus) => return bus,
-                Err(_) => tokio::time::sleep(RECONNECT).await,
+            match async { calls(self.bus().await?).await }.await {
+                Err(error) if self.will_pass(&error) => tracing::debug!(%error, "waiting for systemd"),
+                answered => return answered,
             }
+            tokio::time::sleep(RECONNECT).await;
         }
     }
 
@@ -228,13 +243,7 @@ impl Systemd {
 
     /// The state of a unit, when it has one: a unit that is starting or stopping is waited for (rule 4.6.5).
     async fn monitor(&self, unit: &Unit) -> Result<Outcome, BusError> {
-        let mut bus = self.bus().await?;
-        loop {
-            match settled(&bus, unit).await {
-                Err(BusError::Lost(_)) => bus = self.regained().await,
-                settled => return settled,
-            }
-        }
+        self.retry(|bus| async move { settled(&bus, unit).await }).await
     }
 
     /// Has a job done and waits for its end (rule 4.6.4).
@@ -246,27 +255,29 @@ impl Systemd {
         waiting: &Waiting,
     ) -> Result<Outcome, BusError> {
         let began = Instant::now();
-        let bus = self.bus().await?;
-        let path = bus.load(unit.name()).await?;
-        let state = bus.state(&path).await?;
-        match (verb, state.load.as_str()) {
-            (Verb::Start | Verb::Restart, "not-found") => return Ok(missing(unit.kind(), Task::Job(verb))),
-            (Verb::Start | Verb::Restart, "masked") => return Ok(masked(unit)),
-            _ => {}
-        }
-        match verb {
-            Verb::Start | Verb::Restart => self.0.overrides.set(unit, &bus).await,
-            Verb::Stop => self.0.overrides.remove(unit, &bus).await,
-            Verb::Reload => {}
-        }
-        let signals = bus.signals();
-        let job = bus.queue(verb.word(), unit.name()).await?;
+        let (job, signals) = match self.0.overrides.interrupted_start(unit).filter(|_| verb == Verb::Start) {
+            Some(job) => (job, None),
+            None => {
+                if let Some(refusal) = self.prepare(unit, verb).await? {
+                    return Ok(refusal);
+                }
+                // if only the answer was lost, systemd merges the second job with the first
+                let queue = |bus: Arc<Bus>| async move {
+                    let signals = bus.signals();
+                    Ok((bus.queue(verb.word(), unit.name()).await?, Some(signals)))
+                };
+                self.retry(queue).await?
+            }
+        };
         let queued = Instant::now();
+        if verb == Verb::Start {
+            self.0.overrides.note_start(unit, &job);
+        }
         // a stop that was begun is better than one taken back
         if verb != Verb::Stop {
-            *lock(waiting) = Some((bus.clone(), job.clone()));
+            *lock(waiting) = Some(job.clone());
         }
-        let end = self.end_of(&job, unit, bus, signals).await?;
+        let end = self.end_of(&job, unit, signals).await?;
         let is_stopped = verb == Verb::Stop && matches!(&end, JobEnd::Removed(result) if result == DONE);
         let mut outcome = job_outcome(unit, verb, end);
         if is_stopped {
@@ -286,6 +297,28 @@ impl Systemd {
         Ok(outcome)
     }
 
+    /// Sets or removes the drop-in before a job. Gives the outcome if there is to be no job.
+    async fn prepare(&self, unit: &Unit, verb: Verb) -> Result<Option<Outcome>, BusError> {
+        let look = |bus: Arc<Bus>| async move {
+            let path = bus.load(unit.name()).await?;
+            Ok((bus.unit_text(&path, "LoadState").await?, bus.unit_text(&path, "Description").await?))
+        };
+        let ((load, description), overrides) = (self.retry(look).await?, &self.0.overrides);
+        let change = match (verb, load.as_str()) {
+            (Verb::Start | Verb::Restart, "not-found") => {
+                return Ok(Some(missing(unit.kind(), Task::Job(verb))));
+            }
+            (Verb::Start | Verb::Restart, "masked") => return Ok(Some(masked(unit))),
+            (Verb::Start | Verb::Restart, _) => overrides.set(unit),
+            (Verb::Stop, _) => overrides.remove(unit, &description),
+            (Verb::Reload, _) => None,
+        };
+        if let Some(change) = change {
+            self.retry(|bus| async move { overrides.publish(change, &bus).await }).await?;
+        }
+        Ok(None)
+    }
+
     /// A start job is also done if a condition kept the unit from starting, and for most services as soon as their process
     /// exists. So the start has succeeded only if the unit is active now, and a service still is after `settling`.
     async fn after_start(&self, unit: &Unit, settling: Duration) -> Result<Outcome, BusError> {
@@ -293,16 +326,17 @@ impl Systemd {
         let was_active = found.exit_code == exit_code::OK;
         if was_active && unit.is_service() {
             let _ = tokio::time::timeout(settling, self.until_down(unit)).await;
-            self.regained().await;
             found = self.monitor(unit).await?;
         }
         if found.exit_code != exit_code::NOT_RUNNING {
             return Ok(found);
         }
-        let (bus, name) = (self.bus().await?, unit.name());
+        let name = unit.name();
+        let conditions_are_met =
+            |bus: Arc<Bus>| async move { bus.conditions_are_met(&bus.load(name).await?).await };
         let why = match self.exit_of(unit).await {
             // systemd forgets both the conditions and the exit status of a unit that has ended well
-            how if was_active || bus.conditions_are_met(&bus.load(name).await?).await? => {
+            how if was_active || self.retry(conditions_are_met).await? => {
                 format!("{} right after its start", how.as_deref().unwrap_or("ended by itself"))
             }
             _ => "was not started, since a condition in its unit file is not met".to_owned(),
@@ -328,29 +362,31 @@ impl Systemd {
     }
 
     /// Waits until a job has gone. Where its end may have gone unseen, the job is looked for, and if it is not
-    /// there any more the unit itself is.
-    async fn end_of(
-        &self,
-        job: &str,
-        unit: &Unit,
-        mut bus: Arc<Bus>,
-        mut signals: Signals,
-    ) -> Result<JobEnd, BusError> {
+    /// there any more the unit itself is. `signals`: all since before it was queued, if this process has queued it.
+    async fn end_of(&self, job: &str, unit: &Unit, mut signals: Option<Signals>) -> Result<JobEnd, BusError> {
+        let look = |bus: Arc<Bus>| async move {
+            let signals = bus.signals();
+            Ok((bus.job_of(&bus.load(unit.name()).await?).await? == job).then_some(signals))
+        };
         loop {
-            match signals.next().await {
-                Ok(Signal::JobRemoved { path, result }) if path == job => return Ok(JobEnd::Removed(result)),
-                Ok(Signal::Restarted) | Err(Missed::Some) => {}
-                Ok(_) => continue,
-                Err(Missed::Lost) => bus = self.regained().await,
+            if let Some(signals) = &mut signals
+                && let Some(result) = result_of(job, signals).await
+            {
+                return Ok(JobEnd::Removed(result));
             }
-            signals = bus.signals();
-            match still_there(&bus, job, unit).await {
-                // the next signal will be that of the loss
-                Ok(None) | Err(BusError::Lost(_)) => {}
-                Ok(Some(state)) => return Ok(JobEnd::Unseen(state)),
-                Err(error) => return Err(error),
+            signals = self.retry(look).await?;
+            if signals.is_none() {
+                return self.monitor(unit).await.map(JobEnd::Unseen);
             }
         }
+    }
+
+    /// Nobody waits for a job any more: it is not to happen.
+    async fn take_back(&self, waiting: &Waiting) {
+        let Some(job) = lock(waiting).take() else { return };
+        let job = job.as_str();
+        // a job that has ended meanwhile cannot be taken back
+        let _ = tokio::time::timeout(LAST_LOOK, self.retry(|bus| async move { bus.cancel(job).await })).await;
     }
 
     /// The operation's time is up; what the unit is now helps to see why.
@@ -362,6 +398,7 @@ impl Systemd {
         };
         let state = match tokio::time::timeout(LAST_LOOK, look).await {
             Ok(Ok(state)) => format!("systemd unit {} is {}", unit.kind(), state.active),
+            Ok(Err(error)) if error.is_transient() => format!("No DBus connection: {error}"),
             _ => "systemd does not answer".to_owned(),
         };
         let reason = format!("{action} did not complete within {}: {state}", readable(timeout));
@@ -409,20 +446,15 @@ async fn exit_of(bus: &Bus, unit: &Unit) -> Option<String> {
     }
 }
 
-/// None if the job still is its unit's, else what the unit is now.
-async fn still_there(bus: &Bus, job: &str, unit: &Unit) -> Result<Option<UnitState>, BusError> {
-    let path = bus.load(unit.name()).await?;
-    if bus.job_of(&path).await? == job {
-        return Ok(None);
+/// Waits for the result of a job; none as soon as a signal may have been missed.
+async fn result_of(job: &str, signals: &mut Signals) -> Option<String> {
+    loop {
+        match signals.next().await.ok()? {
+            Signal::JobRemoved { path, result } if path == job => return Some(result),
+            Signal::Restarted => return None,
+            _ => {}
+        }
     }
-    bus.state(&path).await.map(Some)
-}
-
-/// Nobody waits for a job any more: it is not to happen.
-async fn take_back(waiting: &Waiting) {
-    let Some((bus, job)) = lock(waiting).take() else { return };
-    // a job that has ended meanwhile cannot be taken back
-    let _ = tokio::time::timeout(LAST_LOOK, bus.cancel(&job)).await;
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
@@ -450,18 +482,10 @@ fn job_outcome(unit: &Unit, verb: Verb, end: JobEnd) -> Outcome {
             let status = if result == "timeout" { Status::TimedOut } else { Status::Error };
             failed(status, format!("systemd job to {word} unit {kind} ended with result '{result}'"))
         }
-        JobEnd::Unseen(state) => {
-            let wanted = match verb {
-                Verb::Stop => matches!(state.active.as_str(), "inactive" | "failed"),
-                Verb::Start | Verb::Restart | Verb::Reload => state.active == "active",
-            };
-            let reason = || {
-                format!(
-                    "the end of the systemd job to {word} unit {kind} was not seen; it is {}",
-                    state.active
-                )
-            };
-            if wanted { ok } else { failed(Status::Error, reason()) }
+        JobEnd::Unseen(found) if (found.exit_code == exit_code::OK) == (verb != Verb::Stop) => ok,
+        JobEnd::Unseen(found) => {
+            let state = if verb == Verb::Stop { "active" } else { &found.exit_reason };
+            failed(Status::Error, format!("after the systemd job to {word} unit {kind}, the unit is {state}"))
         }
     }
 }

@@ -61,6 +61,11 @@ impl ServiceSignals {
         }
     }
 
+    /// Whether the service is on the bus, as of the last signal.
+    pub(super) fn has_owner(&self) -> bool {
+        !self.owner.is_empty()
+    }
+
     fn accept(&mut self, message: &Message) -> Option<bool> {
         let header = message.header();
         match (message.message_type(), header.sender()?.as_str()) {

@@ -128,3 +128,26 @@ fn only_logind_announces_a_shutdown() {
         shutdown.await.unwrap();
     });
 }
+
+#[test]
+fn a_new_logind_is_asked_for_the_lock_and_a_new_systemd_for_its_signals() {
+    on_private_bus(async |address| {
+        let (logind, calls) = service(address, LOGIN).await;
+        let restart = async {
+            answer(&logind, calls).await;
+            logind.release_name(LOGIN).await.unwrap();
+            let (successor, calls) = service(address, LOGIN).await;
+            answer(&successor, calls).await;
+            let signal = ["/org/freedesktop/login1", "org.freedesktop.login1.Manager", "PrepareForShutdown"];
+            emit(&successor, None, signal, &true).await;
+        };
+        tokio::join!(wait_for_shutdown(Some(address)), restart).0.unwrap();
+
+        let (systemd, calls) = service(address, SYSTEMD).await;
+        let (bus, subscriber) = tokio::join!(Bus::connect(Some(address)), answer(&systemd, calls));
+        systemd.release_name(SYSTEMD).await.unwrap();
+        let (successor, calls) = service(address, SYSTEMD).await;
+        assert_eq!(answer(&successor, calls).await, subscriber);
+        assert!(bus.unwrap().is_open());
+    });
+}

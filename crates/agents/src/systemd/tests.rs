@@ -37,6 +37,12 @@ struct World {
     calls: Vec<String>,
     jobs: u32,
     refuses_reload: bool,
+    /// The next call of each method gets this error of the bus.
+    outages: Vec<(&'static str, &'static str)>,
+    /// Units that have a job, with its number.
+    pending: BTreeMap<String, u32>,
+    /// All units are described as if they had the drop-in.
+    has_drop_ins: bool,
     connections: Vec<Connection>,
 }
 
@@ -91,6 +97,10 @@ impl Fake {
         let header = message.header();
         let member = header.member().unwrap().as_str().to_owned();
         let body = message.body();
+        if let Some(error) = self.outage(&member) {
+            let error = format!("org.freedesktop.DBus.Error.{error}");
+            return connection.reply_error(&header, error.as_str(), &("Away.",)).await.unwrap();
+        }
         match member.as_str() {
             "Hello" => connection.reply(&header, &":1.1").await.unwrap(),
             "GetNameOwner" => {
@@ -128,6 +138,22 @@ impl Fake {
         }
     }
 
+    fn outage(&self, method: &str) -> Option<&'static str> {
+        let outages = &mut lock(&self.0).outages;
+        let position = outages.iter().position(|(it, _)| *it == method)?;
+        Some(outages.remove(position).1)
+    }
+
+    async fn called(&self, call: &str) {
+        while !self.calls().iter().any(|it| it.starts_with(call)) {
+            tokio::time::sleep(Duration::from_millis(1)).await;
+        }
+    }
+
+    fn count(&self, call: &str) -> usize {
+        self.calls().iter().filter(|it| it.starts_with(call)).count()
+    }
+
     fn property(&self, path: &str, property: &str) -> Variant<'static> {
         let world = lock(&self.0);
         let (name, unit) = world.units.iter().find(|(name, _)| path_of(name) == path).unwrap();
@@ -138,7 +164,11 @@ impl Fake {
             "ConditionResult" => Variant::from(unit.active != "inactive"),
             "ExecMainCode" => Variant::from(if unit.active == "failed" { libc::CLD_EXITED } else { 0 }),
             "ExecMainStatus" => Variant::from(3),
-            "Job" => Variant::from((0u32, ObjectPath::try_from("/").unwrap())),
+            "Job" => {
+                let job = world.pending.get(name).map_or("/".to_owned(), |id| format!("/job/{id}"));
+                Variant::from((0u32, ObjectPath::try_from(job).unwrap()))
+            }
+            _ if world.has_drop_ins => Variant::from(format!("Cluster Controlled {name}")),
             _ => Variant::from(format!("About {name}")),
         }
     }
@@ -155,7 +185,10 @@ impl Fake {
             Script::Refused(error) => {
                 connection.reply_error(&header, error, &("Refused.",)).await.unwrap();
             }
-            Script::Hangs => connection.reply(&header, &reply).await.unwrap(),
+            Script::Hangs => {
+                lock(&self.0).pending.insert(unit.to_owned(), id);
+                connection.reply(&header, &reply).await.unwrap();
+            }
             Script::Drops(active) => {
                 self.set(unit, active);
                 connection.reply(&header, &reply).await.unwrap();
@@ -425,14 +458,112 @@ fn a_job_survives_the_loss_of_the_connection() {
 }
 
 #[test]
+fn every_call_is_repeated_while_systemd_is_away() {
+    scenario(|fake, systemd, _| async move {
+        fake.unit("x.socket", "loaded", "active", Script::Hangs);
+        lock(&fake.0).outages = vec![("Subscribe", "AlreadySubscribed")];
+        assert_eq!(short(&systemd.run("x.socket", "monitor", LONG, None).await), OK);
+        for (action, after, outages) in [
+            (
+                "monitor",
+                "active",
+                vec![("LoadUnit", "ServiceUnknown"), ("Get", "LimitsExceeded"), ("Get", "TimedOut")],
+            ),
+            ("stop", "inactive", vec![("LoadUnit", "NameHasNoOwner"), ("StopUnit", "NoReply")]),
+            ("start", "active", vec![("Reload", "NoReply"), ("StartUnit", "Spawn.ChildExited")]),
+        ] {
+            fake.unit("x.socket", "loaded", "active", Script::Ends("done", after));
+            lock(&fake.0).outages = outages;
+            let outcome = systemd.run("x.socket", action, LONG, None).await;
+            assert_eq!(short(&outcome), OK, "{action}: {outcome:?}");
+            assert_eq!(lock(&fake.0).outages, []);
+        }
+        assert_eq!(fake.count("Reload"), 1, "systemd has read the drop-in");
+        lock(&fake.0).outages = vec![("LoadUnit", "NoReply")];
+        assert!(systemd.knows("x.socket").await, "the class service would look for an init script");
+        lock(&fake.0).outages = vec![("LoadUnit", "NoReply"); 100];
+        let outcome = systemd.run("x.socket", "monitor", Duration::from_millis(300), None).await;
+        assert!(
+            outcome.status == Status::TimedOut && outcome.exit_reason.contains("No DBus connection"),
+            "{outcome:?}"
+        );
+    });
+}
+
+#[test]
+fn a_start_that_is_repeated_after_a_crash_has_the_result_of_the_first() {
+    scenario(|fake, systemd, units| async move {
+        let mut starts = 0;
+        for (is_over, result, state, expected) in [
+            (true, "done", "active", 0),
+            (true, "failed", "failed", 1),
+            (false, "done", "active", 0),
+            (false, "timeout", "failed", 1),
+        ] {
+            fake.unit("x.socket", "loaded", "activating", Script::Hangs);
+            let is_noted = async {
+                while !units.join("x.socket.d/systole-start-job").exists() {
+                    tokio::time::sleep(Duration::from_millis(1)).await;
+                }
+            };
+            tokio::select! {
+                outcome = systemd.run("x.socket", "start", LONG, None) => panic!("{outcome:?}"),
+                () = is_noted => starts += 1,
+            }
+            let end = async {
+                if !is_over {
+                    tokio::time::sleep(Duration::from_millis(300)).await;
+                }
+                fake.set("x.socket", state);
+                let id = lock(&fake.0).pending.remove("x.socket").unwrap();
+                let connection = lock(&fake.0).connections[0].clone();
+                if !is_over {
+                    removed(&connection, id, "x.socket", result).await;
+                }
+            };
+            let ((), outcome) = tokio::join!(end, systemd.run("x.socket", "start", LONG, None));
+            assert_eq!((outcome.exit_code, fake.count("StartUnit")), (expected, starts), "{outcome:?}");
+        }
+        fake.unit("x.socket", "loaded", "failed", Script::Ends("done", "active"));
+        assert_eq!(
+            short(&systemd.run("x.socket", "start", LONG, None).await),
+            OK,
+            "a new start is a new job"
+        );
+    });
+}
+
+#[test]
+fn a_stop_that_is_repeated_after_a_crash_has_systemd_forget_the_drop_in() {
+    scenario(|fake, systemd, _| async move {
+        for has_drop_ins in [false, true] {
+            lock(&fake.0).has_drop_ins = has_drop_ins;
+            fake.unit("x.service", "loaded", "active", Script::Ends("done", "inactive"));
+            assert_eq!(short(&systemd.run("x", "stop", LONG, None).await), OK);
+            assert_eq!(fake.count("Reload"), usize::from(has_drop_ins));
+        }
+    });
+}
+
+#[test]
+fn a_unit_that_fails_while_systemd_is_away_raises_an_alarm() {
+    scenario(|fake, systemd, _| async move {
+        fake.unit("x.socket", "loaded", "inactive", Script::Ends("done", "active"));
+        assert_eq!(systemd.wait_until_down("x.socket", || {}).await, None);
+        assert_eq!(short(&systemd.run("x.socket", "start", LONG, None).await), OK);
+        lock(&fake.0).outages = vec![("LoadUnit", "ServiceUnknown")];
+        fake.set("x.socket", "failed");
+        assert_eq!(systemd.wait_until_down("x.socket", || {}).await.as_deref(), Some("failed"));
+    });
+}
+
+#[test]
 fn what_nobody_waits_for_is_taken_back() {
     scenario(|fake, systemd, _| async move {
         fake.unit("x.service", "loaded", "inactive", Script::Hangs);
         let (cancel, cancelled) = oneshot::channel();
         let cancelling = async {
-            while !fake.calls().iter().any(|call| call.starts_with("StartUnit")) {
-                tokio::time::sleep(Duration::from_millis(1)).await;
-            }
+            fake.called("StartUnit").await;
             // until the answer has come back
             tokio::time::sleep(Duration::from_millis(50)).await;
             cancel.send(()).unwrap();

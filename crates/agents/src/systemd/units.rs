@@ -86,6 +86,12 @@ pub(super) fn files() -> Vec<String> {
         .collect()
 }
 
+/// Whether this host was booted with systemd and has a system bus, which need not run at this moment.
+pub(super) fn host_has_bus() -> bool {
+    Path::new("/run/systemd/system").is_dir()
+        && Unit::of("dbus.socket").is_some_and(|it| file_of(&it).is_some())
+}
+
 /// What the file of a unit says about it; none if there is no such file.
 pub(super) fn description_in_file(unit: &Unit) -> Option<String> {
     let text = file_of(unit).and_then(|path| std::fs::read_to_string(path).ok())?;

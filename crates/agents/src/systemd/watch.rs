@@ -1,20 +1,29 @@
 //! Waits for a unit to fail or stop, for `fast-detection` and after a start.
 
+use std::time::Duration;
+
 use tokio::sync::Semaphore;
 
 use super::bus::{Bus, BusError};
 use super::units::Unit;
-use super::{RECONNECT, Systemd, meaning};
+use super::{Systemd, meaning};
 use crate::exit_code;
 
 /// Each watched unit takes a match rule. The system bus allows 512 for a connection, and operations need some too.
 static MATCH_RULES: Semaphore = Semaphore::const_new(256);
 
+/// Pause after systemd has refused a call.
+const PAUSE: Duration = Duration::from_secs(1);
+
 impl Systemd {
-    /// Returns the unit's new state; `None` if it is not active to begin with, or cannot be watched.
+    /// Returns the unit's new state; `None` if it cannot be watched, or is an inactive unit that the cluster has not started.
     pub(crate) async fn wait_until_down(&self, kind: &str, on_active: impl FnOnce()) -> Option<String> {
         let (unit, _rule) = (Unit::of(kind)?, MATCH_RULES.try_acquire().ok()?);
-        self.monitor(&unit).await.ok().filter(|it| it.exit_code == exit_code::OK)?;
+        // it may have failed since the monitor, which is long ago if systemd was away
+        self.monitor(&unit)
+            .await
+            .ok()
+            .filter(|it| it.exit_code == exit_code::OK || self.0.overrides.is_set(&unit))?;
         on_active();
         Some(self.until_down(&unit).await)
     }
@@ -22,10 +31,10 @@ impl Systemd {
     /// Returns the unit's state once it is not active.
     pub(super) async fn until_down(&self, unit: &Unit) -> String {
         loop {
-            match down(&*self.regained().await, unit).await {
+            match self.retry(|bus| async move { down(&bus, unit).await }).await {
                 Ok(state) => return state,
-                // no event: a monitor would fail while the bus or systemd restarts
-                Err(_) => tokio::time::sleep(RECONNECT).await,
+                // no event: this says nothing about the unit
+                Err(_) => tokio::time::sleep(PAUSE).await,
             }
         }
     }
