@@ -26,6 +26,8 @@ pub struct Facts {
     pub missing: Vec<String>,
     /// The cluster that it is configured for.
     pub cluster: Option<Cluster>,
+    /// The first number of the installed Corosync's version. Releases up to 0.3.0 do not report it.
+    pub corosync_major: Option<u32>,
     pub corosync_runs: bool,
     pub manager_runs: bool,
     /// The node as its manager sees it.
@@ -40,7 +42,7 @@ pub struct Facts {
     pub has_pacemaker: bool,
     /// Directories of the cluster whose file system is nearly full.
     pub full: Vec<String>,
-    /// The program's file, if SELinux is enforcing and the file lacks the type of cluster programs.
+    /// The daemon's file, if SELinux is enforcing and the file lacks the type of cluster programs.
     pub unlabelled: Option<String>,
     pub self_fencing: Option<SelfFencing>,
     pub has_remote_daemon: bool,
@@ -116,6 +118,7 @@ pub fn gather(places: &Places, asked: &[String]) -> Facts {
         saved_nodes: crate::saved_nodes::names(places),
         missing: missing(),
         cluster: cluster(places),
+        corosync_major: corosync_major(),
         corosync_runs,
         manager_runs,
         node: if manager_runs { node() } else { None },
@@ -138,6 +141,12 @@ pub fn gather(places: &Places, asked: &[String]) -> Facts {
     }
 }
 
+/// The first number of the installed Corosync's version.
+pub fn corosync_major() -> Option<u32> {
+    let banner = crate::program::output(&["/usr/sbin/corosync", "-v"]).ok()?;
+    banner.split_once("version '")?.1.split('.').next()?.parse().ok()
+}
+
 fn missing() -> Vec<String> {
     ["corosync", "corosync-cfgtool"]
         .into_iter()
@@ -156,7 +165,11 @@ fn full(path: &Path) -> Option<String> {
 
 fn unlabelled() -> Option<String> {
     std::fs::read("/sys/fs/selinux/enforce").ok().filter(|mode| mode.starts_with(b"1"))?;
-    let (program, mut label) = (std::env::current_exe().ok()?, [0; 256]);
+    // the RPMs have a separate file for each daemon
+    let daemon = ["/usr/sbin/pacemakerd", "/usr/sbin/pacemaker-remoted"]
+        .iter()
+        .find_map(|it| std::fs::canonicalize(it).ok());
+    let (program, mut label) = (daemon.or_else(|| std::env::current_exe().ok())?, [0; 256]);
     let length = rustix::fs::getxattr(&program, "security.selinux", &mut label[..]).ok()?;
     (!String::from_utf8_lossy(&label[..length]).contains(":cluster_exec_t"))
         .then(|| program.display().to_string())

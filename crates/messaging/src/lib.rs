@@ -190,6 +190,21 @@ pub fn open(
     }
 }
 
+/// Checks that this host has all that a node needs, including Corosync if the node may use it and it is configured (rule 6.16.2).
+///
+/// # Errors
+/// A message with a line for each thing that is missing. Starting again will not help.
+pub fn check_host(may_use_corosync: bool) -> Result<(), String> {
+    let mut missing = platform::requirements::missing();
+    if may_use_corosync && corosync_configuration().exists() {
+        missing.extend(corosync::missing());
+    }
+    match missing.is_empty() {
+        true => Ok(()),
+        false => Err(format!("Systole cannot run on this host:\n  {}", missing.join("\n  "))),
+    }
+}
+
 fn open_corosync() -> Result<(Box<dyn Engine>, tokio::sync::mpsc::Receiver<Event>), OpenError> {
     let (engine, events) = corosync::open()?;
     Ok((Box::new(engine), events))

@@ -4,6 +4,7 @@ mod mark;
 mod paths;
 pub mod process;
 pub mod program;
+pub mod requirements;
 pub mod users;
 pub mod watchdog;
 pub mod zone;

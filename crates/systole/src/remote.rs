@@ -24,6 +24,11 @@ pub struct Arguments {
 }
 
 pub fn run(arguments: Arguments) -> ExitCode {
+    if let Err(missing) = messaging::check_host(false) {
+        eprintln!("systole remote: {missing}");
+        // systemd does not start it again
+        return ExitCode::from(100);
+    }
     let config = daemon::RemoteConfig {
         paths: arguments.state_dir.as_deref().map_or_else(platform::Paths::system, platform::Paths::below),
         log: arguments.log_file.map_or(daemon::Log::Stderr, daemon::Log::File),

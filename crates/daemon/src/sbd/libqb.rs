@@ -6,6 +6,9 @@ use libloading::Library;
 
 const LIBRARY: &str = "libqb.so.100";
 
+/// libqb 1, as on RHEL 8. The functions and tables that are used here are the same.
+const OLD_LIBRARY: &str = "libqb.so.0";
+
 /// A service, a connection, or the argument of a [`Dispatch`].
 pub(super) type Handle = *mut c_void;
 
@@ -46,13 +49,15 @@ pub(super) struct Libqb {
 
 impl Libqb {
     pub(super) fn open() -> Result<Libqb, String> {
-        Libqb::load().map_err(|error| format!("{LIBRARY} cannot be opened ({error}): install libqb 2"))
+        Libqb::load().map_err(|error| {
+            format!("neither {LIBRARY} nor {OLD_LIBRARY} can be opened ({error}): install libqb")
+        })
     }
 
     fn load() -> Result<Libqb, libloading::Error> {
-        // SAFETY: the library's initialisers touch nothing of this program, and the signatures are those of its soname
+        // SAFETY: the library's initialisers touch nothing of this program, and the signatures are those of both sonames
         unsafe {
-            let library = Library::new(LIBRARY)?;
+            let library = Library::new(LIBRARY).or_else(|_| Library::new(OLD_LIBRARY))?;
             Ok(Libqb {
                 create: *library.get(b"qb_ipcs_create\0")?,
                 poll_handlers_set: *library.get(b"qb_ipcs_poll_handlers_set\0")?,

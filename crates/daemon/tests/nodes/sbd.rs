@@ -41,7 +41,9 @@ fn follow_health() {
 
     cluster.kill(1);
     assert_eq!(status(&mut Command::new(&client)), None);
-    cluster.start_with(1, &environment);
+    let libraries = only_old_libqb_name(cluster.directory.path());
+    cluster
+        .start_with(1, &[environment[0], environment[1], ("LD_LIBRARY_PATH", libraries.to_str().unwrap())]);
     shows(&healthy);
 
     let node = r#"<node id="1"><instance_attributes id="a"><nvpair id="t" name="terminate" value="true"/></instance_attributes></node>"#;
@@ -49,6 +51,16 @@ fn follow_health() {
     shows(&["host1: UNCLEAN"]);
     cluster.kill(2);
     shows(&["partition WITHOUT quorum"]);
+}
+
+/// A directory that hides libqb, and has it under its name on RHEL 8.
+fn only_old_libqb_name(directory: &Path) -> PathBuf {
+    let libraries = directory.join("libraries");
+    std::fs::create_dir(&libraries).unwrap();
+    std::fs::write(libraries.join("libqb.so.100"), "").unwrap();
+    let real = format!("/usr/lib/{}-linux-gnu/libqb.so.100", std::env::consts::ARCH);
+    std::os::unix::fs::symlink(real, libraries.join("libqb.so.0")).unwrap();
+    libraries
 }
 
 /// A copy that registers under a name like sbd's.

@@ -100,6 +100,7 @@ impl Command<'_> {
         problems
             .extend(preflight::of_addresses(&looked, &[(newcomer.name.clone(), newcomer.addresses.clone())]));
         let mut whole = corosync::parse(&conf)?;
+        problems.extend(super::corosync2::problems(&looked, &whole));
         self.fit_tie_breaker(&mut whole, &looked);
         let conf = whole.to_string();
         let inherited = inherited(&fleet, &keeper, newcomer, &whole, &looked, &mut problems);

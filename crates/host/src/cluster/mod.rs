@@ -2,6 +2,7 @@
 //! against it at once, and then does what is missing.
 
 mod address;
+mod corosync2;
 mod joining;
 pub mod members;
 pub mod preflight;
@@ -109,6 +110,14 @@ impl Command<'_> {
         let first = looked.values().next();
         setup.log_directory = first.map(|facts| facts.log_directory.clone()).unwrap_or_default();
         setup.is_contained = looked.values().any(|facts| facts.is_contained);
+        if let Some((host, _)) = looked.iter().find(|(_, facts)| facts.corosync_major == Some(2)) {
+            let was_knet = setup.transport == Transport::Knet;
+            corosync2::fit(&mut setup)
+                .map_err(|text| Failure::Problems(vec![Problem::new(host, Weight::Fatal, text)]))?;
+            if was_knet {
+                self.voice.warn(host, "it has Corosync 2, which lacks knet: the transport is udpu");
+            }
+        }
         let draft = Draft::of(self.places, &setup)?;
         self.found(&fleet, &draft, &setup.members, &looked, after)
     }

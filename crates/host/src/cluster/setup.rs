@@ -84,6 +84,9 @@ impl Draft {
 pub fn problems(members: &[(String, Vec<String>)], draft: &Draft, looked: &Looked) -> Vec<Problem> {
     let mut problems = preflight::of_hosts(looked);
     problems.extend(preflight::of_addresses(looked, members));
+    problems.extend(
+        change::corosync::parse(&draft.conf).iter().flat_map(|conf| super::corosync2::problems(looked, conf)),
+    );
     let digest = draft.digest();
     problems.extend(looked.iter().filter_map(|(host, facts)| preflight::of_membership(host, facts, &digest)));
     problems

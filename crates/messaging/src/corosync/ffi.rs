@@ -59,44 +59,60 @@ impl fmt::Debug for Code {
     }
 }
 
-/// A library that is needed and cannot be opened.
+/// A library that is needed and cannot be opened, or lacks a function.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error(
-    "this host is configured for Corosync, but its library {library} cannot be opened ({reason}): install the \
-     package {package} (Debian: apt-get install {package}; Fedora, RHEL: dnf install corosynclib)"
+    "Corosync's library {library} cannot be used ({reason}): install Corosync 2.4 or later with the package {package} \
+     (Fedora, RHEL: corosynclib)"
 )]
 pub struct MissingLibrary {
     /// Its name for the dynamic linker.
     pub library: &'static str,
-    /// The Debian package that has it.
+    /// The package of Debian and SUSE that has it.
     pub package: &'static str,
     /// What the dynamic linker said.
     pub reason: String,
 }
 
-/// Declares the functions that are used of a library, and how to open it.
+/// Opens the first of a library's names that it can. The error is that of the first name.
+fn load(name: &str, older_names: &[&str]) -> Result<&'static Library, String> {
+    // SAFETY: the library's initialisers do nothing but set up its logging
+    let open = |name: &str| unsafe { Library::new(name) };
+    match open(name).or_else(|error| older_names.iter().find_map(|name| open(name).ok()).ok_or(error)) {
+        Ok(library) => Ok(Box::leak(Box::new(library))),
+        Err(error) => {
+            Err(std::error::Error::source(&error).map_or_else(|| error.to_string(), ToString::to_string))
+        }
+    }
+}
+
+fn no_function(symbol: &[u8]) -> String {
+    format!("it has no function {}", String::from_utf8_lossy(symbol).trim_end_matches('\0'))
+}
+
+/// Declares the functions that are used of a library, and how to open it. Older releases lack the `optional` ones.
 macro_rules! library {
-    ($(#[$doc:meta])* $name:ident, $soname:literal, $package:literal,
-     { $($field:ident = $symbol:literal ( $($argument:ty),* );)* }) => {
+    ($(#[$doc:meta])* $name:ident, $soname:literal $(or $older:literal)*, $package:literal,
+     { $($field:ident = $symbol:literal ( $($argument:ty),* );)* }
+     $(optional { $($maybe:ident = $maybe_symbol:literal ( $($maybe_argument:ty),* );)* })?) => {
         $(#[$doc])*
-        pub(super) struct $name { $(pub $field: unsafe extern "C" fn($($argument),*) -> Code,)* }
+        pub(super) struct $name {
+            $(pub $field: unsafe extern "C" fn($($argument),*) -> Code,)*
+            $($(pub $maybe: Option<unsafe extern "C" fn($($maybe_argument),*) -> Code>,)*)?
+        }
 
         impl $name {
             /// Opens it, once for the life of the process.
             pub fn open() -> Result<&'static $name, MissingLibrary> {
                 static OPENED: OnceLock<Result<$name, MissingLibrary>> = OnceLock::new();
                 let opened = OPENED.get_or_init(|| {
-                    let missing = |error: libloading::Error| MissingLibrary {
-                        library: $soname,
-                        package: $package,
-                        reason: error.to_string(),
-                    };
-                    // SAFETY: the library's initialisers do nothing but set up its logging
-                    let library = unsafe { Library::new($soname) }.map_err(missing)?;
-                    let library: &'static Library = Box::leak(Box::new(library));
+                    let missing = |reason| MissingLibrary { library: $soname, package: $package, reason };
+                    let library = load($soname, &[$($older),*]).map_err(missing)?;
                     Ok($name {
-                        // SAFETY: the signatures are those of this version of the library's interface
-                        $($field: *unsafe { library.get($symbol) }.map_err(missing)?,)*
+                        // SAFETY: the signatures are those of these versions of the library's interface
+                        $($field: *unsafe { library.get($symbol) }.map_err(|_| missing(no_function($symbol)))?,)*
+                        // SAFETY: as above
+                        $($($maybe: unsafe { library.get($maybe_symbol) }.ok().map(|symbol| *symbol),)*)?
                     })
                 });
                 opened.as_ref().map_err(Clone::clone)
@@ -147,7 +163,6 @@ library!(
     /// Corosync's configuration as it is in force.
     Cmap, "libcmap.so.4", "libcmap4", {
         initialize = b"cmap_initialize\0"(*mut Handle);
-        initialize_map = b"cmap_initialize_map\0"(*mut Handle, c_int);
         set_string = b"cmap_set_string\0"(Handle, *const c_char, *const c_char);
         set_uint8 = b"cmap_set_uint8\0"(Handle, *const c_char, u8);
         finalize = b"cmap_finalize\0"(Handle);
@@ -159,16 +174,21 @@ library!(
         iter_next = b"cmap_iter_next\0"(Handle, Handle, *mut c_char, *mut usize, *mut c_int);
         iter_finalize = b"cmap_iter_finalize\0"(Handle, Handle);
     }
+    optional {
+        initialize_map = b"cmap_initialize_map\0"(*mut Handle, c_int);
+    }
 );
 
 library!(
     /// Corosync's wish to stop.
-    Cfg, "libcfg.so.7", "libcfg7", {
+    Cfg, "libcfg.so.7" or "libcfg.so.6", "libcfg7", {
         initialize = b"corosync_cfg_initialize\0"(*mut Handle, *const CfgCallbacks);
         fd_get = b"corosync_cfg_fd_get\0"(Handle, *mut c_int);
         dispatch = b"corosync_cfg_dispatch\0"(Handle, c_uint);
-        trackstart = b"corosync_cfg_trackstart\0"(Handle, u8);
         replyto_shutdown = b"corosync_cfg_replyto_shutdown\0"(Handle, c_uint);
+    }
+    optional {
+        trackstart = b"corosync_cfg_trackstart\0"(Handle, u8);
     }
 );
 
@@ -184,8 +204,7 @@ pub(super) const AGREED: c_uint = 2;
 /// `cmap_track_add`: keys that begin so are added, removed or changed.
 pub(super) const CMAP_ALL_BELOW: i32 = 1 | 2 | 4 | 8;
 
-/// The maps of `cmap_initialize_map`.
-pub(super) const CMAP_CONFIGURATION: c_int = 0;
+/// `cmap_initialize_map`: the counters.
 pub(super) const CMAP_STATISTICS: c_int = 1;
 
 /// `cpg_iteration_initialize`: each group once.

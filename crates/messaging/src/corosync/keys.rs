@@ -15,18 +15,18 @@ pub(super) struct Keys {
 
 impl Keys {
     pub fn open(cmap: &'static ffi::Cmap) -> Result<Keys, Code> {
-        Keys::of_map(cmap, ffi::CMAP_CONFIGURATION)
-    }
-
-    pub fn statistics(cmap: &'static ffi::Cmap) -> Result<Keys, Code> {
-        Keys::of_map(cmap, ffi::CMAP_STATISTICS)
-    }
-
-    fn of_map(cmap: &'static ffi::Cmap, map: c_int) -> Result<Keys, Code> {
         let mut handle = 0;
         // SAFETY: the pointer lives through the call
-        unsafe { (cmap.initialize_map)(&mut handle, map) }.result()?;
+        unsafe { (cmap.initialize)(&mut handle) }.result()?;
         Ok(Keys { cmap, handle })
+    }
+
+    /// `None` with Corosync 2.
+    pub fn statistics(cmap: &'static ffi::Cmap) -> Result<Option<Keys>, Code> {
+        let (Some(initialize_map), mut handle) = (cmap.initialize_map, 0) else { return Ok(None) };
+        // SAFETY: the pointer lives through the call
+        unsafe { initialize_map(&mut handle, ffi::CMAP_STATISTICS) }.result()?;
+        Ok(Some(Keys { cmap, handle }))
     }
 
     pub fn set(&self, key: &CStr, value: &CStr) -> Result<(), Code> {

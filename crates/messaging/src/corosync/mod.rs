@@ -136,6 +136,20 @@ impl Libraries {
     }
 }
 
+/// Names each thing that a client of Corosync needs and this host lacks.
+pub(crate) fn missing() -> Vec<String> {
+    let libraries = [
+        ffi::Cpg::open().err(),
+        ffi::Quorum::open().err(),
+        ffi::Votequorum::open().err(),
+        ffi::Cmap::open().err(),
+        ffi::Cfg::open().err(),
+    ];
+    let buffers =
+        platform::requirements::missing_path("/dev/shm", "mount it, since Corosync's clients need it");
+    libraries.into_iter().flatten().map(|it| it.to_string()).chain(buffers).collect()
+}
+
 /// What Corosync's threads share with the engine's handle.
 struct Shared {
     outgoing: Arc<Outgoing>,

@@ -42,7 +42,8 @@ struct Settings {
 
 pub(super) struct RingWatch {
     keys: Keys,
-    statistics: Keys,
+    /// Corosync 2 has neither these nor knet.
+    statistics: Option<Keys>,
     local: NodeId,
     hosts: BTreeMap<NodeId, Pings>,
     looked_at: Instant,
@@ -97,7 +98,8 @@ impl RingWatch {
 
     fn settings(&self) -> Option<Settings> {
         let totem = |name: &str| self.keys.number(&format!("runtime.config.totem.{name}"));
-        let is_knet = self.keys.text("totem.transport").is_none_or(|transport| transport == "knet");
+        let is_knet = self.statistics.is_some()
+            && self.keys.text("totem.transport").is_none_or(|transport| transport == "knet");
         let interval = |link| {
             // the interval of a link stays behind when the link is removed
             self.keys.text(&format!("nodelist.node.0.ring{link}_addr"))?;
@@ -131,7 +133,7 @@ impl RingWatch {
         for host in peers {
             let pings = self.hosts.entry(host).or_default();
             pings.use_links(&settings.links);
-            let read = |link| packets(&self.statistics, host, link, "total");
+            let read = |link| packets(self.statistics.as_ref()?, host, link, "total");
             pings.look(host, waited, settings.pace, read).into_iter().for_each(tell);
         }
         self.looked_at = Instant::now();
@@ -190,11 +192,12 @@ impl RingWatch {
 
     /// The state's counters are read last, as close to a write as can be.
     fn sample(&self, order: &Order, settings: &Settings, begun: Instant) -> Option<Sample> {
-        let counter = |name: &str| self.statistics.number(&format!("stats.srp.{name}"));
+        let statistics = self.statistics.as_ref()?;
+        let counter = |name: &str| statistics.number(&format!("stats.srp.{name}"));
         let survivors =
             order.hosts.iter().filter(|host| **host != self.local && !order.without.contains(host));
         let sum = |host: &NodeId| -> Option<u64> {
-            settings.links.iter().map(|link| packets(&self.statistics, *host, *link, "data")).sum()
+            settings.links.iter().map(|link| packets(statistics, *host, *link, "data")).sum()
         };
         Some(Sample {
             packets: survivors.map(sum).collect::<Option<_>>()?,

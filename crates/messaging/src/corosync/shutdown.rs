@@ -34,7 +34,12 @@ impl Connection {
         unsafe {
             (cfg.initialize)(&mut connection.handle, &callbacks).result()?;
             (cfg.fd_get)(connection.handle, &mut connection.descriptor).result()?;
-            (cfg.trackstart)(connection.handle, 0).result()?;
+            match cfg.trackstart {
+                Some(trackstart) => trackstart(connection.handle, 0).result()?,
+                None => tracing::info!(
+                    "this Corosync does not ask before it stops: stop the cluster services first"
+                ),
+            }
         }
         Ok(connection)
     }

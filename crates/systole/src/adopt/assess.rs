@@ -35,6 +35,7 @@ fn assess() -> Result<u8, String> {
         print("Configuration", Ok(settings(&configuration))),
         print("Settings of this host", surroundings::settings()),
         print("Programs on this host", surroundings::programs()),
+        print("Agents and their files", Ok(surroundings::agents(&configuration))),
         print("Changeover", Ok(changeover.collect())),
     ];
     println!(

@@ -78,6 +78,10 @@ const WATCHDOG_WITH_DISKS: &str = "stonith-watchdog-timeout is set, but sbd with
     make sure that there is a fence_sbd device, then run 'pcs property set stonith-watchdog-timeout=0'";
 
 pub fn run(arguments: &Arguments) -> ExitCode {
+    if let Err(missing) = messaging::check_host(true) {
+        eprintln!("systole adopt: {missing}");
+        return ExitCode::FAILURE;
+    }
     if arguments.assess {
         return assess::run();
     }
@@ -167,9 +171,12 @@ fn next(seen: &Seen) -> Next {
 }
 
 fn install_command() -> &'static str {
-    match std::path::Path::new("/etc/debian_version").exists() {
-        true => "apt install ./target/dist/{systole,pacemaker*}_*.deb",
-        false => "dnf install --allowerasing ./target/dist/systole-[0-9]*.rpm",
+    match ["/etc/debian_version", "/usr/bin/zypper"].map(|it| std::path::Path::new(it).exists()) {
+        [true, _] => "apt install ./target/dist/{systole,pacemaker*}_*.deb",
+        [_, true] => {
+            "zypper install --force-resolution --allow-unsigned-rpm ./target/dist/systole-[0-9]*.rpm"
+        }
+        _ => "dnf install --allowerasing ./target/dist/systole-[0-9]*.rpm",
     }
 }
 
@@ -253,7 +260,11 @@ fn end_maintenance(configuration: &mut Configuration) {
 fn pacemaker_nodes() -> Result<BTreeSet<String>, String> {
     let members = host::Places::system().read_corosync_conf().map_err(|error| error.to_string())?.members();
     let ids = daemon::pacemaker::nodes(COROSYNC_TIMEOUT).map_err(|error| error.to_string())?;
-    Ok(members.into_iter().filter(|member| ids.contains(&member.id)).map(|member| member.name).collect())
+    // Corosync 2 needs neither a node list nor ids in it
+    let name = |id: &u32| {
+        members.iter().find(|it| it.id == *id).map_or_else(|| format!("node {id}"), |it| it.name.clone())
+    };
+    Ok(ids.iter().map(name).collect())
 }
 
 /// They cannot stay up while the manager changes.

@@ -4,6 +4,8 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
 
+use change::Configuration;
+
 use super::assess::Checked;
 
 const SETTINGS: [&str; 2] = ["/etc/default/pacemaker", "/etc/sysconfig/pacemaker"];
@@ -67,6 +69,43 @@ pub(super) fn programs() -> Checked {
     Ok(found)
 }
 
+/// Resource and alert agents that rely on old role names, or on files that are removed with Pacemaker.
+pub(super) fn agents(configuration: &Configuration) -> Vec<String> {
+    let whole = configuration.document.element(configuration.document.root()).child("configuration");
+    let files = whole.into_iter().flat_map(xml::Element::descendants).filter_map(|it| match it.name() {
+        "primitive" => Some(format!("/usr/lib/ocf/resource.d/{}/{}", it.attr("provider")?, it.attr("type")?)),
+        "alert" => it.attr("path").map(str::to_owned),
+        _ => None,
+    });
+    let features = super::output("/usr/sbin/pacemakerd", &["--features"]).unwrap_or_default();
+    let has_old_roles = features.contains("compat-2.0") || features.starts_with("Pacemaker 2.0.");
+    let files: std::collections::BTreeSet<String> = files.filter(|file| Path::new(file).is_file()).collect();
+    let found = |file: &String| {
+        let text =
+            fs::read(file).map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).unwrap_or_default();
+        reliance(&text, has_old_roles).map(|what| format!("{file} {what}"))
+    };
+    files.iter().filter_map(found).collect()
+}
+
+/// `has_old_roles`: this host's Pacemaker prints `Master` and `Slave`, as on RHEL 8.
+fn reliance(script: &str, has_old_roles: bool) -> Option<&'static str> {
+    let code: Vec<&str> = script.lines().filter(|line| !line.trim_start().starts_with('#')).collect();
+    let has = |words: &[&str]| code.iter().any(|line| words.iter().any(|word| line.contains(word)));
+    if has_old_roles
+        && has(&["crm_mon", "CRM_MON", "crm_resource"])
+        && has(&["Master", "Slave"])
+        && !has(&["Promoted"])
+    {
+        return Some(
+            "may look for the roles Master and Slave in the tools' output: Systole prints Promoted and Unpromoted",
+        );
+    }
+    has(&["PACEMAKER-MIB"]).then_some(
+        "needs /usr/share/snmp/mibs/PCMK-MIB.txt, which may be removed with Pacemaker: save a copy",
+    )
+}
+
 /// For a process that has loaded one of the [`LIBRARIES`].
 fn consequence(name: &str) -> Option<&'static str> {
     match name {
@@ -75,5 +114,20 @@ fn consequence(name: &str) -> Option<&'static str> {
         "sbd" | "cibadmin" | "attrd_updater" | "stonith_admin" | "dlm_stonith" => None,
         _ if name.starts_with("pacemaker") || name.starts_with("crm") => None,
         _ => Some("uses Pacemaker's C libraries, and cannot connect to Systole"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::reliance;
+
+    #[test]
+    fn agents_that_rely_on_pacemaker_are_found() {
+        let old = "crm_mon --as-xml | grep 'role=\"Master\"'";
+        assert!(reliance(old, true).unwrap().contains("Promoted"));
+        assert_eq!(reliance(old, false), None);
+        assert_eq!(reliance("crm_mon -X | grep -E '(Promoted|Master)'", true), None);
+        assert_eq!(reliance("# Master\ncrm_mon -1", true), None);
+        assert!(reliance("snmptrap PACEMAKER-MIB::trap", false).unwrap().contains("PCMK-MIB.txt"));
     }
 }

@@ -46,7 +46,7 @@ pub fn begin(cib: &str, hosts: &Hosts) -> Result<(Rehearsal, Start), Problem> {
     let progress = parallel::Progress::new();
     progress.show("Loading the current state");
     let nodes = BTreeSet::from_iter(cluster_nodes(cib).map_err(invalid)?);
-    let conf = corosync::read(hosts.corosync_conf.as_deref(), &nodes)?;
+    let conf = corosync::read(hosts.corosync_conf.as_deref(), &nodes, cib)?;
     let (token, noticed_after) = corosync::timeouts(conf.as_ref(), nodes.len(), hosts.token);
     let quorum = conf.as_ref().map(corosync::quorum);
     let conditions = Conditions { now: clock::now(), noticed_after, fence_time: hosts.fence_time, quorum };
