@@ -7,6 +7,16 @@
 # The package that this one replaces is removed later in the transaction, and disables the unit then.
 rm -f /run/%{name}.enable
 [ ! -L /etc/systemd/system/multi-user.target.wants/%{unit} ] || touch /run/%{name}.enable
+%if %{defined is_node}
+# It also takes along files that alert agents and resources use. They are put back afterwards.
+rm -rf /run/%{name}.kept
+for file in /usr/share/snmp/mibs/PCMK-MIB.txt /usr/share/pacemaker/alerts/* /usr/lib/systemd/system/crm_mon.service \
+    /etc/sysconfig/crm_mon /usr/lib/ocf/resource.d/pacemaker/NodeUtilization; do
+    [ ! -f "$file" ] || { mkdir -p "/run/%{name}.kept${file%%/*}" && cp -p "$file" "/run/%{name}.kept$file"; }
+done
+[ ! -L /etc/systemd/system/multi-user.target.wants/crm_mon.service ] ||
+    echo "%{name}: afterwards, run 'systemctl enable --now crm_mon'"
+%endif
 # Stop it while its own tools are there: agents need them.
 if [ -d /run/systemd/system ] && systemctl is-active --quiet %{unit}; then
     echo "%{name}: stopping %{unit}, and waiting for its resources"
@@ -18,6 +28,17 @@ if [ -e /run/%{name}.enable ]; then
     systemctl enable --quiet %{unit} || echo "%{name}: run 'systemctl enable %{unit}'"
     rm /run/%{name}.enable
 fi
+%if %{defined is_node}
+if [ -d /run/%{name}.kept ]; then
+    find /run/%{name}.kept -type f -printf '/%%P\n' | while read -r file; do
+        [ -e "$file" ] || { mkdir -p "${file%%/*}" && cp -p "/run/%{name}.kept$file" "$file"; }
+    done
+    rm -r /run/%{name}.kept
+    [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
+fi
+# Earlier service packs of SLES 15 have the schemas in pacemaker-cli, and crmsh needs them
+[ -e /usr/share/pacemaker/api/api-result.rng ] || systole install-schemas /usr/share/pacemaker >/dev/null
+%endif
 
 %postun
 link=/etc/systemd/system/multi-user.target.wants/%{unit}
@@ -34,7 +55,17 @@ cp -a lib/. usr/lib/
 rm -rf lib DEBIAN etc/apt
 [ ! -d usr/lib/pacemaker ] || mv usr/lib/pacemaker usr/libexec/
 %if %{defined is_node}
-sed -i 's/^@include common-\(.*\)/\1 include password-auth/' etc/pam.d/systole
+# it depends on the distribution, and is written at the installation
+rm etc/pam.d/systole
+# SELinux needs different labels for the daemon and the tools, so they cannot share a file
+if [ -e usr/sbin/pacemaker-remoted ]; then
+    rm usr/sbin/pacemaker-remoted
+    cp -p usr/bin/systole usr/sbin/pacemaker-remoted
+else
+    install -D usr/bin/systole usr/libexec/systole/systole
+    ln -sf ../libexec/systole/systole usr/sbin/pacemakerd
+fi
+install -D -t usr/share/systole '%{checkout}/packaging/rpm/selinux-labels'
 # what Debian keeps in pacemaker-common and pacemaker-resource-agents
 mkdir -p etc/logrotate.d etc/pacemaker var/lib/pacemaker/blackbox var/lib/pacemaker/cib var/lib/pacemaker/cores var/lib/pacemaker/pengine var/log/pacemaker/bundles
 agents='%{checkout}/agents/ocf/resource.d/pacemaker'
@@ -51,17 +82,23 @@ find . -type d \( -path './usr/*/systole*' -o -path './usr/*/pacemaker' \) | sed
 %if %{defined is_node}
 # as long as a package owns it, the removal of Pacemaker does not rename it
 %ghost %config(noreplace) %attr(644,root,root) /etc/sysconfig/pacemaker
+%ghost %attr(644,root,root) /etc/pam.d/systole
 %dir %attr(750,root,haclient) /etc/pacemaker
 %attr(750,hacluster,haclient) /var/lib/pacemaker
 %attr(770,hacluster,haclient) /var/log/pacemaker
 
 %post
 [ -e /var/log/pacemaker/pacemaker.log ] || install -m 660 -o hacluster -g haclient /dev/null /var/log/pacemaker/pacemaker.log
-if selinuxenabled 2>/dev/null; then
-    semanage fcontext -a -t cluster_exec_t /usr/bin/systole 2>/dev/null || :
-    semanage port -a -t cluster_port_t -p tcp 2225 2>/dev/null || :
-    restorecon /usr/bin/systole || :
+if [ ! -e /etc/pam.d/systole ]; then
+    mkdir -p /etc/pam.d
+    if [ -e /etc/pam.d/common-auth ] || [ -e /usr/lib/pam.d/common-auth ]; then
+        printf 'auth include common-auth\naccount include common-account\n'
+    else
+        printf 'auth include password-auth\naccount include password-auth\n'
+    fi >/etc/pam.d/systole
 fi
+# it reports its own failure, and the rest must be done all the same
+/usr/share/systole/selinux-labels || :
 # releases up to 0.3.0 closed it to all but root, and their remote daemon keeps running
 [ ! -d /run/systole ] || chmod 755 /run/systole
 [ "$1" != 1 ] || systemctl enable --quiet systole-host.service || :

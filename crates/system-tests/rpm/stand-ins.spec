@@ -5,16 +5,23 @@ Release: 1
 Summary: stand-in
 License: GPL-2.0-or-later
 BuildArch: noarch
-Provides: /bin/sh, bash, dbus, tar, gnutls, glibc = 2.99
+Provides: /bin/sh, bash, tar, glibc = 2.99
+%if %{defined suse}
+Provides: dbus-1, libgnutls30
+%global libs libpacemaker3
+%else
+Provides: dbus, gnutls, selinux-policy-targeted
+%global libs pacemaker-libs
+%endif
 %description
 %files
 
 %install
 for file in etc/sysconfig/pacemaker usr/sbin/pacemakerd usr/sbin/crm_mon usr/sbin/pcs usr/lib/ocf/resource.d/pacemaker/ping \
-    usr/share/pacemaker/api/api-result.rng; do
+    usr/share/pacemaker/api/api-result.rng usr/share/pacemaker/alerts/alert_snmp.sh.sample usr/share/snmp/mibs/PCMK-MIB.txt; do
     echo '# original' | install -D -m 644 /dev/stdin %{buildroot}/$file
 done
-for unit in pacemaker pacemaker_remote pcsd; do
+for unit in pacemaker pacemaker_remote pcsd crm_mon; do
     printf '[Install]\nWantedBy=multi-user.target\n' | install -D -m 644 /dev/stdin %{buildroot}/usr/lib/systemd/system/$unit.service
 done
 mkdir -p %{buildroot}/etc/pacemaker %{buildroot}/var/lib/pacemaker/cib
@@ -29,6 +36,7 @@ Provides: pcmk-cluster-manager = %{version}
 %files -n pacemaker
 %config(noreplace) /etc/sysconfig/pacemaker
 /usr/sbin/pacemakerd
+/usr/share/pacemaker/alerts
 /var/lib/pacemaker
 /usr/lib/systemd/system/pacemaker.service
 
@@ -45,12 +53,27 @@ Provides: pcmk-cluster-manager = %{version}
 
 %package -n pacemaker-cli
 Summary: stand-in
-Requires: pacemaker-libs
+Requires: %{libs}
 %description -n pacemaker-cli
 %files -n pacemaker-cli
 /etc/pacemaker
 /usr/sbin/crm_mon
 /usr/lib/ocf/resource.d/pacemaker
+/usr/lib/systemd/system/crm_mon.service
+/usr/share/snmp/mibs/PCMK-MIB.txt
+%if %{defined suse}
+/usr/share/pacemaker/api
+
+%package -n libpacemaker3
+Summary: stand-in
+%description -n libpacemaker3
+%files -n libpacemaker3
+%else
+
+%package -n policycoreutils-python-utils
+Summary: stand-in
+%description -n policycoreutils-python-utils
+%files -n policycoreutils-python-utils
 
 %package -n pacemaker-libs
 Summary: stand-in
@@ -62,12 +85,14 @@ Requires: pacemaker-schemas
 Summary: stand-in
 %description -n pacemaker-schemas
 %files -n pacemaker-schemas
-/usr/share/pacemaker
+%dir /usr/share/pacemaker
+/usr/share/pacemaker/api
+%endif
 
 %package -n pcs
 Summary: stand-in
 Requires: pcmk-cluster-manager >= %{major}, pcmk-cluster-manager < %{major}.99, pacemaker-cli >= %{major}
-Requires: (corosync >= 3.0 if pacemaker)
+%{!?suse:Requires: (corosync >= 3.0 if pacemaker)}
 %description -n pcs
 %preun -n pcs
 [ "$1" != 0 ] || systemctl --no-reload disable pcsd.service
@@ -77,7 +102,7 @@ Requires: (corosync >= 3.0 if pacemaker)
 
 %package -n sbd
 Summary: stand-in
-Requires: pacemaker-libs
+Requires: %{libs}
 %description -n sbd
 %files -n sbd
 
@@ -88,6 +113,6 @@ Summary: stand-in
 
 %package -n corosync
 Summary: stand-in
-Version: 3.1.8
+Version: %{?suse:2.4.6}%{!?suse:3.1.8}
 %description -n corosync
 %files -n corosync
