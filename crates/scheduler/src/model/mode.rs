@@ -83,6 +83,8 @@ differences! {
     HalfMigration = "half-migration",
     /// A guest keeps its services while it migrates, although its connection is stopped.
     GuestMigration = "guest-migration",
+    /// A guest keeps its services when the daemon that was connected to it restarts.
+    GuestReconnection = "guest-reconnection",
     /// Both ends of an anonymous clone's migration are found in the history.
     CloneMigration = "clone-migration",
     /// The monitor of the promoted role is restarted by a promotion, not by a start.

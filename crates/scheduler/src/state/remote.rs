@@ -103,8 +103,8 @@ pub fn is_away(model: &Model, node: NodeId) -> bool {
         && model.cib.status.node(&it.id).is_some_and(|state| state.expected.as_deref() == Some("down"))
 }
 
-/// Whether a guest that can migrate runs without its connection, which was stopped cleanly. That is its state during a
-/// migration, so a new plan must connect to it and not reset it.
+/// Whether a guest runs without its connection, which has not failed: it was stopped for a migration, or has ended with its
+/// daemon. A new plan must connect to the guest and not reset it.
 pub fn is_reconnecting(model: &Model, node: NodeId) -> bool {
     let Some((launcher, connection)) =
         running::launcher_of_node(model, node).zip(model.nodes[node].connection)
@@ -113,8 +113,12 @@ pub fn is_reconnecting(model: &Model, node: NodeId) -> bool {
     };
     let (launcher, connection) = (&model.resources[launcher], &model.resources[connection]);
     let is_healthy = |host: &NodeId| model.nodes[*host].online && !model.nodes[*host].unclean;
-    model.applies(Difference::GuestMigration)
-        && launcher.allow_migrate
+    let was_connected =
+        || model.cib.status.node(&model.nodes[node].id).is_some_and(|state| state.member.time(1) > 0);
+    (model.applies(Difference::GuestMigration) && launcher.allow_migrate
+        || model.applies(Difference::GuestReconnection)
+            && connection.next_role != Role::Stopped
+            && was_connected())
         && !launcher.failed
         && !launcher.active_on.is_empty()
         && launcher.active_on.iter().all(is_healthy)
