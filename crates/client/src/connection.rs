@@ -16,7 +16,7 @@ use hyper_util::rt::TokioIo;
 use tokio::net::UnixStream;
 use tokio::runtime::{Builder, Runtime};
 
-use crate::{Error, Result};
+use crate::{Error, Result, restart};
 
 /// Largest answer that is read into memory, in bytes.
 const MAX_ANSWER: usize = 256 << 20;
@@ -82,6 +82,8 @@ pub(crate) struct Connection {
     pub(crate) command: Option<String>,
     /// See [`crate::Client::not_stored`].
     pub(crate) not_stored: Option<String>,
+    /// It waits for the next daemon if this one restarts.
+    pub(crate) follows_restarts: bool,
 }
 
 impl Connection {
@@ -99,6 +101,35 @@ impl Connection {
             session: None,
             command: None,
             not_stored: None,
+            follows_restarts: false,
+        })
+    }
+
+    fn reopen(&mut self) -> Result<()> {
+        let anew = match self.follows_restarts {
+            true => restart::connect(&self.path, Connection::open)?,
+            false => Connection::open(&self.path)?,
+        };
+        (self.driver, self.sender) = (anew.driver, anew.sender);
+        Ok(())
+    }
+
+    /// A [`Connection::request`] that is safe to send twice.
+    pub(crate) fn repeat(
+        &mut self,
+        method: &str,
+        target: &str,
+        body: Option<Bytes>,
+        timeout: Duration,
+    ) -> Result<Vec<u8>> {
+        if !self.follows_restarts {
+            return self.request(method, target, body, timeout);
+        }
+        restart::repeat(&self.path.clone(), body.is_some(), |again| {
+            if again {
+                self.reopen()?;
+            }
+            self.request(method, target, body.clone(), timeout)
         })
     }
 
@@ -107,7 +138,7 @@ impl Connection {
         &mut self,
         method: &str,
         target: &str,
-        body: Option<Vec<u8>>,
+        body: Option<Bytes>,
         timeout: Duration,
     ) -> Result<Vec<u8>> {
         let limit = Limit::from_now(timeout);
@@ -134,14 +165,13 @@ impl Connection {
         &mut self,
         method: &str,
         target: &str,
-        body: Option<Vec<u8>>,
+        body: Option<Bytes>,
         limit: Limit,
     ) -> Result<hyper::Response<Incoming>> {
         // lets the runtime notice if the node has closed the connection since the last request
         self.driver.runtime.block_on(tokio::task::yield_now());
         if limit.wait(&mut self.driver, &self.path, self.sender.ready())?.is_err() {
-            let anew = Connection::open(&self.path)?;
-            *self = Connection { session: self.session.take(), command: self.command.take(), ..anew };
+            self.reopen()?;
         }
         let mut request = Request::builder().method(method).uri(target).header("host", "localhost");
         // for the journal, which names who asks
@@ -175,9 +205,8 @@ impl Connection {
                 String::from_utf8_lossy(body.as_deref().unwrap_or_default())
             );
         }
-        let request = request
-            .body(Full::new(Bytes::from(body.unwrap_or_default())))
-            .map_err(|error| broken(&self.path, error))?;
+        let request =
+            request.body(Full::new(body.unwrap_or_default())).map_err(|error| broken(&self.path, error))?;
         let response = limit.wait(&mut self.driver, &self.path, self.sender.send_request(request))?;
         if let Some(response) = response.as_ref().ok().filter(|_| is_traced) {
             eprintln!("Answer: {}", response.status());

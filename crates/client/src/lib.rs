@@ -1,13 +1,14 @@
 //! Typed client of a node's HTTP interface on its Unix socket.
 //!
 //! Blocking, with a runtime of its own: async code must use and drop a client inside `spawn_blocking`.
-//! The words are those of [`api`]. It never retries a change on its own: a lost answer does not tell
-//! whether the change was made.
+//! The words are those of [`api`]. A lost answer does not tell whether a change was made, so only changes that are
+//! safe to make twice are sent again, and only while a supervisor restarts the daemon.
 
 mod command;
 mod connection;
 mod events;
 pub mod invocation;
+mod restart;
 mod shell;
 mod stand_in;
 mod unstored;
@@ -15,8 +16,12 @@ mod unstored;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use connection::Connection;
+use restart::Repeatable;
+
 pub use connection::{called, trace};
 pub use events::Events;
+pub use restart::supervision_mark;
 pub use shell::shell_word;
 pub use stand_in::{StandIn, pause, stand_in};
 
@@ -87,7 +92,7 @@ pub type Result<T> = std::result::Result<T, Error>;
 
 /// A connection to one node. Requests go one after the other over the same connection.
 pub struct Client {
-    connection: connection::Connection,
+    connection: Connection,
     timeout: Duration,
 }
 
@@ -97,10 +102,16 @@ impl Client {
         std::env::var_os(SOCKET_VARIABLE).map_or_else(|| PathBuf::from(DEFAULT_SOCKET), PathBuf::from)
     }
 
-    /// Connects to the node whose socket is `path`.
+    /// Connects to the node whose socket is `path`. While its daemon restarts, this and later requests wait for it.
     pub fn connect(path: impl AsRef<Path>) -> Result<Client> {
-        let connection = connection::Connection::open(path.as_ref())?;
-        Ok(Client { connection, timeout: Duration::from_secs(30) })
+        let mut client = restart::connect(path.as_ref(), |path| Client::connect_once(path))?;
+        client.connection.follows_restarts = true;
+        Ok(client)
+    }
+
+    /// Connects to the daemon that runs now, and never waits for its successor.
+    pub fn connect_once(path: impl AsRef<Path>) -> Result<Client> {
+        Ok(Client { connection: Connection::open(path.as_ref())?, timeout: Duration::from_secs(30) })
     }
 
     /// Asks as the user of a session from now on.
@@ -178,7 +189,7 @@ impl Client {
     pub fn change_cib(&mut self, change: &api::CibChange) -> Result<api::CibChanged> {
         match stand_in::ask(|it| it.change_cib(change)) {
             Some(answer) => answer,
-            None => self.post("/cib", change),
+            None => self.change("/cib", change),
         }
     }
 
@@ -202,7 +213,7 @@ impl Client {
     pub fn change_attribute(&mut self, change: &api::AttributeChange) -> Result<api::Done> {
         match stand_in::ask(|it| it.change_attribute(change)) {
             Some(answer) => answer,
-            None => self.post("/attributes", change),
+            None => self.change("/attributes", change),
         }
     }
 
@@ -215,7 +226,7 @@ impl Client {
     pub fn operate(&mut self, operation: &api::Operation) -> Result<api::Done> {
         match stand_in::ask(|it| it.operate(operation)) {
             Some(answer) => answer,
-            None => self.post("/operations", operation),
+            None => self.change("/operations", operation),
         }
     }
 
@@ -258,8 +269,24 @@ impl Client {
         self.decode(&answer)
     }
 
+    fn change<T: serde::de::DeserializeOwned>(
+        &mut self,
+        path: &str,
+        change: &(impl serde::Serialize + Repeatable),
+    ) -> Result<T> {
+        if !change.is_repeatable() {
+            return self.post(path, change);
+        }
+        let text = serde_json::to_vec(change).map_err(|error| self.broken(&error.to_string()))?;
+        let answer = self.connection.repeat("POST", &target(path, &[]), Some(text.into()), self.timeout)?;
+        self.decode(&answer)
+    }
+
     fn send(&mut self, method: &'static str, target: &str, body: Option<Vec<u8>>) -> Result<Vec<u8>> {
-        self.connection.request(method, target, body, self.timeout)
+        match body {
+            None => self.connection.repeat(method, target, None, self.timeout),
+            Some(body) => self.connection.request(method, target, Some(body.into()), self.timeout),
+        }
     }
 
     fn decode<T: serde::de::DeserializeOwned>(&self, body: &[u8]) -> Result<T> {
