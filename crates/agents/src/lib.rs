@@ -11,11 +11,13 @@ pub mod process;
 mod run;
 pub mod search;
 mod secrets;
+pub mod shim;
 mod spawn;
 pub mod systemd;
 pub mod watch;
 pub mod watchdog;
 pub mod webserver;
+pub mod worker;
 
 use std::collections::BTreeMap;
 use std::str::FromStr;
@@ -170,6 +172,8 @@ pub enum Status {
     NotInstalled,
     /// A secret is missing.
     NoSecrets,
+    /// Nobody saw it end.
+    Unknown,
 }
 
 /// Result of a run.
@@ -190,8 +194,14 @@ pub struct Outcome {
 }
 
 impl Outcome {
+    /// Of an agent that nobody saw end.
+    #[must_use]
+    pub fn unknown() -> Outcome {
+        Outcome::plain(Status::Unknown, exit_code::ERROR, "")
+    }
+
     /// A result without a process.
-    pub(crate) fn plain(status: Status, exit_code: i32, reason: impl Into<String>) -> Outcome {
+    pub fn plain(status: Status, exit_code: i32, reason: impl Into<String>) -> Outcome {
         Outcome {
             status,
             exit_code,

@@ -1,21 +1,25 @@
 //! Runs one child process to its end: own process group, bounded output, a time limit, and no way for a
 //! child or its descendants to hold us up.
 
+mod child;
+
 use std::ffi::OsString;
 use std::fs::File;
 use std::io::{self, Read};
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd};
 use std::path::PathBuf;
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-use rustix::process::{Pid, PidfdFlags, Signal, WaitId, WaitIdOptions, WaitIdStatus};
-use tokio::io::unix::AsyncFd;
+use rustix::process::WaitIdStatus;
 use tokio::net::unix::pipe;
 use tokio::sync::oneshot;
 
-use crate::spawn;
+use crate::shim::{self, Record};
+use crate::spawn::{self, Birth};
 pub use crate::spawn::{Environment, raise_file_limit};
+use child::{Child, checked};
+pub use child::{end_of, kill};
 
 /// Most bytes kept of each output; the rest is read and dropped (rule 4.2.1).
 pub const MAX_OUTPUT: usize = 10 << 20;
@@ -23,8 +27,11 @@ pub const MAX_OUTPUT: usize = 10 << 20;
 /// So many of them are its end, where an agent says why it has failed.
 const KEPT_END: usize = 64 << 10;
 
-/// Time after which a killed process that still exists is reported.
-const KILL_GRACE: Duration = Duration::from_secs(5);
+/// Time after which a killed process that still exists is left behind (rule 4.2.5).
+pub const KILL_GRACE: Duration = Duration::from_secs(5);
+
+/// The pause before something is tried again for which the host had no process id, memory or file descriptor.
+const SHORTAGE_PAUSE: Duration = Duration::from_millis(200);
 
 /// Pauses between two looks at a child's output. Most children write next to nothing before they end, and being
 /// woken for each piece, and for the end of each output, would cost more than the rest of a short run. One that
@@ -61,7 +68,9 @@ pub struct Control {
     /// When its sender sends (or with `kill_on_drop` semantics the caller drops the whole future), the group
     /// is killed.
     pub cancelled: Option<oneshot::Receiver<()>>,
-    /// The file that is to list the processes that the child leaves running.
+    /// With it, the child runs below a shim. It then cannot be cancelled, and `started` is not called.
+    pub record: Option<Record>,
+    /// The file in which the shim is to list the processes that the child leaves running.
     pub process_list: Option<PathBuf>,
 }
 
@@ -78,6 +87,8 @@ pub enum End {
     Cancelled,
     /// Never ran.
     NotStarted(io::Error),
+    /// Its shim was killed.
+    Unknown,
 }
 
 /// A child's end and what it wrote.
@@ -93,26 +104,63 @@ pub struct Ended {
     pub executed: Duration,
 }
 
-/// Why we killed the child.
-#[derive(Clone, Copy)]
-enum Killed {
-    TimedOut,
-    Cancelled,
+impl Ended {
+    pub(crate) fn without_output(end: End, executed: Duration) -> Ended {
+        Ended { end, stdout: Vec::new(), stderr: Vec::new(), executed }
+    }
 }
 
 /// Runs a child to its end. The result comes when the child itself has ended, even if descendants still
 /// hold its output.
 pub async fn execute(spec: &Spec, control: Control) -> Ended {
+    match &control.record {
+        Some(record) => shim::execute(spec, record, control.process_list.clone()).await,
+        None => run(spec, None, spec.timeout, control).await,
+    }
+}
+
+/// Without a shim. `stdin`: in place of `/dev/null`. `start_within`: how long it may take to execute the program.
+pub(crate) async fn run(
+    spec: &Spec,
+    stdin: Option<Arc<File>>,
+    start_within: Duration,
+    mut control: Control,
+) -> Ended {
+    let (began, birth) = (Instant::now(), Arc::new(Birth::default()));
+    let attempt = || {
+        let (spec, stdin, birth) = (spec.clone(), stdin.clone(), birth.clone());
+        crate::worker::run(move || spawn(&spec, stdin.as_deref(), &birth))
+    };
+    let spawned = tokio::select! {
+        spawned = tokio::time::timeout(start_within, retry(start_within, attempt)) => spawned.map_err(|_| End::TimedOut),
+        Ok(()) = wait_for(&mut control.cancelled) => Err(End::Cancelled),
+    };
+    // a lock on it is now the child's alone
+    drop(stdin);
+    match spawned {
+        Ok(Ok(spawned)) => supervise(spec, control, spawned, began).await,
+        Ok(Err(error)) => Ended::without_output(End::NotStarted(error), began.elapsed()),
+        Err(end) => {
+            kill(birth.pid(), false);
+            Ended::without_output(end, began.elapsed())
+        }
+    }
+}
+
+/// Repeats an attempt for which the host lacks process ids, memory or file descriptors, for at most so long (rule 4.2.7).
+pub async fn retry<T, F: Future<Output = io::Result<T>>>(
+    limit: Duration,
+    mut attempt: impl FnMut() -> F,
+) -> io::Result<T> {
     let began = Instant::now();
-    let tracked = control.process_list.as_ref().and_then(|list| crate::watch::tracker::wrap(spec, list));
-    match spawn(tracked.as_ref().unwrap_or(spec)) {
-        Ok((child, stdout, stderr)) => supervise(spec, control, child, stdout, stderr, began).await,
-        Err(error) => Ended {
-            end: End::NotStarted(not_started(spec, error)),
-            stdout: Vec::new(),
-            stderr: Vec::new(),
-            executed: began.elapsed(),
-        },
+    loop {
+        let result = attempt().await;
+        let number = result.as_ref().err().and_then(io::Error::raw_os_error);
+        let is_shortage = matches!(number, Some(libc::EAGAIN | libc::ENOMEM | libc::EMFILE | libc::ENFILE));
+        if !is_shortage || began.elapsed() + 2 * SHORTAGE_PAUSE > limit {
+            return result;
+        }
+        tokio::time::sleep(SHORTAGE_PAUSE).await;
     }
 }
 
@@ -133,7 +181,7 @@ pub fn keep_descriptors() {
 /// The kernel calls it a lack of permission if what is to be run is a directory (rule 4.2.3).
 fn not_started(spec: &Spec, error: io::Error) -> io::Error {
     let is_directory = error.kind() == io::ErrorKind::PermissionDenied && spec.program.is_dir();
-    if is_directory { io::ErrorKind::IsADirectory.into() } else { error }
+    if is_directory { io::Error::from_raw_os_error(libc::EISDIR) } else { error }
 }
 
 /// Agents run with ordinary priority, whatever ours is (rule 4.2.1).
@@ -148,26 +196,33 @@ fn give_ordinary_priority(pid: u32) {
     }
 }
 
-fn spawn(spec: &Spec) -> io::Result<(Child, Capture, Capture)> {
+/// A child and our ends of its pipes.
+struct Spawned {
+    child: Child,
+    stdin: Option<io::PipeWriter>,
+    stdout: Capture,
+    stderr: Capture,
+}
+
+/// Blocks until the program is executed.
+fn spawn(spec: &Spec, stdin: Option<&File>, birth: &Birth) -> io::Result<Spawned> {
     let (stdout, stdout_end) = Capture::new()?;
     let (stderr, stderr_end) = Capture::new()?;
     let input = spec.input.as_ref().map(|_| io::pipe()).transpose()?;
-    let stdin = match &input {
-        Some((stdin, _)) => stdin.as_fd(),
-        None => null()?,
+    let stdin = input.as_ref().map(|(reader, _)| reader.as_fd()).or(stdin.map(File::as_fd));
+    let files = [stdin.map_or_else(|| null(), Ok)?, stdout_end.as_fd(), stderr_end.as_fd()];
+    let start = |program: &_, arguments: &_| {
+        spawn::spawn(program, arguments, &spec.environment, spec.identity, files, birth)
     };
-    let files = [stdin, stdout_end.as_fd(), stderr_end.as_fd()];
-    let pid =
-        spawn::or_with_shell(&spec.program, &spec.arguments, |program, arguments| match spec.identity {
-            None => spawn::spawn(program, arguments, &spec.environment, files),
-            Some(identity) => spawn::spawn_as(identity, program, arguments, &spec.environment, files),
-        })?;
-    let child = Child::new(pid, !spec.spare_group)?;
+    let pid = spawn::or_with_shell(&spec.program, &spec.arguments, start)
+        .map_err(|error| not_started(spec, error))?;
     give_ordinary_priority(pid);
-    if let (Some((_, writer)), Some(bytes)) = (input, &spec.input) {
-        feed(writer.into(), bytes.clone())?;
-    }
-    Ok((child, stdout, stderr))
+    Ok(Spawned {
+        child: Child::new(pid, !spec.spare_group),
+        stdin: input.map(|(_, writer)| writer),
+        stdout,
+        stderr,
+    })
 }
 
 /// What a child reads that is given nothing.
@@ -180,15 +235,13 @@ fn null() -> io::Result<BorrowedFd<'static>> {
     Ok(NULL.get().expect("was set").as_fd())
 }
 
-async fn supervise(
-    spec: &Spec,
-    control: Control,
-    mut child: Child,
-    mut stdout: Capture,
-    mut stderr: Capture,
-    began: Instant,
-) -> Ended {
+async fn supervise(spec: &Spec, control: Control, spawned: Spawned, began: Instant) -> Ended {
+    let Spawned { mut child, stdin, mut stdout, mut stderr } = spawned;
     let pid = child.pid;
+    if let Some(Err(error)) = stdin.zip(spec.input.clone()).map(|(writer, input)| feed(writer.into(), input))
+    {
+        return Ended::without_output(End::NotStarted(error), began.elapsed());
+    }
     if let Some(started) = control.started {
         started(pid);
     }
@@ -196,10 +249,20 @@ async fn supervise(
     let mut killed = None;
     let mut deadline = began + spec.timeout;
     let mut pause = FIRST_LOOK;
-    let mut look = began + pause;
-    let status = loop {
+    let mut look = Instant::now() + pause;
+    let mut ended = std::pin::pin!(child.ended());
+    let end = loop {
         tokio::select! {
-            status = child.ended() => break status,
+            biased;
+            status = &mut ended => break killed.unwrap_or_else(|| end(status)),
+            Ok(()) = wait_for(&mut cancelled) => {
+                cancelled = None;
+                if killed.is_none() {
+                    killed = Some(End::Cancelled);
+                    kill(pid, !spec.spare_group);
+                    deadline = Instant::now() + KILL_GRACE;
+                }
+            }
             () = tokio::time::sleep_until(look.min(deadline).into()) => {
                 let now = Instant::now();
                 let much = stdout.take_all() | stderr.take_all();
@@ -208,35 +271,25 @@ async fn supervise(
                 if now < deadline {
                     continue;
                 }
-                if killed.is_none() {
-                    killed = Some(Killed::TimedOut);
-                    child.kill();
-                } else {
-                    tracing::warn!(pid, program = %spec.program.display(), "a killed agent still exists");
+                if let Some(end) = killed {
+                    tracing::warn!(pid, program = %spec.program.display(), "an agent cannot be killed: its storage may hang");
+                    break end;
                 }
+                killed = Some(End::TimedOut);
+                kill(pid, !spec.spare_group);
                 deadline = now + KILL_GRACE;
-            }
-            Ok(()) = wait_for(&mut cancelled) => {
-                cancelled = None;
-                if killed.is_none() {
-                    killed = Some(Killed::Cancelled);
-                    child.kill();
-                    deadline = Instant::now() + KILL_GRACE;
-                }
             }
         }
     };
     stdout.take_all();
     stderr.take_all();
-    Ended { end: end(status, killed), stdout: stdout.bytes, stderr: stderr.bytes, executed: began.elapsed() }
+    Ended { end, stdout: stdout.bytes, stderr: stderr.bytes, executed: began.elapsed() }
 }
 
-fn end(status: io::Result<WaitIdStatus>, killed: Option<Killed>) -> End {
-    match (status, killed) {
-        (_, Some(Killed::TimedOut)) => End::TimedOut,
-        (_, Some(Killed::Cancelled)) => End::Cancelled,
-        (Err(error), None) => End::NotStarted(error),
-        (Ok(status), None) => match status.exit_status() {
+fn end(status: io::Result<WaitIdStatus>) -> End {
+    match status {
+        Err(error) => End::NotStarted(error),
+        Ok(status) => match status.exit_status() {
             Some(code) => End::Exited(code),
             None => End::Signalled(status.terminating_signal().unwrap_or(0)),
         },
@@ -247,14 +300,14 @@ fn end(status: io::Result<WaitIdStatus>, killed: Option<Killed>) -> End {
 pub(crate) async fn wait_for(
     cancelled: &mut Option<oneshot::Receiver<()>>,
 ) -> Result<(), oneshot::error::RecvError> {
-    match cancelled {
-        Some(receiver) => match receiver.await {
-            Ok(()) => Ok(()),
-            // the sender has lost interest: nobody will cancel
-            Err(_) => std::future::pending().await,
-        },
-        None => std::future::pending().await,
+    if let Some(receiver) = cancelled
+        && receiver.await.is_ok()
+    {
+        return Ok(());
     }
+    // nobody will cancel, and a receiver that has ended must not be polled again
+    *cancelled = None;
+    std::future::pending().await
 }
 
 /// Writes the input beside everything else: a child that reads nothing must not hold us up.
@@ -265,92 +318,6 @@ fn feed(writer: OwnedFd, input: Vec<u8>) -> io::Result<()> {
         let _ = tokio::io::AsyncWriteExt::write_all(&mut writer, &input).await;
     });
     Ok(())
-}
-
-/// A handle of a process that is told when it ends.
-#[derive(Debug)]
-pub struct Watched(AsyncFd<OwnedFd>);
-
-impl Watched {
-    /// For a process of this id, which need not be our child.
-    pub fn open(pid: u32) -> io::Result<Watched> {
-        let pid = checked(pid).ok_or(io::ErrorKind::InvalidInput)?;
-        let handle = rustix::process::pidfd_open(pid, PidfdFlags::empty())?;
-        // SAFETY: an OwnedFd names the same open descriptor for its whole life
-        let handle = unsafe { AsyncFd::register(handle) };
-        handle.map(Watched).map_err(io::Error::from)
-    }
-
-    /// Waits for its end.
-    pub async fn ended(&self) -> io::Result<()> {
-        self.0.readable().await.map(drop)
-    }
-
-    /// Waits for the end of our child, which is gone after it.
-    async fn status(&self, pid: u32) -> io::Result<WaitIdStatus> {
-        self.ended().await?;
-        loop {
-            let id = WaitId::Pid(checked(pid).ok_or(io::ErrorKind::InvalidInput)?);
-            match rustix::process::waitid(id, WaitIdOptions::EXITED | WaitIdOptions::NOHANG)? {
-                Some(status) => return Ok(status),
-                // a tracer such as `strace -f` gets the status first, and nothing signals that it has taken it
-                None => tokio::time::sleep(Duration::from_millis(1)).await,
-            }
-        }
-    }
-}
-
-/// A child that does not outlive this.
-struct Child {
-    pid: u32,
-    /// Whether its whole group is killed with it.
-    group: bool,
-    /// None after its end.
-    handle: Option<Watched>,
-}
-
-impl Child {
-    fn new(pid: u32, group: bool) -> io::Result<Child> {
-        match Watched::open(pid) {
-            Ok(handle) => Ok(Child { pid, group, handle: Some(handle) }),
-            Err(error) => {
-                kill(pid, group);
-                // it was killed, so this takes no time
-                let _ = rustix::process::waitpid(checked(pid), rustix::process::WaitOptions::empty());
-                Err(error)
-            }
-        }
-    }
-
-    fn kill(&self) {
-        kill(self.pid, self.group);
-    }
-
-    async fn ended(&mut self) -> io::Result<WaitIdStatus> {
-        let Some(handle) = &self.handle else { return Err(io::Error::other("it has ended")) };
-        let status = handle.status(self.pid).await;
-        self.handle = None;
-        status
-    }
-}
-
-impl Drop for Child {
-    /// Nobody waits for it any more: its group must not live on, and its end must still be taken.
-    fn drop(&mut self) {
-        let Some(handle) = self.handle.take() else { return };
-        self.kill();
-        if let Ok(runtime) = tokio::runtime::Handle::try_current() {
-            let pid = self.pid;
-            runtime.spawn(async move {
-                let _ = handle.status(pid).await;
-            });
-        }
-    }
-}
-
-/// As the kernel takes it; 0 stands for no process.
-fn checked(pid: u32) -> Option<Pid> {
-    i32::try_from(pid).ok().and_then(Pid::from_raw)
 }
 
 /// Groups of the process at the other end of a Unix socket beside its first one, as the kernel has them: a directory may
@@ -376,17 +343,6 @@ pub fn further_groups(stream: &impl AsRawFd) -> Vec<u32> {
         }
         groups.resize(number, 0);
     }
-}
-
-/// Sends SIGKILL to a process or to the group that it leads.
-pub fn kill(pid: u32, group: bool) {
-    let Some(pid) = checked(pid) else { return };
-    // it may be gone already
-    let _ = if group {
-        rustix::process::kill_process_group(pid, Signal::KILL)
-    } else {
-        rustix::process::kill_process(pid, Signal::KILL)
-    };
 }
 
 /// One output of a child.
@@ -527,6 +483,19 @@ mod tests {
         kill(pid, false);
     }
 
+    #[tokio::test]
+    async fn rule_4_2_7_a_shortage_is_waited_out_within_the_timeout() {
+        let outcomes = |numbers: &'static [i32]| {
+            let mut numbers = numbers.iter();
+            move || {
+                std::future::ready(numbers.next().map_or(Ok(()), |it| Err(io::Error::from_raw_os_error(*it))))
+            }
+        };
+        assert!(retry(Duration::from_secs(60), outcomes(&[libc::EAGAIN, libc::EMFILE])).await.is_ok());
+        assert!(retry(Duration::from_secs(60), outcomes(&[libc::ENOENT])).await.is_err());
+        assert!(retry(SHORTAGE_PAUSE, outcomes(&[libc::EAGAIN])).await.is_err());
+    }
+
     #[test]
     fn a_flood_is_bounded() {
         let ended = run(&shell("echo first; head -c 30000000 /dev/zero; echo last", 60), Control::default());
@@ -539,7 +508,7 @@ mod tests {
     fn cancelling_kills() {
         let (cancel, cancelled) = oneshot::channel();
         let started = Box::new(move |_| cancel.send(()).unwrap());
-        let control = Control { started: Some(started), cancelled: Some(cancelled), process_list: None };
+        let control = Control { started: Some(started), cancelled: Some(cancelled), ..Control::default() };
         let ended = run(&shell("sleep 300", 600), control);
         assert!(matches!(ended.end, End::Cancelled), "{ended:?}");
     }
@@ -552,7 +521,7 @@ mod tests {
             let started = Box::new(move |pid| tell.send(pid).unwrap());
             let spec = shell("sleep 300", 600);
             let pid = tokio::select! {
-                ended = execute(&spec, Control { started: Some(started), cancelled: None, process_list: None }) => panic!("{ended:?}"),
+                ended = execute(&spec, Control { started: Some(started), ..Control::default() }) => panic!("{ended:?}"),
                 pid = pid => pid.unwrap(),
             };
             // not even a zombie is left

@@ -12,8 +12,9 @@ use rustix::fs::Mode;
 
 use crate::plugin;
 use crate::process::{self, Control, End, Ended, Spec, signal_text};
+use crate::shim::Stage;
 use crate::spawn::Environment;
-use crate::{Agent, Agents, Class, FenceRun, Outcome, Run, Status, exit_code};
+use crate::{Agent, Agents, Class, FenceRun, Outcome, Run, SearchPath, Status, exit_code, worker};
 
 /// Marks an agent's reason in its standard error.
 pub const REASON_PREFIX: &str = "ocf-exit-reason:";
@@ -60,6 +61,15 @@ impl Agents {
                 exit_code::ERROR,
                 "a fence agent is run with a fencing action, not as a resource agent",
             ),
+        };
+        self.mask_secrets(outcome, &run.agent.kind, &run.resource, &run.parameters, &[]).await
+    }
+
+    /// The result of a run that an earlier daemon has begun below a shim.
+    pub async fn conclude(&self, run: &Run, ended: Ended) -> Outcome {
+        let outcome = match run.agent.class {
+            Class::Ocf => ocf_outcome(ended, run.timeout),
+            _ => outcome(ended, "Resource agent", run.timeout, lsb_code),
         };
         self.mask_secrets(outcome, &run.agent.kind, &run.resource, &run.parameters, &[]).await
     }
@@ -138,8 +148,11 @@ impl Agents {
             return answer;
         }
         let provider = run.agent.provider.as_deref().unwrap_or_default();
-        let Some(program) = self.search.ocf_agent(provider, &run.agent.kind) else {
-            return not_installed(&run.agent);
+        let (provider, kind) = (provider.to_owned(), run.agent.kind.clone());
+        let program = match self.find(run.timeout, move |search| search.ocf_agent(&provider, &kind)).await {
+            Ok(Some(program)) => program,
+            Ok(None) => return not_installed(&run.agent),
+            Err(timeout) => return timeout,
         };
         let parameters = match self.secrets(&run.resource, &run.parameters, run.timeout, Status::Done).await {
             Ok(parameters) => parameters,
@@ -151,16 +164,20 @@ impl Agents {
         };
         let mut spec = self.spec(program, vec![run.action.clone().into()], run.timeout, run.spare_group);
         self.add_ocf_environment(&mut spec, run, &parameters);
-        let ended = process::execute(&spec, control).await;
-        let strange = match ended.end {
-            End::Exited(code) if ocf_code(code) != code => Some(code),
-            _ => None,
-        };
-        let mut outcome = outcome(ended, "Resource agent", run.timeout, ocf_code);
-        if let Some(code) = strange.filter(|_| outcome.exit_reason.is_empty()) {
-            outcome.exit_reason = format!("Resource agent ended with exit code {code}, which has no meaning");
-        }
-        outcome
+        ocf_outcome(process::execute(&spec, control).await, run.timeout)
+    }
+
+    /// Looks for an agent's file on another thread: its directory may be on a share that hangs.
+    async fn find(
+        &self,
+        timeout: Duration,
+        look: impl FnOnce(&SearchPath) -> Option<PathBuf> + Send + 'static,
+    ) -> Result<Option<PathBuf>, Outcome> {
+        let search = self.search.clone();
+        let found = tokio::time::timeout(timeout, worker::run(move || look(&search))).await;
+        found.map_err(|_| {
+            Outcome::plain(Status::TimedOut, exit_code::ERROR, "The agent's directory does not respond")
+        })
     }
 
     /// Variables of rules 4.3.2 and 4.3.4.
@@ -217,6 +234,7 @@ impl Agents {
     }
 
     async fn run_systemd(&self, run: &Run, control: Control) -> Outcome {
+        control.record.iter().for_each(|record| record.set_stage(Stage::Delegated));
         self.systemd.run(&run.agent.kind, &run.action, run.timeout, control.cancelled).await
     }
 
@@ -226,12 +244,14 @@ impl Agents {
         if run.agent == crate::watchdog::AGENT {
             return crate::watchdog::answer(run);
         }
-        let Some(program) = self.search.fence_agent(&run.agent) else {
-            return Outcome::plain(
-                Status::NotInstalled,
-                exit_code::INSTALLED,
-                format!("fence agent {} is not installed", run.agent),
-            );
+        let name = run.agent.clone();
+        let program = match self.find(run.timeout, move |search| search.fence_agent(&name)).await {
+            Ok(Some(program)) => program,
+            Ok(None) => {
+                let reason = format!("fence agent {} is not installed", run.agent);
+                return Outcome::plain(Status::NotInstalled, exit_code::INSTALLED, reason);
+            }
+            Err(timeout) => return timeout,
         };
         let pairs: BTreeMap<String, String> = run.input.iter().cloned().collect();
         let secrets = match self.secrets(&run.device, &pairs, run.timeout, Status::NoSecrets).await {
@@ -397,8 +417,21 @@ fn outcome(ended: Ended, what: &str, timeout: Duration, code: impl Fn(i32) -> i3
         }
         End::Cancelled => (Status::Cancelled, exit_code::ERROR, String::new()),
         End::NotStarted(error) => not_started(&error),
+        End::Unknown => return Outcome::unknown(),
     };
     Outcome { status, exit_code, exit_reason, stdout, stderr, executed: ended.executed }
+}
+
+fn ocf_outcome(ended: Ended, timeout: Duration) -> Outcome {
+    let strange = match ended.end {
+        End::Exited(code) if ocf_code(code) != code => Some(code),
+        _ => None,
+    };
+    let mut outcome = outcome(ended, "Resource agent", timeout, ocf_code);
+    if let Some(code) = strange.filter(|_| outcome.exit_reason.is_empty()) {
+        outcome.exit_reason = format!("Resource agent ended with exit code {code}, which has no meaning");
+    }
+    outcome
 }
 
 /// Rule 4.2.3.

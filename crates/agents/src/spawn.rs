@@ -6,10 +6,8 @@ use std::ffi::{CString, OsString, c_char, c_int, c_void};
 use std::io;
 use std::mem::MaybeUninit;
 use std::os::fd::{AsRawFd, BorrowedFd, RawFd};
-use std::os::unix::ffi::{OsStrExt, OsStringExt};
-use std::os::unix::process::CommandExt;
+use std::os::unix::ffi::OsStrExt;
 use std::path::Path;
-use std::process::{Command, Stdio};
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicI32, Ordering};
 
@@ -111,42 +109,73 @@ impl Environment {
         &self.text[entry.start..entry.start + entry.name]
     }
 
-    /// Names and values.
-    fn variables(&self) -> impl Iterator<Item = (OsString, OsString)> {
-        self.entries.iter().map(|entry| {
-            let value = self.text[entry.start + entry.name + 1..].split(|byte| *byte == 0).next();
-            let value = value.unwrap_or_default().to_vec();
-            (OsString::from_vec(self.name(*entry).to_vec()), OsString::from_vec(value))
-        })
-    }
-
     fn pointers(&self) -> Vec<*const c_char> {
         let pointers = self.entries.iter().map(|entry| self.text[entry.start..].as_ptr().cast());
         pointers.chain([std::ptr::null()]).collect()
     }
 }
 
+/// Has the id of a child from before it executes its program, so that another thread can kill one that hangs in that.
+#[derive(Default)]
+pub struct Birth(AtomicI32);
+
+impl Birth {
+    /// 0 if there is no child.
+    pub fn pid(&self) -> u32 {
+        self.0.load(Ordering::SeqCst).unsigned_abs()
+    }
+}
+
+/// A number in memory that is shared even with a child that has a copy of all the rest.
+struct SharedNumber(*mut c_void);
+
+impl SharedNumber {
+    fn new() -> io::Result<SharedNumber> {
+        let (access, kind) = (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_SHARED | libc::MAP_ANONYMOUS);
+        // SAFETY: a new mapping affects no other memory
+        let page = unsafe { libc::mmap(std::ptr::null_mut(), size_of::<AtomicI32>(), access, kind, -1, 0) };
+        if page == libc::MAP_FAILED { Err(io::Error::last_os_error()) } else { Ok(SharedNumber(page)) }
+    }
+
+    fn get(&self) -> &AtomicI32 {
+        // SAFETY: the page is aligned, begins as zeros, and lives as long as this
+        unsafe { AtomicI32::from_ptr(self.0.cast()) }
+    }
+}
+
+impl Drop for SharedNumber {
+    fn drop(&mut self) {
+        // SAFETY: it is the mapping of `new`, and no reference to it is left
+        unsafe { libc::munmap(self.0, size_of::<AtomicI32>()) };
+    }
+}
+
 /// Starts a program as the leader of a process group of its own, with these files as its standard input and
-/// outputs and the default of every signal that the daemon treats otherwise. Returns its process id.
+/// outputs and the default of every signal that the daemon treats otherwise. Returns its process id. `identity`: the numbers
+/// of another user and group.
 pub fn spawn(
     program: &Path,
     arguments: &[OsString],
     environment: &Environment,
+    identity: Option<(u32, u32)>,
     files: [BorrowedFd<'_>; 3],
+    birth: &Birth,
 ) -> io::Result<u32> {
     let program_text = program.as_os_str().as_bytes();
     let words = std::iter::once(program_text).chain(arguments.iter().map(|text| text.as_bytes()));
     let words = words.map(CString::new).collect::<Result<Vec<CString>, _>>()?;
     let words: Vec<*const c_char> =
         words.iter().map(|text| text.as_ptr()).chain([std::ptr::null()]).collect();
+    let (shared, own) = (identity.map(|_| SharedNumber::new()).transpose()?, AtomicI32::new(0));
     let launch = Launch {
         words: &words,
         variables: &environment.pointers(),
         files: files.map(|file| file.as_raw_fd()),
         limits: Limits::of(environment),
-        error: AtomicI32::new(0),
+        identity,
+        error: shared.as_ref().map_or(&own, SharedNumber::get),
     };
-    launch.start()
+    launch.start(birth)
 }
 
 /// Runs `start` on the program or, if that is a script without `#!`, on the shell, as `execvp` does (rule 4.2.2).
@@ -214,6 +243,16 @@ fn reset_signals() {
     }
 }
 
+/// Runs in the child. The C library's wrappers would signal the daemon's threads.
+fn become_user((user, group): (u32, u32)) -> bool {
+    // SAFETY: an empty list of groups is not read
+    unsafe {
+        // only root may drop them
+        libc::syscall(libc::SYS_setgroups, 0_usize, 0_usize);
+        libc::syscall(libc::SYS_setgid, group) == 0 && libc::syscall(libc::SYS_setuid, user) == 0
+    }
+}
+
 /// All that a child needs, prepared by the parent: the child must not allocate, lock or panic.
 struct Launch<'a> {
     /// The program and its arguments. Both lists end with a null pointer.
@@ -221,12 +260,13 @@ struct Launch<'a> {
     variables: &'a [*const c_char],
     files: [RawFd; 3],
     limits: Limits,
+    identity: Option<(u32, u32)>,
     /// The child's `errno`, if it could not execute the program.
-    error: AtomicI32,
+    error: &'a AtomicI32,
 }
 
 impl Launch<'_> {
-    fn start(&self) -> io::Result<u32> {
+    fn start(&self, birth: &Birth) -> io::Result<u32> {
         extern "C" fn child(launch: *mut c_void) -> c_int {
             // SAFETY: it is the argument given to `clone`, and its thread is suspended
             let launch = unsafe { &*launch.cast::<Launch<'_>>() };
@@ -240,12 +280,15 @@ impl Launch<'_> {
         let mut stack = Box::<[u128]>::new_uninit_slice(STACK_BYTES / size_of::<u128>());
         let (top, launch) = (stack.as_mut_ptr_range().end.cast(), std::ptr::from_ref(self).cast_mut().cast());
         let (mut all, mut before) = (MaybeUninit::uninit(), MaybeUninit::uninit());
+        // another user's process must not share the daemon's memory
+        let sharing = if self.identity.is_some() { 0 } else { libc::CLONE_VM };
+        let flags = sharing | libc::CLONE_VFORK | libc::CLONE_PARENT_SETTID | libc::SIGCHLD;
         // SAFETY: each signal set is filled before it is read. CLONE_VFORK suspends this thread for as long as the child
         // uses the stack and `self`, and the mask keeps the daemon's signal handlers from running in the child.
         let pid = unsafe {
             libc::sigfillset(all.as_mut_ptr());
             libc::pthread_sigmask(libc::SIG_SETMASK, all.as_ptr(), before.as_mut_ptr());
-            let pid = libc::clone(child, top, libc::CLONE_VM | libc::CLONE_VFORK | libc::SIGCHLD, launch);
+            let pid = libc::clone(child, top, flags, launch, birth.0.as_ptr());
             let pid = u32::try_from(pid).map_err(|_| io::Error::last_os_error());
             libc::pthread_sigmask(libc::SIG_SETMASK, before.as_ptr(), std::ptr::null_mut());
             pid
@@ -254,6 +297,7 @@ impl Launch<'_> {
             0 => Ok(pid),
             number => {
                 // it is exiting already
+                birth.0.store(0, Ordering::SeqCst);
                 let _ = rustix::process::waitpid(Pid::from_raw(pid as i32), WaitOptions::empty());
                 Err(io::Error::from_raw_os_error(number))
             }
@@ -267,7 +311,7 @@ impl Launch<'_> {
         unsafe {
             let redirected =
                 self.files.into_iter().zip(0..).all(|(file, number)| libc::dup2(file, number) >= 0);
-            if !redirected || libc::setpgid(0, 0) != 0 {
+            if !redirected || libc::setpgid(0, 0) != 0 || !self.identity.is_none_or(become_user) {
                 return;
             }
             self.limits.apply();
@@ -278,42 +322,20 @@ impl Launch<'_> {
     }
 }
 
-/// The same as another user and group, which costs a copy of the daemon's address space.
-pub fn spawn_as(
-    (user, group): (u32, u32),
-    program: &Path,
-    arguments: &[OsString],
-    environment: &Environment,
-    files: [BorrowedFd<'_>; 3],
-) -> io::Result<u32> {
-    let [input, output, error] = files.map(|file| file.try_clone_to_owned().map(Stdio::from));
-    let (mut command, limits) = (Command::new(program), Limits::of(environment));
-    let apply = move || {
-        limits.apply();
-        Ok(())
-    };
-    // SAFETY: the closure makes only system calls
-    let child = unsafe { command.pre_exec(apply) }
-        .args(arguments)
-        .env_clear()
-        .envs(environment.variables())
-        .process_group(0)
-        .uid(user)
-        .gid(group)
-        .stdin(input?)
-        .stdout(output?)
-        .stderr(error?)
-        .spawn()?;
-    Ok(child.id())
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     fn texts(environment: &Environment) -> Vec<(String, String)> {
-        let text = |text: OsString| text.into_string().unwrap();
-        environment.variables().map(|(name, value)| (text(name), text(value))).collect()
+        let text = |entry: &Entry| {
+            std::ffi::CStr::from_bytes_until_nul(&environment.text[entry.start..]).unwrap().to_string_lossy()
+        };
+        environment
+            .entries
+            .iter()
+            .map(text)
+            .map(|it| it.split_once('=').map(|(name, value)| (name.into(), value.into())).unwrap())
+            .collect()
     }
 
     #[test]

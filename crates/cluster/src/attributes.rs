@@ -83,6 +83,23 @@ impl Attributes {
         found
     }
 
+    pub(crate) fn all(&self) -> impl Iterator<Item = (&str, &Attribute)> {
+        self.table.iter().map(|(name, it)| (name.as_str(), it))
+    }
+
+    /// The attributes that have a value on `node`, with that value.
+    pub(crate) fn of_node<'a>(
+        &'a self,
+        node: &'a str,
+    ) -> impl Iterator<Item = (&'a str, &'a Attribute, &'a str)> {
+        self.all().filter_map(move |(name, it)| Some((name, it, it.values.get(node)?.as_str())))
+    }
+
+    /// Drops the attributes without values. Writing does that for all but the private ones.
+    pub(crate) fn drop_unused(&mut self) {
+        self.table.retain(|_, it| !it.values.is_empty());
+    }
+
     /// Whether an attribute is never written to the CIB; nothing if there is none of this name.
     #[must_use]
     pub fn is_private(&self, name: &str) -> Option<bool> {

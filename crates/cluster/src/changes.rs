@@ -1,6 +1,7 @@
 //! The history of the configuration: who changed what, when, from where and by which command. Every node has the same, for
 //! all of them carry out every change; a join round gives the history together with the CIB that wins it.
 
+mod diverged;
 mod fold;
 mod limits;
 mod moves;
@@ -61,6 +62,9 @@ pub struct Patches {
 pub struct Changes {
     /// Shared, since each change hands a copy of them all to the disk.
     entries: VecDeque<Arc<ConfigurationChange>>,
+    /// The epoch after which all changes were made without quorum, until a partition with quorum takes them (rule 4.23.7).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) without_quorum_since: Option<u32>,
 }
 
 /// What tells two histories apart: number, time and version of the last change.

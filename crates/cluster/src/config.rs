@@ -80,8 +80,15 @@ pub struct Restored {
     pub cib: Option<String>,
     /// What reading it had to report: a corrupted file, a backup used, no readable file.
     pub notices: Vec<String>,
-    /// Agents that an earlier run started and that are still running.
+    /// Agents that an earlier run started and that are still running, apart from the `jobs`.
     pub leftovers: Vec<Leftover>,
+    /// The operations that an earlier run began and whose records were not released, oldest first. The node orders each again,
+    /// and the driver answers with the result of the original.
+    pub jobs: Vec<crate::Job>,
+    /// What the [`crate::Output::Checkpoint`]s of an earlier run in this boot add up to, unless that run left the cluster.
+    pub checkpoint: Option<crate::Checkpoint>,
+    /// Milliseconds since that run was last known to be alive.
+    pub away: u64,
     /// What the last [`crate::Output::KeepChanges`] had.
     pub changes: crate::changes::Changes,
     /// What the last [`crate::Output::KeepQuorumRound`] of any run here had; 0 if there was none.
@@ -91,7 +98,8 @@ pub struct Restored {
     pub silences: crate::silences::Silences,
 }
 
-/// An agent process that outlived the daemon that started it. The driver reports its end as
+/// An agent process that outlived the daemon that started it, and whose result nobody needs: a monitor, an operation on a remote
+/// node, or one of a release without shims. The driver reports its end as
 /// [`crate::Input::OperationDone`] with this id; [`crate::Output::Cancel`] asks it to end the process group.
 /// No operation of that resource is started before.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -176,6 +176,14 @@ impl History {
         self.nodes.get(node)?.get(resource)
     }
 
+    /// Whether a probe only confirms the history. Then it is not recorded: it would replace the operation that tells the
+    /// scheduler that an earlier failure or role is over. The other end of a migration needs its time, though.
+    pub(crate) fn is_confirmed_by(&self, node: &AnyNode, resource: &str, probe: &Entry) -> bool {
+        self.resource(node, resource).is_some_and(|it| it.is_confirmed_by(resource, probe))
+            && self.migrations.iter().all(|it| it.resource != resource)
+            && !self.histories_of(resource).any(|(other, it)| other != node && it.has_sent(resource))
+    }
+
     /// The same for changing; made if missing.
     pub fn resource_mut(
         &mut self,

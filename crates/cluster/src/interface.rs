@@ -91,6 +91,10 @@ pub enum Output {
     KeepQuorumRound(u64),
     /// Keep the history of the configuration over restarts, in place of the one before. Nobody waits for it.
     KeepChanges(crate::changes::Changes),
+    /// Apply this to the checkpoint, before any reply that follows. The first one of a run replaces the predecessor's.
+    Checkpoint(crate::checkpoint::Update),
+    /// Keep a configuration that has lost a join round, in a file of this name beside the CIB.
+    KeepDiscarded { file: String, text: String },
     /// Keep the statistics of silences over restarts. Nobody waits for it.
     KeepSilences(crate::silences::Silences),
     /// Of the ring of these `hosts`, those in `without` are off: the messaging layer need not wait for them (rule 4.64.6).

@@ -4,7 +4,7 @@
 //! [`Decision`] everywhere: no votes and no waiting.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -116,6 +116,15 @@ pub struct Hello {
     /// Nodes in a fencing loop that may not join.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub kept_out: Vec<NodeName>,
+    /// Its history and attributes come from the checkpoint of an earlier daemon.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub resumes: bool,
+    /// The absent nodes without which it has seen something started.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub started_without: BTreeSet<NodeId>,
+    /// The epoch after which its configuration was changed only without quorum.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub without_quorum_since: Option<u32>,
 }
 
 /// Major and minor number of a schema; zeros for what has none.
@@ -175,6 +184,9 @@ impl Hello {
             is_upgrading: false,
             unmanaged: None,
             kept_out: Vec::new(),
+            resumes: false,
+            started_without: BTreeSet::new(),
+            without_quorum_since: None,
             release: env!("CARGO_PKG_VERSION").to_owned(),
         }
     }
@@ -188,7 +200,9 @@ pub struct Decision {
     pub members: Vec<NodeId>,
     /// Members that are refused, with the reason.
     pub refused: Vec<(NodeId, String)>,
-    /// The member whose CIB wins.
+    /// The member whose configuration wins.
+    pub configuration_from: NodeId,
+    /// The member that sends the CIB: at first the same one.
     pub cib_from: NodeId,
     /// The member whose status is up to date, if any is (rule 4.22.9). Usually the same one.
     pub status_from: Option<NodeId>,
@@ -231,8 +245,13 @@ pub fn decide(hellos: &BTreeMap<NodeId, Hello>) -> Option<Decision> {
     let behind = members.iter().copied().filter(|id| informed.iter().all(|hello| hello.id != *id)).collect();
     let status_from =
         informed.into_iter().max_by_key(|hello| (hello.was_quorate, newest(hello))).map(|hello| hello.id);
+    // changes without quorum count only if the others have made none with quorum since (rule 4.23.7)
+    let knows_quorum = accepted().all(|hello| hello.levels.newest >= 4);
     let winner = accepted().max_by_key(|hello| {
-        (hello.version.admin_epoch, hello.version.epoch, Some(hello.id) == status_from, newest(hello))
+        let Version { admin_epoch, epoch, .. } = hello.version;
+        let with_quorum =
+            hello.without_quorum_since.filter(|_| knows_quorum).map_or(epoch, |it| it.min(epoch));
+        (admin_epoch, with_quorum, epoch, Some(hello.id) == status_from, newest(hello))
     })?;
     let has_other_history = |hello: &Hello| {
         winner.changes.is_some() && hello.changes.is_some() && hello.changes != winner.changes
@@ -240,7 +259,16 @@ pub fn decide(hellos: &BTreeMap<NodeId, Hello>) -> Option<Decision> {
     let copy_needed = accepted().any(|hello| {
         (hello.version, &hello.digest) != (winner.version, &winner.digest) || has_other_history(hello)
     });
-    Some(Decision { dc: dc.id, cib_from: winner.id, status_from, behind, copy_needed, members, refused })
+    Some(Decision {
+        dc: dc.id,
+        configuration_from: winner.id,
+        cib_from: winner.id,
+        status_from,
+        behind,
+        copy_needed,
+        members,
+        refused,
+    })
 }
 
 /// The members whose status has all that a partition with quorum has written: tickets, and what runs on nodes that are no members.
@@ -457,6 +485,20 @@ mod tests {
         assert!(decision.copy_needed);
         let decision = round(vec![hello(1, "b", (0, 6, 0), "x"), hello(2, "a", (0, 5, 1), "y")]);
         assert_eq!((decision.dc, decision.cib_from), (NodeId(2), NodeId(1)));
+    }
+
+    #[test]
+    fn rule_4_23_7_changes_with_quorum_beat_more_changes_without() {
+        let alone = Hello { without_quorum_since: Some(5), ..hello(1, "a", (0, 9, 0), "x") };
+        let winner = |alone: &Hello, other: Hello| round(vec![alone.clone(), other]).cib_from.0;
+        assert_eq!(winner(&alone, hello(2, "b", (0, 6, 0), "y")), 2);
+        assert_eq!(winner(&alone, hello(2, "b", (0, 5, 0), "y")), 1, "they have not diverged");
+        let also_alone = Hello { without_quorum_since: Some(5), ..hello(2, "b", (0, 6, 0), "y") };
+        assert_eq!(winner(&alone, also_alone), 1, "neither had quorum");
+        let older = Hello { levels: Levels { oldest: 1, newest: 3 }, ..hello(2, "b", (0, 6, 0), "y") };
+        assert_eq!(winner(&alone, older), 1, "level 3 knows only versions");
+        let forced = Hello { version: Version { admin_epoch: 1, ..alone.version }, ..alone };
+        assert_eq!(winner(&forced, hello(2, "b", (0, 6, 0), "y")), 1);
     }
 
     #[test]

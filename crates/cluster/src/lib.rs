@@ -11,6 +11,7 @@
 pub mod alerts;
 pub mod attributes;
 pub mod changes;
+pub mod checkpoint;
 pub mod config;
 pub mod event;
 pub mod executor;
@@ -20,6 +21,7 @@ pub mod history;
 mod incarnation;
 pub mod interface;
 pub mod join;
+mod limits;
 pub mod load;
 pub mod membership;
 pub mod message;
@@ -47,8 +49,10 @@ pub mod watch;
 
 pub use alerts::AlertRun;
 pub use changes::{Changes, ConfigurationChange};
+pub use checkpoint::Checkpoint;
 pub use config::{Config, Leftover, Peer, Restored, StartState};
 pub use event::{Asker, Event, EventId, EventKind, Severity};
+pub use executor::Job;
 pub use fencing::watchdog::Timing as WatchdogTiming;
 pub use fencing::{FenceRecord, FenceState, RegisteredDevice, RegistryChange};
 pub use incarnation::Incarnation;

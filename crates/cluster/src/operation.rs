@@ -50,6 +50,9 @@ pub struct AgentRun {
     pub interval: u64,
     /// At the timeout kill only the agent's process, not its group (`on-fail=block`, rule 4.2.5).
     pub spare_group: bool,
+    /// For all but monitors and probes: the driver records it, so that its successor can take the result (rule 4.38.8).
+    #[serde(skip)]
+    pub job: Option<std::sync::Arc<crate::Job>>,
 }
 
 /// How an execution ended, apart from the exit code (rule 4.2.4).
@@ -150,6 +153,9 @@ pub struct OperationResult {
     pub queued: u64,
     /// Milliseconds that the process ran.
     pub executed: u64,
+    /// Nobody saw the agent end. That is a failure, but raises no fail count (rule 4.38.9).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unknown: bool,
 }
 
 impl OperationResult {
@@ -170,6 +176,17 @@ impl OperationResult {
             stderr: String::new(),
             queued: 0,
             executed: 0,
+            is_unknown: false,
+        }
+    }
+
+    /// The result of an operation whose agent nobody saw end.
+    #[must_use]
+    pub fn unknown(id: OperationId) -> OperationResult {
+        let reason = "The result is unknown: the process that supervised the agent was killed";
+        OperationResult {
+            is_unknown: true,
+            ..OperationResult::plain(id, ExecutionStatus::Error, ExitCode::ERROR, reason)
         }
     }
 }

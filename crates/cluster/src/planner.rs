@@ -72,6 +72,16 @@ impl Unmanaged {
     }
 }
 
+/// Calls the scheduler. Every member has the same input, so a panic there would end all daemons in turn (rule 4.25.5).
+/// The error is the panic's message.
+pub fn contain_panic<T>(call: impl FnOnce() -> T) -> Result<T, String> {
+    std::panic::catch_unwind(std::panic::AssertUnwindSafe(call)).map_err(|panic| {
+        let text =
+            panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied());
+        text.and_then(|it| it.lines().next()).unwrap_or("no message").chars().take(200).collect()
+    })
+}
+
 /// Makes plans. Production and simulator use the scheduler; scenario tests may use a simple one.
 pub trait Planner: Send + fmt::Debug {
     /// The plan for this CIB. `now`: in the local zone.

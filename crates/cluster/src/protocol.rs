@@ -19,6 +19,7 @@
 //! | 1 | 0.1.0 (b948fccf) | |
 //! | 2 | 0.2.0 | `dc-version` is the DC's release; `node_state` has words, not times; work for a fenced member is dropped; a fenced node that returns is unfenced again |
 //! | 3 | 0.3.0 | the interlock: proofs in join rounds, and [`Body::Interlock`]; the history combines writes; [`Body::PastEvents`]; [`Body::Watching`] |
+//! | 4 | 0.4.0, still open | a configuration that was changed with quorum beats a diverged one; limits are checked on delivery; a join round drops unused private attributes |
 //!
 //! `tests/messages` in the simulator has recorded messages of each level, which must be read and written alike as long as
 //! the level is spoken.
@@ -46,7 +47,7 @@ pub struct Levels {
 
 impl Levels {
     /// Those of this release.
-    pub const OWN: Levels = Levels { oldest: 1, newest: 3 };
+    pub const OWN: Levels = Levels { oldest: 1, newest: 4 };
 }
 
 /// Why bytes are not a message.

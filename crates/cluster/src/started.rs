@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::executor::Job;
 use crate::operation::{ExecutionStatus, Op, OperationResult};
 
-/// Instance parameters by resource. Lost when the node restarts: then the current ones are used.
+/// Instance parameters by resource. Lost when the node stops: then the current ones are used.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Started {
     parameters: BTreeMap<String, BTreeMap<String, String>>,
@@ -45,23 +45,33 @@ impl Started {
         self.probed.remove(resource);
     }
 
+    pub fn of(&self, resource: &str) -> Option<&BTreeMap<String, String>> {
+        self.parameters.get(resource)
+    }
+
+    /// Takes what an earlier daemon knew.
+    pub fn restore(&mut self, resource: &str, parameters: BTreeMap<String, String>) {
+        self.parameters.insert(resource.to_owned(), parameters);
+    }
+
     /// The resources that were started, or found, here and not stopped since.
     pub fn resources(&self) -> Vec<String> {
         self.parameters.keys().cloned().collect()
     }
 
-    /// What the agent gets: for a stop what the resource was started with, and the order's meta attributes.
+    /// What the agent gets: for a stop [`Started::as_started`], otherwise the order's parameters.
     pub fn parameters(&self, order: &Job) -> BTreeMap<String, String> {
+        let started = (order.operation == Op::Stop).then(|| self.as_started(order)).flatten();
+        started.unwrap_or_else(|| order.parameters.clone())
+    }
+
+    /// What the resource was started with, and the order's meta attributes.
+    pub fn as_started(&self, order: &Job) -> Option<BTreeMap<String, String>> {
         let given = &order.parameters;
         let probed = || self.probed.get(&order.resource).filter(|_| given.keys().all(|name| is_meta(name)));
-        match self.parameters.get(&order.resource).or_else(probed) {
-            Some(started) if order.operation == Op::Stop => {
-                let meta = given.iter().filter(|(name, _)| is_meta(name));
-                let meta = meta.map(|(name, value)| (name.clone(), value.clone()));
-                started.clone().into_iter().chain(meta).collect()
-            }
-            _ => given.clone(),
-        }
+        let started = self.parameters.get(&order.resource).or_else(probed)?;
+        let meta = given.iter().filter(|(name, _)| is_meta(name));
+        Some(started.iter().chain(meta).map(|(name, value)| (name.clone(), value.clone())).collect())
     }
 }
 

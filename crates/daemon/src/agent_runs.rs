@@ -3,18 +3,21 @@
 pub(crate) mod metadata;
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
-use agents::process::Watched;
-use agents::{Agent, Agents, Control, Outcome, Status};
+use agents::{Agent, Agents, Control, Outcome, Status, process};
 use cluster::remote::{LinkId, LinkOrder};
 use cluster::{
-    AgentName, AgentRun, ExecutionStatus, ExitCode, FenceRun, Input, Leftover, OperationId, OperationResult,
+    AgentName, AgentRun, ExecutionStatus, ExitCode, FenceRun, Input, Leftover, Op, OperationId,
+    OperationResult,
 };
+use platform::process::boot_time;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::alerts::Admitted;
+use crate::operations::Operations;
 use crate::records::{Record, Records};
 use crate::remote::Links;
 use crate::watchers::Watchers;
@@ -47,19 +50,27 @@ pub(crate) struct AgentRuns {
     agents: Arc<Agents>,
     results: mpsc::Sender<Input>,
     records: Arc<Records>,
+    operations: Arc<Operations>,
     cancels: Arc<Mutex<BTreeMap<OperationId, oneshot::Sender<()>>>>,
     links: Links,
     watchers: Arc<Watchers>,
 }
 
 impl AgentRuns {
-    pub(crate) fn new(agents: Arc<Agents>, results: mpsc::Sender<Input>, records: Records) -> AgentRuns {
+    /// `directory`: for the records. `checkpoint`: none on a remote node.
+    pub(crate) fn new(
+        agents: Arc<Agents>,
+        results: mpsc::Sender<Input>,
+        directory: &Path,
+        checkpoint: Option<crate::checkpoint::Writer>,
+    ) -> AgentRuns {
         AgentRuns {
-            watchers: Arc::new(Watchers::new(&agents, records.directory.clone(), results.clone())),
+            watchers: Arc::new(Watchers::new(&agents, directory.to_owned(), results.clone())),
             agents,
             links: Links::new(results.clone()),
             results,
-            records: Arc::new(records),
+            records: Arc::new(Records::open(directory)),
+            operations: Arc::new(Operations::new(directory, checkpoint)),
             cancels: Arc::default(),
         }
     }
@@ -78,43 +89,62 @@ impl AgentRuns {
         }
     }
 
-    /// Watches agents that an earlier daemon started.
-    pub(crate) fn watch(&self, leftovers: Vec<(Leftover, Record)>) {
-        for (leftover, record) in leftovers {
-            let cancelled = self.cancellable(leftover.id);
-            let (results, records, cancels) =
-                (self.results.clone(), self.records.clone(), self.cancels.clone());
-            tokio::spawn(async move {
-                let status = outlive(&record, cancelled).await;
+    /// Takes over what an earlier daemon has begun: see [`cluster::Restored`].
+    pub(crate) fn inherit(&self) -> (Vec<cluster::Job>, Vec<Leftover>) {
+        let (jobs, without_job) = self.operations.inherit();
+        let mut leftovers = Vec::new();
+        for (leftover, record) in self.records.leftovers() {
+            let (cancelled, records) = (self.cancellable(leftover.id), self.records.clone());
+            self.report_end(leftover.id, async move {
+                outlive(&record, cancelled).await;
                 records.remove(record.pid);
-                lock(&cancels).remove(&leftover.id);
-                let result = OperationResult::plain(
-                    leftover.id,
-                    status,
-                    ExitCode::ERROR,
-                    "started by an earlier daemon",
-                );
-                // at the end of the daemon nobody wants it
-                let _ = results.send(Input::OperationDone(result)).await;
+            });
+            leftovers.push(leftover);
+        }
+        for (record, note) in without_job {
+            let (id, remaining) =
+                (OperationId(leftovers.len() as u64 + 1), note.deadline.saturating_sub(boot_time()));
+            leftovers.push(Leftover { id, resource: note.resource, action: note.action, remaining });
+            // its shim sees to the timeout
+            self.report_end(id, async move {
+                agents::shim::wait(&record, note.deadline, note.spare_group).await;
+                record.remove();
             });
         }
+        (jobs, leftovers)
+    }
+
+    fn report_end(&self, leftover: OperationId, end: impl Future<Output = ()> + Send + 'static) {
+        let (results, cancels) = (self.results.clone(), self.cancels.clone());
+        tokio::spawn(async move {
+            end.await;
+            lock(&cancels).remove(&leftover);
+            let result = OperationResult::plain(leftover, ExecutionStatus::Cancelled, ExitCode::ERROR, "");
+            // at the end of the daemon nobody wants it
+            let _ = results.send(Input::OperationDone(result)).await;
+        });
     }
 
     fn run(&self, operation: AgentRun, asked: Instant) {
         let cancelled = self.cancellable(operation.id);
         let (agents, results, records, cancels) =
             (self.agents.clone(), self.results.clone(), self.records.clone(), self.cancels.clone());
-        let watchers = self.watchers.clone();
+        let (watchers, operations) = (self.watchers.clone(), self.operations.clone());
         tokio::spawn(async move {
             let (id, queued, run) = (operation.id, asked.elapsed(), run_of(&operation));
             let outcome = match &run {
                 Ok(run) => {
-                    let control = Control {
-                        started: None,
-                        cancelled: Some(cancelled),
-                        process_list: watchers.prepare(&operation, run),
+                    let process_list = watchers.prepare(&operation, run);
+                    let outcome = if operation.interval == 0 && operation.action != Op::Monitor {
+                        operations.run(&agents, &operation, run, process_list).await
+                    } else {
+                        run_monitor(&agents, run, Record::of(&operation), &records, cancelled).await
                     };
-                    run_agent(&agents, run, Record::of(&operation), &records, control).await
+                    let outcome =
+                        metadata::mask_private(&agents, &run.agent, &run.resource, &run.parameters, outcome)
+                            .await;
+                    log_failure(&run.resource, &run.action, &outcome);
+                    outcome
                 }
                 Err(error) => broken_definition(error.to_string()),
             };
@@ -196,12 +226,13 @@ fn run_of(operation: &AgentRun) -> Result<agents::Run, agents::NameError> {
     })
 }
 
-async fn run_agent(
-    agents: &Arc<Agents>,
+/// Without a shim: the next daemon only kills it.
+async fn run_monitor(
+    agents: &Agents,
     run: &agents::Run,
     record: Record,
     records: &Arc<Records>,
-    control: Control,
+    cancelled: oneshot::Receiver<()>,
 ) -> Outcome {
     let (noted, noting) = (Arc::new(Mutex::new(None)), records.clone());
     let remember = noted.clone();
@@ -209,13 +240,9 @@ async fn run_agent(
         noting.add(record.of_process(pid));
         *lock(&remember) = Some(pid);
     });
-    let outcome = agents.run(run, Control { started: Some(started), ..control }).await;
-    let pid = lock(&noted).take();
-    if let Some(pid) = pid {
-        records.remove(pid);
-    }
-    let outcome = metadata::mask_private(agents, &run.agent, &run.resource, &run.parameters, outcome).await;
-    log_failure(&run.resource, &run.action, &outcome);
+    let control = Control { started: Some(started), cancelled: Some(cancelled), ..Control::default() };
+    let outcome = agents.run(run, control).await;
+    lock(&noted).iter().for_each(|pid| records.remove(*pid));
     outcome
 }
 
@@ -273,6 +300,7 @@ fn result(id: OperationId, outcome: Outcome, queued: Duration) -> OperationResul
             Status::Error => ExecutionStatus::Error,
             Status::NotInstalled => ExecutionStatus::NotInstalled,
             Status::NoSecrets => ExecutionStatus::NoSecrets,
+            Status::Unknown => return OperationResult::unknown(id),
         },
         exit_code: ExitCode(outcome.exit_code),
         exit_reason: cut(&outcome.exit_reason, 1000),
@@ -280,6 +308,7 @@ fn result(id: OperationId, outcome: Outcome, queued: Duration) -> OperationResul
         stderr: cut(&outcome.stderr, MAX_OUTPUT),
         queued: milliseconds(queued),
         executed: milliseconds(outcome.executed),
+        is_unknown: false,
     }
 }
 
@@ -293,18 +322,14 @@ fn cut(text: &str, limit: usize) -> String {
     text[..end].to_owned()
 }
 
-/// Waits for the end of a process that is not our child.
-async fn outlive(record: &Record, mut cancelled: oneshot::Receiver<()>) -> ExecutionStatus {
-    let Ok(process) = Watched::open(record.pid) else { return ExecutionStatus::Error };
-    if !record.lives() {
-        return ExecutionStatus::Error;
-    }
+/// Waits for the end of an agent without a shim that is not our child.
+async fn outlive(record: &Record, cancelled: oneshot::Receiver<()>) {
+    let Some(agent) = record.process() else { return };
     tokio::select! {
-        _ = process.ended() => ExecutionStatus::Error,
-        Ok(()) = &mut cancelled => {
-            agents::process::kill(record.pid, !record.spare_group);
-            let _ = process.ended().await;
-            ExecutionStatus::Cancelled
+        () = process::end_of(agent) => {}
+        Ok(()) = cancelled => {
+            process::kill(agent.pid, !record.spare_group);
+            let _ = tokio::time::timeout(process::KILL_GRACE, process::end_of(agent)).await;
         }
     }
 }
@@ -312,7 +337,6 @@ async fn outlive(record: &Record, mut cancelled: oneshot::Receiver<()>) -> Execu
 #[cfg(test)]
 mod tests {
     use super::*;
-    use cluster::Op;
 
     #[test]
     fn rule_4_10_10_an_agent_that_cannot_be_named_is_told_as_a_result() {
@@ -329,10 +353,11 @@ mod tests {
                 timeout: 1000,
                 interval: 0,
                 spare_group: false,
+                job: None,
             };
             let (results, mut received) = mpsc::channel(1);
             let input = runtime.block_on(async {
-                AgentRuns::new(Arc::default(), results, Records::open(directory.path()))
+                AgentRuns::new(Arc::default(), results, directory.path(), None)
                     .run(operation, Instant::now());
                 received.recv().await
             });

@@ -18,20 +18,26 @@ pub(crate) fn restrict_umask() {
     umask(inherited | Mode::WGRP | Mode::WOTH);
 }
 
-/// Creates all directories of a node. Existing ones are corrected, except below a `--state-dir`, which is the user's own.
-pub(crate) fn prepare(paths: &Paths) -> Result<(), DaemonError> {
+/// Creates either the runtime directories of a node or the others. Existing ones are corrected, except below a `--state-dir`,
+/// which is the user's own.
+pub(crate) fn prepare(paths: &Paths, is_runtime: bool) -> Result<(), DaemonError> {
     restrict_umask();
     // a problem that only affects other users does not keep the node out of the cluster
     let warn = |directory: &Path, result: io::Result<()>| {
         if let Err(error) = result {
-            eprintln!("systole daemon: cannot set up {}: {error}", directory.display());
+            crate::logging::stderr_line(&format!(
+                "systole daemon: cannot set up {}: {error}",
+                directory.display()
+            ));
         }
     };
-    for directory in paths.expected_by_agents() {
+    for directory in paths.expected_by_agents().into_iter().filter(|it| paths.is_runtime(it) == is_runtime) {
         let access = Access::ClusterUser;
         warn(directory, create(directory, access).and_then(|()| correct(directory, access)));
     }
-    for (directory, access) in paths.directories() {
+    for (directory, access) in
+        paths.directories().into_iter().filter(|(it, _)| paths.is_runtime(it) == is_runtime)
+    {
         create(directory, access).map_err(|source| DaemonError::File { path: directory.into(), source })?;
         if !paths.shared {
             warn(directory, correct(directory, access));

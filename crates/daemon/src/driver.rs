@@ -34,6 +34,8 @@ pub(crate) enum Command {
     Shutdown { escalate: bool },
     /// The supervisor's question whether this thread still works.
     Ping(oneshot::Sender<()>),
+    /// Its question what a restart would interrupt. If nothing, and it `ends`, the node makes room for its successor.
+    HandOver { ends: bool, reply: oneshot::Sender<Option<String>> },
     /// A JSON list of stored events, for nodes that have returned.
     ShareEvents(String),
 }
@@ -46,6 +48,7 @@ pub(crate) enum Save {
     Silences(cluster::silences::Silences),
     Changes(cluster::Changes),
     PlanInput(PlanInput),
+    Discarded { file: String, text: String },
 }
 
 /// The input of a plan (see [`Output::SavePlanInput`]).
@@ -77,6 +80,11 @@ pub(crate) struct Driver {
     pub orders: mpsc::UnboundedSender<Job>,
     pub alerts: Arc<Alerts>,
     pub saves: crate::saving::Saves,
+    pub checkpoint: crate::checkpoint::Writer,
+    /// Told of the first join.
+    pub joined: Option<oneshot::Sender<()>>,
+    /// A [`Command::HandOver`], until the inputs before it are taken.
+    pub handover: Option<(bool, oneshot::Sender<Option<String>>)>,
     /// Takes the events that other nodes share.
     pub past_events: crate::event_log::Inbox,
     pub start: Instant,
@@ -164,7 +172,19 @@ impl Driver {
             {
                 return ending;
             }
+            if let Some(ending) = self.hand_over() {
+                return ending;
+            }
         }
+    }
+
+    fn hand_over(&mut self) -> Option<Ending> {
+        let (ends, reply) = self.handover.take()?;
+        let obstacle = self.node.restart_waits_for();
+        let ends = ends && obstacle.is_none();
+        // a supervisor that has given up expects no exit
+        reply.send(obstacle).ok().filter(|()| ends)?;
+        Some(Ending::Left { code: crate::handover::EXIT_CODE, reason: "a new release takes over".to_owned() })
     }
 
     /// Tells the watchdog or sbd that this loop runs and that the node may live.
@@ -261,7 +281,11 @@ impl Driver {
                 let mut outbox = Vec::new();
                 self.node.share_events(events, &mut outbox);
                 // the node can go on if this message is lost
-                outbox.into_iter().for_each(|output| _ = self.perform(output));
+                outbox.into_iter().for_each(|output| _ = self.perform(output, false));
+                None
+            }
+            Command::HandOver { ends, reply } => {
+                self.handover = Some((ends, reply));
                 None
             }
             Command::Ping(reply) => {
@@ -303,10 +327,11 @@ impl Driver {
             recorder.after_step(now.monotonic, had_events);
         }
         self.trimmer.after_step(now.monotonic, had_events);
+        let has_reply = outbox.iter().any(|output| matches!(output, Output::Reply { .. }));
         let mut ending = None;
         for output in outbox.drain(..) {
             tracing::trace!(?output, "output");
-            let next = self.perform(output);
+            let next = self.perform(output, has_reply);
             // a node also leaves after it has asked for a reset, which must not cancel the reset
             if !matches!(ending, Some(Ending::Panic { .. })) {
                 ending = next.or(ending);
@@ -317,8 +342,8 @@ impl Driver {
         ending
     }
 
-    /// Passes an output on; the end of the node, if it is one.
-    fn perform(&mut self, output: Output) -> Option<Ending> {
+    /// Passes an output on; the end of the node, if it is one. `has_reply`: the step answers a client.
+    fn perform(&mut self, output: Output, has_reply: bool) -> Option<Ending> {
         match output {
             Output::Broadcast(message) => return self.broadcast(message),
             Output::Run(operation) => self.order(Task::Run(operation)),
@@ -329,6 +354,11 @@ impl Driver {
             Output::Remote { link, order } => self.order(Task::Remote { link, order }),
             Output::WriteCib { serial, text, digest } => self.save(Save::Cib { serial, text, digest }),
             Output::KeepQuorumRound(number) => self.save(Save::QuorumRound(number)),
+            Output::Checkpoint(update) => {
+                self.checkpoint.update(update, has_reply);
+                self.joined.take().map(|joined| joined.send(()));
+            }
+            Output::KeepDiscarded { file, text } => self.save(Save::Discarded { file, text }),
             Output::KeepSilences(silences) => self.save(Save::Silences(silences)),
             Output::HurryRing { hosts, without } => self.engine.hurry(hosts, without),
             Output::KeepChanges(changes) => self.save(Save::Changes(changes)),

@@ -9,7 +9,7 @@ use std::io::{self, ErrorKind, Read};
 use std::os::unix::fs::PermissionsExt;
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use tokio::io::AsyncWriteExt;
 use tokio::net::UnixListener;
@@ -21,7 +21,13 @@ use crate::driver::Command;
 const BEAT: Duration = Duration::from_secs(1);
 
 /// Time between an answer and the next question. Of several parts one is asked a second by the rule; we are one part.
-pub(crate) const PAUSE: Duration = Duration::from_secs(5);
+const PAUSE: Duration = Duration::from_secs(5);
+
+/// The same while the daemon is starting or ending.
+const SHORT_PAUSE: Duration = Duration::from_millis(100);
+
+/// A daemon whose node has ended has so long for its disks and its alert agents.
+const LONGEST_END: Duration = Duration::from_secs(120);
 
 /// So many questions in a row remain without an answer while the thread does nothing: it hangs.
 const MOST_IDLE: u32 = 5;
@@ -32,12 +38,11 @@ const MOST_SILENT: u32 = 120;
 /// The node's thread, as the kernel knows it.
 pub(crate) const THREAD: &str = "node";
 
-/// The daemon's part: where the supervisor asks, in the node's state directory.
-pub(crate) fn listen(state: &Path) -> io::Result<UnixListener> {
-    let path = socket(state);
-    let _ = fs::remove_file(&path);
-    let listener = UnixListener::bind(&path)?;
-    fs::set_permissions(&path, fs::Permissions::from_mode(0o600))?;
+/// The daemon's part: a socket on which only its supervisor may ask.
+pub(crate) fn listen(path: &Path) -> io::Result<UnixListener> {
+    let _ = fs::remove_file(path);
+    let listener = UnixListener::bind(path)?;
+    fs::set_permissions(path, fs::Permissions::from_mode(0o600))?;
     Ok(listener)
 }
 
@@ -62,8 +67,8 @@ async fn answer(mut stream: tokio::net::UnixStream, commands: mpsc::Sender<Comma
     }
 }
 
-fn socket(state: &Path) -> PathBuf {
-    state.join("pulse")
+pub(crate) fn socket(directory: &Path) -> PathBuf {
+    directory.join("pulse")
 }
 
 /// What the kernel says of a thread: its state, and the processor time that it has used, in ticks.
@@ -75,27 +80,63 @@ pub(crate) struct Pulse {
     socket: PathBuf,
     process: u32,
     patience: Patience,
+    last: Answer,
+    has_listened: bool,
+    /// Since when it has been ending.
+    closed_at: Option<Instant>,
 }
 
 impl Pulse {
     /// Of the daemon with this process id.
-    pub(crate) fn of(process: u32, state: &Path) -> Pulse {
-        Pulse { socket: socket(state), process, patience: Patience::default() }
+    pub(crate) fn of(process: u32, directory: &Path) -> Pulse {
+        let (socket, patience) = (socket(directory), Patience::default());
+        Pulse { socket, process, patience, last: Answer::Nobody, has_listened: false, closed_at: None }
     }
 
     /// Asks once. An error tells why the daemon has to be ended.
     pub(crate) fn feel(&mut self) -> Result<(), String> {
-        match silent(&self.socket) {
-            None => self.patience = Patience::default(),
-            Some(who) => self.patience.note_silence(thread(self.process, who))?,
+        self.last = ask(&self.socket);
+        self.has_listened |= self.is_listening();
+        match self.last {
+            Answer::Alive => (self.patience, self.closed_at) = (Patience::default(), None),
+            Answer::Silent(who) if self.closed_at.is_none() => {
+                self.patience.note_silence(thread(self.process, who))?
+            }
+            Answer::Closed => _ = self.closed_at.get_or_insert_with(Instant::now),
+            // it may wait for Corosync for any time
+            Answer::Silent(_) | Answer::Nobody => {}
+        }
+        if self.closed_at.is_some_and(|at| at.elapsed() > LONGEST_END) {
+            return Err(format!("the daemon has been ending for {} s", LONGEST_END.as_secs()));
         }
         Ok(())
     }
 
-    /// Whether the last question was answered.
-    pub(crate) fn is_felt(&self) -> bool {
-        self.patience.silent == 0
+    /// Whether the last question has reached a daemon whose node has not ended.
+    pub(crate) fn is_listening(&self) -> bool {
+        matches!(self.last, Answer::Alive | Answer::Silent(_))
     }
+
+    /// The time until the next question.
+    pub(crate) fn pause(&self) -> Duration {
+        match self.last {
+            Answer::Alive => PAUSE,
+            // somebody has removed the socket
+            Answer::Nobody if self.has_listened => BEAT,
+            // such a question takes its time itself
+            Answer::Silent(_) => Duration::ZERO,
+            Answer::Nobody | Answer::Closed => SHORT_PAUSE,
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Answer {
+    Alive,
+    Silent(Silent),
+    /// The node's thread has ended.
+    Closed,
+    Nobody,
 }
 
 /// Which thread owes an answer.
@@ -105,22 +146,24 @@ enum Silent {
     Node,
 }
 
-/// Who has not answered in time. Where nobody listens (yet, or any more) nobody hangs.
-fn silent(socket: &Path) -> Option<Silent> {
-    let mut stream = UnixStream::connect(socket).ok()?;
-    stream.set_read_timeout(Some(BEAT)).ok()?;
-    let mut byte = [0];
+fn ask(socket: &Path) -> Answer {
+    let stream = UnixStream::connect(socket).and_then(|it| it.set_read_timeout(Some(BEAT)).map(|()| it));
+    let Ok(mut stream) = stream else { return Answer::Nobody };
     for who in [Silent::Main, Silent::Node] {
-        match stream.read(&mut byte) {
+        match stream.read(&mut [0]) {
             Ok(1) => {}
-            Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) => {
-                return Some(who);
+            Err(error)
+                if matches!(
+                    error.kind(),
+                    ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted
+                ) =>
+            {
+                return Answer::Silent(who);
             }
-            // it closed the connection: it ends
-            _ => return None,
+            _ => return Answer::Closed,
         }
     }
-    None
+    Answer::Alive
 }
 
 /// Questions in a row that were not answered.
@@ -216,11 +259,11 @@ mod tests {
     #[test]
     fn nobody_who_listens_is_nobody_who_hangs() {
         let state = tempfile::tempdir().unwrap();
-        assert_eq!(silent(&socket(state.path())), None);
+        assert_eq!(ask(&socket(state.path())), Answer::Nobody);
         let listener = std::os::unix::net::UnixListener::bind(socket(state.path())).unwrap();
-        assert_eq!(silent(&socket(state.path())), Some(Silent::Main), "nobody takes the question");
+        assert_eq!(ask(&socket(state.path())), Answer::Silent(Silent::Main), "nobody takes the question");
         drop(listener);
-        assert_eq!(silent(&socket(state.path())), None);
+        assert_eq!(ask(&socket(state.path())), Answer::Nobody);
     }
 
     #[test]
@@ -232,17 +275,17 @@ mod tests {
         std::thread::spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
             runtime.block_on(async {
-                let listener = listen(&place).unwrap();
+                let listener = listen(&socket(&place)).unwrap();
                 ready.send(()).unwrap();
                 serve(listener, commands).await;
             });
         });
         is_ready.recv().unwrap();
         // on a busy machine even who answers may be late now and then
-        let is_told = |who| (0..60).any(|_| silent(&socket(state.path())) == who);
+        let is_told = |who| (0..60).any(|_| ask(&socket(state.path())) == who);
         // one that waits holds up no other
-        assert!(is_told(Some(Silent::Node)));
-        assert!(is_told(Some(Silent::Node)));
+        assert!(is_told(Answer::Silent(Silent::Node)));
+        assert!(is_told(Answer::Silent(Silent::Node)));
         let (end, ended) = std::sync::mpsc::channel();
         let node = std::thread::spawn(move || {
             while let Some(Command::Ping(reply)) = asked.blocking_recv() {
@@ -252,10 +295,15 @@ mod tests {
                 }
             }
         });
-        assert!(is_told(None));
+        assert!(is_told(Answer::Alive));
         end.send(()).unwrap();
-        assert!(is_told(None));
+        assert!(is_told(Answer::Closed), "its thread has ended");
         node.join().unwrap();
-        assert!(is_told(None), "its thread has ended");
+        let mut pulse = Pulse::of(std::process::id(), state.path());
+        while pulse.closed_at.is_none() {
+            assert_eq!(pulse.feel(), Ok(()));
+        }
+        pulse.closed_at = Instant::now().checked_sub(LONGEST_END + BEAT);
+        assert!(pulse.closed_at.is_none() || pulse.feel().is_err());
     }
 }

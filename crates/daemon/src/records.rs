@@ -1,5 +1,5 @@
-//! Agents that are running, written down for the next daemon: it waits for them or ends them before it probes
-//! (rules 4.38.5 and 4.41.1).
+//! Monitors and probes that are running, written down so that the next daemon can end them (rule 4.38.5). Releases before 0.4.0
+//! have their other operations here too; those are waited for.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -10,7 +10,7 @@ use std::sync::{Mutex, MutexGuard};
 use std::time::SystemTime;
 
 use cluster::{AgentRun, Leftover, OperationId};
-use platform::process::stat_fields;
+use platform::process::{Identity, boot_time};
 use serde::{Deserialize, Serialize};
 
 /// Bytes of a slot of the file.
@@ -27,7 +27,8 @@ pub(crate) struct Record {
     latest: u64,
     resource: String,
     action: String,
-    /// Milliseconds since 1970-01-01 UTC.
+    /// Of releases before 0.4.0, in milliseconds since 1970-01-01 UTC.
+    #[serde(default)]
     deadline: u64,
     pub spare_group: bool,
 }
@@ -41,7 +42,7 @@ impl Record {
             latest: 0,
             resource: operation.resource.clone(),
             action: operation.action.to_string(),
-            deadline: epoch().saturating_add(operation.timeout),
+            deadline: 0,
             spare_group: operation.spare_group,
         }
     }
@@ -51,8 +52,12 @@ impl Record {
         Record { pid, latest: uptime(), ..self }
     }
 
-    pub(crate) fn lives(&self) -> bool {
-        start_of(self.pid).is_some_and(|at| (self.start..=self.latest).contains(&at))
+    pub(crate) fn process(&self) -> Option<Identity> {
+        Identity::of(self.pid).filter(|it| (self.start..=self.latest).contains(&it.started))
+    }
+
+    fn lives(&self) -> bool {
+        self.process().is_some()
     }
 
     fn leftover(&self, id: u64) -> Leftover {
@@ -68,7 +73,6 @@ impl Record {
 /// The records: one file of slots of equal size, so that an agent's start and end cost one small write each
 /// and no change of a directory. A free slot begins with a space.
 pub(crate) struct Records {
-    pub directory: std::path::PathBuf,
     file: Option<File>,
     slots: Mutex<Slots>,
 }
@@ -99,7 +103,7 @@ impl Records {
         if let Err(error) = &file {
             tracing::warn!(%error, path = %path.display(), "cannot record running agents");
         }
-        Records { directory: directory.to_owned(), file: file.ok(), slots: Mutex::default() }
+        Records { file: file.ok(), slots: Mutex::default() }
     }
 
     fn slots(&self) -> MutexGuard<'_, Slots> {
@@ -179,19 +183,7 @@ fn epoch() -> u64 {
 /// Hundredths of a second since boot, the ticks in which the kernel tells when a process was started. Far
 /// cheaper than asking for the process.
 fn uptime() -> u64 {
-    let now = rustix::time::clock_gettime(rustix::time::ClockId::Boottime);
-    now.tv_sec as u64 * 100 + now.tv_nsec as u64 / 10_000_000
-}
-
-/// Start time of a process: field 22 of its `stat` line, counted after the name in parentheses. None for
-/// one that is dead, reaped or not.
-fn start_of(pid: u32) -> Option<u64> {
-    let text = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    let (_, fields) = stat_fields(&text)?;
-    if matches!(*fields.first()?, "Z" | "X") {
-        return None;
-    }
-    fields.get(19)?.parse().ok()
+    boot_time() / 10
 }
 
 #[cfg(test)]
@@ -221,21 +213,11 @@ mod tests {
     }
 
     #[test]
-    fn a_process_is_known_by_its_start() {
-        let child = child();
-        let pid = child.id();
-        let start = start_of(pid).unwrap();
-        assert_eq!(start_of(pid), Some(start));
-        end(child);
-        assert_eq!(start_of(pid), None);
-    }
-
-    #[test]
     fn a_process_was_started_between_two_looks_at_the_clock() {
         let before = uptime();
         let child = child();
         let record = Record { start: before, ..record(0, "R") }.of_process(child.id());
-        assert!(record.latest >= before && record.lives(), "{record:?} {:?}", start_of(child.id()));
+        assert!(record.latest >= before && record.lives(), "{record:?}");
         assert!(!Record { start: record.latest + 1, latest: u64::MAX, ..record.clone() }.lives());
         end(child);
         assert!(!record.lives());

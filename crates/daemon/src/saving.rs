@@ -31,7 +31,7 @@ pub(crate) struct Saves {
 impl Saves {
     pub fn send(&self, save: Save) {
         match save {
-            Save::Cib { .. } => self.cib.put(save),
+            Save::Cib { .. } | Save::Discarded { .. } => self.cib.put(save),
             Save::PlanInput(input) => {
                 let transition = input.transition;
                 if self.plans.try_send(input).is_err() {
@@ -71,11 +71,17 @@ pub(crate) fn start_storage(
 
     let (mailbox, directory) = (saves.state.clone(), paths.state.clone());
     let work = move || write_state(&mailbox, &directory);
-    let state = std::thread::Builder::new().name("state".to_owned()).spawn(work).map_err(fail)?;
+    let state = crate::disk_thread::spawn("state", work).map_err(fail)?;
 
     let (mailbox, progress, mut storage) = (saves.cib.clone(), saves.progress(), Storage::new(&paths.cib));
     let work = move || {
-        while let Ok(Save::Cib { serial, text, digest }) = mailbox.take(Duration::MAX) {
+        while let Ok(save) = mailbox.take(Duration::MAX) {
+            if let Save::Discarded { file, text } = &save
+                && let Err(error) = storage.keep_discarded(file, text)
+            {
+                tracing::error!("the discarded configuration was not stored as {file}: {error}");
+            }
+            let Save::Cib { serial, text, digest } = save else { continue };
             let write = || storage.write(&text, &digest).err().map(CibWriteError::from);
             let error = progress.during(serial, &text, write);
             // at the end of the daemon nobody waits for it
@@ -83,7 +89,7 @@ pub(crate) fn start_storage(
         }
         let _ = (state.join(), plans.join());
     };
-    Ok((saves, std::thread::Builder::new().name("storage".to_owned()).spawn(work).map_err(fail)?))
+    Ok((saves, crate::disk_thread::spawn("storage", work).map_err(fail)?))
 }
 
 /// Writes the files of the state directory until the mailbox is closed.
@@ -104,7 +110,7 @@ fn write_state(saves: &Mailbox, state: &Path) {
             }
             Save::Changes(changes) => history.unwritten = Some(changes),
             // these have their own threads
-            Save::Cib { .. } | Save::PlanInput(_) => {}
+            Save::Cib { .. } | Save::Discarded { .. } | Save::PlanInput(_) => {}
         }
     }
     if let Err(error) = history.files.fold() {
@@ -189,7 +195,7 @@ fn start_plan_inputs(
             }
         }
     };
-    Ok((plans_in, std::thread::Builder::new().name("plans".to_owned()).spawn(work)?))
+    Ok((plans_in, crate::disk_thread::spawn("plans", work)?))
 }
 
 /// Says that there is a plan and where its input goes, in the words that support tools look for (rule 4.39.3).

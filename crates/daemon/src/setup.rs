@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::io;
 use std::os::unix::fs::PermissionsExt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use ::api::Severity;
 use cluster::{Config, Node, Restored};
@@ -19,10 +19,10 @@ use crate::agent_runs::AgentRuns;
 use crate::alerts::Alerts;
 use crate::driver::{Command, Driver, Ending, Sources};
 use crate::journal::Journal;
-use crate::records::Records;
 use crate::storage::Storage;
 use crate::{
-    DaemonConfig, DaemonError, Paths, api, directories, end, load, pulse, shutdown, supervisor, surroundings,
+    DaemonConfig, DaemonError, Paths, api, checkpoint, end, handover, load, prepare, pulse, shutdown,
+    supervisor, surroundings,
 };
 
 /// Marks everything that belongs to a node in its environment.
@@ -31,8 +31,12 @@ pub(crate) const STATE_VARIABLE: &str = "SYSTOLE_STATE_DIR";
 /// Exit code of a daemon that must not be started again (rule 4.38.3).
 pub(crate) const STAY_DOWN: i32 = 100;
 
-/// Longest path of a Unix socket.
-const MAX_SOCKET_PATH: usize = 107;
+/// How long the end of the daemon waits for its disks.
+const LAST_WRITES: Duration = Duration::from_secs(10);
+const LAST_WRITES_BEFORE_RESTART: Duration = Duration::from_secs(1);
+
+/// How long tools wait for a restarted daemon to join. Until then it would tell them that nothing runs.
+const JOINING: Duration = Duration::from_secs(10);
 
 /// Stack size of the node's thread, which runs the scheduler, in bytes.
 const NODE_STACK: usize = 16 << 20;
@@ -49,11 +53,11 @@ fn run_node(config: DaemonConfig) -> Result<i32, DaemonError> {
     agents::process::keep_descriptors();
     agents::process::raise_file_limit();
     program::take_name();
-    prepare(&config.paths)?;
+    prepare::create(&config.paths)?;
     crate::logging::log_to(&config.log)?;
     if let Err(reason) = watchdog::sbd::await_start() {
         tracing::error!(reason, "this node stays down");
-        supervisor::note_end(&config.paths.state, STAY_DOWN);
+        supervisor::note_end(&config.paths, STAY_DOWN);
         return Ok(STAY_DOWN);
     }
     watchdog::start_delay::wait();
@@ -65,8 +69,9 @@ fn run_node(config: DaemonConfig) -> Result<i32, DaemonError> {
     let sbd = crate::sbd::Server::start(engine.local().clone());
     let reporter = sbd.as_ref().map(crate::sbd::Server::reporter);
     let code = runtime.block_on(serve(&config, start, engine.clone(), events, alerts.clone(), reporter))?;
-    supervisor::note_end(&config.paths.state, code);
-    engine.leave();
+    if code == handover::EXIT_CODE {
+        engine.leave();
+    }
     if code == 0 {
         // this node is no member any more: nobody is held up
         if let Some(sbd) = sbd {
@@ -76,24 +81,8 @@ fn run_node(config: DaemonConfig) -> Result<i32, DaemonError> {
     }
     // what still runs here belongs to resources and outlives this daemon; its successor finds the records
     std::mem::forget(runtime);
-    let _ = fs::remove_file(&config.paths.socket);
-    let _ = fs::remove_file(config.paths.pid_file());
+    prepare::remove(&config.paths);
     Ok(code)
-}
-
-/// Directories, own agents, tools' names, process id.
-pub(crate) fn prepare(paths: &Paths) -> Result<(), DaemonError> {
-    if paths.socket.as_os_str().len() > MAX_SOCKET_PATH {
-        return Err(DaemonError::SocketPath { path: paths.socket.clone() });
-    }
-    directories::prepare(paths)?;
-    let fail = |path: &Path| {
-        let path = path.to_path_buf();
-        move |source| DaemonError::File { path, source }
-    };
-    agents::own::unpack(&paths.agents).map_err(fail(&paths.agents))?;
-    surroundings::link_tools(&paths.tools).map_err(fail(&paths.tools))?;
-    fs::write(paths.pid_file(), format!("{}\n", std::process::id())).map_err(fail(&paths.pid_file()))
 }
 
 /// Starts all parts, waits for the node's end, and ends them.
@@ -108,8 +97,14 @@ async fn serve(
     let paths = &config.paths;
     let journal = Arc::new(Journal::new(&engine.local().name));
     let agents = Arc::new(surroundings::agents(paths, &config.log, surroundings::Role::Member));
-    let records = Records::open(&paths.running);
-    let leftovers = records.leftovers();
+    let (results_in, results) = mpsc::channel(1024);
+    let unusable = |source| DaemonError::File { path: paths.runtime.clone(), source };
+    let before = checkpoint::take(&paths.running);
+    let is_restart = before.checkpoint.is_some();
+    let checkpoint = checkpoint::Writer::start(paths.running.clone(), &before).map_err(unusable)?;
+    let executor =
+        AgentRuns::new(agents.clone(), results_in.clone(), &paths.running, Some(checkpoint.clone()));
+    let (jobs, leftovers) = executor.inherit();
     let mut found = Storage::new(&paths.cib).read();
     let changes = crate::changes::read(&paths.state).unwrap_or_else(|problem| {
         found.notices.push(problem);
@@ -128,17 +123,17 @@ async fn serve(
     let restored = Restored {
         cib: found.text,
         notices: found.notices,
-        leftovers: leftovers.iter().map(|(leftover, _)| leftover.clone()).collect(),
+        leftovers,
+        jobs,
+        checkpoint: before.checkpoint,
+        away: before.away,
         changes,
         silences: crate::silences::read(&paths.state),
         quorum_round: crate::storage::quorum_round(&paths.state),
     };
 
-    let (results_in, results) = mpsc::channel(1024);
     let (commands_in, commands) = mpsc::channel(256);
     let (orders_in, orders) = mpsc::unbounded_channel();
-    let executor = AgentRuns::new(agents.clone(), results_in.clone(), records);
-    executor.watch(leftovers);
     if !paths.shared {
         // nodes that share a machine would each take the load of all for its own
         tokio::spawn(load::report(results_in.clone()));
@@ -164,24 +159,33 @@ async fn serve(
         engine: Some(engine.clone()),
         stored: Some(saves_in.progress()),
     };
+    let handover = pulse::listen(&paths.runtime.join(handover::SOCKET)).map_err(unusable)?;
+    tokio::spawn(handover::serve(handover, commands_in.clone()));
     let listener = api::listen(&paths.socket)
         .map_err(|source| DaemonError::File { path: paths.socket.clone(), source })?;
-    tokio::spawn(api::serve(listener, context));
-    let pulse = pulse::listen(&paths.state)
-        .map_err(|source| DaemonError::File { path: paths.state.clone(), source })?;
+    let (joined, has_joined) = oneshot::channel();
+    tokio::spawn(async move {
+        let _ = tokio::time::timeout(if is_restart { JOINING } else { Duration::ZERO }, has_joined).await;
+        api::serve(listener, context).await;
+    });
+    let pulse = pulse::listen(&pulse::socket(&paths.runtime)).map_err(unusable)?;
     tokio::spawn(pulse::serve(pulse, commands_in.clone()));
     tokio::spawn(forward_signals(commands_in));
 
     let recorder = crate::recording::Recorder::new(paths.recordings());
     let (own_config, own_journal) = (config.clone(), journal.clone());
+    let (own_engine, own_checkpoint) = (engine.clone(), checkpoint.clone());
     // on the node's own thread, last of all: whatever fails before leaves no watchdog armed
     let begin = move || {
         let protection = watchdog::SelfFencing::of_host().begin();
-        let config = node_config(&own_config, &*engine, &protection);
+        let config = node_config(&own_config, &*own_engine, &protection);
         Driver {
             node: Node::new(config, restored, Box::new(cluster::SchedulerPlanner)),
             outbox: Vec::new(),
-            engine,
+            engine: own_engine,
+            checkpoint: own_checkpoint,
+            joined: Some(joined),
+            handover: None,
             wire: Default::default(),
             recorder,
             journal: own_journal,
@@ -200,10 +204,12 @@ async fn serve(
         }
     };
     let ending = drive(begin, Sources { events, results, commands }, paths).await?;
-    if matches!(ending, Ending::Left { .. }) {
+    let stored = async {
         event_log.flush().await;
-    }
-    Ok(finish(config, ending, storage, &journal).await)
+        // the driver is gone, so the storage threads end after their last writes
+        let _ = tokio::task::spawn_blocking(move || storage.join()).await;
+    };
+    Ok(finish(config, ending, &*engine, &checkpoint, &journal, stored).await)
 }
 
 /// The driver on a thread of its own: planning takes its time and must hold up neither agents nor clients.
@@ -228,29 +234,45 @@ async fn drive(
     Ok(ending.await.unwrap_or(bug))
 }
 
+/// The node has ended. The daemon leaves the group before it waits for a disk, so that it holds up no other node.
 async fn finish(
     config: &DaemonConfig,
     ending: Ending,
-    storage: std::thread::JoinHandle<()>,
+    engine: &dyn Engine,
+    checkpoint: &checkpoint::Writer,
     journal: &Journal,
+    stored: impl Future<Output = ()>,
 ) -> i32 {
-    match ending {
-        Ending::Left { code, reason } => {
-            let severity = if code == 0 { Severity::Notice } else { Severity::Error };
-            journal.daemon(severity, format!("the daemon stops with exit code {code}: {reason}"));
-            // the driver, and with it the storage thread's channel, is gone; let the last write end
-            let _ = tokio::task::spawn_blocking(move || storage.join()).await;
-            // and watchers read the last words
-            tokio::time::sleep(std::time::Duration::from_millis(20)).await;
-            code
-        }
+    let (code, reason) = match ending {
+        Ending::Left { code, reason } => (code, reason),
         Ending::Panic { reason } => {
             tracing::error!(reason, "this node is fencing itself");
+            checkpoint.discard();
             crate::logging::flush();
             end::panic(config.panic, &config.paths.state);
-            101
+            return 101;
         }
+    };
+    let severity = if [0, handover::EXIT_CODE].contains(&code) { Severity::Notice } else { Severity::Error };
+    journal.daemon(severity, format!("the daemon stops with exit code {code}: {reason}"));
+    let is_final = supervisor::FINAL.contains(&code);
+    if is_final {
+        checkpoint.discard();
     }
+    supervisor::note_end(&config.paths, code);
+    // watchers read the last words, and the other nodes get the last messages
+    tokio::time::sleep(Duration::from_millis(20)).await;
+    // the time for a restart counts from the leave
+    if code != handover::EXIT_CODE {
+        engine.leave();
+    }
+    if tokio::time::timeout(if is_final { LAST_WRITES } else { LAST_WRITES_BEFORE_RESTART }, stored)
+        .await
+        .is_err()
+    {
+        tracing::warn!("no longer waiting for the last writes to disk");
+    }
+    code
 }
 
 fn node_config(config: &DaemonConfig, engine: &dyn Engine, protection: &watchdog::Protection) -> Config {

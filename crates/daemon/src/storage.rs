@@ -15,6 +15,9 @@ use md5::{Digest, Md5};
 /// Earlier versions that are kept.
 const BACKUPS: u32 = 100;
 
+/// Discarded configurations that are kept.
+const DISCARDED: usize = 10;
+
 /// Size of the blocks in which plan inputs are compressed, in hundreds of kilobytes: the smallest are the quickest.
 const COMPRESSION: u32 = 1;
 
@@ -133,9 +136,13 @@ impl Storage {
             let number = name.strip_prefix("cib-").and_then(|rest| rest.strip_suffix(".raw"));
             number.and_then(|number| number.parse().ok()).is_some_and(|number: u32| number < BACKUPS)
         };
+        self.newest_first(is_backup)
+    }
+
+    fn newest_first(&self, is_wanted: impl Fn(&str) -> bool) -> Vec<PathBuf> {
         let entries = fs::read_dir(&self.directory).into_iter().flatten().flatten();
         let mut list: Vec<(SystemTime, PathBuf)> = entries
-            .filter(|entry| entry.file_name().to_str().is_some_and(is_backup))
+            .filter(|entry| entry.file_name().to_str().is_some_and(&is_wanted))
             .map(|entry| entry.path())
             .filter_map(|path| Some((fs::metadata(&path).ok()?.modified().ok()?, path)))
             .collect();
@@ -171,6 +178,14 @@ impl Storage {
         sync_directory(&self.directory).map_err(fail)?;
         self.written = self.marks();
         Ok(())
+    }
+
+    /// Stores a configuration that lost against another one (rule 4.23.12), and removes the oldest of those.
+    pub fn keep_discarded(&self, name: &str, text: &str) -> io::Result<()> {
+        self.prepare(text.as_bytes())?.persist(self.directory.join(name))?;
+        sync_directory(&self.directory)?;
+        let kept = self.newest_first(|name| name.starts_with("discarded-") && name.ends_with(".xml"));
+        kept.iter().skip(DISCARDED).try_for_each(fs::remove_file)
     }
 
     fn marks(&self) -> Option<[Mark; 2]> {
@@ -460,6 +475,16 @@ mod tests {
         fs::remove_file(directory.path().join("cib.xml.sig")).unwrap();
         let found = storage.read();
         assert_eq!(found, Found { text: Some(cib(1).0), notices: vec![], is_unsigned: true });
+    }
+
+    #[test]
+    fn the_last_discarded_configurations_are_kept() {
+        let (directory, storage) = stored(1);
+        let name = |number: u32| format!("discarded-0.{number}-1.xml");
+        (10..22).for_each(|number| storage.keep_discarded(&name(number), &cib(number).0).unwrap());
+        let kept = (10..22).filter_map(|number| fs::read_to_string(directory.path().join(name(number))).ok());
+        assert_eq!(Vec::from_iter(kept), Vec::from_iter((12..22).map(|number| cib(number).0)));
+        assert_eq!(storage.read().text, Some(cib(1).0));
     }
 
     #[test]

@@ -8,47 +8,53 @@
 //! After an upgrade, SIGUSR2 makes the supervisor execute the new program, which then replaces the daemon. The process id
 //! stays, so systemd sees neither a failure nor a restart.
 //!
+//! The supervisor writes only to `/run`, and logs through a queue, so that no disk holds it up:
+//!
 //! ```text
 //! supervisor.lock   held by the supervisor
 //! daemon.pid        process of the daemon
 //! daemon.exit       the daemon's last word, for a supervisor that is not its parent
+//! supervised        touched while the daemon runs; tools wait for its successor while this is fresh
 //! ```
+
+mod process;
+mod signals;
+mod upgrade;
 
 use std::fs::{self, File};
 use std::io;
-use std::os::fd::OwnedFd;
+use std::os::unix::fs::OpenOptionsExt;
 use std::os::unix::process::{CommandExt, ExitStatusExt};
-use std::path::{Path, PathBuf};
-use std::process::{Child, Command, ExitStatus, Stdio};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::process::{Child, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
-use platform::program;
-use rustix::event::{PollFd, PollFlags, Timespec, poll};
-use rustix::process::{Pid, PidfdFlags, Signal, WaitOptions, kill_process, pidfd_open, waitpid};
+use platform::{Paths, program};
+use rustix::fs::{FlockOperation, flock};
+use rustix::process::{Signal, WaitOptions};
 
-use crate::pulse::{self, Pulse};
-use crate::{DaemonError, PanicAction, end};
+use self::process::{Daemon, EXIT_FILE, Process};
+use self::signals::{OLD_DAEMON, Signals};
+use self::upgrade::{Progress, Upgrade};
+use crate::logging::{self, stderr_line};
+use crate::pulse::Pulse;
+use crate::{DaemonError, PanicAction, end, handover};
 
 /// A daemon that lived shorter than this is started again with a pause that grows to the longest.
 const LIVED: Duration = Duration::from_secs(10);
 const LONGEST_PAUSE: Duration = Duration::from_secs(2);
 
 /// Codes with which a daemon ends for good (rules 4.34.5 and 4.38.3): left as told, stay down, brought its host down.
-const FINAL: [i32; 3] = [0, 100, PANICKED];
+pub(crate) const FINAL: [i32; 3] = [0, 100, PANICKED];
 
 /// It brought its host down, or could not (rule 4.58.3).
 const PANICKED: i32 = 101;
 
-/// Tells the supervisor of the new program which daemon to replace.
-const OLD_DAEMON: &str = "SYSTOLE_OLD_DAEMON";
+const LOCK_FILE: &str = "supervisor.lock";
 
 /// What the supervisor needs to know.
 #[derive(Debug, Clone)]
 pub struct Supervision {
-    /// The node's state directory.
-    pub state: PathBuf,
+    pub paths: Paths,
     /// The daemon's arguments; the program is this one.
     pub arguments: Vec<String>,
     /// `PCMK_fail_fast`: a daemon that dies is not started again, and its host is brought down (rule 4.38.2).
@@ -56,12 +62,8 @@ pub struct Supervision {
 }
 
 impl Supervision {
-    fn file(&self, name: &str) -> PathBuf {
-        self.state.join(name)
-    }
-
     fn fail(&self, name: &str) -> impl FnOnce(io::Error) -> DaemonError + use<> {
-        let path = if name.is_empty() { self.state.clone() } else { self.file(name) };
+        let path = if name.is_empty() { self.paths.runtime.clone() } else { self.paths.runtime.join(name) };
         move |source| DaemonError::File { path, source }
     }
 
@@ -71,109 +73,134 @@ impl Supervision {
         // before an upgrade takes it away
         program::path().map_err(self.fail("program"))?;
         crate::directories::restrict_umask();
-        crate::directories::create(&self.state, platform::Access::OPEN).map_err(self.fail(""))?;
-        let _lock = self.lock()?;
-        let signals = Signals::block().map_err(self.fail("signals"))?;
-        if let Some(code) = self.end_old_daemon() {
-            return Ok(code);
-        }
+        crate::directories::create(&self.paths.runtime, platform::Access::OPEN).map_err(self.fail(""))?;
+        let _locks = self.lock()?;
+        let signals = Signals::start().map_err(self.fail("signals"))?;
+        // starts the log's thread while there are process ids
+        logging::flush();
+        let code = self.supervise(&signals);
+        let _ = fs::remove_file(client::supervision_mark(&self.paths.socket));
+        logging::flush();
+        Ok(code)
+    }
+
+    fn supervise(&self, signals: &Signals) -> i32 {
+        let old = std::env::var(OLD_DAEMON).ok().and_then(|pid| pid.parse().ok());
+        let mut found = Daemon::find(&self.paths, old);
+        found.iter().for_each(|daemon| upgrade::release(&self.paths, daemon));
+        let mut upgrade = old.map(|_| Upgrade::begin(&self.paths));
         let mut pause = Duration::ZERO;
         loop {
             let begun = Instant::now();
-            let ended = self.one_life(&signals)?;
-            if let Some(code) = last_word(ended, signals.asked()) {
-                return Ok(code);
-            }
-            if let Some(action) = self.fail_fast {
-                eprintln!("systole daemon: {}: PCMK_fail_fast: bringing this host down", describe(ended));
-                end::panic(action, &self.state);
-                return Ok(PANICKED);
-            }
+            let problem = match found.take().map_or_else(|| self.start(), Ok) {
+                Ok(daemon) => {
+                    let is_replaced = self.watch(&daemon, upgrade.take(), signals);
+                    let ended = daemon.status();
+                    let is_replaced = is_replaced || ended.code() == Some(handover::EXIT_CODE);
+                    // a stop that came too late for the old daemon goes to the new one
+                    if let Some(code) = last_word(ended, signals.asked() && !is_replaced) {
+                        return code;
+                    }
+                    if is_replaced {
+                        continue;
+                    }
+                    if let Some(action) = self.fail_fast {
+                        stderr_line(&format!(
+                            "systole daemon: {}: PCMK_fail_fast: bringing this host down",
+                            describe(ended)
+                        ));
+                        logging::flush();
+                        end::panic(action, &self.paths.state);
+                        return PANICKED;
+                    }
+                    describe(ended)
+                }
+                Err(error) => format!("the daemon cannot be started: {error}"),
+            };
             if begun.elapsed() >= LIVED {
                 pause = Duration::ZERO;
             }
-            eprintln!("systole daemon: {}: restarting it", describe(ended));
+            stderr_line(&format!("systole daemon: {problem}: restarting it"));
             std::thread::sleep(pause);
             if signals.asked() {
-                return Ok(0);
+                return 0;
             }
             pause = (pause * 2).clamp(Duration::from_millis(50), LONGEST_PAUSE);
         }
     }
 
-    /// Ends the daemon from before an upgrade, without stopping its resources. Gives its exit code if it had just ended for good.
-    fn end_old_daemon(&self) -> Option<i32> {
-        let pid = Pid::from_raw(std::env::var(OLD_DAEMON).ok()?.parse().ok()?)?;
-        if let Some(handle) = pidfd_open(pid, PidfdFlags::empty()).ok().filter(|_| is_supervised(pid)) {
-            eprintln!("systole daemon: handing over to release {}", env!("CARGO_PKG_VERSION"));
-            let _ = kill_process(pid, Signal::KILL);
-            await_end(&handle);
-        }
-        // it is not a child if it was taken over from an earlier supervisor
-        let _ = waitpid(Some(pid), WaitOptions::NOHANG);
-        self.noted_exit().filter(|code| FINAL.contains(code))
-    }
-
-    fn noted_exit(&self) -> Option<i32> {
-        fs::read_to_string(self.file("daemon.exit")).ok()?.trim().parse().ok()
-    }
-
-    fn lock(&self) -> Result<File, DaemonError> {
-        let path = self.file("supervisor.lock");
-        let options = || File::options().read(true).write(true).create(true).truncate(false).open(&path);
-        let file = options().map_err(self.fail("supervisor.lock"))?;
-        let lock = rustix::fs::FlockOperation::NonBlockingLockExclusive;
-        // the predecessor may be about to vanish
-        for _ in 0..50 {
-            if rustix::fs::flock(&file, lock).is_ok() {
-                // for messages only: a full disk keeps no node out
-                let _ = fs::write(&path, std::process::id().to_string());
-                return Ok(file);
+    /// Also takes the lock of releases before 0.4.0, if their file is there.
+    fn lock(&self) -> Result<Vec<File>, DaemonError> {
+        let (path, old_path) = (self.paths.runtime.join(LOCK_FILE), self.paths.state.join(LOCK_FILE));
+        let own = File::options().read(true).write(true).create(true).truncate(false).open(&path);
+        let mut files = vec![(own.map_err(self.fail(LOCK_FILE))?, &path)];
+        files.extend(File::open(&old_path).ok().filter(|_| old_path != path).map(|file| (file, &old_path)));
+        for (file, path) in &files {
+            // the predecessor may be about to vanish
+            let is_taken = (0..50).any(|_| {
+                flock(file, FlockOperation::NonBlockingLockExclusive)
+                    .map_err(|_| std::thread::sleep(Duration::from_millis(10)))
+                    .is_ok()
+            });
+            if !is_taken {
+                return Err(DaemonError::AlreadyRunning {
+                    pid: fs::read_to_string(path).unwrap_or_default(),
+                });
             }
-            std::thread::sleep(Duration::from_millis(10));
         }
-        let pid = fs::read_to_string(&path).unwrap_or_default();
-        Err(DaemonError::AlreadyRunning { pid })
+        // for messages only: a full disk keeps no node out
+        let _ = fs::write(&path, std::process::id().to_string());
+        Ok(files.into_iter().map(|(file, _)| file).collect())
     }
 
-    /// Takes over the daemon that runs, or starts one, and waits for its end.
-    fn one_life(&self, signals: &Signals) -> Result<ExitStatus, DaemonError> {
-        if let Some((pid, handle)) = self.living() {
-            signals.forward_until_end(pid, &handle, &self.state);
-            let code = self.noted_exit();
-            return Ok(code.map_or(ExitStatus::from_raw(9), |code| ExitStatus::from_raw(code << 8)));
-        }
-        let _ = fs::remove_file(self.file("daemon.exit"));
-        let mut child = self.start().map_err(self.fail("daemon"))?;
-        let pid = Pid::from_child(&child);
-        if let Ok(handle) = pidfd_open(pid, PidfdFlags::empty()) {
-            signals.forward_until_end(pid, &handle, &self.state);
-        }
-        child.wait().map_err(self.fail("daemon"))
+    fn start(&self) -> io::Result<Daemon> {
+        // predecessors that had to wait for a disk
+        while let Ok(Some(_)) = rustix::process::wait(WaitOptions::NOHANG) {}
+        let _ = fs::remove_file(self.paths.runtime.join(EXIT_FILE));
+        let mut arguments = self.arguments.clone();
+        arguments.push(format!("--supervisor={}", std::process::id()));
+        Ok(Daemon::started(spawn(&arguments)?.id(), &self.paths))
     }
 
-    fn start(&self) -> io::Result<Child> {
-        let mut command = program::again()?;
-        command.args(&self.arguments).arg(format!("--supervisor={}", std::process::id()));
-        // the signals that this process keeps to itself must reach the daemon
-        command.stdin(Stdio::null()).env_remove(OLD_DAEMON);
-        Signals::unblock_in(&mut command);
-        command.spawn()
-    }
-
-    /// A daemon of this node that an earlier supervisor left.
-    fn living(&self) -> Option<(Pid, OwnedFd)> {
-        let pid: i32 = fs::read_to_string(self.file("daemon.pid")).ok()?.trim().parse().ok()?;
-        let pid = Pid::from_raw(pid)?;
-        let handle = pidfd_open(pid, PidfdFlags::empty()).ok()?;
-        is_supervised(pid).then_some((pid, handle))
+    /// Until the daemon has ended, or has been killed because it hung (rule 4.38.4). Returns whether an upgrade has ended it.
+    fn watch(&self, daemon: &Daemon, mut upgrade: Option<Upgrade<'_>>, signals: &Signals) -> bool {
+        signals.forward_to(daemon.process.pid());
+        let mut pulse = Pulse::of(daemon.process.identity.pid, &daemon.directory);
+        let (mut pause, mut is_replaced) = (Duration::ZERO, false);
+        while !daemon.process.has_ended(pause) {
+            match upgrade.as_mut().filter(|_| !signals.asked()).map(|it| it.advance(daemon)) {
+                Some(Progress::Waiting) => {}
+                progress => (upgrade, is_replaced) = (None, is_replaced || progress == Some(Progress::Done)),
+            }
+            if let Err(reason) = pulse.feel() {
+                stderr_line(&format!("systole daemon: {reason}: killing it"));
+                daemon.process.signal(Signal::KILL);
+                while !daemon.process.has_ended(upgrade::PAUSE) {}
+            }
+            if pulse.is_listening() {
+                mark_supervised(&self.paths);
+            }
+            pause = if upgrade.is_some() { pulse.pause().min(upgrade::PAUSE) } else { pulse.pause() };
+        }
+        signals.forward_to(None);
+        is_replaced
     }
 }
 
-/// The id in a stale file may belong to anything by now.
-fn is_supervised(pid: Pid) -> bool {
-    let words = fs::read(format!("/proc/{}/cmdline", pid.as_raw_nonzero())).unwrap_or_default();
-    words.split(|byte| *byte == 0).any(|word| word.starts_with(b"--supervisor="))
+/// Without the mark, tools fail during a restart instead of waiting.
+fn mark_supervised(paths: &Paths) {
+    let file = File::options()
+        .write(true)
+        .create(true)
+        .truncate(false)
+        .mode(0o600)
+        .open(client::supervision_mark(&paths.socket));
+    let _ = file.and_then(|file| file.set_modified(std::time::SystemTime::now()));
+}
+
+/// Starts this program again. A terminal's Ctrl-C must reach the daemon once and not twice, so it gets a group of its own.
+fn spawn(arguments: &[String]) -> io::Result<Child> {
+    program::again()?.args(arguments).stdin(Stdio::null()).env_remove(OLD_DAEMON).process_group(0).spawn()
 }
 
 /// The supervisor's own exit code, unless the daemon is to be started again. `asked`: both were told to end.
@@ -195,102 +222,9 @@ fn describe(status: ExitStatus) -> String {
     }
 }
 
-/// Executes the installed program in this process. Returns only if that fails.
-fn upgrade(daemon: Pid) -> io::Error {
-    let mut words = std::env::args_os();
-    let name = PathBuf::from(words.next().unwrap_or_default());
-    // monitoring looks for the process name `pacemakerd`, which comes from the link
-    let file = if name.is_absolute() { name.clone() } else { program::path().unwrap_or_default() };
-    Command::new(file).arg0(name).args(words).env(OLD_DAEMON, daemon.as_raw_nonzero().to_string()).exec()
-}
-
-/// SIGTERM and SIGINT, taken by a thread and passed on to the daemon; and SIGUSR2.
-struct Signals {
-    asked: Arc<AtomicBool>,
-    target: Arc<std::sync::Mutex<Option<Pid>>>,
-}
-
-impl Signals {
-    fn block() -> io::Result<Signals> {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        let (asked, target) = (Arc::<AtomicBool>::default(), Arc::<std::sync::Mutex<Option<Pid>>>::default());
-        let (noted, to) = (asked.clone(), target.clone());
-        let (ready_in, ready) = std::sync::mpsc::channel();
-        std::thread::Builder::new().name("signals".to_owned()).spawn(move || {
-            runtime.block_on(async move {
-                use tokio::signal::unix::{SignalKind, signal};
-                let streams = [SignalKind::terminate(), SignalKind::interrupt(), SignalKind::user_defined2()].map(signal);
-                let _ = ready_in.send(());
-                let [Ok(mut term), Ok(mut int), Ok(mut usr2)] = streams else { return };
-                loop {
-                    let is_stop = tokio::select! { biased; _ = term.recv() => true, _ = int.recv() => true, _ = usr2.recv() => false };
-                    let was_stopping = noted.fetch_or(is_stop, Ordering::SeqCst);
-                    // while this is locked, no other daemon is started
-                    let daemon = to.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
-                    match *daemon {
-                        Some(pid) if is_stop => _ = kill_process(pid, Signal::TERM),
-                        Some(pid) if !was_stopping => {
-                            let error = upgrade(pid);
-                            eprintln!("systole daemon: cannot run the new program: {error}");
-                        }
-                        _ => {}
-                    }
-                }
-            });
-        })?;
-        let _ = ready.recv();
-        Ok(Signals { asked, target })
-    }
-
-    /// A terminal's Ctrl-C must reach the daemon once and not twice.
-    fn unblock_in(command: &mut Command) {
-        command.process_group(0);
-    }
-
-    fn asked(&self) -> bool {
-        self.asked.load(Ordering::SeqCst)
-    }
-
-    /// Until then a daemon that hangs is ended.
-    fn forward_until_end(&self, pid: Pid, handle: &OwnedFd, state: &Path) {
-        *self.target.lock().unwrap_or_else(std::sync::PoisonError::into_inner) = Some(pid);
-        if self.asked() {
-            // asked before there was anybody to ask
-            let _ = kill_process(pid, Signal::TERM);
-        }
-        end_if_it_hangs(pid, handle, state);
-        await_end(handle);
-        *self.target.lock().unwrap_or_else(std::sync::PoisonError::into_inner) = None;
-    }
-}
-
-fn await_end(handle: &OwnedFd) {
-    while !has_ended(handle, None) {}
-}
-
-/// Whether the process has ended, after waiting for it at most so long.
-fn has_ended(handle: &OwnedFd, wait: Option<Duration>) -> bool {
-    let wait = wait.and_then(|wait| Timespec::try_from(wait).ok());
-    let mut list = [PollFd::new(handle, PollFlags::IN)];
-    matches!(poll(&mut list, wait.as_ref()), Ok(count) if count > 0)
-}
-
-/// Returns when the daemon has ended, or has been ended because it hung (rule 4.38.4).
-fn end_if_it_hangs(pid: Pid, handle: &OwnedFd, state: &Path) {
-    let mut pulse = Pulse::of(pid.as_raw_nonzero().get().unsigned_abs(), state);
-    // a question that is not answered takes its time itself
-    while !has_ended(handle, Some(if pulse.is_felt() { pulse::PAUSE } else { Duration::ZERO })) {
-        if let Err(reason) = pulse.feel() {
-            eprintln!("systole daemon: {reason}: killing it");
-            let _ = kill_process(pid, Signal::KILL);
-            return;
-        }
-    }
-}
-
 /// The daemon's part: writes down how it ended, for a supervisor that is not its parent.
-pub(crate) fn note_end(state: &Path, code: i32) {
-    let _ = fs::write(state.join("daemon.exit"), code.to_string());
+pub(crate) fn note_end(paths: &Paths, code: i32) {
+    let _ = fs::write(paths.runtime.join(EXIT_FILE), code.to_string());
 }
 
 /// The daemon's part: starts another supervisor when the present one dies. Under systemd it is systemd that
@@ -300,17 +234,10 @@ pub fn watch_supervisor(supervisor: u32, arguments: Vec<String>) {
         return;
     }
     let work = move || {
-        let pid = i32::try_from(supervisor).ok().and_then(Pid::from_raw);
-        if let Some(handle) = pid.and_then(|pid| pidfd_open(pid, PidfdFlags::empty()).ok()) {
-            await_end(&handle);
-        }
+        let first = Process::of(supervisor);
+        while !first.has_ended(Duration::from_secs(3600)) {}
         loop {
-            let started = program::again().and_then(|mut command| {
-                command.args(&arguments).stdin(Stdio::null());
-                Signals::unblock_in(&mut command);
-                command.spawn()
-            });
-            match started {
+            match spawn(&arguments) {
                 Ok(mut child) => drop(child.wait()),
                 Err(error) => tracing::error!(%error, "cannot start a new supervisor"),
             }

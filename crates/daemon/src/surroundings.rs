@@ -51,14 +51,14 @@ const TOOLS: [&str; 25] = [
 /// The value of `HA_SBIN_DIR`. Agents call the cluster's tools through it, but also other programs, such as `sm-notify`. So unless
 /// this program is installed in `/usr/sbin`, it is a directory with links to both.
 fn sbin(tools: &Path) -> PathBuf {
-    let own = platform::program::path().ok().and_then(|path| FileMark::of(&path));
+    let own = platform::program::tools().ok().and_then(|path| FileMark::of(&path));
     let is_installed = own.is_some() && own == FileMark::of(&Path::new(SBIN).join("crm_attribute"));
     if is_installed { SBIN.into() } else { tools.join("sbin") }
 }
 
 /// Fills the directories that agents get in `PATH` and `HA_SBIN_DIR`.
 pub(crate) fn link_tools(tools: &Path) -> io::Result<()> {
-    let binary = platform::program::path()?;
+    let binary = platform::program::tools()?;
     let link_own = |directory: &Path| TOOLS.iter().try_for_each(|name| link(&binary, &directory.join(name)));
     link_own(tools)?;
     let sbin = sbin(tools);
@@ -153,7 +153,7 @@ pub(crate) fn agents(paths: &Paths, log: &Log, role: Role) -> Agents {
         .chain(logging(log, crate::host_setting))
         .map(|(name, value)| (name.to_owned(), value)),
     );
-    if let Ok(binary) = platform::program::path() {
+    if let Ok(binary) = platform::program::tools() {
         environment.insert("SYSTOLE_BINARY".into(), binary.display().to_string());
     }
     let tools = paths.tools.display();
@@ -218,9 +218,9 @@ mod tests {
     fn rule_4_13_1_without_a_package_ha_sbin_dir_has_the_tools_and_the_other_programs() {
         let state = tempfile::tempdir().unwrap();
         let paths = Paths::below(state.path());
-        crate::setup::prepare(&paths).unwrap();
+        crate::prepare::create(&paths).unwrap();
         let sbin = PathBuf::from(&agents(&paths, &Log::Stderr, Role::Member).environment["HA_SBIN_DIR"]);
-        assert_eq!(fs::read_link(sbin.join("crm_attribute")).unwrap(), platform::program::path().unwrap());
+        assert_eq!(fs::read_link(sbin.join("crm_attribute")).unwrap(), platform::program::tools().unwrap());
         assert_eq!(fs::read_link(sbin.join("nologin")).unwrap(), Path::new("/usr/sbin/nologin"));
     }
 }

@@ -28,6 +28,8 @@ mod fencing;
 mod kills;
 #[path = "nodes/agents.rs"]
 mod odd_agents;
+#[path = "nodes/restarts.rs"]
+mod restarts;
 #[path = "nodes/rubbish.rs"]
 mod rubbish;
 #[path = "nodes/sbd.rs"]
@@ -39,6 +41,9 @@ const PATIENT: Duration = Duration::from_secs(60);
 
 fn main() -> ExitCode {
     let words: Vec<String> = std::env::args().collect();
+    if words.get(1).is_some_and(|word| word == agents::shim::ARGUMENT) {
+        agents::shim::serve();
+    }
     if words.get(1).is_some_and(|word| word == "dies") {
         // a daemon, as its supervisor calls it
         die(Path::new(&words[2]));
@@ -168,7 +173,7 @@ fn supervise(state: &str, arguments: &[String]) {
     let dies = vec!["dies".to_owned(), state.to_owned()];
     let arguments = if arguments.is_empty() { dies } else { arguments.to_vec() };
     let fail_fast = std::env::var_os("PCMK_fail_fast").map(|_| PanicAction::Node);
-    let ended = daemon::Supervision { state: state.into(), arguments, fail_fast }.run();
+    let ended = daemon::Supervision { paths: Paths::below(Path::new(state)), arguments, fail_fast }.run();
     std::process::exit(ended.unwrap());
 }
 
@@ -259,6 +264,13 @@ fn scenarios() -> ExitCode {
         ("logs_that_hang_or_close_hold_up_nothing", disks::logs_that_hang_or_close_hold_up_nothing),
         ("a_change_that_is_not_stored_gets_a_warning", disks::a_change_that_is_not_stored_gets_a_warning),
         ("the_history_survives_a_kill_and_is_folded", disks::the_history_survives_a_kill_and_is_folded),
+        ("operations_outlive_a_crash_and_an_upgrade", restarts::operations_outlive_a_crash_and_an_upgrade),
+        ("a_failure_during_a_restart_counts", restarts::a_failure_during_a_restart_counts),
+        (
+            "an_operation_whose_shim_is_killed_is_not_trusted",
+            restarts::an_operation_whose_shim_is_killed_is_not_trusted,
+        ),
+        ("tools_get_their_answer_during_restarts", restarts::tools_get_their_answer_during_restarts),
         ("one_node_starts_and_stops", one_node_starts_and_stops),
         ("three_nodes_run_a_resource_and_survive", three_nodes_run_a_resource_and_survive),
         ("a_damaged_file_is_replaced", a_damaged_file_is_replaced),

@@ -5,15 +5,17 @@ use std::path::{Path, PathBuf};
 /// Where things are.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Paths {
-    /// Process id file; also the place for what has no other.
+    /// What lasts and has no other place.
     pub state: PathBuf,
+    /// What the supervisor and the daemon need from each other. It is in memory, so that no disk holds them up.
+    pub runtime: PathBuf,
     /// Configuration files (rule 4.23.6).
     pub cib: PathBuf,
     /// Saved inputs of plans (rule 4.39.1).
     pub plans: PathBuf,
     /// Systole's own agents.
     pub agents: PathBuf,
-    /// Records of agents that are running, for a successor of this daemon.
+    /// Records of agents that are running and the checkpoint, for a successor of this daemon.
     pub running: PathBuf,
     /// Scratch files of agents, `HA_RSCTMP`.
     pub scratch: PathBuf,
@@ -34,6 +36,7 @@ impl Paths {
         let state = Path::new("/var/lib/systole");
         Paths {
             state: state.into(),
+            runtime: "/run/systole".into(),
             cib: "/var/lib/pacemaker/cib".into(),
             plans: "/var/lib/pacemaker/pengine".into(),
             agents: state.join("agents"),
@@ -52,6 +55,7 @@ impl Paths {
         let directory = &std::path::absolute(directory).unwrap_or_else(|_| directory.to_path_buf());
         Paths {
             state: directory.into(),
+            runtime: directory.into(),
             cib: directory.join("cib"),
             plans: directory.join("pengine"),
             agents: directory.join("agents"),
@@ -66,7 +70,18 @@ impl Paths {
 
     /// Process id of the daemon.
     pub fn pid_file(&self) -> PathBuf {
+        self.runtime.join("daemon.pid")
+    }
+
+    /// A copy of it where releases before 0.4.0 have it. It is missing or old if that disk does not work.
+    pub fn stored_pid_file(&self) -> PathBuf {
         self.state.join("daemon.pid")
+    }
+
+    /// Whether a daemon needs this directory even if the disks do not work.
+    pub fn is_runtime(&self, directory: &Path) -> bool {
+        [&self.runtime, &self.running, &self.scratch].iter().any(|it| *it == directory)
+            || directory == Path::new("/run/crm")
     }
 
     /// Recordings of the node's inputs.

@@ -25,6 +25,16 @@ pub fn path() -> io::Result<PathBuf> {
     Ok(PATH.get().cloned().unwrap_or_default())
 }
 
+/// The RPMs' copies of the program for the daemons. SELinux does not let DLM, DRBD or booth execute them.
+const DAEMON_FILES: [&str; 2] = ["/usr/libexec/systole/systole", "/usr/sbin/pacemaker-remoted"];
+
+/// The file that agents are given as the tools.
+pub fn tools() -> io::Result<PathBuf> {
+    let (own, installed) = (path()?, Path::new("/usr/bin/systole"));
+    let is_daemon_file = DAEMON_FILES.iter().any(|file| own == Path::new(file));
+    Ok(if is_daemon_file && installed.exists() { installed.to_owned() } else { own })
+}
+
 /// Where a file is or was, of which the kernel may say that it is deleted.
 fn place_of(path: PathBuf) -> PathBuf {
     let place = path.to_str().and_then(|text| text.strip_suffix(REPLACED));

@@ -112,7 +112,7 @@ check_access() {
     done >/tmp/accessible
     # these are public, and prove that the search works
     grep -q ^/var/lib/systole/agents/ /tmp/accessible
-    not grep -vE '^/var/lib/systole/(agents/|daemon\.(pid|exit)$|supervisor\.lock$|quorum-round$)|^/var/lib/pacemaker/[a-z]+/[a-z-]+\.last$' /tmp/accessible
+    not grep -vE '^/var/lib/systole/(agents/|daemon\.(pid|exit)$|supervisor\.lock$|quorum-round$)|^/run/systole/(daemon\.(pid|exit)|supervisor\.lock|upgrade)$|^/var/lib/pacemaker/[a-z]+/[a-z-]+\.last$' /tmp/accessible
     silent find "${files[@]}" -ignore_readdir_race ! -type l ! -type s -perm /022
 }
 

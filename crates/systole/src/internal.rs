@@ -17,8 +17,6 @@ pub enum Command {
     WebCheck { url: String },
     /// Hold a loopback address until killed
     HoldAddress { address: IpAddr },
-    /// Run an agent, and list the processes that it leaves running
-    Track { list: PathBuf, agent: PathBuf, arguments: Vec<String> },
     /// Overwrite a file with the given number of bytes from standard input
     Overwrite { file: PathBuf, length: u64 },
     /// Read a user's name, a NUL byte and a password; print the user's groups if the password is correct
@@ -37,7 +35,6 @@ pub fn run(command: Command) -> ExitCode {
         Command::Overwrite { file, length } => {
             commands::overwrite::take_and_write(&file, length, std::io::stdin().lock())
         }
-        Command::Track { list, agent, arguments } => agents::watch::tracker::run(&list, &agent, &arguments),
         Command::Reference { directory } => crate::reference::write(&directory),
         Command::CheckPassword => check_password(),
         Command::ManPages { directory, names } => crate::man_pages::write(&directory, &names),

@@ -193,6 +193,9 @@ enum BusCommand {
 }
 
 fn main() -> ExitCode {
+    if std::env::args_os().nth(1).is_some_and(|word| word == agents::shim::ARGUMENT) {
+        agents::shim::serve();
+    }
     end_with_the_output();
     let words: Vec<String> = std::env::args_os().map(|word| word.to_string_lossy().into_owned()).collect();
     if let Some(character) = words.iter().flat_map(|word| word.chars()).find(|one| !xml::is_xml_char(*one)) {

@@ -30,6 +30,11 @@ pub struct Arguments {
 
 /// Runs until the node ends; by default under a supervisor that starts it again.
 pub fn run(arguments: Arguments) -> ExitCode {
+    if let Err(missing) = messaging::check_host(arguments.bus.is_none()) {
+        eprintln!("systole daemon: {missing}");
+        // neither the supervisor nor systemd starts it again (rule 4.38.3)
+        return ExitCode::from(100);
+    }
     let paths = arguments.state_dir.as_deref().map_or_else(platform::Paths::system, platform::Paths::below);
     let given =
         std::env::args().skip(1).filter(|word| !word.starts_with("--supervisor=") && word != "daemon");
@@ -40,9 +45,7 @@ pub fn run(arguments: Arguments) -> ExitCode {
         None if arguments.bus.is_none() && !arguments.unsupervised => {
             let is_set = |name| cib::value::is_true(daemon::host_setting(name).as_deref());
             let fail_fast = is_set("fail_fast").then_some(daemon::PanicAction::Host);
-            return daemon_ended(
-                daemon::Supervision { state: paths.state, arguments: given, fail_fast }.run(),
-            );
+            return daemon_ended(daemon::Supervision { paths, arguments: given, fail_fast }.run());
         }
         None => {}
     }

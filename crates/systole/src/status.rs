@@ -70,7 +70,9 @@ fn show(sections: &Sections, as_json: bool) -> Result<Health, Problem> {
     let (cib, _) = cib::Cib::from_document(&configuration.document);
     let fencing = Overview::of(&configuration, &cib);
     let facts = commands::health::facts(&configuration, &cib, live.as_ref());
-    let (mut health, mut status) = assess_with_status(&cib, clock::now().into(), &facts);
+    let assessed =
+        ::cluster::planner::contain_panic(|| assess_with_status(&cib, clock::now().into(), &facts));
+    let (mut health, mut status) = assessed.map_err(|panic| scheduler_crash(&panic, live.as_ref()))?;
     let moves = moves_in_force(&configuration);
     // the history is long, and seldom needed
     let wants_authors = health.wants_authors() || !moves.is_empty();
@@ -113,6 +115,14 @@ fn show(sections: &Sections, as_json: bool) -> Result<Health, Problem> {
     };
     println!("{text}\n{}", paragraphs.join("\n\n"));
     Ok(health)
+}
+
+/// What the nodes report still helps if the scheduler cannot read this CIB.
+fn scheduler_crash(panic: &str, live: Option<&api::Status>) -> Problem {
+    let reports = live.iter().flat_map(|status| &status.problems).map(warning);
+    let lines =
+        [format!("the scheduler has crashed on this configuration: {panic}")].into_iter().chain(reports);
+    Problem::new(exit::ERROR, Vec::from_iter(lines).join("\n"))
 }
 
 fn colour_of(level: Level) -> colour::Colour {

@@ -4,15 +4,22 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use platform::process::{Identity, boot_time};
 use tokio::task::JoinSet;
 
 use super::process_table::{Details, Process, Scanner, read_list, update_list};
 use super::{Event, SETTLING_TIME};
 use crate::Run;
-use crate::process::Watched;
+use crate::process::end_of;
 
-/// The longest wait for a possible successor to take over, for example to write its pid file.
-const HANDOVER_TIME: Duration = Duration::from_secs(1);
+/// The longest wait for a successor to take over, for example to write its pid file.
+const HANDOVER_TIME: Duration = Duration::from_secs(10);
+
+/// The longest wait for the other processes of the service to exit.
+const EXIT_TIME: Duration = Duration::from_secs(1);
+
+/// A successor was started at most so many hundredths of a second before the exit. Older processes are probably workers.
+const SUCCESSOR_AGE: u64 = 300;
 
 pub(super) struct MainProcesses {
     list: PathBuf,
@@ -40,19 +47,25 @@ impl MainProcesses {
             tokio::task::spawn_blocking(move || listed.into_iter().map(read).collect()).await.ok()?;
         announce(watched.iter().map(|it| it.process.to_string()).collect::<Vec<_>>().join(", "));
         let mut exits: JoinSet<_> = watched.iter().map(|it| exit_of(it.process.clone())).collect();
-        let exited = exits.join_next().await?.ok()??;
+        let exited = exits.join_next().await?.ok()?;
         let event = Event { cause: format!("{exited} exited"), at: Instant::now() };
         self.former = watched;
-        let _ = tokio::time::timeout(HANDOVER_TIME, self.settle(&exited, scanner)).await;
+        // workers that are as old as the service do not count
+        let young = (boot_time() / 10).saturating_sub(SUCCESSOR_AGE).max(exited.started + 50);
+        if tokio::time::timeout(EXIT_TIME, self.settle(&exited, 0, scanner)).await.is_err() {
+            let _ =
+                tokio::time::timeout(HANDOVER_TIME - EXIT_TIME, self.settle(&exited, young, scanner)).await;
+        }
         Some(event)
     }
 
-    /// Ends when nothing is left that a monitor could misjudge: neither a zombie nor a successor.
-    async fn settle(&self, exited: &Process, scanner: &Scanner) {
+    /// Ends when nothing is left that a monitor could misjudge: neither a zombie nor a successor that was started `since`.
+    async fn settle(&self, exited: &Process, since: u64, scanner: &Scanner) {
         loop {
             tokio::time::sleep(SETTLING_TIME).await;
-            let successors = self.search(scanner).await;
-            if successors.is_empty() && exited.current().is_none() {
+            let mut successors = self.search(scanner).await;
+            successors.retain(|it| it.started >= since);
+            if successors.is_empty() && (since > 0 || exited.current().is_none()) {
                 return;
             }
             for successor in successors {
@@ -67,7 +80,7 @@ impl MainProcesses {
         let all = scanner.scan().await;
         let related: Vec<&Process> =
             all.iter().filter(|it| self.is_related(it)).map(|it| &it.process).collect();
-        // this daemon's children are agents
+        // this daemon's children are agents and shims
         let parents: BTreeSet<u32> = related.iter().map(|it| it.pid).chain([std::process::id()]).collect();
         let is_new = |it: &&Process| self.former.iter().all(|former| former.process.pid != it.pid);
         related.into_iter().filter(|it| !parents.contains(&it.parent)).filter(is_new).cloned().collect()
@@ -83,11 +96,7 @@ impl MainProcesses {
     }
 }
 
-/// `None` if the process cannot be watched.
-async fn exit_of(process: Process) -> Option<Process> {
-    let handle = Watched::open(process.pid);
-    if process.is_alive() {
-        handle.ok()?.ended().await.ok()?;
-    }
-    Some(process)
+async fn exit_of(process: Process) -> Process {
+    end_of(Identity { pid: process.pid, started: process.started }).await;
+    process
 }

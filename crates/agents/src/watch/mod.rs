@@ -3,7 +3,7 @@
 mod kernel;
 mod main_processes;
 mod process_table;
-pub mod tracker;
+pub(crate) mod tracker;
 
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::NodeName;
-use crate::history::{Entry, digests};
+use crate::history::{Entry, InFlight, digests};
 use crate::operation::{AgentName, ExecutionStatus, ExitCode, Op, OperationKey};
+use crate::{NodeId, NodeName};
 
 /// Longest delay of a recurring operation's first run that its result is waited for, in milliseconds (rule 4.10.8).
 const LONGEST_AWAITED_DELAY: u64 = 5 * 60 * 1000;
@@ -78,6 +78,26 @@ impl Job {
             digests: digests(&self.parameters, self.interval, None),
             migration: self.migration(),
         }
+    }
+
+    /// As it is pending. `at`: epoch seconds.
+    pub(crate) fn in_flight(&self, executor: NodeId, at: i64) -> InFlight {
+        let entry = self.pending_entry(at);
+        InFlight {
+            executor,
+            agent: self.agent.clone(),
+            digest: entry.digests.all.clone(),
+            entry,
+            recorded: self.records_pending(),
+            anonymous: self.anonymous,
+            timeout: self.timeout,
+            start_delay: self.start_delay,
+        }
+    }
+
+    /// About so many bytes of a message.
+    pub(crate) fn size(&self) -> usize {
+        self.parameters.iter().map(|(name, value)| name.len() + crate::limits::encoded_size(value)).sum()
     }
 
     pub(super) fn migration(&self) -> Option<(NodeName, NodeName)> {

@@ -6,6 +6,7 @@
 mod alarms;
 mod deadlines;
 mod job;
+mod restored;
 mod slot;
 use serde::{Deserialize, Serialize};
 
@@ -51,14 +52,15 @@ pub struct Executor {
     fetching: BTreeMap<OperationId, AgentName>,
     /// Results that wait for their agent's metadata.
     held: Vec<(Arc<Job>, OperationResult, i64)>,
-    /// Fence devices that were started here: their probes find them. Whatever carries out fencing dies with this
-    /// memory, so that what comes after it finds them not running and has them started again (rule 4.8.8).
+    /// Fence devices that were started here: their probes find them (rule 4.8.8).
     devices: BTreeMap<String, bool>,
     /// How often each fence device is being used now, by whomever.
     device_use: BTreeMap<String, usize>,
     /// Those of which a use has ended, until what waits for them has been looked at.
     free_devices: BTreeSet<String>,
     started: Started,
+    /// The resources that were active under an earlier daemon, and have had only monitors since.
+    restored: BTreeSet<String>,
     /// When each resource has something to do by the clock.
     deadlines: Deadlines,
     #[serde(default)]
@@ -96,6 +98,7 @@ impl Executor {
             device_use: BTreeMap::new(),
             free_devices: BTreeSet::new(),
             started: Started::default(),
+            restored: BTreeSet::new(),
             deadlines: Deadlines::default(),
             alarms: Alarms::default(),
         };
@@ -165,7 +168,8 @@ impl Executor {
     /// resources beside each other (rule 4.10.1). A change of the resource's state ends its recurring operations
     /// first (rule 4.10.5); a recurring operation that is known goes on under the new order (rule 4.10.4). Returns
     /// what needed no agent.
-    pub fn order(&mut self, order: Job, now: Now, out: &mut Outbox) -> Vec<Finished> {
+    pub fn order(&mut self, mut order: Job, now: Now, out: &mut Outbox) -> Vec<Finished> {
+        self.check_restored(&mut order);
         let order = Arc::new(order);
         let resource = order.resource.clone();
         let mut finished = Vec::new();
@@ -215,6 +219,7 @@ impl Executor {
     /// Returns the results of what never ran.
     pub fn forget(&mut self, resource: &str, out: &mut Outbox) -> Vec<Finished> {
         self.started.forget_probe(resource);
+        self.restored.remove(resource);
         self.end(resource, |_| true, out)
     }
 
@@ -233,7 +238,7 @@ impl Executor {
         for slot in self.resources.values_mut() {
             slot.end_recurring(|_| true, out);
         }
-        self.started.resources()
+        self.active()
     }
 
     /// Ends recurring operations with such keys, wherever they are: idle, running, waiting for their turn, or for
@@ -465,7 +470,7 @@ impl Executor {
     /// Whether there never was an operation of any resource, nor one left behind by an earlier run.
     #[must_use]
     pub fn is_untouched(&self) -> bool {
-        self.resources.is_empty() && self.started.resources().is_empty()
+        self.resources.is_empty() && self.active().is_empty()
     }
 
     /// How many recurring operations are scheduled.
@@ -570,7 +575,7 @@ impl Executor {
         out.push(self.run(id, &order));
     }
 
-    fn run(&self, id: OperationId, order: &Job) -> Output {
+    fn run(&self, id: OperationId, order: &Arc<Job>) -> Output {
         if order.is_fencing() {
             return device_monitor(id, order, device_timeout(order));
         }
@@ -588,6 +593,7 @@ impl Executor {
             timeout: order.timeout,
             interval: order.interval,
             spare_group: order.meta("on_fail") == Some("block"),
+            job: (order.interval == 0 && order.operation != Op::Monitor).then(|| order.clone()),
         })
     }
 
@@ -603,11 +609,15 @@ impl Executor {
     /// The end of an ordered run: remembers recurring ones, waits for metadata if they are on their way.
     fn conclude(
         &mut self,
-        order: Arc<Job>,
+        mut order: Arc<Job>,
         result: OperationResult,
         started: i64,
         now: Now,
     ) -> Vec<Finished> {
+        if result.is_unknown && order.operation != Op::Stop {
+            // only for the DC, which then raises no fail count, whatever its release; the scheduler reads the configuration
+            Arc::make_mut(&mut order).parameters.insert("CRM_meta_on_fail".to_owned(), "ignore".to_owned());
+        }
         self.started.learn(&order, &result);
         if order.is_fencing() && order.operation == Op::Start {
             self.devices.insert(order.resource.clone(), succeeded(&result));

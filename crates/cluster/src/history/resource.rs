@@ -20,6 +20,9 @@ pub struct ResourceHistory {
     /// What `fast-detection` watches.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub watched: Option<String>,
+    /// It comes from the checkpoint of an earlier daemon, and no operation has confirmed it. The CIB does not show this.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_restored: bool,
 }
 
 impl ResourceHistory {
@@ -32,6 +35,7 @@ impl ResourceHistory {
             shutdown_lock: None,
             entries: BTreeMap::new(),
             watched: None,
+            is_restored: false,
         }
     }
 
@@ -43,6 +47,7 @@ impl ResourceHistory {
 
     /// Takes a result in. A one-time operation other than a monitor drops the recurring results (rule 4.29.8).
     pub fn record(&mut self, resource: &str, entry: &Entry) {
+        self.is_restored &= !entry.changes_state();
         if entry.interval == 0 && entry.operation != Op::Monitor {
             self.forget_recurring();
         }
@@ -110,6 +115,37 @@ impl ResourceHistory {
         let failure = self.entries.get(&slot(resource, "last_failure"));
         let has_failed = failure.zip(self.last(resource)).is_some_and(|(one, last)| one.turn() > last.turn());
         self.is_active(resource) && !has_failed
+    }
+
+    /// Makes it what a new daemon can say of its predecessor's resource, whose recurring operations have ended.
+    pub(crate) fn restore(&mut self, resource: &str) {
+        let failure = slot(resource, "last_failure");
+        // without the success that has followed it, a failed monitor would count again
+        let is_over = self.entries.get(&failure).is_some_and(|failed| {
+            self.entries
+                .get(failed.key.as_str())
+                .is_some_and(|next| failed.interval > 0 && next.turn() > failed.turn())
+        });
+        if is_over && !self.works(resource) {
+            self.entries.remove(&failure);
+        }
+        self.forget_recurring();
+        self.is_restored = true;
+    }
+
+    /// Whether a probe has found what this says already.
+    pub(crate) fn is_confirmed_by(&self, resource: &str, probe: &Entry) -> bool {
+        let is_same =
+            if probe.exit_code.is_active() { self.is_active(resource) } else { self.has_ended(resource) };
+        probe.is_probe() && !probe.is_failure() && is_same
+    }
+
+    /// Whether the last thing that is known is a failure.
+    #[must_use]
+    pub fn needs_recovery(&self, resource: &str) -> bool {
+        !self.works(resource)
+            && !self.has_ended(resource)
+            && self.last(resource).is_some_and(|it| !it.cannot_run())
     }
 
     /// Forgets failures but not that the resource may be active, as if it had been found so: for a place where nobody would

@@ -152,6 +152,7 @@ impl ResourceHistory {
             shutdown_lock: shown.shutdown_lock,
             entries,
             watched: None,
+            is_restored: false,
         };
         pending.values().for_each(|entry| history.record_interrupted(&shown.id, entry));
         (pending.is_empty() || !history.entries.is_empty()).then_some(history)

@@ -2,14 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Node;
 use crate::event::Severity;
-use crate::interface::{CibWriteError, Outbox};
-use crate::message::Body;
-use crate::request::AttributeUpdate;
-
-/// The private node attribute that tells the other nodes of [`CibFile::problem`].
-const PROBLEM_ATTRIBUTE: &str = "#cib-write-problem";
+use crate::interface::CibWriteError;
 
 /// Milliseconds after which a configuration that could not be written is written again.
 const RETRY_DELAY: u64 = 10_000;
@@ -28,9 +22,6 @@ pub(super) struct CibFile {
     retry_at: Option<u64>,
     /// Why what is on disk is old, as long as it is.
     trouble: Option<String>,
-    /// The other nodes were told that there is trouble.
-    #[serde(default)]
-    is_announced: bool,
 }
 
 impl CibFile {
@@ -100,30 +91,5 @@ impl CibFile {
     pub fn check(&self) {
         assert!(self.retry_at.is_none() || self.is_stale || self.is_writing, "a failed write is tried again");
         assert!(!(self.is_disabled && self.is_writing), "an edited file is left alone");
-    }
-}
-
-impl Node {
-    /// Tells the other nodes when writes begin to fail, and when they work again.
-    pub(super) fn announce_write_problem(&mut self, out: &mut Outbox) {
-        if self.cib_file.trouble.is_some() == self.cib_file.is_announced
-            || !self.is_joined()
-            || self.level() < 3
-        {
-            return;
-        }
-        self.cib_file.is_announced = self.cib_file.trouble.is_some();
-        let update = match self.cib_file.problem() {
-            Some(text) => AttributeUpdate::set(&self.config.name, PROBLEM_ATTRIBUTE, text),
-            None => AttributeUpdate::delete(&self.config.name, PROBLEM_ATTRIBUTE),
-        };
-        self.send(Body::Attributes { updates: vec![AttributeUpdate { private: true, ..update }] }, out);
-    }
-
-    pub(super) fn write_problems_of_peers(&self) -> impl Iterator<Item = String> {
-        let peers = self.members.all().map(|it| it.name()).filter(|name| self.config.name != *name);
-        peers.filter_map(|name| {
-            Some(format!("on {name}, {}", self.attributes.table().get(PROBLEM_ATTRIBUTE, name)?))
-        })
     }
 }

@@ -9,6 +9,7 @@ use super::{MOST_WAITING, Node, incompatible, members::Member};
 use crate::event::{Asker, EventKind};
 use crate::history::{InFlight, InFlightKey};
 use crate::interface::{Outbox, Output};
+use crate::limits;
 use crate::membership::NodeId;
 use crate::message::{Asked, Body, Forget};
 use crate::request::PendingOperation;
@@ -39,9 +40,12 @@ impl Node {
         if waiting >= most {
             let text = "too many requests are pending: try again in a moment".to_owned();
             self.reply(id, refused(RefusalCode::Busy, text), out);
+        } else if let Err(refusal) = limits::check_names(&request) {
+            self.reply(id, Reply::Refused(refusal), out);
         } else if request.is_for_all() {
             // rights count where it is carried out
-            let resolved = self.resolve(id, &client, request);
+            let resolved =
+                self.resolve(id, &client, request).and_then(|it| self.check_limits_early(&client, it));
             if let Ok(request) = &resolved {
                 self.prepare(&client, request, out);
             }
@@ -52,6 +56,27 @@ impl Node {
                 Err(refusal) => self.reply(id, Reply::Refused(refusal), out),
             }
         }
+    }
+
+    /// Members of older releases would apply the request whatever it leads to.
+    fn check_limits_early(&self, client: &Client, request: Request) -> Result<Request, Refusal> {
+        match &request {
+            _ if self.level() >= limits::LEVEL => {}
+            Request::Change(change) => self.replica.check_limits(&change.operation, client)?,
+            Request::UpdateAttribute(update) => self.check_attribute_limits(update)?,
+            _ => {}
+        }
+        Ok(request)
+    }
+
+    fn check_attribute_limits(&self, update: &AttributeUpdate) -> Result<(), Refusal> {
+        let named = update.node.as_deref().unwrap_or_default();
+        let node = self.attribute_node(named).unwrap_or_else(|| named.to_owned());
+        limits::check_attributes(
+            self.attributes.table(),
+            &node,
+            &self.expand_pattern(update, &mut Reply::Done),
+        )
     }
 
     /// Broadcasts the steps that must precede a request, and that members do not take by themselves.
@@ -209,7 +234,12 @@ impl Node {
         self.note_request(&request, &asker, out);
         let operation = match request {
             Request::Change(change) => return self.on_change(from, client, &change, at, out),
-            Request::UpdateAttribute(update) => return self.on_attributes(&[update], Some(&asker), out),
+            Request::UpdateAttribute(update) => {
+                let refusal =
+                    self.check_attribute_limits(&update).err().filter(|_| self.level() >= limits::LEVEL);
+                return refusal
+                    .map_or_else(|| self.on_attributes(&[update], Some(&asker), out), Reply::Refused);
+            }
             Request::Cleanup { resource, node, operation, interval, only_failed } => {
                 let what =
                     Forget { resource, node, operation, interval, only_failed, by_administrator: true };
@@ -321,8 +351,7 @@ impl Node {
         });
         let mut problems = self.repeats.problems(self.now.monotonic, |key| self.name_of_any(&key.node));
         problems.extend(self.interlock.refusals().iter().map(crate::Unproven::with_advice));
-        problems.extend(self.cib_file.problem().map(str::to_owned));
-        problems.extend(self.write_problems_of_peers());
+        problems.extend(self.problems_of_nodes());
         problems.extend(self.members.ids().filter_map(|id| self.refutation(id)));
         let pending = |(key, operation): (&InFlightKey, &InFlight)| PendingOperation {
             resource: key.resource.clone(),

@@ -29,7 +29,7 @@ use crate::changes::Made;
 use crate::event::{Asker, EventKind, Severity};
 use crate::executor::Job;
 use crate::history::{Entry, InFlight, InFlightKey};
-use crate::interface::{Outbox, Output};
+use crate::interface::Outbox;
 use crate::join::FEATURE_SET;
 use crate::membership::{AnyNode, NodeId};
 use crate::message::{Body, PlanNotice, ResultMessage, Task, Work};
@@ -129,6 +129,7 @@ impl Node {
         if configuration {
             self.cib_file.outdate();
             self.use_configuration();
+            self.note_change_without_quorum(before);
         }
         configuration
     }
@@ -169,7 +170,14 @@ impl Node {
         let dc = self.members.dc().and_then(|dc| self.members.get(dc));
         let feature_set = dc.map_or(FEATURE_SET, Member::feature_set).to_owned();
         let was = (!change.dry_run).then(|| self.replica.configuration());
-        let outcome = self.replica.change(change, client, &origin, at, &feature_set);
+        let outcome = self.replica.change(
+            change,
+            client,
+            &origin,
+            at,
+            &feature_set,
+            self.level() >= crate::limits::LEVEL,
+        );
         let mut reply = match outcome {
             Ok(changed) if change.dry_run => Reply::Xml(changed.would_be.unwrap_or_default()),
             Ok(changed) => {
@@ -181,7 +189,7 @@ impl Node {
                 let configuration = self.after_own_change(before);
                 if let Some(was) = was.filter(|_| configuration) {
                     self.note_writers_of_permanent(&was, from);
-                    self.remember_change(&was, client, &origin, at, out);
+                    self.remember_change(&was, client, &origin, at);
                 }
                 if after != before {
                     let kind = EventKind::CibChanged {
@@ -238,12 +246,11 @@ impl Node {
         }
     }
 
-    fn remember_change(&mut self, before: &Document, client: &Client, node: &str, at: i64, out: &mut Outbox) {
+    fn remember_change(&mut self, before: &Document, client: &Client, node: &str, at: i64) {
         let (after, version) = (self.replica.configuration(), self.replica.version().to_string());
         let made = Made { before, after: &after, client, node, at, version, level: self.level() };
-        if self.changes.note(&made) {
-            out.push(Output::KeepChanges(self.changes.clone()));
-        }
+        self.has_unsaved_changes |= self.changes.note(&made);
+        self.confirm_configuration();
     }
 
     /// `asker`: who wants it, if it is not the cluster itself.
@@ -290,7 +297,7 @@ impl Node {
     }
 
     /// The updates an expression stands for (rule 4.27.1).
-    fn expand_pattern(&self, update: &AttributeUpdate, reply: &mut Reply) -> Vec<AttributeUpdate> {
+    pub(super) fn expand_pattern(&self, update: &AttributeUpdate, reply: &mut Reply) -> Vec<AttributeUpdate> {
         if !update.pattern {
             return vec![update.clone()];
         }
@@ -318,7 +325,7 @@ impl Node {
     }
 
     /// The node's name as the cluster writes it; nothing for unknown ones.
-    fn attribute_node(&self, name: &str) -> Option<String> {
+    pub(super) fn attribute_node(&self, name: &str) -> Option<String> {
         if let Some(member) = self.member_id(name) {
             return Some(self.name_of(member));
         }
@@ -397,6 +404,7 @@ impl Node {
         }
         // rule 4.15.3: before any agent is started
         self.note_pending(plan, &work);
+        self.note_starts_without_absent(&work);
         self.as_dc(|dc, context| dc.delivered(plan.transition, &actions, context));
         for item in work {
             self.journal_start(plan.transition, &item, out);
@@ -441,19 +449,9 @@ impl Node {
         for item in work {
             let Task::Run(order) = &item.task else { continue };
             let key = in_flight_key(&item.node, order);
-            let entry = order.pending_entry(plan.at);
-            let is_remote_change = matches!(item.node, AnyNode::Remote(_)) && entry.changes_state();
-            let operation = InFlight {
-                executor: item.executor,
-                agent: order.agent.clone(),
-                digest: entry.digests.all.clone(),
-                entry,
-                // the CIB is all that tells of a start on a remote node once its connection is lost
-                recorded: order.records_pending() || is_remote_change,
-                anonymous: order.anonymous,
-                timeout: order.timeout,
-                start_delay: order.start_delay,
-            };
+            let mut operation = order.in_flight(item.executor, plan.at);
+            // the CIB is all that tells of a start on a remote node once its connection is lost
+            operation.recorded |= matches!(item.node, AnyNode::Remote(_)) && operation.entry.changes_state();
             let (node, resource) = (key.node.clone(), key.resource.clone());
             let recorded = operation.recorded;
             self.note_migration(&key, &operation);
@@ -570,6 +568,7 @@ impl Node {
         } else if was_shown {
             self.show_history(&result.node, &result.resource);
         }
+        self.note_result_for_restart(&result);
         self.take_proof_of_result(&result);
         self.review_migrations(out);
         let event = self.journal_result(&key, &result, out);

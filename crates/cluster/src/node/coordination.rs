@@ -19,7 +19,7 @@ use crate::join::{Decision, Hello};
 use crate::membership::{AnyNode, NodeId};
 use crate::message::{Body, ResultMessage};
 use crate::operation::{ExecutionStatus, FenceAction, Op};
-use crate::planner::InputEdits;
+use crate::planner::{InputEdits, contain_panic};
 use crate::request::{AttributeUpdate, Edit, FenceRequest};
 use crate::text::Fragment;
 
@@ -105,13 +105,21 @@ impl Node {
     fn plan(&mut self, out: &mut Outbox) {
         self.flush_history();
         let no_quorum_panic = self.quorum.all_had() && !self.view.quorate;
-        let probes = self.probes_for_proofs();
+        let mut probes = self.probes_for_proofs();
+        self.add_restart_probes(&mut probes);
         let mut edits = InputEdits::new(&self.history, self.lost_instances.all(), probes, no_quorum_panic);
         let refreshed = self.dc.iter().flat_map(Coordinator::refreshed);
         refreshed.filter(|(node, _)| !self.is_out_of_sight(node)).for_each(|it| edits.hide(it.clone()));
         let mut cib = self.replica.with_histories_of(&|_| true);
         edits.apply(&mut cib);
-        let planned = self.planner.plan(&cib, self.now.local());
+        let planned = match contain_panic(|| self.planner.plan(&cib, self.now.local())) {
+            Ok(planned) => planned,
+            Err(message) => {
+                let (reason, last) = (format!("the scheduler has crashed ({message})"), self.last_transition);
+                let effects = self.as_dc(|dc, context| dc.fail_plan(&reason, 0, &edits, last, context));
+                return effects.into_iter().flatten().for_each(|effect| self.apply(effect, out));
+            }
+        };
         if self.announce_unmanaged(&planned.unmanaged, out) {
             return;
         }

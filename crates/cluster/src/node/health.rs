@@ -49,8 +49,12 @@ impl HealthCheck {
 impl Node {
     fn is_unclean(&self) -> bool {
         let cib = self.shown_replica().typed();
-        let model = scheduler::state::build(&cib, self.now.local().into(), PlanOptions::default());
-        model.nodes.values().any(|node| node.unclean && *node.name == *self.config.name)
+        let is_unclean = || {
+            let model = scheduler::state::build(&cib, self.now.local().into(), PlanOptions::default());
+            model.nodes.values().any(|node| node.unclean && *node.name == *self.config.name)
+        };
+        // the DC fences nobody without a plan
+        crate::planner::contain_panic(is_unclean).unwrap_or(false)
     }
 
     /// `fence_sbd` succeeds whether or not its target can read the message.

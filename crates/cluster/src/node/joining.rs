@@ -31,9 +31,6 @@ use crate::state_form::StateForm;
 use crate::text::Fragment;
 use crate::{Incarnation, NodeName};
 
-/// How long a manager may be away while its host is there, at least, in milliseconds.
-const MANAGER_RETURN: u64 = 3_000;
-
 /// The attribute that asks for an orderly leave.
 pub const SHUTDOWN: &str = "shutdown";
 
@@ -174,7 +171,8 @@ impl Node {
     }
 
     pub(super) fn hello(&self) -> Hello {
-        Hello {
+        self.with_restart(Hello {
+            without_quorum_since: self.changes.without_quorum_since,
             started: self.started.unwrap_or(self.now.epoch_ms),
             kept_out: self.kept_out(),
             fresh: self.fresh,
@@ -202,7 +200,7 @@ impl Node {
             schema: self.replica.schema(),
             levels: self.levels,
             ..Hello::new(&self.config)
-        }
+        })
     }
 
     /// Who is expected to be a member has not ended in an orderly way, and was not fenced; and nothing is known of who has
@@ -269,6 +267,7 @@ impl Node {
             return self.await_copy(Decision { cib_from: informed, ..decision });
         }
         if (self.replica.version(), self.replica.digest().as_str()) != (version, digest) {
+            changes.iter().for_each(|winner| self.keep_discarded(winner, out));
             if let Err(problem) = self.replica.adopt(text) {
                 let reason = format!("the cluster's CIB cannot be used here: {problem}");
                 self.end(100, &reason, out);
@@ -279,7 +278,7 @@ impl Node {
         }
         if let Some(changes) = changes.filter(|changes| changes.mark() != self.changes.mark()) {
             self.changes = changes;
-            out.push(Output::KeepChanges(self.changes.clone()));
+            self.has_unsaved_changes = true;
         }
         self.complete(decision, out);
     }
@@ -347,7 +346,8 @@ impl Node {
         self.as_dc(|dc, context| dc.after_round(is_expected, context));
         self.take_attributes(&decision, dc, &hellos);
         self.take_fencing(&decision, dc, &hellos, out);
-        let changes = self.join_changes(&decision, dc, &hellos);
+        let mut changes = self.join_changes(&decision, dc, &hellos);
+        changes.extend(self.take_lineage(&decision, &hellos));
         let before = self.replica.version();
         if let Err(problem) = self.replica.apply(&changes, &dc.name, dc.now) {
             let text = format!("the join could not be written into the CIB: {problem}");
@@ -497,6 +497,9 @@ impl Node {
         for (name, _) in self.replica.all_nodes().iter().filter(|(id, _)| self.replica.is_remote(id)) {
             let is_late = !dc.quorate && self.history.executor_of(&AnyNode::from_id(name)).is_some();
             attributes.update(&without_quorum(name, is_late), name);
+        }
+        if self.level() >= 4 {
+            attributes.drop_unused();
         }
         self.attributes.replace(attributes);
     }
@@ -653,10 +656,13 @@ impl Node {
             dc: dc.name.to_string(),
             members: self.members.all().map(|member| member.name().to_owned()).collect(),
             cib_version: self.replica.version().to_string(),
-            cib_from: hellos.get(&decision.cib_from).map_or_else(String::new, |hello| hello.name.to_string()),
+            cib_from: hellos
+                .get(&decision.configuration_from)
+                .map_or_else(String::new, |hello| hello.name.to_string()),
         };
         let joined = self.event(kind, None, self.journal.view(), out);
         self.journal.note_reason(&Trigger::MembershipChanged, joined);
+        let mut rejoin = self.review_restarts(decision, hellos);
         if self.is_dc() {
             self.report_older_releases(out);
             let hold = self.planning_hold();
@@ -664,9 +670,13 @@ impl Node {
             self.doubts = Doubts::default();
             self.trigger(Trigger::MembershipChanged, None);
             if self.round.is_outdated() {
-                // nothing is planned before that is delivered
-                self.send(Body::Rejoin { reason: "quorum or hosts changed meanwhile".to_owned() }, out);
+                rejoin = Some("quorum or hosts changed meanwhile".to_owned());
             }
+        }
+        self.forget_unknown_guests(out);
+        if let Some(reason) = rejoin {
+            // nothing is planned before that is delivered
+            self.send(Body::Rejoin { reason }, out);
         }
         for body in self.outgoing.end_round() {
             self.send(body, out);
@@ -688,21 +698,6 @@ impl Node {
     /// Until when nothing is planned.
     fn planning_hold(&self) -> Option<u64> {
         self.start_hold().max(self.return_hold())
-    }
-
-    /// A manager that vanished while its host is still there has been killed or has crashed, and comes back
-    /// at once: its node is not given up before it has had the time to (rule 4.38.1). Its resources run on
-    /// meanwhile, so nothing of them may be started elsewhere either.
-    fn return_hold(&self) -> Option<u64> {
-        let cib = self.replica.states();
-        let vanished = |id: &NodeId| {
-            let state = cib.status.node(&id.to_string());
-            state.is_some_and(|state| state.expected.as_deref() == Some("member"))
-        };
-        let mut gone = self.view.hosts.iter().filter(|id| !self.view.members.contains(id));
-        // the token timeout says for how long a host of this cluster may stall
-        let token = self.hearing.times().map_or(0, |times| times.token);
-        gone.any(vanished).then_some(self.now.monotonic + MANAGER_RETURN.max(token))
     }
 
     /// Nodes that were never seen may still be starting (rules 4.21.2 and 4.41.1).

@@ -7,6 +7,7 @@ mod clients;
 mod commands;
 mod coordination;
 mod coordinator;
+mod divergence;
 mod fenced_hosts;
 mod fences;
 mod forgetting;
@@ -27,9 +28,11 @@ mod members;
 mod migrating;
 mod outgoing;
 mod pretended;
+pub(crate) mod problems;
 mod quorum;
 mod remotes;
 mod repeats;
+mod restart;
 mod round;
 mod tools;
 mod trigger;
@@ -75,6 +78,7 @@ use outgoing::{BATCH_DELAY, Outgoing};
 use quorum::Quorum;
 use remotes::Remotes;
 use repeats::Repeats;
+use restart::Restart;
 use round::Round;
 use serde::{Deserialize, Serialize};
 use tools::Tools;
@@ -118,6 +122,8 @@ pub struct Node {
 
     replica: Replica,
     changes: Changes,
+    /// They have changed in this step.
+    has_unsaved_changes: bool,
     #[serde(default)]
     checked: Vec<guards::Checked>,
     cib_file: CibFile,
@@ -142,6 +148,8 @@ pub struct Node {
     repeats: Repeats,
     idle: Idle,
     journal: Journal,
+    restart: Restart,
+    announced: problems::Announced,
 }
 
 impl Node {
@@ -153,7 +161,7 @@ impl Node {
         let mut notices = restored.notices;
         notices.append(&mut problems);
         let migrations = legacy::left_over(&restored.leftovers, config.id, &replica);
-        Node {
+        let mut node = Node {
             executor: Executor::new(&config.name, restored.leftovers),
             fencing: Fencing::new(config.seed),
             hearing: Hearing::new(restored.silences),
@@ -180,6 +188,7 @@ impl Node {
             interlock: Interlock::default(),
             replica,
             changes: restored.changes,
+            has_unsaved_changes: false,
             checked: Vec::new(),
             cib_file: CibFile::default(),
             attributes: NodeAttributes::default(),
@@ -195,7 +204,11 @@ impl Node {
             repeats: Repeats::default(),
             idle: Idle::default(),
             journal: Journal::default(),
-        }
+            restart: Restart::default(),
+            announced: problems::Announced::default(),
+        };
+        node.restore(restored.checkpoint, restored.away, restored.jobs);
+        node
     }
 
     /// A node that speaks other levels of the protocol than this release: for simulations of an upgrade.
@@ -243,10 +256,12 @@ impl Node {
         self.use_free_devices(outbox);
         self.watch_hosts(outbox);
         self.announce_load(outbox);
-        self.announce_write_problem(outbox);
         self.flush_batched(outbox);
         self.coordinate(outbox);
+        self.announce_problems(outbox);
+        self.save_changes(outbox);
         self.write_cib(outbox);
+        self.update_checkpoint(outbox);
         if cfg!(debug_assertions) {
             self.check();
         }
@@ -401,6 +416,12 @@ impl Node {
         self.phase
     }
 
+    /// Whether it was asked to leave the cluster.
+    #[must_use]
+    pub fn is_stopping(&self) -> bool {
+        self.leaving.is_wanted()
+    }
+
     /// The name of the DC, if there is one.
     #[must_use]
     pub fn dc(&self) -> Option<&str> {
@@ -433,6 +454,7 @@ impl Node {
         }
         self.executor.begin(self.now, out);
         self.use_configuration();
+        self.resume_jobs(out);
     }
 
     fn is_joined(&self) -> bool {
@@ -486,6 +508,7 @@ impl Node {
         if message.from == self.config.id {
             self.outgoing.delivered(&message.body);
         }
+        self.restart.note_delivery();
         self.deliver(message.from, message.body, out);
     }
 
@@ -540,6 +563,7 @@ impl Node {
     /// Ends this node: code 0 for good, 100 to stay down.
     fn end(&mut self, code: i32, reason: &str, out: &mut Outbox) {
         self.event(EventKind::Ended { reason: reason.to_owned() }, None, Vec::new(), out);
+        self.save_changes(out);
         out.push(Output::Leave { code, reason: reason.to_owned() });
         self.phase = Phase::Ended;
         self.dc = None;
@@ -559,7 +583,9 @@ impl Node {
             let result = ResultMessage {
                 node: node.clone(),
                 executor: self.config.id,
-                recorded: order.operation.is_recorded() && entry.status != ExecutionStatus::Refused,
+                recorded: order.operation.is_recorded()
+                    && entry.status != ExecutionStatus::Refused
+                    && !self.history.is_confirmed_by(node, &order.resource, &entry),
                 on_fail: order.meta("on_fail").map(str::to_owned),
                 resource: order.resource.clone(),
                 agent: order.agent.clone(),

@@ -258,6 +258,7 @@ impl Connection {
         let id = own.and_then(|number| number.parse().ok()).map(OperationId);
         let Some(id) = id.filter(|id| self.running.remove(id).is_some()) else { return };
         out.news.push(News::Done(OperationResult {
+            is_unknown: false,
             id,
             status: ExecutionStatus::from_number(result.status.into()).unwrap_or(ExecutionStatus::Error),
             exit_code: result.exit_code,
@@ -297,6 +298,7 @@ mod tests {
             timeout: 20_000,
             interval: 10_000,
             spare_group: false,
+            job: None,
         }
     }
 

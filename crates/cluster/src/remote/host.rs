@@ -473,6 +473,7 @@ mod tests {
                 timeout: 20_000,
                 interval,
                 spare_group: false,
+                job: None,
             };
             self.out.clear();
             self.host.order(operation, now, &mut self.links, &mut self.out);
@@ -572,6 +573,7 @@ mod tests {
             timeout: 1000,
             interval: 0,
             spare_group: false,
+            job: None,
         };
         assert!(play.host.run(operation.clone(), 20, &mut play.out));
         play.link(lost(), 30);

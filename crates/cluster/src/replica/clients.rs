@@ -7,6 +7,7 @@ use cib::origin::Origins;
 use cib::rule::RuleInput;
 
 use super::{Changed, Replica, node_state_path};
+use crate::limits;
 use crate::request::{AttributeValue, CibChange, CibQuery, Client, Edit, Refusal, RefusalCode, Request};
 use crate::rights::{Part, Right};
 
@@ -15,7 +16,7 @@ const LONGEST_KEPT_ANSWER: usize = 1 << 20;
 
 impl Replica {
     /// Applies a client's change. A dry run changes nothing and answers with the document that would be.
-    /// `feature_set`: what all members have, so that all decide alike.
+    /// `feature_set`: what all members have, so that all decide alike. `has_limits`: they all check [`crate::limits`].
     pub fn change(
         &mut self,
         change: &CibChange,
@@ -23,6 +24,7 @@ impl Replica {
         node: &str,
         at: i64,
         feature_set: &str,
+        has_limits: bool,
     ) -> Result<Changed, Refusal> {
         let origin = Origin {
             node: node.to_owned(),
@@ -34,9 +36,13 @@ impl Replica {
             in_file: false,
         };
         let reader = self.partial_reader(client);
-        if change.dry_run {
-            let mut copy = self.shown().clone();
+        let mut copy = self.shown().clone();
+        let mut applied =
             copy.apply(&change.operation, &origin).map_err(|it| self.refusal_for(reader.as_ref(), it))?;
+        if has_limits && applied.changed() {
+            limits::check_cib(self.document.document(), copy.document())?;
+        }
+        if change.dry_run {
             let would_be = match &reader {
                 None => copy.to_file(),
                 Some(user) => cib::acl::readable_result(self.document.document(), copy.document(), user)
@@ -45,8 +51,7 @@ impl Replica {
             };
             return Ok(Changed { would_be: Some(would_be), ..Changed::default() });
         }
-        let applied = self.shown_mut().apply(&change.operation, &origin);
-        let mut applied = applied.map_err(|it| self.refusal_for(reader.as_ref(), it))?;
+        self.document = copy;
         self.forget_after(&applied);
         if let Some(user) = &reader {
             let is_hidden = cib::acl::hidden_paths(self.document.document(), user);
@@ -54,6 +59,15 @@ impl Replica {
         }
         let warnings = applied.warnings.iter().map(ToString::to_string).collect();
         Ok(Changed { would_be: None, warnings, root: applied.touched.root })
+    }
+
+    /// Tries a change on a copy. Whatever else is wrong with it is found when it is delivered.
+    pub fn check_limits(&self, edit: &Edit, client: &Client) -> Result<(), Refusal> {
+        let mut copy = self.shown().clone();
+        match copy.apply(edit, &Origin { restricted: self.restriction(client), ..Origin::default() }) {
+            Ok(_) => limits::check_cib(self.document.document(), copy.document()),
+            Err(_) => Ok(()),
+        }
     }
 
     /// Schema errors quote values, also those of elements that the change did not touch.

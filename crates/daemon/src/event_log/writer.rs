@@ -45,7 +45,7 @@ impl Writer {
         let (sender, jobs) = mpsc::channel(WAITING);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build()?;
         let log = Log { journal, state, commands, last: 0, is_failing: false };
-        std::thread::Builder::new().name("events".to_owned()).spawn(move || run(log, jobs, &runtime))?;
+        crate::disk_thread::spawn("events", move || run(log, jobs, &runtime))?;
         Ok(Writer(sender))
     }
 

@@ -23,11 +23,8 @@ pub(super) type Open = fn(&Path) -> io::Result<File>;
 /// # Errors
 /// There is no thread, or the first attempt to open the file has failed at once.
 pub(super) fn start(path: PathBuf, open: Open) -> io::Result<()> {
-    let (detached_in, detached) = mpsc::channel::<()>();
     let (opened_in, opened) = mpsc::channel();
     let work = move || {
-        detach_descriptors();
-        drop(detached_in);
         let mut file = None;
         // the start may have gone on
         let _ = opened_in.send(stalls::watch(&path, || open(&path)).map(|it| file = Some(it)));
@@ -40,23 +37,8 @@ pub(super) fn start(path: PathBuf, open: Open) -> io::Result<()> {
             })
         })
     };
-    std::thread::Builder::new().name("log-file".to_owned()).spawn(work)?;
-    // the thread must get no copy of a descriptor that is opened later
-    let _ = detached.recv();
+    crate::disk_thread::spawn("log-file", work)?;
     opened.recv_timeout(OPENING).unwrap_or(Ok(()))
-}
-
-/// Gives this thread a descriptor table of its own. A thread that waits for a frozen file system outlives its process, and
-/// would keep the daemon's sockets open: Corosync would count a dead daemon as a member.
-fn detach_descriptors() {
-    let mut all = std::mem::MaybeUninit::<libc::sigset_t>::uninit();
-    // SAFETY: the set is filled before it is read. This thread uses no descriptor of another one but standard error, and
-    // runs no signal handler, which would. If the kernel refuses, the table stays shared.
-    unsafe {
-        libc::sigfillset(all.as_mut_ptr());
-        libc::pthread_sigmask(libc::SIG_BLOCK, all.as_ptr(), std::ptr::null_mut());
-        libc::unshare(libc::CLONE_FILES);
-    }
 }
 
 pub(super) fn open_log(path: &Path) -> io::Result<File> {

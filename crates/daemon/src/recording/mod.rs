@@ -61,7 +61,7 @@ impl Recorder {
                 }
             }
         };
-        let writer = std::thread::Builder::new().name("recording".to_owned()).spawn(write);
+        let writer = crate::disk_thread::spawn("recording", write);
         let writer =
             writer.inspect_err(|error| tracing::warn!("no recording for 'systole replay': {error}")).ok()?;
         Some(Recorder {

@@ -19,7 +19,6 @@ use tokio::sync::mpsc;
 use crate::agent_runs::{AgentRuns, Job, Task};
 use crate::driver::{Command, now_since};
 use crate::journal::Journal;
-use crate::records::Records;
 use crate::remote::{Credentials, Links, Side, Stream};
 use crate::{DaemonError, Log, Paths, api, host_setting, setup};
 use sessions::{Cluster, Order, Sessions};
@@ -47,8 +46,7 @@ pub fn run_remote(config: &RemoteConfig) -> Result<i32, DaemonError> {
     let code = code?;
     // running agents outlive this daemon; its successor finds their records
     std::mem::forget(runtime);
-    let _ = std::fs::remove_file(&config.paths.socket);
-    let _ = std::fs::remove_file(config.paths.pid_file());
+    crate::prepare::remove(&config.paths);
     Ok(code)
 }
 
@@ -58,7 +56,7 @@ async fn serve(config: &RemoteConfig) -> Result<i32, DaemonError> {
         let pid = std::fs::read_to_string(paths.pid_file()).unwrap_or_default();
         return Err(DaemonError::AlreadyRunning { pid: pid.trim().to_owned() });
     }
-    setup::prepare(paths)?;
+    crate::prepare::create(paths)?;
     crate::logging::log_to(&config.log)?;
     let socket = listener::bind(config.port).await?;
     let journal = Arc::new(Journal::new(&rustix::system::uname().nodename().to_string_lossy()));
@@ -73,11 +71,8 @@ async fn serve(config: &RemoteConfig) -> Result<i32, DaemonError> {
     let (cluster, orders) = Cluster::new();
 
     let agents = Arc::new(crate::surroundings::agents(paths, &config.log, crate::surroundings::Role::Remote));
-    let records = Records::open(&paths.running);
-    let leftovers = records.leftovers();
-    let known = leftovers.iter().map(|(leftover, _)| leftover.clone()).collect();
-    let runs = AgentRuns::new(agents.clone(), inputs_in.clone(), records);
-    runs.watch(leftovers);
+    let runs = AgentRuns::new(agents.clone(), inputs_in.clone(), &paths.running, None);
+    let (_, known) = runs.inherit();
     tokio::spawn(runs.serve(jobs));
 
     let tools = api::listen(&paths.socket)
@@ -175,7 +170,7 @@ impl Driver {
                 self.listener.abort();
                 self.server.shut_down(now_since(self.start), out);
             }
-            Command::Ping(_) | Command::ShareEvents(_) => {}
+            Command::Ping(_) | Command::HandOver { .. } | Command::ShareEvents(_) => {}
         }
     }
 

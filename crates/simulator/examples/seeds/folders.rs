@@ -13,8 +13,8 @@ pub const USAGE: &str = "\
 seeds regressions [NAME...]  play tests/regressions at protocol level 2 and at the newest level
 seeds injected [BUG...]  play each injected bug in its scenario of tests/injected-bugs";
 
-/// The last level without the interlock, which a cluster speaks while it is upgraded, and the one that ships.
-const LEVELS: [u16; 2] = [2, Levels::OWN.newest];
+/// The last level without the interlock, and all later ones. A cluster speaks the older ones while it is upgraded.
+const LEVELS: [u16; 3] = [2, 3, Levels::OWN.newest];
 
 /// What begins the comment that lists the bugs of a scenario.
 const EXPOSES: &str = "# exposes:";

@@ -27,6 +27,7 @@ seeds play FILE...       print scenario files with their traces
     --with LINE          add a line before the start, such as 'property batch-limit=1'
     --bug NAME           inject a bug, such as RandomActions; recovery is not checked then
     --every N            stories: only every Nth delivery
+    --only WORD          stories: only the faults that begin with it, such as restart
     --known runs         wide, routine: results must be those in tests/known-faults.txt (the default)
     --known kinds        only a kind of failure that is not in that list is an error
     --known record       the same, and the list's runs are brought up to date";
@@ -54,6 +55,7 @@ struct Search {
     extra_lines: String,
     bug: Option<Sabotage>,
     every: usize,
+    only: String,
     is_routine: bool,
     runs: usize,
     reported: Option<Instant>,
@@ -77,6 +79,7 @@ fn run(mut arguments: &[&str]) -> Outcome<ExitCode> {
             "--out" => search.out = Some(value.into()),
             "--with" => search.extra_lines.insert_str(0, &format!("\n{value}")),
             "--every" => search.every = number(value)?,
+            "--only" => search.only = (*value).to_owned(),
             "--known" => {
                 search.known = match *value {
                     "runs" => Known::Runs,
@@ -225,7 +228,8 @@ impl Search {
         for file in files {
             let name = stem(&file);
             let text = self.extended(&read(&file)?);
-            let mut story = Story::begin(&text, self.bug).map_err(|fault| format!("{name}: {fault}"))?;
+            let mut story =
+                Story::begin(&text, self.bug).map_err(|fault| format!("{name}: {fault}"))?.only(&self.only);
             for delivery in (0..).step_by(self.every.max(1)) {
                 for (scenario, failure) in story.interruptions() {
                     self.count(&format!("{name}-{delivery}"), scenario, failure);

@@ -2,6 +2,7 @@
 
 mod consistency;
 mod hosts;
+mod restart;
 
 use cib::patchset::{Options, Patchset};
 use cluster::{CibChange, Edit, Input, Reply, Request, RequestId};

@@ -8,7 +8,8 @@ use super::{Beginning, Failure, no_files, parse};
 use crate::sabotage::Sabotage;
 
 /// What may happen to a cluster node, written `@`.
-const NODE_FAULTS: [&str; 9] = [
+const NODE_FAULTS: [&str; 10] = [
+    "restart unnoticed @\nrecover",
     "power off @\nrecover without @",
     "messages get lost\nafter 0s power off @\nrecover",
     "messages get lost\nafter 0s kill @\nrecover",
@@ -51,6 +52,13 @@ impl Story {
         Ok(Story { text, busy_at: player.world.time, player, deliveries: 0, faults: parsed })
     }
 
+    /// Leaves out the faults that do not begin with this word.
+    #[must_use]
+    pub fn only(mut self, word: &str) -> Story {
+        self.faults.retain(|(fault, _)| fault.starts_with(word));
+        self
+    }
+
     /// Goes on to the next delivery. False if the story is over.
     pub fn advance(&mut self) -> bool {
         self.deliveries += 1;
@@ -76,7 +84,8 @@ impl Story {
 
 fn faults(beginning: &Beginning, player: &Player) -> Vec<String> {
     let world = &player.world;
-    let mut faults = vec!["refresh\nrecover".to_owned()];
+    let all = beginning.nodes.join(" ");
+    let mut faults = vec!["refresh\nrecover".to_owned(), format!("restart unnoticed {all}\nrecover")];
     faults.extend(beginning.nodes.iter().flat_map(|name| NODE_FAULTS.map(|fault| fault.replace('@', name))));
     faults.extend(world.remotes.keys().flat_map(|name| REMOTE_FAULTS.map(|fault| fault.replace('@', name))));
     let mut services: Vec<&str> =

@@ -40,6 +40,8 @@ pub(super) struct Process {
     /// Of a migration.
     pub target: Option<String>,
     pub began: u64,
+    /// The key of its record, if it runs below a shim.
+    pub record: Option<String>,
 }
 
 impl Process {
@@ -198,6 +200,7 @@ impl World {
         let time = self.time;
         let Some(host) = self.hosts.get_mut(&id) else { return };
         let timeout_at = time + operation.timeout;
+        operation.job.iter().for_each(|job| host.records.begin(job, time));
         host.processes.push(Process {
             id: operation.id,
             run: host.runs,
@@ -210,6 +213,7 @@ impl World {
             fence: None,
             target: operation.parameters.get("CRM_meta_migrate_target").cloned(),
             began: time,
+            record: operation.job.map(|job| job.transition_key.clone()),
         });
     }
 
@@ -234,6 +238,7 @@ impl World {
             fence: Some(run),
             target: None,
             began: time,
+            record: None,
         });
     }
 
@@ -384,6 +389,9 @@ impl World {
         };
         if let Some(planted) = self.planted {
             planted.misread(&process.action, process.is_fencing(), &mut result);
+        }
+        if let Some((host, key)) = self.hosts.get_mut(&id).zip(process.record.as_ref()) {
+            host.records.finish(key, &result, self.time);
         }
         let current = self.hosts.get(&id).is_some_and(|host| host.runs == process.run && host.node.is_some());
         if current {

@@ -24,6 +24,8 @@ pub enum Damage {
 pub struct Disk {
     /// The CIB.
     pub cib: Option<String>,
+    /// The configurations that have lost a join round.
+    pub discarded: Vec<String>,
     /// Nothing more can be stored.
     pub is_full: bool,
     /// The CIBs before, oldest first.

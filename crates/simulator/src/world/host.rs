@@ -7,6 +7,7 @@ use cluster::{Config, Input, Leftover, Levels, Node, NodeId, OperationId, Restor
 use super::World;
 use super::agents::Process;
 use super::disk::Disk;
+use super::records::Records;
 use crate::next_release;
 use crate::sabotage::Sabotage;
 
@@ -23,6 +24,7 @@ pub struct Host {
     /// How often it was started.
     pub runs: u32,
     pub disk: Disk,
+    pub records: Records,
     /// What was kept of the history of the configuration.
     pub changes: cluster::Changes,
     /// What was kept of the last round with quorum; it needs no new place on the disk.
@@ -72,6 +74,7 @@ impl Host {
             deadline: None,
             runs: 0,
             disk: Disk::default(),
+            records: Records::default(),
             changes: cluster::Changes::default(),
             quorum_round: 0,
             active: Vec::new(),
@@ -116,7 +119,7 @@ impl Host {
     /// What earlier runs of the daemon left behind becomes the new run's.
     fn take_leftovers(&mut self, time: u64) -> Vec<Leftover> {
         let mut leftovers = Vec::new();
-        for (index, process) in self.processes.iter_mut().enumerate() {
+        for (index, process) in self.processes.iter_mut().filter(|it| it.record.is_none()).enumerate() {
             process.id = OperationId(index as u64 + 1);
             process.run = self.runs;
             leftovers.push(Leftover {
@@ -159,13 +162,18 @@ impl World {
         config.watchdog_bound = self.watchdog_bound;
         config.action_limit = self.action_limit;
         let mut leftovers = host.take_leftovers(time);
+        let (mut jobs, away) = host.records.inherit(time);
+        let checkpoint = host.records.checkpoint.clone();
+        self.watch.counters.restore((id, host.runs), name, checkpoint.as_ref());
         let mut planner = (self.planner)();
         if let Some(planted) = self.planted {
             leftovers.retain(|_| planted != Sabotage::LeftoversAreForgotten);
+            jobs.retain(|_| planted != Sabotage::LeftoversAreForgotten);
             planner = planted.planner(planner);
         }
         let (cib, changes, quorum_round) = (host.disk.cib.clone(), host.changes.clone(), host.quorum_round);
-        let restored = Restored { cib, leftovers, changes, quorum_round, ..Restored::default() };
+        let restored =
+            Restored { cib, leftovers, jobs, checkpoint, away, changes, quorum_round, ..Restored::default() };
         let levels = if let Some(level) = self.level {
             Levels { oldest: level, newest: level }
         } else if self.next_release.contains(&id) {
@@ -205,6 +213,7 @@ impl World {
         let id = self.id(name);
         let Some(host) = self.hosts.get_mut(&id).filter(|host| host.node.is_some()) else { return false };
         host.node = None;
+        host.records.end_daemon(self.time);
         host.inbox.clear();
         self.note(name, "daemon killed");
         true
@@ -229,6 +238,7 @@ impl World {
         host.inbox.clear();
         host.lose_all();
         host.processes.clear();
+        host.records = Records::default();
         self.note(name, "power off");
         if self.losses_noticed_after == 0 {
             self.notice_loss(name);

@@ -4,6 +4,7 @@ mod agents;
 mod disk;
 mod host;
 mod quirk;
+mod records;
 mod ring;
 mod services;
 mod timeline;
@@ -432,7 +433,14 @@ impl World {
                 invariants::transitions::on_message(self, id, &message.body);
                 self.bus.broadcast(&message, self.time, &mut self.random);
             }
+            Output::Run(operation) if self.resume(id, &operation) => {}
             Output::Run(operation) => self.run_agent(id, operation),
+            Output::Checkpoint(update) => {
+                self.hosts.get_mut(&id).into_iter().for_each(|host| host.records.update(&update))
+            }
+            Output::KeepDiscarded { text, .. } => {
+                self.hosts.get_mut(&id).into_iter().for_each(|host| host.disk.discarded.push(text.clone()));
+            }
             Output::Remote { link, order } => self.order_link(id, link, order),
             Output::Cancel(operation) => self.cancel(id, operation),
             Output::Fence(run) => self.run_fence_agent(id, run),
@@ -475,6 +483,8 @@ impl World {
         let Some(host) = self.hosts.get_mut(&id) else { return };
         host.is_disarmed = host.node.take().is_some_and(|node| code == 0 && node.may_disarm_watchdog());
         host.inbox.clear();
+        host.records.end_daemon(self.time);
+        host.records.checkpoint.take_if(|_| matches!(code, 0 | 100));
         host.ended = Some((code, reason.clone()));
         let name = host.name.clone();
         self.note(&name, &format!("daemon ended with {code}: {reason}"));

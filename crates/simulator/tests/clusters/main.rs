@@ -5,6 +5,7 @@
 mod alerts;
 mod attributes;
 mod clones;
+mod containment;
 mod copies;
 mod deaths;
 mod distrust;
@@ -29,6 +30,7 @@ mod releases;
 mod remote;
 mod repeats;
 mod requests;
+mod restarts;
 mod rights;
 mod saved_inputs;
 mod unfencing;

@@ -269,7 +269,7 @@ fn report(
         agents::Status::Unsupported => 3,
         agents::Status::NotInstalled => 7,
         agents::Status::NoSecrets => 11,
-        agents::Status::Error => 4,
+        agents::Status::Error | agents::Status::Unknown => 4,
     };
     let code = i64::from(outcome.exit_code);
     let (text, execution) = (words::result(code), words::execution(status));

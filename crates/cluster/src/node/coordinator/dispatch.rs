@@ -35,6 +35,18 @@ struct Batch {
     doubted: Vec<String>,
 }
 
+/// How much of this work goes into the next message.
+fn fitting(work: &[Work]) -> usize {
+    const MOST_BYTES: usize = 16 << 20;
+    let mut bytes = 0;
+    let fits = |it: &&Work| {
+        let has_room = bytes < MOST_BYTES;
+        bytes += if let Task::Run(job) = &it.task { job.size() } else { 0 };
+        has_room
+    };
+    work.iter().take_while(fits).count()
+}
+
 impl Runner {
     /// Dispatches everything that may start now. `others`: what other transitions have in flight.
     pub fn advance(&mut self, context: &Context<'_>, others: &Usage, effects: &mut Vec<Effect>) {
@@ -56,17 +68,18 @@ impl Runner {
     }
 
     fn announce(&mut self, batch: Batch, at: i64, effects: &mut Vec<Effect>) {
-        let Batch { problems, guests_fenced, maintenance, work, effects: own, forgets, doubted } = batch;
+        let Batch { problems, guests_fenced, maintenance, mut work, effects: own, forgets, doubted } = batch;
         effects.extend(problems.into_iter().map(Effect::Error));
         effects.extend(guests_fenced.into_iter().map(|name| Effect::Send(Body::GuestFenced { name, at })));
         if !maintenance.is_empty() {
             effects.push(Effect::Send(Body::RemoteMaintenance { nodes: maintenance }));
         }
-        if !work.is_empty() || self.notice.first {
+        while !work.is_empty() || self.notice.first {
+            let rest = work.split_off(fitting(&work));
             let summary = std::mem::take(&mut self.notice.summary);
             let plan = Box::new(PlanNotice { at, summary, ..self.notice.clone() });
             self.notice.first = false;
-            effects.push(Effect::Send(Body::Execute { plan, work }));
+            effects.push(Effect::Send(Body::Execute { plan, work: std::mem::replace(&mut work, rest) }));
         }
         effects.extend(own);
         if !forgets.is_empty() {

@@ -56,6 +56,7 @@ pub(super) struct Coordinator {
     /// Since when monitors and clean-up yield to starts and stops.
     low_priority_since: Option<u64>,
     idle: IdleWork,
+    problem: Option<String>,
 }
 
 /// What the coordinator reads of its node.

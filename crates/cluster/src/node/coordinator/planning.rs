@@ -33,17 +33,11 @@ impl Coordinator {
         let now = context.now.monotonic;
         let (recheck_at, size) = (recheck_at(&planned.graph, context), planned.dependencies.resource_count());
         if !planned.violations.is_empty() {
-            let deferred = Deferred::default();
-            self.abort(&Scope::All);
-            self.note_closed();
-            self.schedule.planned(&deferred, None, size, now);
-            let text = format!(
-                "the transition would violate an invariant and is not executed: {}. Please report this with the saved input.",
-                planned.violations.join("; ")
-            );
-            let saved = saved_input(edits, &deferred, Severity::Error, *last, context);
-            return (deferred, vec![saved, Effect::Error(text)]);
+            let reason =
+                format!("the transition would violate an invariant ({})", planned.violations.join("; "));
+            return (Deferred::default(), self.fail_plan(&reason, size, edits, *last, context));
         }
+        self.problem = None;
         let fenced: Vec<NodeName> =
             planned.graph.actions().filter_map(fencing_target).map(NodeName::from).collect();
         self.runners.iter_mut().for_each(|runner| runner.skip_fencings_except(&fenced));
@@ -80,6 +74,32 @@ impl Coordinator {
             self.series.clear();
         }
         (deferred, effects)
+    }
+
+    /// Nothing is done until an event leads to a plan that works (rule 4.25.5). `size`: the number of resources, if it is known.
+    pub fn fail_plan(
+        &mut self,
+        reason: &str,
+        size: usize,
+        edits: &InputEdits,
+        last: u64,
+        context: &Context<'_>,
+    ) -> Vec<Effect> {
+        let (deferred, now) = (Deferred::default(), context.now.monotonic);
+        self.abort(&Scope::All);
+        self.note_closed();
+        self.schedule.planned(&deferred, recheck_at(&Graph::default(), context), size, now);
+        let text = format!(
+            "{reason}, so nothing is started, stopped or fenced. Undo the last change ('systole history'), and please report \
+             this with the newest pe-error file"
+        );
+        self.problem = Some(text.clone());
+        vec![saved_input(edits, &deferred, Severity::Error, last, context), Effect::Error(text)]
+    }
+
+    /// Why the last plan has failed.
+    pub fn problem(&self) -> Option<&str> {
+        self.problem.as_deref()
     }
 
     /// The dependencies of the plan, of the running transitions, and of the pending operations.

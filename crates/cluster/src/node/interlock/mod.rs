@@ -21,8 +21,8 @@ use super::Node;
 use super::commands::in_flight_key;
 use crate::join::Hello;
 use crate::message::InterlockMessage;
-use crate::planner::Unmanaged;
-use crate::{AnyNode, Body, NodeId, Outbox, Unproven};
+use crate::planner::{Unmanaged, contain_panic};
+use crate::{AnyNode, Body, NodeId, Now, Outbox, Unproven};
 use policy::Configured;
 use waiting::Waiting;
 
@@ -63,6 +63,18 @@ impl Interlock {
     }
 }
 
+/// If the scheduler crashes on this configuration, it makes no plan either. The gate still has to know the nodes.
+fn read_limits(cib: &cib::Cib, now: Now) -> Limits {
+    let read = |cib: &cib::Cib| contain_panic(|| Limits::read(cib, now.local().into()));
+    let without_resources = |_| {
+        let mut cib = cib.clone();
+        let configuration = std::sync::Arc::make_mut(&mut cib.configuration);
+        (configuration.resources, configuration.constraints) = Default::default();
+        read(&cib)
+    };
+    read(cib).or_else(without_resources).unwrap_or_default()
+}
+
 fn host(node: &AnyNode) -> Host {
     match node {
         AnyNode::Cluster(id) => Host::Node(id.0),
@@ -93,7 +105,7 @@ impl Node {
             limits.take();
         }
         let policy = Configured {
-            limits: limits.get_or_init(|| Limits::read(self.replica.configured(), now.local().into())),
+            limits: limits.get_or_init(|| read_limits(self.replica.configured(), now)),
             options: self.replica.options(now.local()),
             members: &self.members,
             view: &self.view,
@@ -105,7 +117,7 @@ impl Node {
 
     /// Also while a member is of a release without the interlock.
     pub(super) fn configured_limits(&self) -> &Limits {
-        self.interlock.limits.get_or_init(|| Limits::read(self.replica.configured(), self.now.local().into()))
+        self.interlock.limits.get_or_init(|| read_limits(self.replica.configured(), self.now))
     }
 
     pub(super) fn limits(&mut self) -> Option<&Limits> {

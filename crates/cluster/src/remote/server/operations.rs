@@ -196,7 +196,7 @@ impl Call {
         // a monitor that the cluster node repeats is no probe
         let repeated = parameters.get("CRM_meta_interval").and_then(|text| text.parse().ok());
         let (agent, interval) = (self.agent.clone(), repeated.unwrap_or(interval));
-        AgentRun { id, resource, agent, action, parameters, timeout, interval, spare_group }
+        AgentRun { id, resource, agent, action, parameters, timeout, interval, spare_group, job: None }
     }
 
     fn result(&self, result: OperationResult, started: Now) -> RunResult {

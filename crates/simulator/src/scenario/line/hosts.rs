@@ -39,6 +39,10 @@ pub(in crate::scenario) enum HostEvent {
     Pause(String, u64),
     /// The daemon dies after this many more inputs and outputs.
     Interrupt(String, u64),
+    Restart {
+        nodes: Vec<String>,
+        is_checked: bool,
+    },
     Escalate(String),
     ServicesFail(String),
     Claim(String),
@@ -162,6 +166,11 @@ pub(super) fn outage(line: &mut Line<'_>) -> Parsed<Deed> {
 
 pub(super) fn interrupt(line: &mut Line<'_>) -> Parsed<Deed> {
     Ok(Deed::Host(HostEvent::Interrupt(line.node()?, line.number("", 1, 1_000_000)?)))
+}
+
+pub(super) fn restart(line: &mut Line<'_>) -> Parsed<Deed> {
+    let is_checked = line.has("unnoticed");
+    Ok(Deed::Host(HostEvent::Restart { nodes: line.nodes()?, is_checked }))
 }
 
 pub(super) fn services(line: &mut Line<'_>) -> Parsed<Deed> {

@@ -67,6 +67,13 @@ impl Player {
             }
             HostEvent::Pause(node, time) => self.pause(node, *time),
             HostEvent::Interrupt(node, steps) => world.die_within(node, *steps),
+            HostEvent::Restart { nodes, is_checked } => {
+                nodes.iter().try_for_each(|node| self.must_run(node))?;
+                if *is_checked {
+                    self.check_restart(nodes);
+                }
+                self.restart(nodes);
+            }
             HostEvent::Escalate(node) => world.step(world.id(node), Input::Shutdown { escalate: true }),
             HostEvent::ServicesFail(name) => match world.remotes.get_mut(name) {
                 Some(host) => (host.active, host.promoted) = Default::default(),

@@ -1,0 +1,43 @@
+//! Finds the changes that another history has never had.
+
+use super::{Changes, ConfigurationChange};
+
+/// Characters of a change's summary.
+const LONGEST_SUMMARY: usize = 120;
+
+impl ConfigurationChange {
+    fn is(&self, other: &ConfigurationChange) -> bool {
+        let is_same_command = self.invocation.is_some() && self.invocation == other.invocation;
+        self.node == other.node && (is_same_command || (self.at, &self.version) == (other.at, &other.version))
+    }
+
+    fn epoch(&self) -> u32 {
+        self.version.split('.').nth(1).and_then(|it| it.parse().ok()).unwrap_or(0)
+    }
+
+    /// The program and what it has changed, without values: every user may read this.
+    pub(crate) fn summary(&self) -> String {
+        let mut items = Vec::from_iter(
+            self.differences.iter().map(|it| format!("{} {}", it.kind, it.id).trim_end().to_owned()),
+        );
+        items.dedup();
+        let text = format!("{} on {} changed {}", self.program, self.node, items.join(", "));
+        text.chars().take(LONGEST_SUMMARY).collect()
+    }
+}
+
+impl Changes {
+    /// The changes that `other` lacks for certain, oldest first. It may also have dropped or combined entries, so one that is
+    /// merely missing there does not count.
+    pub(crate) fn missing_from(&self, other: &Changes) -> Vec<&ConfigurationChange> {
+        let last = other.entries.back().map_or(0, |it| it.number);
+        let is_absent = |own: &ConfigurationChange| !other.entries.iter().any(|it| it.is(own));
+        let has_diverged = |own: &ConfigurationChange| {
+            let is_unconfirmed =
+                own.agent.is_none() && self.without_quorum_since.is_some_and(|it| own.epoch() > it);
+            (is_unconfirmed || own.number > last || other.entries.iter().any(|it| it.number == own.number))
+                && is_absent(own)
+        };
+        self.after(0).skip_while(|it| !has_diverged(it)).filter(|it| is_absent(it)).collect()
+    }
+}
