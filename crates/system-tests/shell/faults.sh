@@ -38,7 +38,8 @@ use_disk() {
     mkdir -p /mnt/disk
     mount /dev/test-disk /mnt/disk
     for directory; do
-        cp -a --parents "$directory" /mnt/disk
+        mkdir -p "/mnt/disk${directory%/*}"
+        cp -a "$directory" "/mnt/disk$directory"
         mount --bind "/mnt/disk$directory" "$directory"
     done
 }
