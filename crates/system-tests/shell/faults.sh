@@ -106,7 +106,7 @@ limit_pids() {
             mkdir "$group"
         fi
         # an agent may end meanwhile
-        while read -r pid; do echo "$pid" >"$group/cgroup.procs" || test ! -e "/proc/$pid"; done <"$unit/cgroup.procs"
+        for pid in $(<"$unit/cgroup.procs"); do echo "$pid" >"$group/cgroup.procs" || test ! -e "/proc/$pid"; done
     fi
     echo "$2" >"$group/pids.max"
     echo "$group" >"$SHARED/pids-$1"

@@ -20,18 +20,10 @@ mark_manager() { manager_pids >/run/manager.new; mv /run/manager.new /run/manage
 same_manager() { manager_pids | diff /run/manager.before -; }
 is_replaced() { lacks "^$(grep "^$1 " /run/manager.before)\$" manager_pids >/dev/null; }
 
-# A daemon that keeps crashing right after its start is another case: it is allowed to forget its state.
-await_steady_daemon() {
-    local age
-    age=$(ps -o etimes= -p "$(daemon_pid)")
-    ((age > 10)) || sleep $((11 - age))
-}
-
 # restart_by WAY: runs one of the functions below, and returns when the process is replaced. Tools that are called meanwhile must succeed.
 restart_by() {
     local callers=() process=daemon
     [ "$1" != kill_supervisor ] || process=supervisor
-    await_steady_daemon
     mark_manager
     : >/run/tools.failed
     : >/run/tools.wanted
@@ -66,17 +58,17 @@ reinstall_package() { dpkg -i target/dist/systole_*.deb; }
 kill_all_daemons() {
     local supervisor
     supervisor=$(supervisor_pid)
-    meet
+    meet ready
     kill -STOP "$supervisor"
     kill_daemon
-    meet
+    meet killed
     kill -CONT "$supervisor"
 }
 
-# Returns when node1 and node2 have both called it.
+# meet NAME: returns when two hosts have called it with this name. They may use it again after another meeting.
 meet() {
-    echo >>"$SHARED/meet-$HOSTNAME"
-    PAUSE=0.02 await cmp -s "$SHARED"/meet-node{1,2}
+    echo "$HOSTNAME" >>"$SHARED/meet-$1"
+    PAUSE=0.02 await awk 'END { exit NR % 2 }' "$SHARED/meet-$1"
 }
 
 # release_later: ends the holds of the agent 'gated' when a restart has been in progress for three seconds. An upgrade waits for
