@@ -31,6 +31,9 @@ fn run(words: &[&str]) -> Result<ExitCode, String> {
         ["bench", "scheduler", options @ ..] => bench::scheduler(root, &bench::Options::parse(options)?),
         ["bench", "cases", options @ ..] => bench::cases::run(root, &bench::cases::Options::parse(options)?),
         ["bench", "live", options @ ..] => bench::live::run(root, &bench::live::Options::parse(options)?),
+        ["bench", "endurance", options @ ..] => {
+            bench::live::endurance::run(root, &bench::live::endurance::Options::parse(options)?)
+        }
         ["bench", "tools", options @ ..] => bench::tools::run(root, bench::tools::runs(options)?),
         ["bench", "builds", other] => exit(bench::builds::run(root, other)),
         ["bench", "dialects", this @ ..] if matches!(this, [] | ["--this", _]) => {

@@ -54,6 +54,8 @@ cargo xtask COMMAND
   bench live [--runs N] [--idle SECONDS] [--only PART] [--reference] [--other PROGRAM]
                               three daemons on this machine: start, load, reaction, commands, rates, idle;
                               --other: in turn with another build of systole
+  bench endurance [--rejoins N] [--resources N]
+                              the daemons' memory over many rejoins, and resources created and deleted
   bench dialects [--this PROGRAM]
                               pcs and crm on a live cluster, beside Debian's on Pacemaker (root)
   bench tools [--runs N]      crm_mon, cibadmin, crm_attribute, crm_resource, side by side with the reference

@@ -72,6 +72,11 @@ impl Cluster {
         self.run(node, "signal KILL manager")
     }
 
+    /// Returns when the node has left.
+    pub fn stop_daemon(&self, node: usize) -> Result<(), String> {
+        self.run(node, "PAUSE=0.02 stop_manager")
+    }
+
     fn run(&self, node: usize, line: &str) -> Result<(), String> {
         self.fixture.run(&format!("node{node}"), line).map(drop).map_err(|error| error.to_string())
     }
@@ -157,6 +162,14 @@ impl Cluster {
     /// MiB of memory of a node's daemon, shared pages counted in part.
     pub fn memory(&self, node: usize) -> f64 {
         figures::memory(self.pid(node))
+    }
+
+    /// MiB of resident memory of a node's daemon, without the program's own file.
+    pub fn resident_data(&self, node: usize) -> Result<f64, String> {
+        let status = fs::read_to_string(format!("/proc/{}/status", self.pid(node))).unwrap_or_default();
+        let line = status.lines().find_map(|line| line.strip_prefix("RssAnon:"));
+        let kib = line.and_then(|line| line.trim().trim_end_matches(" kB").parse::<f64>().ok());
+        kib.map(|kib| kib / 1024.0).ok_or_else(|| format!("the daemon of node{node} is not running"))
     }
 
     /// 0 if the daemon has not started.

@@ -50,7 +50,7 @@ fn measure_agent(
     let scratch = tempfile::tempdir().map_err(|error| error.to_string())?;
     let _ = run_alone(agent, scratch.path(), &["monitor"], count)?; // the first runs read the shell from the disk
     for _ in 0..rounds {
-        let taken = change(cluster, &resources_of(provider, count), count)?;
+        let taken = change(cluster, &numbered(provider, 1..=count), count)?;
         // a probe on each node, a start, and the first run of the monitor
         let alone =
             run_alone(agent, scratch.path(), &["monitor", "monitor", "monitor", "start", "monitor"], count)?;
@@ -67,17 +67,18 @@ fn measure_agent(
 
 /// The section with this many Dummies.
 pub fn resources(count: usize) -> String {
-    resources_of("pacemaker", count)
+    numbered("pacemaker", 1..=count)
 }
 
-fn resources_of(provider: &str, count: usize) -> String {
+/// The section with a Dummy of this provider for each number.
+pub fn numbered(provider: &str, numbers: impl Iterator<Item = usize>) -> String {
     let one = |number: usize| {
         format!(
             "<primitive id=\"D{number}\" class=\"ocf\" provider=\"{provider}\" type=\"Dummy\"><operations>\
              <op id=\"D{number}-monitor\" name=\"monitor\" interval=\"10s\"/></operations></primitive>"
         )
     };
-    format!("<resources>{}</resources>", (1..=count).map(one).collect::<String>())
+    format!("<resources>{}</resources>", numbers.map(one).collect::<String>())
 }
 
 /// Replaces the resources without waiting for more than the answer.

@@ -3,6 +3,7 @@
 
 mod cluster;
 mod commands;
+pub mod endurance;
 mod load;
 mod rates;
 mod reaction;

@@ -1,0 +1,99 @@
+//! `bench endurance`: the daemons' memory over many rejoins, and over many resources that are created and deleted.
+
+use std::path::Path;
+use std::process::ExitCode;
+use std::time::Instant;
+
+use super::cluster::{Cluster, NODES};
+use super::{RESOURCES, load, quiet};
+
+/// Rows of each table, after the one for the beginning.
+const SAMPLES: usize = 10;
+
+/// Resources that run during the rejoins.
+const STEADY_RESOURCES: usize = 10;
+
+pub struct Options {
+    rejoins: usize,
+    resources: usize,
+}
+
+impl Options {
+    pub fn parse(words: &[&str]) -> Result<Options, String> {
+        let mut options = Options { rejoins: 1000, resources: 10_000 };
+        for pair in words.chunks(2) {
+            let count = match pair[0] {
+                "--rejoins" => &mut options.rejoins,
+                "--resources" => &mut options.resources,
+                other => return Err(format!("unknown option {other:?} of bench endurance")),
+            };
+            let number = pair.get(1).and_then(|value| value.parse().ok());
+            *count = number.ok_or_else(|| format!("{} needs a number", pair[0]))?;
+        }
+        Ok(options)
+    }
+}
+
+/// Prints a table for each kind of work. Each has a new cluster.
+pub fn run(root: &Path, options: &Options) -> ExitCode {
+    let measured = test_support::program::binary(root).and_then(|binary| {
+        rejoins(&binary, options.rejoins)?;
+        resources(&binary, options.resources)
+    });
+    test_support::report::exit(measured.map(|()| true))
+}
+
+/// The third node leaves and crashes in turn.
+fn rejoins(binary: &Path, count: usize) -> Result<(), String> {
+    let cluster = quiet(binary)?;
+    load::replace_resources(&cluster, &load::resources(STEADY_RESOURCES))?;
+    cluster.settle()?;
+    table(&cluster, "rejoins", count, 1, |round, third| {
+        if round % 2 == 0 { cluster.stop_daemon(third) } else { cluster.kill_daemon(third) }?;
+        cluster.start_daemon(third)?;
+        cluster.wait_online()?;
+        cluster.settle()
+    })
+}
+
+/// No name is used twice, so that anything that is kept by name adds up.
+fn resources(binary: &Path, count: usize) -> Result<(), String> {
+    let cluster = quiet(binary)?;
+    table(&cluster, "resources created and deleted", count.div_ceil(RESOURCES), RESOURCES, |round, _| {
+        let first = round * RESOURCES;
+        load::replace_resources(&cluster, &load::numbered("pacemaker", first..first + RESOURCES))?;
+        cluster.wait_running(RESOURCES)?;
+        cluster.settle()?;
+        load::replace_resources(&cluster, "<resources/>")?;
+        cluster.wait_running(0)?;
+        cluster.settle()
+    })
+}
+
+/// `work` gets the round and the node that is not measured. A round counts as `size` in the first column.
+fn table(
+    cluster: &Cluster,
+    what: &str,
+    rounds: usize,
+    size: usize,
+    work: impl Fn(usize, usize) -> Result<(), String>,
+) -> Result<(), String> {
+    let dc = cluster.wait_online()?;
+    let others: Vec<usize> = NODES.into_iter().filter(|node| *node != dc).collect();
+    let (member, third) = (others[0], others[1]);
+    println!("\n| {what} | seconds | DC, MiB | member, MiB |\n| ---: | ---: | ---: | ---: |");
+    let begun = Instant::now();
+    for done in 0..=rounds {
+        if done > 0 {
+            work(done - 1, third)?;
+        }
+        if done % rounds.div_ceil(SAMPLES).max(1) == 0 || done == rounds {
+            if cluster.wait_online()? != dc {
+                return Err(format!("node{dc} is no longer the DC"));
+            }
+            let (of_dc, of_member) = (cluster.resident_data(dc)?, cluster.resident_data(member)?);
+            println!("| {} | {} | {of_dc:.1} | {of_member:.1} |", done * size, begun.elapsed().as_secs());
+        }
+    }
+    Ok(())
+}
