@@ -169,7 +169,7 @@ pub static CLUSTER_OPTIONS: &[OptionInfo] = &[
     option("fencing-reaction", Select(&["stop", "panic"]), "stop", "What a node does when it learns that it was fenced but still runs")
         .legacy(&["fence-reaction"])
         .details("stop leaves the cluster at once; panic restarts or powers off the machine at once."),
-    option("election-timeout", Duration, "2min", "Timeout for a DC election").advanced(),
+    option("election-timeout", Duration, "2min", "No effect: the DC is chosen without an election").advanced(),
     option("shutdown-escalation", Duration, "20min", "How long a clean shutdown may take before the node exits anyway").advanced(),
     option("join-integration-timeout", Duration, "3min", "How long joining nodes have to answer").legacy(&["crmd-integration-timeout"]).advanced(),
     option("join-finalization-timeout", Duration, "30min", "How long joining nodes have to finish").legacy(&["crmd-finalization-timeout"]).advanced(),
