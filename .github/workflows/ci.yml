@@ -1,0 +1,28 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    # The tests need Debian and root. They create namespaces, mounts and cgroups, and Corosync needs shared memory.
+    container:
+      image: rust:1.95-bookworm
+      options: --privileged --init --shm-size=1g
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      # Debian 12's Node.js is too old to build the console.
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+      - run: rustup component add clippy rustfmt
+      - run: .ci/run
