@@ -71,7 +71,7 @@ impl Update {
 }
 
 /// Each daemon sets these anew.
-fn is_of_one_daemon(attribute: &str) -> bool {
+pub(crate) fn is_of_one_daemon(attribute: &str) -> bool {
     ["shutdown", "#feature-set", scheduler::WITHOUT_QUORUM].contains(&attribute)
         || crate::node::problems::ATTRIBUTES.contains(&attribute)
 }

@@ -119,6 +119,9 @@ pub struct Hello {
     /// Its history and attributes come from the checkpoint of an earlier daemon.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub resumes: bool,
+    /// That daemon ran a moment ago, so the attributes that the others have kept for this node still hold.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub resumes_recent: bool,
     /// The absent nodes without which it has seen something started.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub started_without: BTreeSet<NodeId>,
@@ -185,6 +188,7 @@ impl Hello {
             unmanaged: None,
             kept_out: Vec::new(),
             resumes: false,
+            resumes_recent: false,
             started_without: BTreeSet::new(),
             without_quorum_since: None,
             release: env!("CARGO_PKG_VERSION").to_owned(),

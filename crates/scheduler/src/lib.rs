@@ -87,8 +87,7 @@ impl Plan<'_> {
 pub fn plan<'a>(cib: &'a cib::Cib, clock: Clock, options: PlanOptions) -> Plan<'a> {
     let mut amendments = mend::Amendments::default();
     loop {
-        let mut model = state::build(cib, clock, options.clone());
-        model.book.amendments = amendments;
+        let mut model = state::build_amended(cib, clock, options.clone(), amendments);
         let mut graph = schedule(&mut model);
         if model.budget.is_spent() {
             return given_up::plan(cib, clock, options, model);

@@ -7,8 +7,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::graph;
-use crate::model::{ActionId, Cause, Difference, Model, Properties, ResourceId, Severity, Side, Task};
+use crate::model::{
+    ActionId, Cause, Difference, Model, NodeId, Properties, ResourceId, Severity, Side, Task,
+};
+use crate::{graph, state};
 use cib::config::Constraint;
 use cib::value::Score;
 use transition::{Fault, Graph, Violation, World};
@@ -28,6 +30,8 @@ pub(crate) struct Amendments {
     whole: BTreeSet<(ResourceId, ResourceId)>,
     /// Resources that are stopped and started instead of being migrated.
     unmigrated: BTreeSet<ResourceId>,
+    /// Guests without a connection that are reset, because their launchers restart or move anyway.
+    reset: BTreeSet<NodeId>,
     attempts: usize,
 }
 
@@ -48,6 +52,10 @@ impl Amendments {
         self.unmigrated.contains(&resource)
     }
 
+    pub fn forbids_reconnection(&self, guest: NodeId) -> bool {
+        self.reset.contains(&guest)
+    }
+
     fn len(&self) -> usize {
         self.left_out.len() + self.whole.len() + self.unmigrated.len()
     }
@@ -63,6 +71,12 @@ pub(crate) fn mend(
     if !halves.is_subset(&model.book.amendments.unmigrated) {
         let mut amendments = model.book.amendments.clone();
         amendments.unmigrated.extend(halves);
+        return Some(amendments);
+    }
+    let restarted = restarted_guests(model);
+    if !restarted.is_empty() {
+        let mut amendments = model.book.amendments.clone();
+        amendments.reset.extend(restarted);
         return Some(amendments);
     }
     let world = graph::world(model);
@@ -96,6 +110,16 @@ fn half_migrations(model: &Model<'_>, graph: &Graph) -> BTreeSet<ResourceId> {
     let mut halves = &with(Task::MigrateFrom) - &with(Task::MigrateTo);
     halves.retain(|it| model.resources[*it].partial_migration_target.is_none());
     halves
+}
+
+/// The guests that were to be reconnected, although their launchers stop first. Their resources could not be stopped.
+fn restarted_guests(model: &Model<'_>) -> Vec<NodeId> {
+    let restarts = |launcher: ResourceId| {
+        let mut actions = model.resources[launcher].actions.iter().map(|id| &model.actions[*id]);
+        actions.any(|it| it.task == Task::Start && !it.optional && !it.pseudo)
+    };
+    let guests = model.nodes.ids().filter(|node| state::is_reconnecting(model, *node));
+    guests.filter(|node| state::launcher_of_node(model, *node).is_some_and(restarts)).collect()
 }
 
 fn tell_amendments(model: &mut Model<'_>) {

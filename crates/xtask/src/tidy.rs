@@ -195,11 +195,19 @@ fn no_unfinished(root: &Path) -> Vec<String> {
 }
 
 fn pages(root: &Path) -> Vec<String> {
-    ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md", "BENCHMARKS.md", "LICENSE"]
-        .into_iter()
-        .filter(|page| !root.join(page).is_file())
-        .map(|page| format!("{page} is missing"))
-        .collect()
+    [
+        "README.md",
+        "ARCHITECTURE.md",
+        "CONTRIBUTING.md",
+        "CHANGELOG.md",
+        "BENCHMARKS.md",
+        "SECURITY.md",
+        "LICENSE",
+    ]
+    .into_iter()
+    .filter(|page| !root.join(page).is_file())
+    .map(|page| format!("{page} is missing"))
+    .collect()
 }
 
 fn crate_names(root: &Path) -> Vec<String> {

@@ -46,12 +46,13 @@ impl MainProcesses {
         let watched: Vec<Details> =
             tokio::task::spawn_blocking(move || listed.into_iter().map(read).collect()).await.ok()?;
         announce(watched.iter().map(|it| it.process.to_string()).collect::<Vec<_>>().join(", "));
+        let begun = boot_time() / 10;
         let mut exits: JoinSet<_> = watched.iter().map(|it| exit_of(it.process.clone())).collect();
         let exited = exits.join_next().await?.ok()?;
         let event = Event { cause: format!("{exited} exited"), at: Instant::now() };
         self.former = watched;
         // workers that are as old as the service do not count
-        let young = (boot_time() / 10).saturating_sub(SUCCESSOR_AGE).max(exited.started + 50);
+        let young = (boot_time() / 10).saturating_sub(SUCCESSOR_AGE).max(begun.min(exited.started + 50));
         if tokio::time::timeout(EXIT_TIME, self.settle(&exited, 0, scanner)).await.is_err() {
             let _ =
                 tokio::time::timeout(HANDOVER_TIME - EXIT_TIME, self.settle(&exited, young, scanner)).await;

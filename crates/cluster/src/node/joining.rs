@@ -468,8 +468,8 @@ impl Node {
         locked
     }
 
-    /// Each member's own values win; the DC's for remote nodes; values of lost nodes are gone (rule 4.28). Each member's
-    /// feature set is one of its attributes (rule 4.22.5).
+    /// Each member's own values win; the DC's for remote nodes; values of lost nodes are gone, unless only their daemon
+    /// restarts (rule 4.28). Each member's feature set is one of its attributes (rule 4.22.5).
     fn take_attributes(&mut self, decision: &Decision, dc: &Hello, hellos: &BTreeMap<NodeId, Hello>) {
         let mut attributes: Attributes = dc.attributes.clone();
         let cluster_nodes = self.cluster_node_names(dc, hellos);
@@ -480,6 +480,10 @@ impl Node {
         }
         for hello in decision.members.iter().filter_map(|id| hellos.get(id)) {
             attributes.take_node(&hello.attributes, &hello.name);
+        }
+        let kept = self.kept_attributes(decision, dc, hellos);
+        kept.nodes().iter().for_each(|name| attributes.take_node(&kept, name));
+        for hello in decision.members.iter().filter_map(|id| hellos.get(id)) {
             attributes
                 .update(&AttributeUpdate::set(&hello.name, "#feature-set", &hello.feature_set), &hello.name);
             attributes.update(&without_quorum(&hello.name, !hello.had_quorum && !dc.quorate), &hello.name);

@@ -9,17 +9,22 @@ use serde::{Deserialize, Serialize};
 
 use super::Node;
 use super::commands::in_flight_key;
-use crate::checkpoint::{Checkpoint, LONGEST_GAP, Resource};
+use crate::attributes::Attributes;
+use crate::checkpoint::{Checkpoint, LONGEST_GAP, Resource, is_of_one_daemon};
 use crate::executor::Job;
 use crate::history::{Migration, ResourceHistory};
 use crate::join::{Decision, Hello};
 use crate::message::{Body, Forget, ResultMessage, Task, Work};
 use crate::planner::Probes;
 use crate::remote::host::is_connection;
-use crate::{AnyNode, AttributeUpdate, NodeId, Op, Outbox, Output, Phase, StartState};
+use crate::{
+    AnyNode, AttributeUpdate, FenceAction, FenceState, NodeId, Op, Outbox, Output, Phase, StartState,
+};
 
 /// How long a daemon may be away while its host is there, at least, in milliseconds.
 const SHORTEST_HOLD: u64 = 3_000;
+
+const FEATURE_SET: &str = "#feature-set";
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Restart {
@@ -32,6 +37,8 @@ pub(super) struct Restart {
     jobs: Vec<Job>,
     /// The names of the restored attributes, until a round with quorum has shown that they still hold.
     restored: Option<Vec<String>>,
+    /// The predecessor ran less than [`LONGEST_GAP`] ago.
+    is_recent: bool,
     /// The guests whose launchers have no restored history.
     unknown_guests: Vec<String>,
     /// Why the next hello leaves out what was restored.
@@ -47,7 +54,7 @@ pub(super) struct Restart {
 enum Outdated {
     /// It has started something, so the host's resources may run elsewhere.
     History,
-    /// It has fenced the host.
+    /// It has fenced the host, or tried to.
     All,
 }
 
@@ -59,7 +66,14 @@ impl Restart {
 
 fn outdated(hello: &Hello, hellos: &BTreeMap<NodeId, Hello>) -> Option<Outdated> {
     let witnesses = || hellos.values().filter(|it| hello.resumes && it.quorum_round >= hello.quorum_round);
-    if witnesses().any(|it| it.ends.get(&hello.id) == Some(&true)) {
+    // a fencing without a success may still have cut the host off from its storage
+    let has_tried = |witness: &Hello| {
+        let mut records =
+            witness.fencing.iter().filter(|it| it.target == hello.name && it.action != FenceAction::On);
+        let is_recent = |at: i64| witness.now.saturating_mul(1000).abs_diff(at) <= LONGEST_GAP;
+        records.any(|it| it.state.is_pending() || it.state == FenceState::Failed && is_recent(it.at))
+    };
+    if witnesses().any(|it| it.ends.get(&hello.id) == Some(&true) || has_tried(it)) {
         return Some(Outdated::All);
     }
     witnesses().any(|it| it.started_without.contains(&hello.id)).then_some(Outdated::History)
@@ -81,7 +95,8 @@ impl Node {
             let (finished, pending): (Vec<Job>, _) = jobs.into_iter().partition(has_result);
             self.restart.finished = finished.into_iter().map(|job| job.transition_key).collect();
             self.restart.jobs = pending;
-            if away > LONGEST_GAP {
+            self.restart.is_recent = away <= LONGEST_GAP;
+            if !self.restart.is_recent {
                 checkpoint.keep_lasting();
             }
             self.restore_checkpoint(checkpoint);
@@ -136,6 +151,7 @@ impl Node {
     /// Adds this module's part to a hello, and leaves out what is outdated.
     pub(super) fn with_restart(&self, mut hello: Hello) -> Hello {
         hello.resumes = self.restart.restored.is_some() && self.restart.outdated.is_none();
+        hello.resumes_recent = hello.resumes && self.fresh && self.restart.is_recent;
         hello.started_without.clone_from(&self.restart.started_without);
         let Some(outdated) = self.restart.outdated else { return hello };
         if let Some(histories) = hello.history.nodes.get_mut(&self.config.id.into()) {
@@ -147,6 +163,36 @@ impl Node {
             hello.attributes.update(&AttributeUpdate::delete(&hello.name, name), &hello.name);
         }
         hello
+    }
+
+    /// The attributes of hosts whose daemon is restarting, or has just done so. The DC's are newer than the checkpoint's: another
+    /// node may have set one meanwhile.
+    pub(super) fn kept_attributes(
+        &self,
+        decision: &Decision,
+        dc: &Hello,
+        hellos: &BTreeMap<NodeId, Hello>,
+    ) -> Attributes {
+        let is_kept = |id: NodeId| match hellos.get(&id).filter(|_| decision.members.contains(&id)) {
+            Some(hello) => hello.resumes_recent,
+            None => dc.hosts.contains(&id) && dc.ends.get(&id) == Some(&false),
+        };
+        let mut kept = Attributes::default();
+        for name in
+            dc.peers.iter().filter(|it| self.level() >= 4 && !dc.fresh && is_kept(it.id)).map(|it| &it.name)
+        {
+            kept.take_node(&dc.attributes, name);
+            // the feature set shows that the DC has this node's attributes at all
+            let ended =
+                dc.attributes.of_node(name).filter(|(it, ..)| is_of_one_daemon(it) && *it != FEATURE_SET);
+            for (attribute, ..) in ended {
+                kept.update(&AttributeUpdate::delete(name, attribute), name);
+            }
+            if kept.get(FEATURE_SET, name).is_none() {
+                kept.forget_node(name);
+            }
+        }
+        kept
     }
 
     /// The end of a join round. Returns why another one has to follow, if this node is to ask for it.
@@ -305,8 +351,9 @@ impl Node {
             ));
         }
         let own = AnyNode::from(self.config.id);
+        let is_own = |node: &AnyNode| *node == own || self.history.executor_of(node) == Some(self.config.id);
         if let Some(migration) =
-            self.history.migrations.iter().find(|it| it.source == own || it.target == own)
+            self.history.migrations.iter().find(|it| is_own(&it.source) || is_own(&it.target))
         {
             return Some(format!("the migration of {}", migration.resource));
         }

@@ -23,11 +23,19 @@ pub(super) fn order(model: &mut Model<'_>) {
     }
 }
 
-/// What the interlock would refuse without this probe, apart from the start and promotion that wait for any probe.
+/// What has to wait for this probe, apart from the start and promotion that wait for any probe.
 fn gated(model: &Model<'_>, probe: ActionId) -> Vec<ActionId> {
     let Some(it) = model.actions[probe].resource.map(|it| &model.resources[it]) else { return Vec::new() };
     let migrates = |id: &ActionId| matches!(model.actions[*id].task, Task::MigrateTo | Task::MigrateFrom);
     let mut all: Vec<ActionId> = it.actions.iter().copied().filter(migrates).collect();
+    // a probe of a running resource that comes after its stop would report a failure
+    let leaves = |id: &ActionId| {
+        let action = &model.actions[*id];
+        matches!(action.task, Task::Stop | Task::Demote)
+            && !action.pseudo
+            && action.node == model.actions[probe].node
+    };
+    all.extend(it.actions.iter().copied().filter(leaves));
     if it.current_role == Role::Stopped
         && !it.launched.is_empty()
         && it.parent.is_none_or(|parent| !model.resources[parent].is_bundle())

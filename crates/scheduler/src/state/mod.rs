@@ -39,6 +39,7 @@ pub use values::{
 };
 pub use watch::{WATCHED, Watch, watch};
 
+use crate::mend::Amendments;
 use crate::model::{
     Attributes, Budget, Difference, Index, Model, Name, NodeId, PlanOptions, ResourceId, Severity, Tag,
     Ticket, TicketId,
@@ -118,7 +119,18 @@ impl Default for Extra<'_> {
 
 /// Builds the model of a run (stage S1). A CIB of a newer feature set is not looked at (rule 1.1.5).
 pub fn build(cib: &cib::Cib, clock: Clock, plan_options: PlanOptions) -> Model<'_> {
+    build_amended(cib, clock, plan_options, Amendments::default())
+}
+
+/// The same for a further attempt at a plan.
+pub(crate) fn build_amended(
+    cib: &cib::Cib,
+    clock: Clock,
+    plan_options: PlanOptions,
+    amendments: Amendments,
+) -> Model<'_> {
     let mut model = empty(cib, plan_options, clock);
+    model.book.amendments = amendments;
     if is_too_new(cib) {
         return model;
     }

@@ -119,6 +119,7 @@ pub fn is_reconnecting(model: &Model, node: NodeId) -> bool {
         || model.applies(Difference::GuestReconnection)
             && connection.next_role != Role::Stopped
             && was_connected())
+        && !model.book.amendments.forbids_reconnection(node)
         && !launcher.failed
         && !launcher.active_on.is_empty()
         && launcher.active_on.iter().all(is_healthy)

@@ -14,7 +14,7 @@ seeds regressions [NAME...]  play tests/regressions at protocol level 2 and at t
 seeds injected [BUG...]  play each injected bug in its scenario of tests/injected-bugs";
 
 /// The last level without the interlock, and all later ones. A cluster speaks the older ones while it is upgraded.
-const LEVELS: [u16; 3] = [2, 3, Levels::OWN.newest];
+const LEVELS: [u16; 3] = [Levels::OWN.newest, 3, 2];
 
 /// What begins the comment that lists the bugs of a scenario.
 const EXPOSES: &str = "# exposes:";
@@ -50,7 +50,8 @@ pub fn regressions(names: &[&str]) -> Outcome<bool> {
             // in place of the first line, a comment, so that errors have the file's line numbers
             let rest = text.strip_prefix('#').and_then(|text| text.split_once('\n'));
             let (_, rest) = rest.ok_or_else(|| format!("{name}: the first line must be a comment"))?;
-            let failure = Failure::of(&format!("protocol {level}\n{rest}"), None);
+            let lost = if level < 4 { "checkpoints get lost\n" } else { "" };
+            let failure = Failure::of(&format!("protocol {level}\n{lost}{rest}"), None);
             if let Some(Failure(problem)) = failure.map_err(|fault| format!("{name}: {fault}"))? {
                 println!("{name}, protocol {level}: {problem}");
                 failed += 1;

@@ -168,6 +168,7 @@ const LINES: &[(&str, &str, fn(&mut Line<'_>) -> Parsed<Deed>)] = &[
     ("recover", "recover [without NODE...]", |line| {
         Ok(Deed::Recover(if line.has("without") { line.nodes()? } else { Vec::new() }))
     }),
+    ("checkpoints", "checkpoints get lost", hosts::checkpoints),
     ("seed", "seed NUMBER", hosts::seed),
     (
         "agents",

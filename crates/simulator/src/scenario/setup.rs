@@ -138,8 +138,8 @@ impl Setup {
                 [what] if what.text == "majority" => self.needs_majority = true,
                 _ => return Err(Fault::new(keyword.place, "expected: quorum majority")),
             },
-            "agent" | "agents" | "boot" | "detection" | "devices" | "messages" | "packets" | "release"
-            | "seed" | "supplies" => return Ok(false),
+            "agent" | "agents" | "boot" | "checkpoints" | "detection" | "devices" | "messages"
+            | "packets" | "release" | "seed" | "supplies" => return Ok(false),
             "start" => {
                 self.name_nodes(keyword.place)?;
                 self.first = Some(self.configuration.clone());

@@ -233,6 +233,7 @@ fn speeds(cluster: &mut Cluster, random: &mut Random) -> Vec<String> {
             format!("agents take 1ms to {}ms", random.between(20, 3000)),
             format!("detection takes {}s{stalls}", random.between(0, 10)),
             "messages get lost sometimes".to_owned(),
+            "checkpoints get lost".to_owned(),
         ]);
     }
     for _ in 0..random.between(0, 3) {

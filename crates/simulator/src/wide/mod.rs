@@ -80,7 +80,9 @@ mod tests {
     use super::*;
 
     /// Lines of the scenario language that no seed has, with the reason.
-    const EXEMPT_EVENTS: [(&str, &str); 8] = [
+    const EXEMPT_EVENTS: [(&str, &str); 10] = [
+        ("restart", "it is a crash and a start"),
+        ("unnoticed", "it belongs to 'restart'; the stories have it"),
         ("load", "nodes start with the configuration on their disks"),
         ("expect", "constraints that are drawn may keep a service down"),
         ("placement", "it belongs to 'expect'"),

@@ -161,6 +161,10 @@ impl World {
         config.have_watchdog = self.watchdog_bound.is_some();
         config.watchdog_bound = self.watchdog_bound;
         config.action_limit = self.action_limit;
+        if self.loses_checkpoints {
+            host.records = Records::default();
+            host.processes.iter_mut().for_each(|it| it.record = None);
+        }
         let mut leftovers = host.take_leftovers(time);
         let (mut jobs, away) = host.records.inherit(time);
         let checkpoint = host.records.checkpoint.clone();

@@ -114,6 +114,8 @@ pub struct World {
     pub planted: Option<Sabotage>,
     /// The only protocol level that the daemons speak, whatever their release.
     pub level: Option<u16>,
+    /// A daemon knows only which of its predecessor's agents still run, as before 0.4.0.
+    pub loses_checkpoints: bool,
     /// Hosts that do not come back after a reboot.
     pub(crate) stay_off: BTreeSet<NodeId>,
     /// Cleared by the next message, view or packet, which is delivered alone.
@@ -165,6 +167,7 @@ impl World {
             watch: Watch::default(),
             planted: None,
             level: None,
+            loses_checkpoints: false,
             stay_off: BTreeSet::new(),
             awaits_delivery: false,
             planner,

@@ -121,11 +121,11 @@ fn private_values_stay_in_memory_and_survive_a_join_round() {
 fn values_go_with_their_node() {
     let mut world = configured(43, &dummies(&[], ""));
     update(&mut world, "node3", AttributeUpdate::set("node3", "pingd", "100"));
-    world.kill("node3");
+    world.power_off("node3");
     world.run(1000);
     assert_eq!(value(&mut world, "node1", "pingd", "node3"), None);
     assert!(!world.node("node1").cib_text().contains("pingd"));
-    world.start("node3");
+    world.power_on("node3");
     settled(&mut world, 60_000);
     assert_eq!(value(&mut world, "node1", "pingd", "node3"), None);
 }

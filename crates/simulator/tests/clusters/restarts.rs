@@ -20,7 +20,9 @@ attribute node2 pingd=1
 
 /// Idle, with `web` on node2, and the calls of agents recorded from now on.
 fn cluster(more: &str) -> World {
-    let mut world = world_after(&format!("{CLUSTER}{more}")).unwrap_or_else(|fault| panic!("{fault}"));
+    let (setup, events) = if more.starts_with("protocol") { (more, "") } else { ("", more) };
+    let mut world =
+        world_after(&format!("{setup}{CLUSTER}{events}")).unwrap_or_else(|fault| panic!("{fault}"));
     world.calls = Some(Vec::new());
     world
 }
@@ -87,6 +89,28 @@ fn attributes_survive_at_every_level_and_the_node_is_probed() {
         let intervals = Vec::from_iter(world.calls.iter().flatten().map(|(.., run)| run.interval));
         assert!(changes(&world).is_empty() && intervals.contains(&0) && intervals.contains(&20_000));
     }
+}
+
+#[test]
+fn what_a_peer_sets_during_a_restart_wins_unless_that_takes_long() {
+    for (gap, expected) in [(200, vec!["lsn=8"]), (70_000, vec![])] {
+        let mut world =
+            world_after(&format!("{CLUSTER}property stonith-enabled=false maintenance-mode=true\n")).unwrap();
+        world.crash("node2");
+        world.run(100);
+        for update in [AttributeUpdate::set("node2", "lsn", "8"), AttributeUpdate::delete("node2", "pingd")] {
+            world.request("node1", Request::UpdateAttribute(update));
+        }
+        restart(&mut world, "node2", gap);
+        assert_eq!(attributes(&mut world, "node2"), expected, "after {gap} ms");
+    }
+}
+
+#[test]
+fn a_node_that_returns_during_its_fencing_keeps_no_attributes() {
+    let mut world = cluster("agent pdu reboot takes 10s\nagent pdu reboot fails\n");
+    restart(&mut world, "node2", 5_000);
+    assert_eq!(attributes(&mut world, "node2"), [""; 0]);
 }
 
 #[test]
@@ -220,7 +244,7 @@ fn a_daemon_that_crashes_before_it_joins_gains_no_time() {
 
 #[test]
 fn the_status_of_an_older_release_gives_the_same_checkpoint() {
-    let mut world = cluster("");
+    let mut world = cluster("protocol 3\n");
     let values =
         [("lsn", "7"), ("master-web", "5"), ("pingd", "1")].map(|(name, value)| (name.into(), value.into()));
     let (id, cib) = (world.id("node2"), world.node("node2").cib_text());

@@ -37,11 +37,12 @@ const FOREIGN: [&str; 3] = ["pcs", "crm", "dlm_stonith"];
 const PACEMAKER: &str = "pacemaker pacemaker-cli-utils pacemaker-remote";
 
 /// The README and everything that it links to.
-const DOCUMENTS: [&str; 8] = [
+const DOCUMENTS: [&str; 9] = [
     "README.md",
     "ARCHITECTURE.md",
     "BENCHMARKS.md",
     "CHANGELOG.md",
+    "SECURITY.md",
     "CONTRIBUTING.md",
     "LICENSE",
     "docs",

@@ -15,6 +15,7 @@ pub(in crate::scenario) enum Condition {
     Quirk(String, Quirk),
     DevicesFail(u64),
     DevicesLag(u64),
+    CheckpointsLost,
     Supplies(Vec<String>),
     Detection { time: u64, stalls: bool },
     Release(String, Release),
@@ -84,6 +85,12 @@ impl Line<'_> {
         let found = choices.iter().find(|(name, _)| word.text.eq_ignore_ascii_case(name));
         found.map(|(_, value)| *value).ok_or_else(|| self.unexpected(word))
     }
+}
+
+pub(super) fn checkpoints(line: &mut Line<'_>) -> Parsed<Deed> {
+    line.expect("get")?;
+    line.expect("lost")?;
+    Ok(Deed::Set(Condition::CheckpointsLost))
 }
 
 pub(super) fn seed(line: &mut Line<'_>) -> Parsed<Deed> {

@@ -22,6 +22,7 @@ impl Player {
             Condition::AgentsFail(percent) => world.agents.fails = *percent,
             Condition::Quirk(node, quirk) => _ = world.agents.quirks.insert(world.id(node), *quirk),
             Condition::DevicesFail(percent) => world.agents.fence_fails = *percent,
+            Condition::CheckpointsLost => world.loses_checkpoints = true,
             Condition::DevicesLag(time) => world.agents.fence_lag = *time,
             Condition::Supplies(devices) => world.agents.supplies = devices.iter().cloned().collect(),
             Condition::Detection { time, stalls } => {

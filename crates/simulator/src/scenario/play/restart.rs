@@ -38,13 +38,15 @@ impl Player {
             .extend(added.map(|(action, _)| format!("a restart of the daemon adds an action: {action}")));
     }
 
-    /// Fencings, operations on remote nodes and a wish to leave end with their daemon.
+    /// Fencings, operations and migrations on remote nodes, and a wish to leave end with their daemon.
     fn is_interrupting(&self, nodes: &[String]) -> bool {
         nodes.iter().map(|name| self.world.node(name)).any(|node| {
             let status = node.status();
             let is_remote =
                 |it: &cluster::PendingOperation| self.is_remote(&it.node) || self.is_remote(&it.resource);
+            let has_remotes = !self.world.remotes.is_empty();
             node.is_stopping()
+                || has_remotes && node.restart_waits_for().is_some_and(|it| it.starts_with("the migration"))
                 || status.fencing.iter().any(|it| it.state.is_pending())
                 || status.pending.iter().any(is_remote)
         })
