@@ -131,6 +131,13 @@ impl History {
         all.next().is_some_and(|(_, one)| one.works(name)) && all.next().is_none()
     }
 
+    /// The same, but the source of a move that has arrived does not count, though it is not stopped yet.
+    #[must_use]
+    pub fn is_connected_after_move(&self, name: &str) -> bool {
+        let mut all = self.connections(name).filter(|(_, one)| !one.has_sent(name));
+        all.next().is_some_and(|(_, one)| one.works(name)) && all.next().is_none()
+    }
+
     /// Whether another member than this one has a connection to a remote node, or is making one.
     #[must_use]
     pub fn is_connected_by_another(&self, name: &str, member: NodeId) -> bool {

@@ -157,6 +157,11 @@ impl Gate {
                 }
             }
         }
+        let former = policy.former_name(order.resource, role).into_iter();
+        let claims = former
+            .flat_map(|it| self.unproven(it, role, policy))
+            .filter(|(_, state)| *state > State::Unknown);
+        others.extend(claims.map(|(host, _)| (host.clone(), Gap::Claimed)));
         let mut gaps = if others.len() < limit { BTreeMap::new() } else { BTreeMap::from_iter(others) };
         if policy.requires_fencing(order.resource) {
             gaps.extend(self.unfenced(policy).map(|host| (host.clone(), Gap::NotFenced)));

@@ -22,6 +22,11 @@ pub trait Policy {
         vec![resource]
     }
 
+    /// The name that an instance had before its clone became unique. It counts too, but only where it was started or found.
+    fn former_name<'a>(&self, _resource: &'a str, _role: Role) -> Option<&'a str> {
+        None
+    }
+
     /// Whether it may start only after all absent nodes are fenced.
     fn requires_fencing(&self, resource: &str) -> bool;
 

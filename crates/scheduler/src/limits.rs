@@ -44,7 +44,7 @@ pub struct NodeFacts {
     index: usize,
     /// For a guest or bundle node: the resource that runs it.
     pub launcher: Option<String>,
-    /// A remote node whose connection is disabled.
+    /// A remote node whose connection is disabled or deleted.
     pub is_disabled: bool,
 }
 
@@ -88,7 +88,9 @@ fn node_facts(model: &Model<'_>, node: NodeId, index: usize) -> NodeFacts {
     let launcher =
         state::launcher_of_node(model, node).map(|it| model.resources[it].printable_id().to_string());
     let connection = model.nodes[node].connection.filter(|_| launcher.is_none());
-    let is_disabled = connection.is_some_and(|it| model.resources[it].next_role == Role::Stopped);
+    let is_left_over = model.nodes[node].is_pacemaker_remote() && model.nodes[node].connection.is_none();
+    let is_disabled =
+        is_left_over || connection.is_some_and(|it| model.resources[it].next_role == Role::Stopped);
     NodeFacts { index, launcher, is_disabled }
 }
 

@@ -520,8 +520,9 @@ impl Node {
         self.note_departure(&AnyNode::Remote(name.to_owned()));
         let was_down =
             |state: NodeState| state.was_in_maintenance || state.expected.as_deref() == Some("down");
-        let is_down =
-            is_vacated && self.history.is_connected(name) || self.remote_state(name).is_some_and(was_down);
+        let was_connected = self.history.is_connected(name)
+            || self.level() >= 4 && self.history.is_connected_after_move(name);
+        let is_down = is_vacated && was_connected || self.remote_state(name).is_some_and(was_down);
         let expected = if is_down { "down" } else { "member" };
         self.write_status(&[membership(name, 0, &[("expected", expected)], self.state_form())]);
         let event = self.notice(Severity::Info, format!("{name} is not connected any more"), out);

@@ -13,8 +13,9 @@ use crate::event::Severity;
 use crate::interface::Output;
 use crate::message::Body;
 use crate::planner::{InputEdits, Planned};
+use crate::remote::host::is_connection;
 use crate::request::AttributeUpdate;
-use crate::{AnyNode, NodeName, Scope};
+use crate::{AnyNode, NodeName, Op, Scope};
 
 /// At least so long until a planned recheck, in milliseconds (rule 4.25.2).
 const SHORTEST_RECHECK: u64 = 500;
@@ -38,8 +39,9 @@ impl Coordinator {
             return (Deferred::default(), self.fail_plan(&reason, size, edits, *last, context));
         }
         self.problem = None;
-        let fenced: Vec<NodeName> =
+        let mut fenced: Vec<NodeName> =
             planned.graph.actions().filter_map(fencing_target).map(NodeName::from).collect();
+        fenced.extend(connection_attempts(&planned.graph, context));
         self.runners.iter_mut().for_each(|runner| runner.skip_fencings_except(&fenced));
         let mut effects = vec![Effect::WithdrawFences { except: fenced }];
         let dependencies = self.combined(&planned.dependencies, writers, context);
@@ -199,4 +201,23 @@ fn saved_input(
     };
     let input = (most != 0).then(|| context.replica.plan_input(edits, deferred, context.now.epoch()));
     Effect::Output(Output::SavePlanInput { transition, severity, input, most })
+}
+
+/// The remote nodes that are being tried again. Their fencing stays wanted until they answer: one that is off would otherwise be
+/// tried from node to node for ever, while services wait for its probes (rule 4.55.6).
+fn connection_attempts(graph: &Graph, context: &Context<'_>) -> Vec<NodeName> {
+    let planned = graph
+        .actions()
+        .filter(|it| Op::of(it) == Op::Start)
+        .filter_map(|it| Some(&*it.primitive.as_ref()?.id));
+    let pending = context
+        .history
+        .in_flight
+        .iter()
+        .filter(|(_, it)| it.entry.operation == Op::Start && is_connection(&it.agent));
+    let names = planned.chain(pending.map(|(key, _)| key.resource.as_str()));
+    let is_silent = |name: &&str| {
+        context.replica.is_remote(name) && context.history.executor_of(&AnyNode::from_id(name)).is_none()
+    };
+    names.filter(is_silent).map(NodeName::from).collect()
 }

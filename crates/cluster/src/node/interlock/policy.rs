@@ -64,6 +64,10 @@ impl Policy for Configured<'_> {
         names.take_while(|name| cib::base_name(name) == base).collect()
     }
 
+    fn former_name<'a>(&self, resource: &'a str, role: Role) -> Option<&'a str> {
+        Some(cib::base_name(resource)).filter(|base| role == Role::Promoted && *base != resource)
+    }
+
     fn requires_fencing(&self, resource: &str) -> bool {
         self.limits.resources.get(resource).is_some_and(|limits| limits.requires_fencing)
     }
