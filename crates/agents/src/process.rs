@@ -210,7 +210,8 @@ fn spawn(spec: &Spec, stdin: Option<&File>, birth: &Birth) -> io::Result<Spawned
     let (stderr, stderr_end) = Capture::new()?;
     let input = spec.input.as_ref().map(|_| io::pipe()).transpose()?;
     let stdin = input.as_ref().map(|(reader, _)| reader.as_fd()).or(stdin.map(File::as_fd));
-    let files = [stdin.map_or_else(|| null(), Ok)?, stdout_end.as_fd(), stderr_end.as_fd()];
+    let stdin = if let Some(given) = stdin { given } else { null()? };
+    let files = [stdin, stdout_end.as_fd(), stderr_end.as_fd()];
     let start = |program: &_, arguments: &_| {
         spawn::spawn(program, arguments, &spec.environment, spec.identity, files, birth)
     };

@@ -44,7 +44,7 @@ impl Story {
         player.play_events(&steps)?;
         let text = text.trim_end().to_owned();
         let mut parsed = Vec::new();
-        for fault in faults(&beginning, &player) {
+        for fault in faults(&text, &beginning, &player) {
             let mut ending = parse(&format!("{text}\n{fault}\n"), &no_files)?.1.split_off(steps.len());
             ending[0].when = When::After(0);
             parsed.push((fault, ending));
@@ -82,7 +82,7 @@ impl Story {
     }
 }
 
-fn faults(beginning: &Beginning, player: &Player) -> Vec<String> {
+fn faults(text: &str, beginning: &Beginning, player: &Player) -> Vec<String> {
     let world = &player.world;
     let all = beginning.nodes.join(" ");
     let mut faults = vec!["refresh\nrecover".to_owned(), format!("restart unnoticed {all}\nrecover")];
@@ -92,6 +92,8 @@ fn faults(beginning: &Beginning, player: &Player) -> Vec<String> {
         world.services().flat_map(|(_, active, _)| active).map(|id| cib::base_name(id)).collect();
     services.sort_unstable();
     services.dedup();
+    // a scenario cannot name the parts of a bundle
+    services.retain(|id| text.contains(&format!("primitive {id} ")));
     faults.extend(services.iter().map(|id| format!("fail {id}\nrecover")));
     faults
 }
