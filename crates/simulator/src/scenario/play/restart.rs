@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use cluster::Op;
 use cluster::remote::host::is_connection;
+use cluster::{Op, Reply, Request};
 
 use super::Player;
 
@@ -20,7 +20,7 @@ impl Player {
     /// Plays two copies of the world until they are idle. The restart must add no action but probes, monitors, notifications
     /// and reconnections.
     pub(super) fn check_restart(&mut self, nodes: &[String]) {
-        if self.is_interrupting(nodes) {
+        if self.is_interrupting(nodes) || self.loses_attributes(nodes) {
             return;
         }
         let [without, with] = [false, true].map(|restarts| {
@@ -40,15 +40,34 @@ impl Player {
 
     /// Fencings, operations and migrations on remote nodes, and a wish to leave end with their daemon.
     fn is_interrupting(&self, nodes: &[String]) -> bool {
-        nodes.iter().map(|name| self.world.node(name)).any(|node| {
-            let status = node.status();
-            let is_remote =
-                |it: &cluster::PendingOperation| self.is_remote(&it.node) || self.is_remote(&it.resource);
-            let has_remotes = !self.world.remotes.is_empty();
-            node.is_stopping()
-                || has_remotes && node.restart_waits_for().is_some_and(|it| it.starts_with("the migration"))
-                || status.fencing.iter().any(|it| it.state.is_pending())
-                || status.pending.iter().any(is_remote)
+        let is_remote =
+            |it: &cluster::PendingOperation| self.is_remote(&it.node) || self.is_remote(&it.resource);
+        let mut daemons = self.world.hosts.values().filter_map(|host| host.node.as_ref());
+        daemons.any(|node| node.status().pending.iter().any(is_remote))
+            || nodes.iter().map(|name| self.world.node(name)).any(|node| {
+                let has_remotes = !self.world.remotes.is_empty();
+                node.is_stopping()
+                    || has_remotes
+                        && node.restart_waits_for().is_some_and(|it| it.starts_with("the migration"))
+                    || node.status().fencing.iter().any(|it| it.state.is_pending())
+            })
+    }
+
+    /// If all daemons restart, only each node's own attributes survive, as far as it has heard of them.
+    fn loses_attributes(&self, nodes: &[String]) -> bool {
+        if nodes.len() < self.world.hosts.len() {
+            return false;
+        }
+        let mut world = self.world.clone();
+        let mut known = |daemon: &str, node: &str| {
+            let request =
+                world.request(daemon, Request::QueryAttribute { name: None, node: Some(node.to_owned()) });
+            let Some(Reply::Attributes(all)) = world.replies.remove(&request) else { return Vec::new() };
+            all.into_iter().filter(|it| !it.name.starts_with('#')).map(|it| (it.name, it.value)).collect()
+        };
+        nodes.iter().any(|daemon| {
+            self.world.remotes.keys().any(|remote| !known(daemon, remote).is_empty())
+                || nodes.iter().any(|node| known(daemon, node) != known(node, node))
         })
     }
 
