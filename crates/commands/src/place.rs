@@ -295,10 +295,12 @@ impl Place {
 
 /// The files of the daemon that this process talks to.
 pub fn node_paths() -> platform::Paths {
-    let socket = Client::default_socket();
-    let below =
-        socket.parent().filter(|parent| parent.join("daemon.pid").exists() || parent.join("cib").is_dir());
-    below.map_or_else(platform::Paths::system, platform::Paths::below)
+    let (socket, system) = (Client::default_socket(), platform::Paths::system());
+    // the system's daemon has its process id beside the socket too, which may be named as `/var/run/systole`
+    let is_system = |parent: &Path| parent.canonicalize().ok() == system.runtime.canonicalize().ok();
+    let has_state = |parent: &Path| parent.join("daemon.pid").exists() || parent.join("cib").is_dir();
+    let below = socket.parent().filter(|parent| has_state(parent) && !is_system(parent));
+    below.map_or(system, platform::Paths::below)
 }
 
 /// SIGKILL to one process.

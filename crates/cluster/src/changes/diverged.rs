@@ -1,5 +1,7 @@
 //! Finds the changes that another history has never had.
 
+use cib::difference::What;
+
 use super::{Changes, ConfigurationChange};
 
 /// Characters of a change's summary.
@@ -17,9 +19,14 @@ impl ConfigurationChange {
 
     /// The program and what it has changed, without values: every user may read this.
     pub(crate) fn summary(&self) -> String {
-        let mut items = Vec::from_iter(
-            self.differences.iter().map(|it| format!("{} {}", it.kind, it.id).trim_end().to_owned()),
-        );
+        let mut items = Vec::from_iter(self.differences.iter().map(|it| {
+            // a section has no id
+            let name = match &it.what {
+                What::Setting { name, .. } if it.id.is_empty() => name,
+                _ => &it.id,
+            };
+            format!("{} {name}", it.kind).trim_end().to_owned()
+        }));
         items.dedup();
         let text = format!("{} on {} changed {}", self.program, self.node, items.join(", "));
         text.chars().take(LONGEST_SUMMARY).collect()

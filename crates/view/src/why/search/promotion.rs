@@ -87,7 +87,7 @@ impl Search<'_, '_> {
         if !super::runs(self.model, part) {
             return Some(self.of(part)).filter(|found| !found.is_empty());
         }
-        if self.model.resources[part].active_on.is_empty() {
+        if self.model.resources[part].active_on.is_empty() || state::is_reconnecting(self.model, node) {
             return Some(vec![here(Cause::Starting { resource: self.name(part) })]);
         }
         let found = self.against_promotion(part, clone, node)?;
