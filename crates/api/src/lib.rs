@@ -41,6 +41,9 @@ pub const AGENT_HEADER: &str = "x-agent";
 /// Header with a unique text for one run of a command. Its writes become one entry of the history.
 pub const INVOCATION_HEADER: &str = "x-invocation";
 
+/// Response header with the warning that a change is not on the node's disk, encoded like [`COMMAND_HEADER`].
+pub const NOT_STORED_HEADER: &str = "x-not-stored";
+
 /// Longest request body a node accepts, in bytes. A ten-thousand-resource configuration is about a third of it.
 pub const MAX_BODY: usize = 32 << 20;
 

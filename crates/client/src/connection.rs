@@ -106,11 +106,11 @@ impl Connection {
     }
 
     fn reopen(&mut self) -> Result<()> {
-        let anew = match self.follows_restarts {
+        let new = match self.follows_restarts {
             true => restart::connect(&self.path, Connection::open)?,
             false => Connection::open(&self.path)?,
         };
-        (self.driver, self.sender) = (anew.driver, anew.sender);
+        (self.driver, self.sender) = (new.driver, new.sender);
         Ok(())
     }
 

@@ -3,14 +3,11 @@
 use std::io::Write;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// The response header with the warning, percent-encoded where it must be.
-const HEADER: &str = "x-not-stored";
-
 static HAS_WARNED: AtomicBool = AtomicBool::new(false);
 
 /// Returns the warning of a response. It is also printed, once for a command however many changes that makes.
 pub(crate) fn warn(headers: &hyper::HeaderMap) -> Option<String> {
-    let text = api::plain(headers.get(HEADER)?.to_str().ok()?);
+    let text = api::plain(headers.get(api::NOT_STORED_HEADER)?.to_str().ok()?);
     if !HAS_WARNED.swap(true, Ordering::Relaxed) {
         // the change was made, so a closed standard error must not fail the command
         let _ = writeln!(std::io::stderr(), "Warning: {text}");

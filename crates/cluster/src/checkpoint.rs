@@ -70,9 +70,12 @@ impl Update {
     }
 }
 
-/// Each daemon sets these anew.
+/// The node attribute with a member's feature set.
+pub(crate) const FEATURE_SET_ATTRIBUTE: &str = "#feature-set";
+
+/// Each daemon sets its own values of these.
 pub(crate) fn is_of_one_daemon(attribute: &str) -> bool {
-    ["shutdown", "#feature-set", scheduler::WITHOUT_QUORUM].contains(&attribute)
+    ["shutdown", FEATURE_SET_ATTRIBUTE, scheduler::WITHOUT_QUORUM].contains(&attribute)
         || crate::node::problems::ATTRIBUTES.contains(&attribute)
 }
 

@@ -1,7 +1,7 @@
 //! The file of [`cluster::Checkpoint`] in `/run`, and the thread that writes it.
 //!
 //! The first line is a [`Header`] of a fixed length, which is overwritten in place. Each further line is an update, so a change
-//! costs one small write. The file is written anew when the updates have outgrown it.
+//! costs one small write. The file is rewritten when the updates have outgrown it.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -115,7 +115,7 @@ pub(crate) fn take(directory: &Path) -> Found {
 pub(crate) struct Stored {
     file: File,
     length: u64,
-    /// The length when it was written anew.
+    /// The length when it was last rewritten.
     first_length: u64,
 }
 

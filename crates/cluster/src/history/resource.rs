@@ -136,12 +136,9 @@ impl ResourceHistory {
     /// Whether a probe has found what this says already.
     pub(crate) fn is_confirmed_by(&self, resource: &str, probe: &Entry) -> bool {
         // a reload is recorded as a start, and hides the role
-        let is_promoted =
-            |it: &Entry| it.operation == Op::Promote || it.exit_code.plain() == ExitCode::PROMOTED;
+        let was_promoted = self.last(resource).is_some_and(Entry::leaves_promoted);
         let is_same = match probe.exit_code.is_active() {
-            true => {
-                self.is_active(resource) && self.last(resource).is_some_and(is_promoted) == is_promoted(probe)
-            }
+            true => self.is_active(resource) && was_promoted == probe.leaves_promoted(),
             false => self.has_ended(resource),
         };
         probe.is_probe() && !probe.is_failure() && is_same

@@ -235,10 +235,12 @@ impl Node {
         let operation = match request {
             Request::Change(change) => return self.on_change(from, client, &change, at, out),
             Request::UpdateAttribute(update) => {
-                let refusal =
-                    self.check_attribute_limits(&update).err().filter(|_| self.level() >= limits::LEVEL);
-                return refusal
-                    .map_or_else(|| self.on_attributes(&[update], Some(&asker), out), Reply::Refused);
+                if self.level() >= limits::LEVEL
+                    && let Err(refusal) = self.check_attribute_limits(&update)
+                {
+                    return Reply::Refused(refusal);
+                }
+                return self.on_attributes(&[update], Some(&asker), out);
             }
             Request::Cleanup { resource, node, operation, interval, only_failed } => {
                 let what =

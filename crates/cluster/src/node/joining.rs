@@ -16,6 +16,7 @@ use super::trigger::Trigger;
 use crate::alerts::Occasion;
 use crate::attributes::Attributes;
 use crate::changes::Changes;
+use crate::checkpoint::FEATURE_SET_ATTRIBUTE;
 use crate::config::StartState;
 use crate::event::{EventKind, Severity};
 use crate::fencing::UNFENCING_ATTRIBUTES;
@@ -484,8 +485,10 @@ impl Node {
         let kept = self.kept_attributes(decision, dc, hellos);
         kept.nodes().iter().for_each(|name| attributes.take_node(&kept, name));
         for hello in decision.members.iter().filter_map(|id| hellos.get(id)) {
-            attributes
-                .update(&AttributeUpdate::set(&hello.name, "#feature-set", &hello.feature_set), &hello.name);
+            attributes.update(
+                &AttributeUpdate::set(&hello.name, FEATURE_SET_ATTRIBUTE, &hello.feature_set),
+                &hello.name,
+            );
             attributes.update(&without_quorum(&hello.name, !hello.had_quorum && !dc.quorate), &hello.name);
             // a node that was cut off from its storage during a split still remembers its earlier unfencing
             if self.level() >= 2 && hellos.values().any(|other| was_fenced_by(other, hello)) {

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::Node;
 use super::commands::in_flight_key;
 use crate::attributes::Attributes;
-use crate::checkpoint::{Checkpoint, LONGEST_GAP, Resource, is_of_one_daemon};
+use crate::checkpoint::{Checkpoint, FEATURE_SET_ATTRIBUTE, LONGEST_GAP, Resource, is_of_one_daemon};
 use crate::executor::Job;
 use crate::history::{Migration, ResourceHistory};
 use crate::join::{Decision, Hello};
@@ -23,8 +23,6 @@ use crate::{
 
 /// How long a daemon may be away while its host is there, at least, in milliseconds.
 const SHORTEST_HOLD: u64 = 3_000;
-
-const FEATURE_SET: &str = "#feature-set";
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Restart {
@@ -183,12 +181,14 @@ impl Node {
         {
             kept.take_node(&dc.attributes, name);
             // the feature set shows that the DC has this node's attributes at all
-            let ended =
-                dc.attributes.of_node(name).filter(|(it, ..)| is_of_one_daemon(it) && *it != FEATURE_SET);
+            let ended = dc
+                .attributes
+                .of_node(name)
+                .filter(|(it, ..)| is_of_one_daemon(it) && *it != FEATURE_SET_ATTRIBUTE);
             for (attribute, ..) in ended {
                 kept.update(&AttributeUpdate::delete(name, attribute), name);
             }
-            if kept.get(FEATURE_SET, name).is_none() {
+            if kept.get(FEATURE_SET_ATTRIBUTE, name).is_none() {
                 kept.forget_node(name);
             }
         }

@@ -7,9 +7,6 @@ use axum::response::{IntoResponseParts, ResponseParts};
 
 use super::caller::Caller;
 
-/// The response header with the warning, percent-encoded where it must be.
-const HEADER: &str = "x-not-stored";
-
 /// The warning, if there is one, as a part of a response.
 #[derive(Default)]
 pub(super) struct NotStored(Option<String>);
@@ -32,7 +29,7 @@ impl IntoResponseParts for NotStored {
 
     fn into_response_parts(self, mut parts: ResponseParts) -> Result<ResponseParts, Infallible> {
         if let Some(value) = self.0.and_then(|text| HeaderValue::try_from(api::encoded(&text)).ok()) {
-            parts.headers_mut().insert(HEADER, value);
+            parts.headers_mut().insert(api::NOT_STORED_HEADER, value);
         }
         Ok(parts)
     }

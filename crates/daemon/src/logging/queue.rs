@@ -1,4 +1,4 @@
-//! The lines that wait for one destination. Whoever logs never waits, and lines that find no room are dropped.
+//! The lines that wait for one destination. Logging never blocks: lines are dropped while the queue is full.
 
 use std::collections::VecDeque;
 use std::io;
