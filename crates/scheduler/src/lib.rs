@@ -21,6 +21,7 @@ pub mod graph;
 pub mod limits;
 mod mend;
 pub mod model;
+mod notes;
 pub mod ordering;
 pub mod placement;
 mod sets;
@@ -58,6 +59,41 @@ impl Plan<'_> {
         let is_service = |it: &&model::Resource| it.children.is_empty() && !it.is_remote_connection;
         let all = self.model.resources.values().filter(|it| it.allow_migrate).filter(is_service);
         all.map(|it| if it.unique { &it.id } else { &it.configured_id }.to_string()).collect()
+    }
+
+    /// The actions that the plan wants and the interlock has refused: task, resource and node.
+    pub fn refused(&self) -> impl Iterator<Item = (&model::Task, &str, &str)> {
+        self.model.book.refused.iter().filter_map(|id| self.named(*id))
+    }
+
+    /// The numbers of the probes that the interlock has asked for, each with the `timeout` of a stop in its place.
+    pub fn requested_probes(&self) -> impl Iterator<Item = (u32, Option<transition::Name>)> {
+        self.model.book.stop_timeouts.iter().map(|(id, timeout)| (id.number(), timeout.clone()))
+    }
+
+    /// The resources that cannot start because a pending node cannot be probed, each with that node.
+    pub fn awaiting_pending(&self) -> impl Iterator<Item = (&str, &str)> {
+        let model = &self.model;
+        let is_blocked = |id: &model::ActionId| {
+            let it = &model.actions[*id];
+            it.task == model::Task::Start && !it.optional && !it.runnable
+        };
+        let is_awaited = move |id: &model::ActionId| {
+            let probe = &model.actions[*id];
+            probe.is_probe()
+                && probe.node.is_some_and(|node| model.nodes[node].pending)
+                && probe.resource.is_some_and(|it| model.resources[it].actions.iter().any(is_blocked))
+        };
+        model
+            .actions
+            .ids()
+            .filter(is_awaited)
+            .filter_map(|id| self.named(id).map(|(_, name, node)| (name, node)))
+    }
+
+    fn named(&self, action: model::ActionId) -> Option<(&model::Task, &str, &str)> {
+        let (model, it) = (&self.model, &self.model.actions[action]);
+        Some((&it.task, model.resources[it.resource?].printable_id(), &model.nodes[it.node?].name))
     }
 
     /// Ids of the remote nodes on which the plan does all that is needed: they are reached, and no action there is blocked.
@@ -137,6 +173,7 @@ pub fn knows_attribute(name: &str) -> bool {
 /// ([`plan`] mends it), and means nothing if the budget is spent.
 pub fn schedule(model: &mut Model<'_>) -> transition::Graph {
     constraints::unpack(model);
+    notes::pin(model);
     placement::apply_node_criteria(model);
     ordering::implicit::create(model);
     actions::check_history(model);
@@ -145,6 +182,7 @@ pub fn schedule(model: &mut Model<'_>) -> transition::Graph {
         return transition::Graph::default();
     }
     actions::create(model);
+    model.book.refused = notes::block_refused(model);
     ordering::remote::create(model);
     ordering::nodes::create(model);
     ordering::apply(model);

@@ -71,6 +71,22 @@ impl Graph {
         }
         found
     }
+
+    /// Makes a probe a stop of its resource on the same node. `timeout`: milliseconds.
+    pub fn turn_into_stop(&mut self, probe: u32, timeout: Option<Name>) {
+        let Some(Synapse { action, .. }) = self.synapses.iter_mut().find(|it| it.action.id == probe) else {
+            return;
+        };
+        let renamed = |key: &Name| Name::from(format!("{}_stop_0", key.trim_end_matches("_monitor_0")));
+        let head = Arc::make_mut(&mut action.head);
+        (head.operation, head.key) = ("stop".into(), renamed(&head.key));
+        head.internal_key = head.internal_key.as_ref().map(renamed);
+        action.attributes.retain(|(name, _)| !matches!(&**name, "CRM_meta_op_target_rc" | "CRM_meta_name"));
+        for (_, value) in action.attributes.iter_mut().filter(|(name, _)| &**name == "CRM_meta_timeout") {
+            *value = timeout.clone().unwrap_or_else(|| value.clone());
+        }
+        action.reason = Some("a probe has not proved it stopped there".into());
+    }
 }
 
 /// One action and the actions that must be confirmed before it may start.

@@ -46,8 +46,8 @@ pub struct NodeState {
     pub member: MemberState,
     /// [`MEMBER_SINCE`], if it is a time and `in_ccm` is `true`.
     pub member_since: Option<Timestamp>,
-    /// [`REPROBE`].
-    pub reprobe: Option<Text>,
+    /// See [`NodeState::noted`].
+    pub notes: Vec<(Note, Text)>,
     /// [`ALREADY_FENCED`].
     pub is_already_fenced: bool,
     /// `crmd`.
@@ -72,15 +72,46 @@ pub struct NodeState {
 /// The attribute of `node_state` with the epoch second at which the node became a member (rule 4.24.1).
 pub const MEMBER_SINCE: &str = "member_since";
 
-/// An attribute of `node_state` that only the input of a plan has: the resources, separated by spaces, that the interlock needs
-/// probed on that node.
-pub const REPROBE: &str = "reprobe";
+/// Attributes of `node_state` that only the input of a plan has. Each lists resources, separated by spaces.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Note {
+    /// The interlock needs them probed on that node.
+    Reprobe,
+    /// The interlock refuses their start there.
+    RefusedStart,
+    RefusedPromotion,
+    /// They stay there if they can: a move would undo the last one.
+    Pinned,
+    /// The same for their promoted role.
+    PinnedRole,
+}
+
+impl Note {
+    pub const ALL: [Note; 5] =
+        [Note::Reprobe, Note::RefusedStart, Note::RefusedPromotion, Note::Pinned, Note::PinnedRole];
+
+    #[must_use]
+    pub fn attribute(self) -> &'static str {
+        match self {
+            Note::Reprobe => "reprobe",
+            Note::RefusedStart => "refused-start",
+            Note::RefusedPromotion => "refused-promotion",
+            Note::Pinned => "pinned",
+            Note::PinnedRole => "pinned-role",
+        }
+    }
+}
 
 /// An attribute of `node_state` that only the input of a plan has: the node has been fenced, and its history shows the clone
 /// instances whose loss the others have not been notified of.
 pub const ALREADY_FENCED: &str = "already-fenced";
 
 impl NodeState {
+    /// The resources that have this note, by the names that executors use.
+    pub fn noted(&self, note: Note) -> impl Iterator<Item = &str> {
+        self.notes.iter().filter(move |(kind, _)| *kind == note).flat_map(|(_, names)| names.split(' '))
+    }
+
     /// The membership with its time, whichever attribute holds that.
     pub fn dated_member(&self) -> MemberState {
         match (self.member, self.member_since) {

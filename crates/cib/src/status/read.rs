@@ -37,7 +37,9 @@ impl<'a> Reader<'a> {
             id,
             uname: self.attr(element, "uname"),
             member: member_state(element.attr("in_ccm")),
-            reprobe: self.attr(element, super::REPROBE),
+            notes: (super::Note::ALL.into_iter())
+                .filter_map(|note| Some((note, self.attr(element, note.attribute())?)))
+                .collect(),
             is_already_fenced: is_true(element.attr(ALREADY_FENCED)),
             member_since: (element.attr(super::MEMBER_SINCE).and_then(parse_integer))
                 .filter(|time| *time > 1 && element.attr("in_ccm") == Some("true")),

@@ -7,6 +7,7 @@ use crate::model::{
 };
 use crate::placement::connection::{ConnectionState, connection_state};
 use crate::state;
+use cib::status::Note;
 use cib::value::Role;
 
 /// Probes what is not known yet, node by node (rule 3.8.1).
@@ -18,10 +19,10 @@ pub(super) fn schedule(model: &mut Model<'_>) {
 /// Adds the probes that the interlock needs, whatever the history and the discovery settings say.
 fn probe_requested(model: &mut Model<'_>) {
     for status in &model.cib.status.nodes {
-        let Some(names) = &status.reprobe else { continue };
-        let Some(node) = state::find_node_by_id(model, &status.id) else { continue };
+        let node = (!status.notes.is_empty()).then(|| state::find_node_by_id(model, &status.id));
+        let Some(node) = node.flatten() else { continue };
         let is_reached = model.nodes[node].online && !model.nodes[node].unclean;
-        for name in names.split(' ') {
+        for name in status.noted(Note::Reprobe) {
             let Some(resource) = primitive_to_probe(model, name, node) else { continue };
             if planned(model, resource, node).is_none()
                 && !follows_from_guest(model, resource, node)
@@ -31,6 +32,8 @@ fn probe_requested(model: &mut Model<'_>) {
             }
             let probe = planned(model, resource, node);
             model.book.requested_probes.extend(probe);
+            let timeout = crate::model::book::stop_timeout(model, resource);
+            model.book.stop_timeouts.extend(probe.map(|probe| (probe, timeout)));
         }
     }
 }
@@ -148,8 +151,7 @@ fn may_be_found(model: &Model<'_>, resource: ResourceId) -> bool {
         let it = &model.nodes[*node];
         it.online && !it.is_pacemaker_remote() && !state::is_probed(model, resource, *node)
     };
-    let mut requested =
-        model.cib.status.nodes.iter().flat_map(|it| &it.reprobe).flat_map(|names| names.split(' '));
+    let mut requested = model.cib.status.nodes.iter().flat_map(|it| it.noted(Note::Reprobe));
     let it = &model.resources[resource];
     it.current_role == Role::Stopped
         && (model.node_order.iter().any(is_unknown) || requested.any(|name| *name == *it.id))

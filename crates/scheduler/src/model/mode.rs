@@ -85,6 +85,8 @@ differences! {
     GuestMigration = "guest-migration",
     /// A guest keeps its services when the daemon that was connected to it restarts.
     GuestReconnection = "guest-reconnection",
+    /// The instances of a clone that has become anonymous are stopped under their old names.
+    FormerInstances = "former-instances",
     /// Both ends of an anonymous clone's migration are found in the history.
     CloneMigration = "clone-migration",
     /// The monitor of the promoted role is restarted by a promotion, not by a start.

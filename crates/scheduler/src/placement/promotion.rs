@@ -144,7 +144,8 @@ pub fn choose_roles(model: &mut Model, clone: ResourceId) {
     sort_for_promotion(model, clone);
     let mut chosen = 0;
     let mut instances = model.resources[clone].children.clone();
-    instances.sort_by_key(|instance| !stays_promoted(model, *instance));
+    let pinned = crate::notes::pinned_roles(model);
+    instances.sort_by_key(|instance| (!stays_promoted(model, *instance), !pinned.contains(instance)));
     for instance in instances {
         decide_role(model, clone, instance, &mut chosen);
     }

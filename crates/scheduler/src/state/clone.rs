@@ -177,6 +177,11 @@ pub(super) fn instance_for(
     if let Some(member) = chosen.filter(|member| !is_discarded(model, clone, *member, node)) {
         return Some(member);
     }
+    surplus_instance(model, clone, base)
+}
+
+/// The member `base` of a new instance, which is to be stopped.
+pub(super) fn surplus_instance(model: &mut Model, clone: ResourceId, base: &str) -> Option<ResourceId> {
     let instance = add_instance(model, clone)?;
     member(model, instance, base)
 }

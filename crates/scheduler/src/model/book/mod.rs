@@ -41,6 +41,10 @@ pub use runnable::adapt_to_no_node;
 pub struct Book<'a> {
     /// The probes that the interlock has asked for.
     pub(crate) requested_probes: Vec<ActionId>,
+    /// The same, each with the `timeout` of its resource's stop.
+    pub(crate) stop_timeouts: Vec<(ActionId, Option<Name>)>,
+    /// The actions that are unrunnable because the interlock has refused them.
+    pub(crate) refused: Vec<ActionId>,
     /// Settings by operation; they do not depend on the node but for fence devices.
     settings: Index<(ResourceId, Task, u32), Rc<settings::Settings>>,
     /// The meta-attributes that were evaluated last, by task and interval.
@@ -59,6 +63,11 @@ pub struct Book<'a> {
     between: Index<(ActionId, ActionId), Properties>,
     /// What this plan does otherwise than an earlier one that was not sound.
     pub(crate) amendments: crate::mend::Amendments,
+}
+
+/// The `timeout` that a stop of the resource would have.
+pub(crate) fn stop_timeout(model: &mut super::Model<'_>, resource: ResourceId) -> Option<Name> {
+    settings::of(model, resource, &Task::Stop, 0, None).meta.get("timeout").cloned()
 }
 
 impl Book<'_> {

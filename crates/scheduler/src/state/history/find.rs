@@ -1,6 +1,6 @@
 //! To which resource a history belongs, and what is made for history without one (rules 1.11.3–1.11.8).
 
-use crate::model::{Model, Name, NodeId, ResourceId, Severity};
+use crate::model::{Difference, Model, Name, NodeId, ResourceId, Severity};
 use crate::state::definition::Definition;
 use crate::state::resources::{self, Position};
 use crate::state::{clone, find_known, nodes, running};
@@ -29,6 +29,9 @@ pub(super) fn resource_of(model: &mut Model, node: NodeId, id: &Name) -> Option<
     let resource = if model.resources[top].is_clone() && !model.resources[top].unique {
         match model.bundle_of(top) {
             Some(bundle) => bundled_instance(model, bundle, node)?,
+            None if cib::base_name(id) != &**id && model.applies(Difference::FormerInstances) => {
+                clone::surplus_instance(model, top, cib::base_name(id))?
+            }
             None => clone::instance_for(model, top, cib::base_name(id), node)?,
         }
     } else {
