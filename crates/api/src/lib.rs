@@ -289,6 +289,10 @@ pub struct Status {
     /// Operations that the interlock refuses until it has a proof. They are among the problems too.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub refusals: Vec<InterlockRefusal>,
+    /// What the cluster waits for; those that need an administrator first. Users who may not read the whole CIB get only the
+    /// waits that name no resource.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub waiting: Vec<Wait>,
     /// Nodes that are fenced whenever they join.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub fencing_loops: Vec<FencingLoop>,
@@ -324,6 +328,38 @@ pub struct FencingLoop {
     pub cause: String,
     /// It may not join until its fencing history is cleaned up.
     pub kept_out: bool,
+}
+
+/// Something that the cluster waits for, and how to end that.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Wait {
+    /// Such as `fencing-failed`. Later releases may add kinds.
+    pub kind: String,
+    /// The nodes that it is about.
+    pub nodes: Vec<String>,
+    /// What is awaited, and why.
+    pub text: String,
+    /// The resources whose operations wait. Empty if it holds up all recovery.
+    pub resources: Vec<String>,
+    /// Whether the cluster has no further step of its own.
+    pub needs_administrator: bool,
+    /// Seconds since the epoch.
+    pub since: Option<i64>,
+    /// When the cluster takes its next step at the latest, in seconds since the epoch.
+    pub deadline: Option<i64>,
+    /// Each of them is enough.
+    pub remedies: Vec<Remedy>,
+}
+
+/// One way to end a wait.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Remedy {
+    /// What to do, with the command.
+    pub text: String,
+    /// Only for use after the steps in `text`.
+    pub command: String,
 }
 
 /// An operation that waits for a proof that its resource is absent elsewhere.

@@ -16,6 +16,7 @@ use cib::patchset::{Options, Patchset};
 use serde::{Deserialize, Serialize};
 use xml::Document;
 
+use crate::protocol::Feature;
 use crate::request::Client;
 
 /// One change of the configuration by somebody.
@@ -122,7 +123,7 @@ impl ConfigurationChange {
 impl Changes {
     /// Remembers a change, unless the configuration is the same as before.
     pub fn note(&mut self, made: &Made<'_>) -> bool {
-        let lasting = (made.level >= 3).then(|| moves::Lasting::of(made)).flatten();
+        let lasting = Feature::CombinedChanges.is_in(made.level).then(|| moves::Lasting::of(made)).flatten();
         let (before, after) =
             lasting.as_ref().map_or((made.before, made.after), |it| (&it.before, &it.after));
         let made = &Made { before, after, ..made.clone() };
@@ -131,7 +132,7 @@ impl Changes {
             return false;
         }
         entry.number = self.entries.back().map_or(1, |last| last.number + 1);
-        if made.level >= 3 {
+        if Feature::CombinedChanges.is_in(made.level) {
             entry = self.continue_command(&entry, made).unwrap_or(entry);
             self.fold_update(&mut entry);
         }

@@ -1,8 +1,9 @@
-//! What a daemon leaves for its successor within one boot: the history and the transient attributes of its own node (rule 4.38.6).
+//! What a daemon leaves for its successor within one boot: the history and the transient attributes of its own node, the
+//! tickets, and the nodes that were fenced or have left (rules 4.38.6, 4.38.12).
 //!
 //! The next release reads this too, so only add fields, with defaults.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -21,6 +22,25 @@ pub(crate) type Parameters = BTreeMap<String, String>;
 pub struct Checkpoint {
     pub(crate) resources: BTreeMap<String, Resource>,
     attributes: BTreeMap<String, Value>,
+    #[serde(default)]
+    pub(crate) shared: Shared,
+}
+
+/// What all members know alike. It holds only while the membership of hosts stays the same.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Shared {
+    /// See [`crate::View::ring`].
+    pub ring: u64,
+    pub closed: Option<interlock::Closed>,
+    pub tickets: Option<Tickets>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Tickets {
+    /// The attributes of each `ticket_state`, by id.
+    pub(crate) states: BTreeMap<String, Vec<(String, String)>>,
+    /// Any of these daemons may have heard of a later change.
+    pub(crate) members: BTreeSet<NodeId>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,15 +71,32 @@ struct Value {
 pub struct Update {
     resources: BTreeMap<String, Option<Resource>>,
     attributes: BTreeMap<String, Option<Value>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) shared: Option<Shared>,
     /// The transition keys of operations whose records are no longer needed once this is stored.
     #[serde(skip)]
     pub finished: Vec<String>,
 }
 
 impl Update {
+    /// To be applied to a checkpoint when a daemon takes it. That one takes part in a join round before it has its own.
+    #[must_use]
+    pub fn on_taking() -> Update {
+        Update { shared: Some(Shared::default()), ..Update::default() }
+    }
+
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        self.resources.is_empty() && self.attributes.is_empty() && self.finished.is_empty()
+        self.resources.is_empty()
+            && self.attributes.is_empty()
+            && self.finished.is_empty()
+            && self.shared.is_none()
+    }
+
+    /// Whether it has to be stored before the step's messages are sent.
+    #[must_use]
+    pub fn is_urgent(&self) -> bool {
+        self.shared.is_some()
     }
 
     /// Adds a later update.
@@ -67,6 +104,7 @@ impl Update {
         self.resources.extend(later.resources);
         self.attributes.extend(later.attributes);
         self.finished.extend(later.finished);
+        self.shared = later.shared.or(self.shared.take());
     }
 }
 
@@ -92,6 +130,7 @@ impl Checkpoint {
     pub fn apply(&mut self, update: &Update) {
         apply(&mut self.resources, &update.resources);
         apply(&mut self.attributes, &update.attributes);
+        update.shared.iter().for_each(|shared| self.shared.clone_from(shared));
     }
 
     /// The update that turns an empty checkpoint into this one.
@@ -100,6 +139,7 @@ impl Checkpoint {
         Update {
             resources: self.resources.iter().map(|(name, it)| (name.clone(), Some(it.clone()))).collect(),
             attributes: self.attributes.iter().map(|(name, it)| (name.clone(), Some(it.clone()))).collect(),
+            shared: Some(self.shared.clone()).filter(|it| *it != Shared::default()),
             finished: Vec::new(),
         }
     }
@@ -145,6 +185,7 @@ impl Checkpoint {
 
     /// Keeps only what neither a probe nor a monitor would find out again.
     pub(crate) fn keep_lasting(&mut self) {
+        self.shared = Shared::default();
         self.resources.retain(|name, it| it.history.needs_recovery(name));
         self.attributes.retain(|name, _| {
             name == "standby"

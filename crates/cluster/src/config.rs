@@ -30,6 +30,9 @@ pub struct Config {
     pub name: NodeName,
     /// A fresh UUID (36 characters) for each start of the daemon; it marks this run's transitions and joins.
     pub incarnation: Incarnation,
+    /// The kernel's boot id, if it is known.
+    #[serde(default)]
+    pub boot: Option<String>,
     /// All nodes of the messaging configuration, this one included; later changes come as [`crate::Input::Peers`].
     pub peers: Vec<Peer>,
     /// `totem.cluster_name`; written as `cluster-name` when that is unset.
@@ -59,6 +62,7 @@ impl Config {
             id: NodeId(id),
             name: name.into(),
             incarnation: format!("00000000-0000-4000-8000-{id:012x}").into(),
+            boot: None,
             peers: peers.iter().map(|&(id, name)| Peer { id: NodeId(id), name: name.into() }).collect(),
             cluster_name: Some("demo".to_owned()),
             infrastructure: "embedded".to_owned(),

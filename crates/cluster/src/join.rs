@@ -15,6 +15,7 @@ use crate::fencing::power::{FoundOff, PowerCheck};
 use crate::history::History;
 use crate::load::Load;
 use crate::membership::NodeId;
+use crate::protocol::Feature;
 use crate::protocol::Levels;
 use crate::replica::Version;
 use crate::{Incarnation, NodeName};
@@ -26,7 +27,7 @@ pub const FEATURE_SET: &str = "3.20.5";
 /// release, so the others have to follow them.
 #[must_use]
 pub fn dc_version(dc: &Hello, level: u16) -> String {
-    format!("{}-systole", if level >= 2 { &dc.release } else { "0.1.0" })
+    format!("{}-systole", if Feature::ReleaseInDcVersion.is_in(level) { &dc.release } else { "0.1.0" })
 }
 
 /// Who a member is and what it knows, at the moment it entered the round.
@@ -128,6 +129,15 @@ pub struct Hello {
     /// The epoch after which its configuration was changed only without quorum.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub without_quorum_since: Option<u32>,
+    /// The nodes that it knows only as pending. They are not in `ends`.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub pending: BTreeSet<NodeId>,
+    /// The ids of the fencings that can no longer be withdrawn: a device has begun, or a client waits.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub irrevocable: BTreeSet<String>,
+    /// From its predecessor's checkpoint, until they are restored or outdated.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tickets: Option<crate::checkpoint::Tickets>,
 }
 
 /// Major and minor number of a schema; zeros for what has none.
@@ -191,8 +201,16 @@ impl Hello {
             resumes_recent: false,
             started_without: BTreeSet::new(),
             without_quorum_since: None,
+            pending: BTreeSet::new(),
+            irrevocable: BTreeSet::new(),
+            tickets: None,
             release: env!("CARGO_PKG_VERSION").to_owned(),
         }
+    }
+
+    #[must_use]
+    pub fn has(&self, feature: Feature) -> bool {
+        feature.is_in(self.levels.newest)
     }
 }
 
@@ -214,11 +232,53 @@ pub struct Decision {
     pub behind: Vec<NodeId>,
     /// Some accepted member has another CIB, so that the winner's must be sent.
     pub copy_needed: bool,
+    /// The nodes that stay out until their fencing has a result, each with that fencing.
+    #[serde(default)]
+    pub being_fenced: BTreeMap<NodeId, FenceRecord>,
 }
 
 /// The result of a round in which exactly these were heard; nothing if there is nobody to be the DC.
 #[must_use]
 pub fn decide(hellos: &BTreeMap<NodeId, Hello>) -> Option<Decision> {
+    let being_fenced = being_fenced(hellos);
+    if being_fenced.is_empty() {
+        return decide_among(hellos);
+    }
+    let mut others = hellos.clone();
+    others.retain(|id, _| !being_fenced.contains_key(id));
+    decide_among(&others).map(|decision| Decision { being_fenced, ..decision })
+}
+
+/// A node that joined during its fencing would be reset as a member, and then be fenced again (rule 4.22.11). If two sides
+/// fence each other, that of the preferred DC stays in.
+fn being_fenced(hellos: &BTreeMap<NodeId, Hello>) -> BTreeMap<NodeId, FenceRecord> {
+    let is_over =
+        |id: &str| hellos.values().flat_map(|it| &it.fencing).any(|it| it.id == id && !it.state.is_pending());
+    let fencings = hellos.values().flat_map(|hello| {
+        let records =
+            hello.fencing.iter().filter(|it| hello.irrevocable.contains(&it.id) && !is_over(&it.id));
+        records.filter_map(|record| {
+            let owner = hellos.values().find(|it| it.incarnation == record.owner)?;
+            let target = hellos.values().find(|it| it.name == record.target)?;
+            Some(([hello.id, owner.id], target.id, record))
+                .filter(|(actors, target, _)| !actors.contains(target))
+        })
+    });
+    let mut fencings =
+        Vec::from_iter(fencings.filter(|_| hellos.values().all(|it| it.has(Feature::OutWhileFenced))));
+    let targets = BTreeSet::from_iter(fencings.iter().map(|(_, target, _)| *target));
+    fencings.sort_by_cached_key(|([_, owner], ..)| (targets.contains(owner), preference(&hellos[owner])));
+    let (mut staying, mut out) = (BTreeSet::new(), BTreeMap::new());
+    for (actors, target, record) in fencings {
+        if !staying.contains(&target) && actors.iter().all(|id| !out.contains_key(id)) {
+            staying.extend(actors);
+            out.entry(target).or_insert_with(|| record.clone());
+        }
+    }
+    out
+}
+
+fn decide_among(hellos: &BTreeMap<NodeId, Hello>) -> Option<Decision> {
     let owners = owners_of_names(hellos);
     let is_owner = |hello: &&Hello| owners.get(&hello.name) == Some(&hello.id);
     // a newcomer of another major version must not lead those who were there before
@@ -250,7 +310,7 @@ pub fn decide(hellos: &BTreeMap<NodeId, Hello>) -> Option<Decision> {
     let status_from =
         informed.into_iter().max_by_key(|hello| (hello.was_quorate, newest(hello))).map(|hello| hello.id);
     // changes without quorum count only if the others have made none with quorum since (rule 4.23.7)
-    let knows_quorum = accepted().all(|hello| hello.levels.newest >= 4);
+    let knows_quorum = accepted().all(|hello| hello.has(Feature::ChangesWithQuorumWin));
     let winner = accepted().max_by_key(|hello| {
         let Version { admin_epoch, epoch, .. } = hello.version;
         let with_quorum =
@@ -272,6 +332,7 @@ pub fn decide(hellos: &BTreeMap<NodeId, Hello>) -> Option<Decision> {
         copy_needed,
         members,
         refused,
+        being_fenced: BTreeMap::new(),
     })
 }
 
@@ -459,7 +520,7 @@ fn refusal(dc: &Hello, hello: &Hello) -> Option<String> {
 fn is_kept_out(hello: &Hello, hellos: &BTreeMap<NodeId, Hello>) -> bool {
     hello.fresh
         && hellos.values().any(|other| other.kept_out.contains(&hello.name))
-        && hellos.values().all(|other| other.levels.newest >= 3)
+        && hellos.values().all(|other| other.has(Feature::FencingLoops))
 }
 
 #[cfg(test)]

@@ -45,6 +45,7 @@ mod state_form;
 pub mod text;
 pub mod time;
 mod unproven;
+pub mod wait;
 pub mod watch;
 
 pub use alerts::AlertRun;
@@ -68,7 +69,7 @@ pub use operation::{
     FenceRun, Op, OperationId, OperationKey, OperationResult,
 };
 pub use planner::{Planner, SchedulerPlanner};
-pub use protocol::{Levels, MessageError, PROTOCOL};
+pub use protocol::{Feature, Levels, MessageError, PROTOCOL};
 pub use replica::PlanInput;
 pub use request::{
     AttributeAction, AttributeUpdate, AttributeValue, CibChange, CibQuery, Client, Edit, FenceRequest,
@@ -79,3 +80,4 @@ pub use scope::Scope;
 pub use sight::Sight;
 pub use time::Now;
 pub use unproven::Unproven;
+pub use wait::{Remedy, Wait, WaitKind};

@@ -6,10 +6,6 @@ use xml::{Document, NodeId, NodeKind};
 use crate::attributes::Attributes;
 use crate::{AttributeAction, AttributeUpdate, Refusal, RefusalCode, Request};
 
-/// The protocol level from which every member checks a request when it is delivered. Before that, only the node that is asked
-/// does, before it sends it.
-pub(crate) const LEVEL: u16 = 4;
-
 const MIB: usize = 1 << 20;
 
 /// Of the CIB with its status.

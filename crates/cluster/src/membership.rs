@@ -61,6 +61,13 @@ pub struct View {
     /// Those whose cluster manager takes part ("manager online"), ascending; a subset of `hosts`.
     pub members: Vec<NodeId>,
     pub quorate: bool,
+    /// Names the membership of hosts: it stays the same while only daemons come and go. 0 if the messaging layer has no name.
+    #[serde(default, skip_serializing_if = "is_unnamed")]
+    pub ring: u64,
+}
+
+fn is_unnamed(ring: &u64) -> bool {
+    *ring == 0
 }
 
 /// The warning for a change that removes the entries of these members.

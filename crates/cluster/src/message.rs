@@ -13,6 +13,7 @@ use crate::membership::{AnyNode, NodeId, ViewId};
 use crate::operation::{AgentName, ExecutionStatus, Op, OperationKey};
 use crate::replica::Version;
 use crate::request::{AttributeUpdate, Client, Edit, FenceRequest, Request, RequestId};
+use crate::wait::Published;
 
 /// A message in its envelope. One that was sent in another view or join round than the receiver's current one is void
 /// for all receivers alike; its sender repeats what still matters after the next join round.
@@ -109,6 +110,12 @@ pub enum Body {
     PastEvents { events: String },
     /// From level 3 on: what `fast-detection` watches of a resource.
     Watching { node: AnyNode, resource: String, subject: String },
+    /// What the DC's last plan waits for.
+    Waits(Published),
+    /// The sender has work for the DC, and has not heard from it for a while.
+    Query,
+    /// The DC runs.
+    Answer,
 }
 
 /// None of these outlives its round.
@@ -130,6 +137,8 @@ pub enum InterlockMessage {
     Unproven(crate::Unproven),
     /// What is in maintenance now. The proofs of what no longer is are void.
     Unmanaged(crate::planner::Unmanaged),
+    /// These hosts are about to leave. Their proofs of what is in maintenance are void.
+    Leaving(Vec<interlock::Host>),
 }
 
 /// A connection that stands.

@@ -8,9 +8,10 @@ use std::sync::Arc;
 
 use cib::iso8601::DateTime;
 use cib::live::HistoryChange;
-use cib::status::{ALREADY_FENCED, DEFERRED_RESOURCES, DEFERRED_SHUTDOWNS, REPROBE};
+use cib::status::{ALREADY_FENCED, DEFERRED_RESOURCES, DEFERRED_SHUTDOWNS, Note};
 use transition::{Action, Graph, Work};
 
+use crate::NodeName;
 use crate::event::Severity;
 use crate::history::{History, InFlightKey, ResourceHistory};
 use crate::membership::{AnyNode, NodeId};
@@ -34,9 +35,25 @@ pub struct Planned {
     pub failure_records: Vec<scheduler::state::FailureRecord>,
     pub dependencies: Arc<scheduler::Dependencies>,
     pub unmanaged: Unmanaged,
+    /// See [`scheduler::Plan::refused`].
+    pub refused: Vec<(Op, String, NodeName)>,
+    /// See [`scheduler::Plan::awaiting_pending`].
+    pub awaiting_pending: Vec<(String, NodeName)>,
+    /// See [`scheduler::Plan::requested_probes`].
+    pub requested_probes: BTreeMap<u32, Option<transition::Name>>,
+    /// See [`crate::Job::is_for_proof`].
+    pub for_proofs: BTreeSet<u32>,
 }
 
 impl Planned {
+    /// Takes these actions out of the graph, with all that waits for them.
+    pub(crate) fn remove(&mut self, is_meant: impl Fn(&Action) -> bool) {
+        let removed = self.graph.with_followers(is_meant);
+        if !removed.is_empty() {
+            Arc::make_mut(&mut self.graph).synapses.retain(|it| !removed.contains(&it.action.id));
+        }
+    }
+
     /// What the plan does, for people: a line for each real action, and for each warning.
     #[must_use]
     pub fn summary(&self) -> Vec<String> {
@@ -111,11 +128,8 @@ pub struct InputEdits {
     histories: BTreeMap<(AnyNode, String), Option<ResourceHistory>>,
     /// See [`ALREADY_FENCED`].
     fenced: BTreeSet<AnyNode>,
-    /// The resources to probe for the interlock.
-    probes: Probes,
+    notes: BTreeMap<(AnyNode, Note), BTreeSet<String>>,
 }
-
-pub(crate) type Probes = BTreeMap<AnyNode, BTreeSet<String>>;
 
 impl InputEdits {
     /// The status shows only confirmed results. Monitors with a start delay are the exception, or each plan would have them
@@ -123,7 +137,6 @@ impl InputEdits {
     pub(crate) fn new(
         history: &History,
         lost: &[(NodeId, String, ResourceHistory)],
-        probes: Probes,
         no_quorum_panic: bool,
     ) -> InputEdits {
         let mut histories = BTreeMap::new();
@@ -138,7 +151,11 @@ impl InputEdits {
             lost.iter().map(|(node, resource, it)| (((*node).into(), resource.clone()), Some(it.clone()))),
         );
         let fenced = lost.iter().map(|(node, ..)| (*node).into()).collect();
-        InputEdits { no_quorum_panic, histories, fenced, probes }
+        InputEdits { no_quorum_panic, histories, fenced, notes: BTreeMap::new() }
+    }
+
+    pub(crate) fn note(&mut self, note: Note, node: AnyNode, resource: String) {
+        self.notes.entry((node, note)).or_default().insert(resource);
     }
 
     /// Leaves out the history of a resource on a node.
@@ -150,18 +167,22 @@ impl InputEdits {
         self.fenced.contains(&AnyNode::from_id(id))
     }
 
-    /// The value of [`REPROBE`] for the node with this id.
-    fn reprobe(&self, id: &str) -> Option<String> {
-        self.probes
-            .get(&AnyNode::from_id(id))
-            .map(|resources| Vec::from_iter(resources.iter().map(String::as_str)).join(" "))
+    /// The notes of the node with this id, with their values.
+    fn notes(&self, id: &str) -> impl Iterator<Item = (Note, String)> {
+        let node = AnyNode::from_id(id);
+        let own =
+            self.notes.range((node.clone(), Note::ALL[0])..).take_while(move |((it, _), _)| *it == node);
+        own.map(|((_, note), resources)| {
+            (*note, Vec::from_iter(resources.iter().map(String::as_str)).join(" "))
+        })
     }
 
     /// Edits the typed CIB that the DC plans with.
     pub fn apply(&self, cib: &mut cib::Cib) {
         cib.root.no_quorum_panic = self.no_quorum_panic;
         for state in &mut cib.status.nodes {
-            state.reprobe = self.reprobe(&state.id).as_deref().map(Into::into);
+            state.notes =
+                self.notes(&state.id).map(|(note, resources)| (note, resources.as_str().into())).collect();
             state.is_already_fenced = self.is_already_fenced(&state.id);
         }
         for ((node, resource), edited) in &self.histories {
@@ -195,8 +216,8 @@ impl InputEdits {
         }
         for state in Vec::from_iter(document.children(section)) {
             let id = document.attribute(state, "id").unwrap_or_default().to_owned();
-            if let Some(resources) = self.reprobe(&id) {
-                document.set_attribute(state, REPROBE, &resources);
+            for (note, resources) in self.notes(&id) {
+                document.set_attribute(state, note.attribute(), &resources);
             }
             if self.is_already_fenced(&id) {
                 document.set_attribute(state, ALREADY_FENCED, "true");
@@ -260,6 +281,19 @@ impl Planner for SchedulerPlanner {
             unmanaged: Unmanaged::of(&plan.model),
             dependencies: Arc::new(scheduler::Dependencies::of(&plan.model)),
             failure_records: scheduler::state::failure_records(&plan.model),
+            refused: (plan.refused())
+                .map(|(task, resource, node)| {
+                    let operation =
+                        if *task == scheduler::model::Task::Promote { Op::Promote } else { Op::Start };
+                    (operation, resource.to_owned(), node.into())
+                })
+                .collect(),
+            awaiting_pending: plan
+                .awaiting_pending()
+                .map(|(it, node)| (it.to_owned(), node.into()))
+                .collect(),
+            requested_probes: plan.requested_probes().collect(),
+            for_proofs: BTreeSet::new(),
             graph: Arc::new(plan.graph),
         }
     }

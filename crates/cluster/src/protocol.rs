@@ -14,12 +14,7 @@
 //! 2. A new field has `#[serde(default)]`; members act on it, and a new kind of message is sent, only from that level on.
 //! 3. `oldest` stays as long as clusters of that level are promised a rolling upgrade.
 //!
-//! | level | since | what members do differently |
-//! | --- | --- | --- |
-//! | 1 | 0.1.0 (b948fccf) | |
-//! | 2 | 0.2.0 | `dc-version` is the DC's release; `node_state` has words, not times; work for a fenced member is dropped; a fenced node that returns is unfenced again |
-//! | 3 | 0.3.0 | the interlock: proofs in join rounds, and [`Body::Interlock`]; the history combines writes; [`Body::PastEvents`]; [`Body::Watching`] |
-//! | 4 | 0.4.0, still open | a configuration that was changed with quorum beats a diverged one; limits are checked on delivery; a join round drops unused private attributes |
+//! [`Feature`] lists what each level has brought.
 //!
 //! `tests/messages` in the simulator has recorded messages of each level, which must be read and written alike as long as
 //! the level is spoken.
@@ -48,6 +43,89 @@ pub struct Levels {
 impl Levels {
     /// Those of this release.
     pub const OWN: Levels = Levels { oldest: 1, newest: 4 };
+}
+
+/// What members do differently from some level on. Level 1 is that of 0.1.0 (b948fccf).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Feature {
+    /// `dc-version` is the DC's release, and only a partition with quorum changes it.
+    ReleaseInDcVersion,
+    /// `node_state` has words, not times.
+    StatesInWords,
+    /// Work for a member that was fenced meanwhile is dropped.
+    NoWorkForFenced,
+    /// A fenced node that returns is unfenced again.
+    UnfencingAfterReturn,
+
+    /// Proofs in join rounds, and [`Body::Interlock`].
+    Interlock,
+    /// The history of the configuration combines writes, and leaves out moves.
+    CombinedChanges,
+    /// [`Body::PastEvents`].
+    PastEvents,
+    /// Attributes of unknown nodes are kept, in memory only (rule 4.27.2).
+    AttributesOfUnknownNodes,
+    /// Members report their problems in private attributes.
+    ProblemAttributes,
+    /// The result of a monitor with `role=Stopped` is recorded without a probe.
+    MonitorWithoutProbe,
+    /// Fencing records have a cause, and a node in a fencing loop can be kept out.
+    FencingLoops,
+
+    /// A configuration that was changed with quorum beats a diverged one.
+    ChangesWithQuorumWin,
+    /// Every member checks a request's limits when it is delivered, not only the node that is asked.
+    LimitsOnDelivery,
+    /// A join round drops unused private attributes.
+    UnusedAttributesDropped,
+    /// Members keep the attributes of a restarting node, and the resources of its guests.
+    UnnoticedRestarts,
+    /// A remote node whose connection stops during a move has left cleanly.
+    LeaveDuringMove,
+    /// Hellos have boot ids, and what a restarted daemon's predecessor knew of tickets and closed nodes.
+    SavedClusterState,
+    /// A node that runs only Corosync when the cluster starts is pending.
+    PendingNodes,
+    /// A node stays out of join rounds while it is being fenced.
+    OutWhileFenced,
+    /// A confirmation means that the host stays off.
+    LastingConfirmations,
+    /// A host is probed before it leaves in maintenance, and the end of a maintenance revokes "not promoted".
+    ProbesAroundMaintenance,
+    /// [`Body::Waits`], [`Body::Query`] and [`Body::Answer`].
+    Waits,
+}
+
+impl Feature {
+    #[must_use]
+    pub fn is_in(self, level: u16) -> bool {
+        use Feature::*;
+        let first = match self {
+            // 0.2.0
+            ReleaseInDcVersion | StatesInWords | NoWorkForFenced | UnfencingAfterReturn => 2,
+            // 0.3.0
+            Interlock
+            | CombinedChanges
+            | PastEvents
+            | AttributesOfUnknownNodes
+            | ProblemAttributes
+            | MonitorWithoutProbe
+            | FencingLoops => 3,
+            // 0.4.0, still open
+            ChangesWithQuorumWin
+            | LimitsOnDelivery
+            | UnusedAttributesDropped
+            | UnnoticedRestarts
+            | LeaveDuringMove
+            | SavedClusterState
+            | PendingNodes
+            | OutWhileFenced
+            | LastingConfirmations
+            | ProbesAroundMaintenance
+            | Waits => 4,
+        };
+        level >= first
+    }
 }
 
 /// Why bytes are not a message.

@@ -387,6 +387,8 @@ pub struct NodeStatus {
     /// The operations on any node that related resources wait for.
     #[serde(default)]
     pub pending: Vec<PendingOperation>,
+    #[serde(default)]
+    pub waits: Vec<crate::Wait>,
 }
 
 /// An operation that was dispatched and has no result yet.

@@ -6,6 +6,7 @@
 use cib::status::{MEMBER_SINCE, MemberState, NodeState};
 use xml::{Document, NodeId, NodeKind};
 
+use crate::protocol::Feature;
 use crate::text::Fragment;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -17,7 +18,7 @@ pub enum StateForm {
 
 impl StateForm {
     pub fn of_level(level: u16) -> StateForm {
-        if level >= 2 { StateForm::Words } else { StateForm::Times }
+        if Feature::StatesInWords.is_in(level) { StateForm::Words } else { StateForm::Times }
     }
 
     /// Writes `in_ccm`, `crmd` (remote nodes have none) and `others`, in Pacemaker's order. `member` and `online` are epoch

@@ -5,7 +5,7 @@ use std::fmt;
 use interlock::Gap;
 use serde::{Deserialize, Serialize};
 
-use crate::{NodeName, Op};
+use crate::{NodeName, Op, Wait};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Unproven {
@@ -20,16 +20,14 @@ pub struct Unproven {
 }
 
 impl Unproven {
-    /// The report, and what an administrator can do.
+    /// The report, and what an administrator can do if that is needed.
     #[must_use]
-    pub fn with_advice(&self) -> String {
-        let advice = match self.missing.first() {
-            Some((host, Gap::NotFenced | Gap::Claimed | Gap::Unknown)) => format!(
-                "bring {host} back into the cluster, or fence it with 'pcs stonith fence {host}', which stops all its services"
-            ),
-            _ => "bring the absent nodes back".to_owned(),
+    pub fn with_advice(&self, waits: &[Wait]) -> String {
+        let is_cause = |it: &&Wait| {
+            it.blocked.is_empty() || it.blocked.iter().any(|(_, resource)| *resource == self.resource)
         };
-        format!("{self}. If this persists, {advice}")
+        let cause = waits.iter().filter(|it| !it.kind.ends_by_itself()).find(is_cause);
+        cause.map_or_else(|| self.to_string(), |wait| format!("{self}. To end that, {}", wait.advice()))
     }
 }
 

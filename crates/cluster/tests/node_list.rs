@@ -44,7 +44,13 @@ impl Alone {
     /// A join round.
     fn view(&mut self, id: u64) {
         let alone = vec![NodeId(1)];
-        self.step(Input::View(View { id: ViewId(id), hosts: alone.clone(), members: alone, quorate: true }));
+        self.step(Input::View(View {
+            id: ViewId(id),
+            hosts: alone.clone(),
+            members: alone,
+            quorate: true,
+            ring: 0,
+        }));
     }
 
     fn names(&self) -> Vec<String> {

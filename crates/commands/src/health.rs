@@ -113,9 +113,16 @@ fn of_daemon(status: &api::Status) -> Facts {
             .map(|text| Complaint { node: status.node.clone(), text: text.clone() })
             .collect(),
         refusals: status.refusals.iter().map(|it| (it.resource.clone(), it.text.clone())).collect(),
+        waiting: status.waiting.iter().cloned().map(cluster_wait).collect(),
         pending: status.pending.iter().cloned().map(pending_operation).collect(),
         ..Facts::default()
     }
+}
+
+fn cluster_wait(it: api::Wait) -> view::why::ClusterWait {
+    let api::Wait { kind, nodes, text, resources, needs_administrator, since, deadline, remedies } = it;
+    let advice = Vec::from_iter(remedies.into_iter().map(|it| it.text)).join("; or ");
+    view::why::ClusterWait { kind, nodes, text, resources, needs_administrator, since, deadline, advice }
 }
 
 fn pending_operation(it: api::PendingAction) -> cluster::PendingOperation {

@@ -242,6 +242,11 @@ fn of_node(page: &mut Page, live: &api::Status) {
     page.single("up", 1);
     page.single("quorate", u8::from(live.quorate));
     page.single("interlock_refusals", live.refusals.len());
+    page.single("waits_for_administrator", live.waiting.iter().filter(|it| it.needs_administrator).count());
+    page.metric("waits");
+    for kind in std::collections::BTreeSet::from_iter(live.waiting.iter().map(|it| &it.kind)) {
+        page.sample("waits", &[("kind", kind)], live.waiting.iter().filter(|it| it.kind == *kind).count());
+    }
     if let Some(quorum) = &live.quorum {
         page.metric("votes");
         let votes = [

@@ -98,7 +98,10 @@ pub(crate) fn take(directory: &Path) -> Found {
             checkpoint.apply(&serde_json::from_slice(line).ok()?);
         }
         let header = Header { starts: header.starts + 1, ..header };
-        header.write(&File::options().write(true).open(path(directory)).ok()?).ok()?;
+        let length = bytes.iter().rposition(|byte| *byte == b'\n')? as u64 + 1;
+        let mut stored =
+            Stored { file: File::options().write(true).open(path(directory)).ok()?, length, first_length: 0 };
+        header.write(&stored.file).and_then(|()| stored.append(&Update::on_taking())).ok()?;
         Some(Found {
             checkpoint: Some(checkpoint),
             away: boot_time().saturating_sub(header.alive_at),

@@ -355,7 +355,8 @@ impl Driver {
             Output::WriteCib { serial, text, digest } => self.save(Save::Cib { serial, text, digest }),
             Output::KeepQuorumRound(number) => self.save(Save::QuorumRound(number)),
             Output::Checkpoint(update) => {
-                self.checkpoint.update(update, has_reply);
+                let is_awaited = has_reply || update.is_urgent();
+                self.checkpoint.update(update, is_awaited);
                 self.joined.take().map(|joined| joined.send(()));
             }
             Output::KeepDiscarded { file, text } => self.save(Save::Discarded { file, text }),

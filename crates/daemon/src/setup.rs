@@ -281,6 +281,7 @@ fn node_config(config: &DaemonConfig, engine: &dyn Engine, protection: &watchdog
         id: local.id,
         name: local.name.clone(),
         incarnation: uuid().into(),
+        boot: Some(platform::process::boot_id().to_owned()).filter(|it| !it.is_empty()),
         peers: engine.peers(),
         cluster_name: engine.cluster_name().map(str::to_owned),
         infrastructure: engine.infrastructure().to_owned(),

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::record::{Presence, Record, Standing, State};
 use crate::table::Table;
-use crate::{Action, Gap, Host, Order, Outcome, Policy, Role, Waiver};
+use crate::{Action, Closed, Gap, Host, Order, Outcome, Policy, Role, Waiver};
 
 /// Begins with no knowledge.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -16,6 +16,8 @@ pub struct Gate {
     trusted: BTreeSet<u32>,
     /// Members that have confirmed that the round is whole.
     confirmed: BTreeSet<u32>,
+    /// See [`Gate::pending`].
+    pending: BTreeSet<u32>,
     table: Table,
 }
 
@@ -24,6 +26,12 @@ pub struct Gate {
 pub struct Summary {
     is_trusted: bool,
     table: Table,
+    /// The kernel's boot id.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub boot: Option<String>,
+    /// What this daemon's predecessor has saved, while that holds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub closed: Option<Closed>,
 }
 
 impl Summary {
@@ -33,11 +41,15 @@ impl Summary {
     }
 }
 
-/// What the configuration has when the cluster starts.
+/// What a join round knows beside the summaries.
 #[derive(Clone, Debug, Default)]
 pub struct Inventory {
     pub hosts: Vec<Host>,
+    /// Those with a limit.
+    pub resources: Vec<String>,
     pub migratable: Vec<String>,
+    /// The cluster nodes that are in the membership, and run no daemon.
+    pub without_daemon: BTreeSet<u32>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,6 +68,7 @@ impl Gate {
         self.trusted.retain(|id| *id == own && !is_leaving);
         self.members.clear();
         self.confirmed.clear();
+        self.pending.clear();
         let is_trusted = self.is_trusted(own);
         if !is_trusted {
             let record = self.table.hosts.remove_entry(&Host::Node(own));
@@ -69,7 +82,7 @@ impl Gate {
                 record.lose_proofs();
             }
         }
-        Summary { is_trusted, table: self.table.clone() }
+        Summary { is_trusted, table: self.table.clone(), boot: None, closed: None }
     }
 
     /// K6: the gate that every member has after a join round.
@@ -78,25 +91,61 @@ impl Gate {
         let trusted = || summaries.iter().filter(|(_, summary)| summary.is_trusted);
         let mut table = match trusted().next() {
             Some(_) => trusted().map(|(_, summary)| &summary.table).fold(Table::default(), Table::merge),
-            None => Table::unknown(inventory),
+            None => {
+                let saved = summaries.iter().filter_map(|(id, it)| Some((*id, it.closed.as_ref()?)));
+                let mut table = Table::unknown(inventory);
+                Closed::restore(&Vec::from_iter(saved), &mut table, inventory, policy);
+                table
+            }
         };
         for (id, summary) in summaries {
             let host = Host::Node(*id);
             let own = summary.table.hosts.get(&host).cloned();
             let mut own = own.unwrap_or_else(|| Record::new(Standing::Open, Presence::UNKNOWN));
-            for resource in table.arrivals(&host, policy) {
-                own.update(&resource, Presence::without_proofs);
-            }
+            let arrivals = table.arrivals(&host, policy);
+            arrivals.iter().for_each(|resource| own.update(resource, Presence::without_proofs));
             table.fencings.retain(|_, fencing| fencing.target != host);
             // each member speaks for its own host; the others may remember more than a restarted daemon
             let record = table.record(&host);
             record.standing = Standing::Open;
             record.pending.clear();
+            if record.boot.as_ref().zip(summary.boot.as_ref()).is_some_and(|(earlier, now)| earlier != now) {
+                // a migration may have arrived after the reboot
+                let ended = record.listed().into_iter();
+                let ended = ended.filter(|it| !arrivals.contains(it) && !inventory.migratable.contains(it));
+                ended.for_each(|resource| record.update(&resource, |_| Presence::UNKNOWN));
+            }
             record.merge(&own, |others, own| own.or(others.without_proofs()));
+            (record.boot, record.is_off) = (summary.boot.clone(), false);
         }
         let (members, trusted) =
             (summaries.keys().copied().collect(), trusted().map(|(id, _)| *id).collect());
-        Gate { members, trusted, confirmed: BTreeSet::new(), table }
+        for id in &inventory.without_daemon {
+            table.hosts.entry(Host::Node(*id)).and_modify(|record| record.is_off = false);
+        }
+        let is_unseen =
+            |id: &u32| table.hosts.get(&Host::Node(*id)).is_some_and(|it| it.standing == Standing::Unseen);
+        let pending = inventory.without_daemon.iter().copied().filter(is_unseen).collect();
+        Gate { members, trusted, confirmed: BTreeSet::new(), pending, table }
+    }
+
+    /// The nodes that are in the membership without a daemon, and were never members. They can order nothing, so the round is
+    /// whole without them; but they have no proofs.
+    #[must_use]
+    pub fn pending(&self) -> &BTreeSet<u32> {
+        &self.pending
+    }
+
+    /// Whether the host was fenced or has left.
+    #[must_use]
+    pub fn is_closed(&self, host: &Host) -> bool {
+        self.table.hosts.get(host).is_some_and(|it| it.standing == Standing::Closed)
+    }
+
+    /// K9: what the member `own` may save now.
+    #[must_use]
+    pub fn closed(&self, own: u32) -> Option<Closed> {
+        (self.is_trusted(own) && self.members.contains(&own)).then(|| Closed::of(&self.table))
     }
 
     #[must_use]
@@ -109,12 +158,13 @@ impl Gate {
         self.trusted.contains(&member)
     }
 
-    /// The cluster nodes that are neither members nor closed. A round without any is *whole*.
+    /// The cluster nodes that are neither members, closed nor pending. A round without any is *whole*.
     pub fn unfenced(&self, policy: &impl Policy) -> impl Iterator<Item = &Host> {
         let is_unfenced = move |(host, record): &(&Host, &Record)| {
             let needed = if record.standing == Standing::Unseen { Waiver::Unknown } else { Waiver::All };
             self.is_absent_node(host)
                 && record.standing != Standing::Closed
+                && !matches!(host, Host::Node(id) if self.pending.contains(id))
                 && policy.waiver(None, host) < needed
         };
         self.table.hosts.iter().filter(is_unfenced).map(|(host, _)| host)
@@ -138,7 +188,7 @@ impl Gate {
         }
     }
 
-    /// K2. The executor asks before it passes the order to [`Gate::ordered`].
+    /// K2, before the order has changed the table.
     #[must_use]
     pub fn judge(&self, order: &Order<'_>, policy: &impl Policy) -> Verdict {
         let Some(role) = order.action.claims() else { return Verdict::Admitted };
@@ -157,7 +207,9 @@ impl Gate {
                 }
             }
         }
-        let former = policy.former_name(order.resource, role).into_iter();
+        let former = self.table.hosts.values().filter(|_| role == Role::Promoted).flat_map(Record::claimed);
+        let former = former.filter(|it| policy.is_former_name(order.resource, it));
+        let former = BTreeSet::from_iter(former).into_iter();
         let claims = former
             .flat_map(|it| self.unproven(it, role, policy))
             .filter(|(_, state)| *state > State::Unknown);
@@ -189,12 +241,38 @@ impl Gate {
         role: Role,
         policy: &impl Policy,
     ) -> impl Iterator<Item = (&Host, State)> {
-        let states = self.table.hosts.iter().map(move |(host, record)| (host, record.get(resource).of(role)));
+        let states =
+            self.table.hosts.iter().map(move |it| (it.0, self.table.state(resource, role, it, policy)));
         states.filter(move |(host, state)| lacks_proof(*state, resource, host, policy))
     }
 
+    /// Whether the order stays within the limit if only started and found copies count.
+    pub(crate) fn has_room(&self, order: &Order<'_>, role: Role, policy: &impl Policy) -> bool {
+        let claims = policy.counted_with(order.resource, role).into_iter().map(|resource| {
+            let is_other = |host: &Host| resource != order.resource || *host != order.host;
+            self.unproven(resource, role, policy)
+                .filter(|(host, it)| *it > State::Unknown && is_other(host))
+                .count()
+        });
+        policy.limit(order.resource, role).is_none_or(|limit| claims.sum::<usize>() < limit)
+    }
+
+    /// The roles that are claimed on a node, without those that a pending operation may end.
+    pub(crate) fn settled_roles(&self, node: u32) -> BTreeMap<String, Role> {
+        let Some(record) = self.table.hosts.get(&Host::Node(node)) else { return BTreeMap::new() };
+        let is_settled = |resource: &&str| {
+            let mut pending = record.pending.get(*resource).into_iter().flatten();
+            pending.all(|it| matches!(it.action, Action::Start | Action::Promote))
+        };
+        let role = |resource: &str| {
+            let is_claimed = |role: &Role| record.get(resource).of(*role) == State::Claimed;
+            Some((resource.to_owned(), [Role::Promoted, Role::Active].into_iter().find(is_claimed)?))
+        };
+        record.claimed().filter(is_settled).filter_map(role).collect()
+    }
+
     /// K3. Every member calls this for every order, whatever the verdict: only the executor's result can restore a proof.
-    pub fn ordered(&mut self, order: &Order<'_>, policy: &impl Policy) {
+    pub(crate) fn ordered(&mut self, order: &Order<'_>, policy: &impl Policy) {
         let counts = self.can_prove(order.executor, &order.host, policy);
         self.table.order(order, counts, policy);
     }
@@ -212,10 +290,15 @@ impl Gate {
     }
 
     /// K4: a fencing is ordered, and no device has acted for it yet.
-    pub fn fencing_ordered(&mut self, id: &str, owner: u32, target: &Host, policy: &impl Policy) {
+    pub(crate) fn fencing_ordered(&mut self, id: &str, owner: u32, target: &Host, policy: &impl Policy) {
         if self.can_prove(owner, target, policy) {
             self.table.fencings.insert(id.to_owned(), self.table.fencing(owner, target, policy));
         }
+    }
+
+    /// To be called before [`Gate::fencing_finished`] if it is an administrator's word that the host is off and stays off.
+    pub fn note_confirmation(&mut self, id: &str) {
+        self.table.fencings.entry(id.to_owned()).and_modify(|fencing| fencing.stays_off = true);
     }
 
     /// To be called before [`Gate::fencing_finished`] if the fencing has left the host running.
@@ -237,14 +320,11 @@ impl Gate {
         }
     }
 
-    /// A guest is empty while the resource that launches it is proven absent everywhere.
-    pub fn check_guest(&mut self, guest: &Host, launcher: &str, policy: &impl Policy) {
+    /// Returns whether the guest is empty.
+    pub(crate) fn check_guest(&mut self, guest: &Host, launcher: &str, policy: &impl Policy) -> bool {
         let is_off = self.unproven(launcher, Role::Active, policy).all(|(host, _)| host == guest);
-        if let Some(member) =
-            self.members.first().filter(|_| is_off && self.unfenced(policy).next().is_none())
-        {
-            self.table.fenced(&self.table.fencing(*member, guest, policy));
-        }
+        let member = self.members.first().filter(|_| is_off && self.unfenced(policy).next().is_none());
+        member.inspect(|member| self.table.fenced(&self.table.fencing(**member, guest, policy))).is_some()
     }
 
     /// K4: a host leaves cleanly. That proves nothing about the `configured` resources, only about those created later.
@@ -258,6 +338,7 @@ impl Gate {
     }
 
     fn remove_member(&mut self, host: &Host) {
+        self.pending.retain(|id| *host != Host::Node(*id));
         if let Host::Node(id) = host
             && self.members.remove(id)
         {
@@ -268,10 +349,8 @@ impl Gate {
         }
     }
 
-    /// Somebody else may have started the resource on a host where it was absent.
-    pub fn revoke(&mut self, resource: &str, host: &Host) {
-        let revoked = |it: Presence| if it == Presence::ABSENT { Presence::UNKNOWN } else { it };
-        self.table.record(host).update(resource, revoked);
+    pub(crate) fn revoke(&mut self, resource: &str, host: &Host, role: Role) {
+        self.table.record(host).update(resource, |it| it.revoke(role));
     }
 
     /// Frees the memory of a deleted resource. A claim stays, in case the resource is created again.
@@ -303,7 +382,7 @@ impl Gate {
         host: &Host,
         policy: &impl Policy,
     ) -> Option<bool> {
-        let state = self.table.hosts.get(host)?.get(resource).of(role);
+        let state = self.table.state(resource, role, self.table.hosts.get_key_value(host)?, policy);
         // a source may be empty already: a member that missed its result brings the migration back in a join round
         let helps = self.table.may_send(resource, host, policy)
             || lacks_proof(state, resource, host, policy) && !self.table.may_arrive(resource, host, policy);

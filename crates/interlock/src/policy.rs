@@ -22,9 +22,10 @@ pub trait Policy {
         vec![resource]
     }
 
-    /// The name that an instance had before its clone became unique. It counts too, but only where it was started or found.
-    fn former_name<'a>(&self, _resource: &'a str, _role: Role) -> Option<&'a str> {
-        None
+    /// Whether its instances had this name before their clone became unique or anonymous. Such a one counts against the limit
+    /// of promotions, but only where it was promoted.
+    fn is_former_name(&self, _resource: &str, _name: &str) -> bool {
+        false
     }
 
     /// Whether it may start only after all absent nodes are fenced.

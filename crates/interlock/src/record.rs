@@ -42,6 +42,15 @@ impl Presence {
         Presence(lose(self.0), lose(self.1))
     }
 
+    /// Somebody else may have given the resource this role.
+    pub fn revoke(self, role: Role) -> Presence {
+        match role {
+            _ if self == Presence::ABSENT => Presence::UNKNOWN,
+            Role::Active => self,
+            Role::Promoted => Presence(self.0, self.1.max(State::Unknown)),
+        }
+    }
+
     /// What two members know together.
     pub fn weakest(self, other: Presence) -> Presence {
         Presence(self.0.max(other.0), self.1.max(other.1))
@@ -100,6 +109,12 @@ pub(crate) struct Record {
     /// What was claimed when the host was cut off from its storage, and has not been probed or stopped since.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub survivors: BTreeSet<String>,
+    /// The kernel's boot id when the host was last a member.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub boot: Option<String>,
+    /// An administrator has confirmed that it stays off. That proves a resource absent once no migration can lead there.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_off: bool,
 }
 
 impl Record {
@@ -110,6 +125,8 @@ impl Record {
             listed: BTreeMap::new(),
             pending: BTreeMap::new(),
             survivors: BTreeSet::new(),
+            boot: None,
+            is_off: false,
         }
     }
 
@@ -166,6 +183,8 @@ impl Record {
         self.listed = combined.filter(|(_, presence)| *presence != others).collect();
         self.others = others;
         self.standing = self.standing.max(other.standing);
+        self.boot.take_if(|boot| Some(&*boot) != other.boot.as_ref());
+        self.is_off &= other.is_off;
         self.survivors.extend(other.survivors.iter().cloned());
         for (resource, pending) in &other.pending {
             self.pending.entry(resource.clone()).or_default().extend_from_slice(pending);

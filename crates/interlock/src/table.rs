@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use crate::record::{Pending, Presence, Record, Standing};
+use crate::record::{Pending, Presence, Record, Standing, State};
 use crate::{Action, Host, Inventory, Order, Outcome, Policy, Role, Waiver};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -32,6 +32,9 @@ pub(crate) struct Fencing {
     may_arrive: BTreeSet<String>,
     /// Resources that the target may send away after its reset.
     may_leave: BTreeSet<String>,
+    /// It is an administrator's confirmation.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub stays_off: bool,
 }
 
 impl Table {
@@ -54,7 +57,8 @@ impl Table {
     /// K6: proofs that both have, and migrations that either knows of.
     pub fn merge(mut self, other: &Table) -> Table {
         for (host, record) in &other.hosts {
-            self.record(host).merge(record, Presence::weakest);
+            let known = self.hosts.entry(host.clone());
+            known.and_modify(|it| it.merge(record, Presence::weakest)).or_insert_with(|| record.clone());
         }
         for (resource, migrations) in &other.migrations {
             self.migrations.entry(resource.clone()).or_default().extend(migrations.iter().cloned());
@@ -96,6 +100,17 @@ impl Table {
         self.migrations.keys().filter(|resource| self.may_arrive(resource, host, policy)).cloned().collect()
     }
 
+    pub fn state(
+        &self,
+        resource: &str,
+        role: Role,
+        (host, record): (&Host, &Record),
+        policy: &impl Policy,
+    ) -> State {
+        let is_empty = record.is_off && !self.may_arrive(resource, host, policy);
+        if is_empty { State::Absent } else { record.get(resource).of(role) }
+    }
+
     pub fn end_migrations(&mut self, resource: &str, source: &Host) {
         let Some(open) = self.migrations.get_mut(resource) else { return };
         open.retain(|migration| migration.source != *source);
@@ -108,6 +123,7 @@ impl Table {
     pub fn order(&mut self, order: &Order<'_>, counts: bool, policy: &impl Policy) {
         let Order { resource, host, .. } = order;
         let is_conclusive = !self.may_arrive(resource, host, policy);
+        self.hosts.entry(host.clone()).and_modify(|record| record.is_off = false);
         let before = order.action.claims().map(|_| self.record(host).get(resource));
         if let Some(role) = order.action.claims() {
             // a cluster node's own operations end with its daemon; a remote host may get them after its reset
@@ -133,6 +149,7 @@ impl Table {
         let record = self.record(host);
         record.update(resource, |presence| presence.claim(role));
         record.pending.remove(resource);
+        record.is_off = false;
         for fencing in self.fencings.values_mut().filter(|it| it.target == *host && outlives_reset) {
             fencing.may_arrive.insert(resource.to_owned());
         }
@@ -164,12 +181,13 @@ impl Table {
     /// What a fencing that is ordered now will prove.
     pub fn fencing(&self, owner: u32, target: &Host, policy: &impl Policy) -> Fencing {
         let (may_arrive, may_leave) = (self.arrivals(target, policy), BTreeSet::new());
-        Fencing { owner, target: target.clone(), may_arrive, may_leave }
+        Fencing { owner, target: target.clone(), may_arrive, may_leave, stays_off: false }
     }
 
-    pub fn fenced(&mut self, Fencing { target, may_arrive, may_leave, .. }: &Fencing) {
+    pub fn fenced(&mut self, Fencing { target, may_arrive, may_leave, stays_off, .. }: &Fencing) {
         let record = self.record(target);
         record.standing = Standing::Closed;
+        record.is_off = *stays_off && !may_arrive.is_empty();
         record.clear_except(may_arrive.iter().map(String::as_str));
         record.pending.retain(|resource, _| may_arrive.contains(resource));
         self.migrations.retain(|resource, open| {

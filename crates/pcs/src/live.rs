@@ -318,5 +318,6 @@ pub fn confirm_fenced(session: &mut Session, options: &Options, node: &str) -> R
         .operate(&api::Operation::ConfirmFenced { node: node.to_owned() })
         .map_err(Problem::from)?;
     println!("Node: {node} confirmed fenced");
+    eprintln!("Keep {node} off while any other node is missing and not fenced.");
     Ok(ExitCode::SUCCESS)
 }

@@ -66,6 +66,11 @@ pub struct Bus {
     pub frozen: BTreeSet<NodeId>,
     /// Hosts that the membership counts though no manager runs there.
     unmanned: BTreeSet<NodeId>,
+    /// [`Member::saw_all`] of hosts whose manager has ended. It holds while the host stays in the membership.
+    saw_all: BTreeSet<NodeId>,
+    /// The present memberships of hosts, each with its name.
+    rings: BTreeMap<BTreeSet<NodeId>, u64>,
+    last_ring: u64,
 }
 
 impl Bus {
@@ -87,12 +92,29 @@ impl Bus {
             loss: Loss::default(),
             frozen: BTreeSet::new(),
             unmanned: BTreeSet::new(),
+            saw_all: BTreeSet::new(),
+            rings: BTreeMap::new(),
+            last_ring: 0,
+        }
+    }
+
+    fn name_rings(&mut self) {
+        let mut rings: BTreeMap<u32, BTreeSet<NodeId>> = BTreeMap::new();
+        self.members
+            .keys()
+            .chain(&self.unmanned)
+            .for_each(|id| _ = rings.entry(self.part(*id)).or_default().insert(*id));
+        let known = std::mem::take(&mut self.rings);
+        for hosts in rings.into_values() {
+            self.last_ring += 1;
+            self.rings.insert(hosts.clone(), known.get(&hosts).copied().unwrap_or(self.last_ring));
         }
     }
 
     /// A host without a manager comes into the membership, or goes.
     pub fn set_unmanned(&mut self, id: NodeId, is_member: bool, now: u64) {
         let changed = if is_member { self.unmanned.insert(id) } else { self.unmanned.remove(&id) };
+        self.name_rings();
         let group = self.members.keys().find(|one| self.part(**one) == self.part(id)).copied();
         let component = group.and_then(|one| Some(self.members.get(&one)?.component));
         let Some(component) = component.filter(|_| changed && !self.members.contains_key(&id)) else {
@@ -115,13 +137,14 @@ impl Bus {
         hosts.sort();
         let saw_all = |id: &NodeId| self.members.get(id).is_some_and(|member| member.saw_all);
         let quorate = self.has_votes(&hosts) || self.two_node && group.iter().any(saw_all);
-        View { id: ViewId(component), hosts, members: group.to_vec(), quorate }
+        let ring = self.rings.get(&BTreeSet::from_iter(hosts.iter().copied())).copied().unwrap_or(0);
+        View { id: ViewId(component), hosts, members: group.to_vec(), quorate, ring }
     }
 
     /// A node's manager connects.
     pub fn join(&mut self, id: NodeId, now: u64, random: &mut Random) {
-        self.unmanned.remove(&id);
-        self.members.insert(id, Member { component: 0, inbox: VecDeque::new(), saw_all: false });
+        let saw_all = self.unmanned.remove(&id) & self.saw_all.remove(&id);
+        self.members.insert(id, Member { component: 0, inbox: VecDeque::new(), saw_all });
         self.reconfigure(now, random);
     }
 
@@ -134,7 +157,8 @@ impl Bus {
 
     /// A node's manager is gone with its host.
     pub fn leave(&mut self, id: NodeId, now: u64, random: &mut Random) {
-        if self.members.remove(&id).is_some() {
+        if let Some(member) = self.members.remove(&id) {
+            self.saw_all.extend(member.saw_all.then_some(id));
             self.reconfigure(now, random);
         }
     }
@@ -243,6 +267,7 @@ impl Bus {
     /// Gives every component whose members changed a new view. Members that come from the same component
     /// deliver the same messages before it: what none of them has delivered may be lost for all of them.
     fn reconfigure(&mut self, now: u64, random: &mut Random) {
+        self.name_rings();
         let mut groups: BTreeMap<u32, Vec<NodeId>> = BTreeMap::new();
         for id in self.members.keys() {
             groups.entry(self.part(*id)).or_default().push(*id);

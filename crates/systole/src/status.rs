@@ -92,6 +92,12 @@ fn show(sections: &Sections, as_json: bool) -> Result<Health, Problem> {
     let screen = monitor::screen(&status, &about, &health.fail_counts, &[], sections, &clock::ctime);
     let mut paragraphs = Vec::from_iter(quorum(live.as_ref(), &health).map(|line| format!("Quorum: {line}")));
     paragraphs.extend(findings("Problems", &health.problems));
+    let now = clock::now().timestamp();
+    let waits = health
+        .other_waits()
+        .map(|it| format!("\n  * {}\n    -> {}", view::plain::plain(&it.sentence(now)), it.advice));
+    paragraphs
+        .extend(Some(String::from_iter(waits)).filter(|it| !it.is_empty()).map(|it| format!("Waiting:{it}")));
     paragraphs.extend(findings("Cannot fail over", &health.failover_blocked));
     paragraphs.extend(health.facts.complaints.iter().map(|it| warning(&it.text)));
     paragraphs.extend(list("Remote and guest nodes", view::status::remote::lines(&status)));

@@ -94,8 +94,10 @@ fn answer(arguments: &Arguments) -> Result<String, Problem> {
 fn about_node(node: &str, health: &view::health::Health, fenced: Option<String>, as_json: bool) -> String {
     let causes =
         health.problems.iter().chain(&health.wished).map(|it| &it.cause).filter(|it| it.node() == Some(node));
-    let obstacles: Vec<Obstacle> =
-        causes.map(|it| Obstacle { through: Vec::new(), cause: it.clone() }).collect();
+    let waits =
+        health.facts.waiting.iter().filter(|it| it.nodes.iter().any(|it| it == node)).map(|it| it.cause());
+    let obstacles =
+        Vec::from_iter(causes.cloned().chain(waits).map(|cause| Obstacle { through: Vec::new(), cause }));
     let services = health.services.iter().filter(|it| it.hosts.iter().any(|host| host == node));
     let services: Vec<&str> = services.map(|it| it.id.as_str()).collect();
     if as_json {

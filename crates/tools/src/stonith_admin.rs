@@ -30,7 +30,7 @@ pub const TABLE: Table = Table {
         value('F', "fence", "HOST", "Switch a host off"),
         value('U', "unfence", "HOST", "Switch a host on"),
         value('B', "reboot", "HOST", "Reset a host"),
-        value('C', "confirm", "HOST", "Confirm that a host is down"),
+        value('C', "confirm", "HOST", "Confirm that a host is down, and stays down while another is missing"),
         flag('K', "validate", "Validate an agent's parameters (with -a and -o)"),
         value('R', "register", "ID", "Register a device with this node until it restarts (with -a and -o)"),
         value('D', "deregister", "ID", "Deregister a device"),

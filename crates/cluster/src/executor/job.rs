@@ -41,6 +41,9 @@ pub struct Job {
     pub anonymous: bool,
     /// Something else is to be done as soon as it has been carried out.
     pub awaited: bool,
+    /// Only the interlock needs it. An error is not recorded, so it causes no recovery.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_for_proof: bool,
 }
 
 impl Job {

@@ -16,6 +16,7 @@ fn order(operation: &str, interval: u64) -> Job {
         on_node: "node1".to_owned(),
         container: None,
         shutdown_lock: None,
+        is_for_proof: false,
         anonymous: false,
         awaited: true,
     }

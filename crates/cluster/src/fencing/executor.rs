@@ -112,6 +112,11 @@ impl FenceExecutor {
         left.map(|job| told(&job.order, ExecutionStatus::Cancelled, reason)).collect()
     }
 
+    /// The operations for which an agent has run here, and may run again.
+    pub fn begun(&self) -> impl Iterator<Item = &str> {
+        self.jobs.iter().filter(|job| job.runs > 0).map(|job| job.order.operation.as_str())
+    }
+
     /// Goes on with orders that waited for metadata.
     pub fn metadata(&mut self, agents: &mut Executor, now: Now, out: &mut Outbox) {
         let mut jobs = std::mem::take(&mut self.jobs);

@@ -42,6 +42,9 @@ pub const REQUEST_TIMEOUT: u64 = 120_000;
 /// Who asks for what a plan has.
 pub const DC_CLIENT: &str = "systole";
 
+/// The executor of a confirmation.
+pub const HUMAN: &str = "a human";
+
 /// Its agent, which is part of the cluster manager.
 pub const WATCHDOG_AGENT: &str = "fence_watchdog";
 
@@ -86,7 +89,7 @@ pub struct FenceRecord {
     /// that by itself.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub devices_changed: bool,
-    /// The target was online when this was requested, so it would have been heard if it had kept running. Only reports use it.
+    /// The target was online when this was requested, so it would have been heard if it had kept running.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub target_was_online: bool,
     /// Only if the DC asked for it.

@@ -20,6 +20,8 @@ pub enum Waiting {
     /// An action of the DC's transition.
     Action(u64, u32),
     Client(RequestId),
+    /// An action that the interlock refuses.
+    Proof,
 }
 
 /// What the owner knows when it decides.
@@ -79,11 +81,24 @@ struct Awaited {
     was_absent: bool,
     /// Since then it may have had quorum, and fed its watchdog again.
     may_have_recovered: bool,
+    /// How long a watchdog is waited for.
+    length: u64,
+    /// This node is without quorum, which the target may have. The wait begins again when that ends.
+    is_interrupted: bool,
 }
 
 impl Awaited {
     fn new(attempt: u32, executor: Option<NodeId>, device: String, until: u64) -> Awaited {
-        Awaited { attempt, executor, device, until, was_absent: false, may_have_recovered: false }
+        Awaited {
+            attempt,
+            executor,
+            device,
+            until,
+            was_absent: false,
+            may_have_recovered: false,
+            length: 0,
+            is_interrupted: false,
+        }
     }
 }
 
@@ -313,7 +328,7 @@ impl FenceOperation {
         // it began when fencing was decided, not when the node was lost (rule 4.59.6)
         let until = context.now + wait;
         self.deadline = self.deadline.max(until + 6 * self.request.timeout / 5);
-        self.awaiting = Some(Awaited::new(self.attempts, None, device, until));
+        self.awaiting = Some(Awaited { length: wait, ..Awaited::new(self.attempts, None, device, until) });
         Next::Watchdog(self.attempts)
     }
 
@@ -358,14 +373,25 @@ impl FenceOperation {
 
     /// Follows the target while its watchdog is waited for (rule 4.59.8). `has_restarted`: it has joined as a new incarnation.
     /// If its host never left the membership, only the daemon has restarted.
-    pub fn watch_target(&mut self, target: NodeId, view: &View, has_restarted: bool) {
+    pub fn watch_target(&mut self, target: NodeId, view: &View, has_restarted: bool, now: u64) {
         let Some(awaited) = &mut self.awaiting else { return };
         awaited.was_absent |= !view.hosts.contains(&target);
         // Corosync alone feeds no watchdog, and a daemon connects to it before it feeds one
-        awaited.may_have_recovered |= awaited.was_absent && (view.members.contains(&target) || !view.quorate);
+        awaited.may_have_recovered |= awaited.was_absent && view.members.contains(&target);
         if has_restarted {
-            awaited.may_have_recovered = !awaited.was_absent;
+            (awaited.may_have_recovered, awaited.is_interrupted) = (!awaited.was_absent, false);
+        } else if awaited.executor.is_none() {
+            let is_interrupted = awaited.was_absent && !view.quorate;
+            if std::mem::replace(&mut awaited.is_interrupted, is_interrupted) && !is_interrupted {
+                awaited.until = now + awaited.length;
+            }
         }
+    }
+
+    /// Whether a device has been ordered, as opposed to waiting for offers or a watchdog.
+    #[must_use]
+    pub fn uses_device(&self) -> bool {
+        self.awaiting.as_ref().map_or(!self.record.devices.is_empty(), |it| it.executor.is_some())
     }
 
     /// Ends the awaited attempt if its executor is lost or its time is over; a watchdog whose time is over
@@ -375,7 +401,7 @@ impl FenceOperation {
         let is_over = self.end_of(awaited) <= context.now;
         let attempt = awaited.attempt;
         match awaited.executor {
-            None if is_over && awaited.may_have_recovered => {
+            None if is_over && (awaited.may_have_recovered || awaited.is_interrupted) => {
                 let reason = "the node may have regained quorum before its watchdog fired";
                 self.result(attempt, false, ExecutionStatus::Error, reason)
             }
@@ -403,6 +429,9 @@ impl FenceOperation {
 
     /// Corosync may need longer than the watchdog to notice a reset.
     fn end_of(&self, awaited: &Awaited) -> u64 {
+        if awaited.is_interrupted {
+            return self.deadline;
+        }
         awaited.until + if self.may_be_unarmed(awaited) { self.request.timeout } else { 0 }
     }
 

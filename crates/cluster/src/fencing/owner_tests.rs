@@ -43,7 +43,7 @@ fn offer(device: &str) -> Offer {
 /// The target's host leaves the membership, and the others keep quorum.
 fn lose_target(operation: &mut FenceOperation) {
     let view = crate::membership::View { quorate: true, ..Default::default() };
-    operation.watch_target(NodeId(3), &view, false);
+    operation.watch_target(NodeId(3), &view, false, 0);
 }
 
 /// A scenario: who offers what (`!` verified, `@` automatic), and which uses fail (`device` or
@@ -396,7 +396,7 @@ fn rule_4_59_8_only_a_daemon_that_returns_fails_the_wait_for_a_watchdog() {
         for &(hosts, members) in views {
             let [hosts, members] = [hosts, members].map(|count| (1..=count).map(NodeId).collect());
             let view = crate::membership::View { hosts, members, quorate: true, ..Default::default() };
-            operation.watch_target(NodeId(3), &view, false);
+            operation.watch_target(NodeId(3), &view, false, 0);
         }
         matches!(operation.expire(&scenario.context(u64::MAX)), Some(Verdict::Done))
     };
@@ -406,4 +406,21 @@ fn rule_4_59_8_only_a_daemon_that_returns_fails_the_wait_for_a_watchdog() {
         "a host without a known daemon that never left the membership was not reset"
     );
     assert!(!is_fenced_after(&[(2, 2), (3, 2), (3, 3), (3, 2)]));
+}
+
+/// The target reboots while the quorum device has yet to vote.
+#[test]
+fn rule_4_59_8_the_wait_for_a_watchdog_begins_again_with_quorum() {
+    let scenario = Scenario { watchdog: Some(10_000), ..Scenario::new("", "reboot", &[]) };
+    let mut operation = scenario.operation();
+    assert!(matches!(operation.next(&scenario.context(0)), Next::Watchdog(_)));
+    let mut see = |hosts: u32, quorate, now| {
+        let (hosts, members) = ((1..=hosts).map(NodeId).collect(), vec![NodeId(1), NodeId(2)]);
+        let view = crate::membership::View { hosts, members, quorate, ..Default::default() };
+        operation.watch_target(NodeId(3), &view, false, now);
+        operation.expire(&scenario.context(now))
+    };
+    assert!([see(2, false, 1000), see(3, false, 12_000), see(3, true, 15_000)].iter().all(Option::is_none));
+    assert!(see(3, true, 24_999).is_none());
+    assert!(matches!(see(3, true, 25_000), Some(Verdict::Done)));
 }

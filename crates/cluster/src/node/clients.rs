@@ -4,7 +4,7 @@ use cib::mask::{is_masked, sounds_secret, stands_for};
 
 use super::commands::refused;
 use super::coordinator::Coordinator;
-use super::joining::{modify_scope, set_property};
+use super::edits::{modify_scope, set_property};
 use super::{MOST_WAITING, Node, incompatible, members::Member};
 use crate::event::{Asker, EventKind};
 use crate::history::{InFlight, InFlightKey};
@@ -12,6 +12,7 @@ use crate::interface::{Outbox, Output};
 use crate::limits;
 use crate::membership::NodeId;
 use crate::message::{Asked, Body, Forget};
+use crate::protocol::Feature;
 use crate::request::PendingOperation;
 use crate::request::{
     AttributeAction, AttributeUpdate, AttributeValue, CibChange, Client, Edit, NodeStatus, PeerStatus,
@@ -61,7 +62,7 @@ impl Node {
     /// Members of older releases would apply the request whatever it leads to.
     fn check_limits_early(&self, client: &Client, request: Request) -> Result<Request, Refusal> {
         match &request {
-            _ if self.level() >= limits::LEVEL => {}
+            _ if self.has(Feature::LimitsOnDelivery) => {}
             Request::Change(change) => self.replica.check_limits(&change.operation, client)?,
             Request::UpdateAttribute(update) => self.check_attribute_limits(update)?,
             _ => {}
@@ -235,7 +236,7 @@ impl Node {
         let operation = match request {
             Request::Change(change) => return self.on_change(from, client, &change, at, out),
             Request::UpdateAttribute(update) => {
-                if self.level() >= limits::LEVEL
+                if self.has(Feature::LimitsOnDelivery)
                     && let Err(refusal) = self.check_attribute_limits(&update)
                 {
                     return Reply::Refused(refusal);
@@ -352,7 +353,8 @@ impl Node {
             feature_set: self.members.get(id).map(Member::feature_set).map(str::to_owned),
         });
         let mut problems = self.repeats.problems(self.now.monotonic, |key| self.name_of_any(&key.node));
-        problems.extend(self.interlock.refusals().iter().map(crate::Unproven::with_advice));
+        let waits = self.waits();
+        problems.extend(self.interlock.refusals().iter().map(|it| it.with_advice(&waits)));
         problems.extend(self.problems_of_nodes());
         problems.extend(self.members.ids().filter_map(|id| self.refutation(id)));
         let pending = |(key, operation): (&InFlightKey, &InFlight)| PendingOperation {
@@ -380,6 +382,7 @@ impl Node {
             running: self.executor.running(self.now),
             recurring: self.executor.recurring(),
             problems,
+            waits,
             refusals: self.interlock.refusals().to_vec(),
         }
     }

@@ -18,7 +18,9 @@ use xml::Document;
 
 use super::Node;
 use super::clients::unknown_node;
-use super::joining::{SHUTDOWN, delete, modify_status};
+use super::edits::{delete, modify_status};
+use super::hosts::states;
+use super::joining::SHUTDOWN;
 use super::members::{Member, Members};
 use super::pretended::Pretended;
 use super::trigger::Trigger;
@@ -34,14 +36,12 @@ use crate::join::FEATURE_SET;
 use crate::membership::{AnyNode, NodeId};
 use crate::message::{Body, PlanNotice, ResultMessage, Task, Work};
 use crate::operation::{ExecutionStatus, ExitCode, Op};
+use crate::protocol::Feature;
 use crate::replica::Replica;
 use crate::replica::{Version, node_state_path};
 use crate::request::{
     AttributeAction, AttributeUpdate, CibChange, Client, Edit, Phase, Refusal, RefusalCode, Reply,
 };
-
-/// The protocol level from which members keep the attributes of unknown nodes, in memory only (rule 4.27.2).
-const UNKNOWN_NODES_LEVEL: u16 = 3;
 
 impl Node {
     /// Does what a message says. It was sent in this view and round.
@@ -57,7 +57,7 @@ impl Node {
             Body::Unknown { kind } => self.on_unknown(from, kind, out),
             // senders wait for the end of the round; a member that a round went on without is not heard
             _ if !self.hears(from, &body) => {}
-            Body::Rejoin { reason } => self.on_rejoin(&reason, out),
+            Body::Rejoin { reason } => self.on_rejoin(from, &reason, out),
             Body::Asked(asked) => self.on_asked(from, *asked, out),
             Body::Change { operation, at } => {
                 let change = CibChange { operation, dry_run: false };
@@ -101,6 +101,9 @@ impl Node {
             // the daemon stores them
             Body::PastEvents { .. } => {}
             Body::Watching { node, resource, subject } => self.on_watching(&node, &resource, subject),
+            Body::Waits(published) => self.on_waits(published),
+            Body::Query => self.on_query(from, out),
+            Body::Answer => {}
             Body::PowerChecked(check) => self.on_power_checked(check, out),
             Body::Load(load) => {
                 self.members.set_load(from, load);
@@ -114,7 +117,11 @@ impl Node {
 
     fn hears(&self, from: NodeId, body: &Body) -> bool {
         match self.phase {
-            Phase::Joining => body.goes_on_in_rounds() && !self.fenced_hosts.contains(from),
+            Phase::Joining => body.goes_on_in_rounds() && !self.hosts.lingers(from),
+            // a node that has stayed out during the fencing of its earlier daemon
+            _ if matches!(body, Body::Rejoin { .. }) && self.hosts.lingers(from) => {
+                self.is_joined() && self.has(Feature::OutWhileFenced)
+            }
             _ => self.is_joined() && self.members.contains(from),
         }
     }
@@ -162,6 +169,7 @@ impl Node {
         out: &mut Outbox,
     ) -> Reply {
         let before = self.replica.version();
+        self.restart.note_shared_change();
         let origin = self.name_of(from);
         let asked_here = from == self.config.id && !change.dry_run;
         let present = self.now.local();
@@ -176,7 +184,7 @@ impl Node {
             &origin,
             at,
             &feature_set,
-            self.level() >= crate::limits::LEVEL,
+            self.has(Feature::LimitsOnDelivery),
         );
         let mut reply = match outcome {
             Ok(changed) if change.dry_run => Reply::Xml(changed.would_be.unwrap_or_default()),
@@ -264,7 +272,7 @@ impl Node {
         for update in updates {
             let node = update.node.clone().unwrap_or_default();
             let is_kept =
-                update.allow_unknown_node && !node.is_empty() && self.level() >= UNKNOWN_NODES_LEVEL;
+                update.allow_unknown_node && !node.is_empty() && self.has(Feature::AttributesOfUnknownNodes);
             let Some(node) = self.attribute_node(&node).or_else(|| is_kept.then(|| node.clone())) else {
                 reply = refused(RefusalCode::NotFound, format!("unknown node {node}"));
                 continue;
@@ -362,6 +370,7 @@ impl Node {
             self.write_status(&changes);
             self.trigger(Trigger::AttributesWritten, None);
             if let Some(dc) = &mut self.dc {
+                dc.note_attributes(names);
                 names.iter().for_each(|name| dc.abort(&self.replica.readers_of(name)));
             }
         } else {
@@ -398,7 +407,7 @@ impl Node {
             self.review_proofs(out);
         }
         let actions = Vec::from_iter(work.iter().map(|item| item.action));
-        if self.level() >= 2 {
+        if self.has(Feature::NoWorkForFenced) {
             // its executor was fenced while this message was on its way; that has triggered a new plan
             work.retain(|item| self.members.contains(item.executor));
         }
@@ -409,9 +418,7 @@ impl Node {
         for item in work {
             self.journal_start(plan.transition, &item, out);
             if matches!(item.task, Task::Shutdown) {
-                self.note_leaving(&item.node);
-                self.note_departure(&item.node);
-                self.note_disarming(item.executor);
+                self.note_leaving(item.executor);
             }
             if !self.admit(&item, out) {
                 continue;
@@ -437,10 +444,14 @@ impl Node {
         }
     }
 
-    /// From now on the node is expected to go: nothing runs on it any more. Not before (rule 4.24.4): one that wants to
-    /// leave and dies while it still stops its resources must be fenced like any other.
-    fn note_leaving(&mut self, node: &AnyNode) {
-        self.write_status(&[modify_status(format!("<node_state id=\"{node}\" expected=\"down\"/>"))]);
+    /// From now on the member is expected to go, which also disarms its watchdog.
+    fn note_leaving(&mut self, member: NodeId) {
+        self.write_status(&[states::leaving(&member.into())]);
+        self.note_departure(&member.into());
+        self.hosts.note_leaving(member, self.members.run(member));
+        if member == self.config.id {
+            self.leaving.note_order();
+        }
     }
 
     /// Everybody writes the pending entries (rule 4.29.6).
@@ -600,7 +611,7 @@ impl Node {
         let history = self.history.resource(&result.node, &result.resource);
         let is_left = || !result.entry.is_failure() && self.is_taken_from(&result.node, result.executor);
         // a monitor with role=Stopped also runs where the resource is never probed
-        let stands_alone = self.level() >= 3
+        let stands_alone = self.has(Feature::MonitorWithoutProbe)
             && result.entry.expected == ExitCode::NOT_RUNNING
             && (was_in_flight || history.is_some());
         let has_beginning = || stands_alone || history.is_some_and(|it| it.has_beginning(&result.resource));
@@ -829,7 +840,9 @@ impl Node {
 
     /// There is nothing more to do for now: answers the clients that wait for that.
     pub(super) fn on_idle(&mut self, out: &mut Outbox) {
-        self.interlock.clear_refusals();
+        if !self.is_dc() && !self.has(Feature::Waits) {
+            self.interlock.take_refusals(Vec::new());
+        }
         self.lost_instances.retain(|_, _| false);
         for id in self.idle.set() {
             self.reply(id, Reply::Done, out);
@@ -884,6 +897,6 @@ pub(super) fn id_in_status(
 ) -> Option<String> {
     let is_named = |state: &&NodeState| NodeName::same(name, state.uname.as_deref().unwrap_or(&state.id));
     let known = || states.iter().find(is_named).map(|state| &*state.id).or_else(|| replica.node_id(name));
-    let unknown = (members.level() < UNKNOWN_NODES_LEVEL).then_some(name);
+    let unknown = (!members.has(Feature::AttributesOfUnknownNodes)).then_some(name);
     members.id(name).map(|id| id.to_string()).or_else(|| known().or(unknown).map(str::to_owned))
 }

@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use cib::base_name;
 
 use super::Node;
-use super::coordinator::{Context, Coordinator, Effect};
-use super::joining::modify;
+use super::coordinator::{Context, Coordinator, Effect, Place};
+use super::edits::modify;
+use super::interlock::Steps;
 use super::legacy::OpenMigrations;
 use super::trigger::Trigger;
-use crate::Scope;
 use crate::event::{EventId, Severity};
 use crate::fencing::DC_CLIENT;
 use crate::fencing::owner::Waiting;
@@ -19,9 +19,10 @@ use crate::join::{Decision, Hello};
 use crate::membership::{AnyNode, NodeId};
 use crate::message::{Body, ResultMessage};
 use crate::operation::{ExecutionStatus, FenceAction, Op};
-use crate::planner::{InputEdits, contain_panic};
+use crate::planner::{InputEdits, Planned, contain_panic};
 use crate::request::{AttributeUpdate, Edit, FenceRequest};
 use crate::text::Fragment;
+use crate::{NodeName, Remedy, Scope, Wait, WaitKind};
 
 /// How long a gain of quorum waits for more nodes, in milliseconds (rule 4.20.4).
 const QUORUM_DELAY: u64 = 5000;
@@ -81,7 +82,6 @@ impl Node {
         let is_due = self.dc.as_ref().is_some_and(|dc| dc.is_plan_due(self.now.monotonic, &self.outgoing));
         if is_due && !self.awaits_missing() && !self.end_maintenance(out) {
             self.plan(out);
-            self.advance(out);
         }
         self.announce_idle(out);
     }
@@ -105,29 +105,35 @@ impl Node {
     fn plan(&mut self, out: &mut Outbox) {
         self.flush_history();
         let no_quorum_panic = self.quorum.all_had() && !self.view.quorate;
-        let mut probes = self.probes_for_proofs();
-        self.add_restart_probes(&mut probes);
-        let mut edits = InputEdits::new(&self.history, self.lost_instances.all(), probes, no_quorum_panic);
+        let mut edits = InputEdits::new(&self.history, self.lost_instances.all(), no_quorum_panic);
+        if self.dc.as_ref().is_some_and(Coordinator::is_recheck_due) {
+            self.interlock.retry_checks();
+        }
+        self.note_missing_proofs(&mut edits);
+        self.add_restart_probes(&mut edits);
         let refreshed = self.dc.iter().flat_map(Coordinator::refreshed);
         refreshed.filter(|(node, _)| !self.is_out_of_sight(node)).for_each(|it| edits.hide(it.clone()));
-        let mut cib = self.replica.with_histories_of(&|_| true);
-        edits.apply(&mut cib);
-        let planned = match contain_panic(|| self.planner.plan(&cib, self.now.local())) {
+        let (mut planned, held) = match contain_panic(|| self.plan_without_undoing(&mut edits)) {
             Ok(planned) => planned,
             Err(message) => {
                 let (reason, last) = (format!("the scheduler has crashed ({message})"), self.last_transition);
                 let effects = self.as_dc(|dc, context| dc.fail_plan(&reason, 0, &edits, last, context));
-                return effects.into_iter().flatten().for_each(|effect| self.apply(effect, out));
+                effects.into_iter().flatten().for_each(|effect| self.apply(effect, out));
+                return self.advance(out);
             }
         };
-        if self.announce_unmanaged(&planned.unmanaged, out) {
+        if self.announce_unmanaged(&planned, out) {
             return;
         }
         if !self.has_interlock() {
             self.doubts.note_plan(&planned.migratable, &self.history);
         }
+        let Steps { mut waits, fencings } = self.review_plan(&mut planned);
+        held.iter().for_each(|place| self.held_move(place).add_to(&mut waits));
+        let for_proofs = Vec::from_iter(fencings.iter().map(|(node, ..)| node.clone()));
         let (writers, mut last) = (self.writers.all().clone(), self.last_transition);
-        let begun = self.as_dc(|dc, context| dc.begin(planned, &edits, &writers, &mut last, context));
+        let begun =
+            self.as_dc(|dc, context| dc.begin(planned, &edits, &writers, for_proofs, &mut last, context));
         let Some((deferred, effects)) = begun else { return };
         self.last_transition = last;
         // an unmanaged instance among them may have blocked other resources
@@ -135,6 +141,42 @@ impl Node {
             self.dc.iter_mut().for_each(Coordinator::follow_up);
         }
         effects.into_iter().for_each(|effect| self.apply(effect, out));
+        self.advance(out);
+        for (target, operation, resource) in fencings {
+            let reason = format!("the {operation} of {resource} needs proof that nothing runs there");
+            let action = self.options().fencing_action.name().into();
+            self.fence_as_dc(target, action, 0, reason, Waiting::Proof, out);
+        }
+        self.publish_waits(waits, out);
+    }
+
+    /// Also returns the places where a resource is held.
+    fn plan_without_undoing(&mut self, edits: &mut InputEdits) -> (Planned, BTreeSet<Place>) {
+        let mut pinned = BTreeSet::new();
+        loop {
+            let mut cib = self.replica.with_histories_of(&|_| true);
+            edits.apply(&mut cib);
+            let planned = self.planner.plan(&cib, self.now.local());
+            let undone = self.dc.as_ref().map(|dc| dc.moves().undone_by(&planned.graph)).unwrap_or_default();
+            if undone.is_subset(&pinned) {
+                return (planned, &pinned - &undone);
+            }
+            undone.iter().for_each(|it| edits.note(it.note(), it.node.clone(), it.resource.clone()));
+            pinned.extend(undone);
+        }
+    }
+
+    fn held_move(&self, place: &Place) -> Wait {
+        let (node, resource) = (NodeName::from(self.name_of_any(&place.node)), &place.resource);
+        let what =
+            if place.is_role { format!("{resource} stays promoted") } else { format!("{resource} stays") };
+        let text = format!(
+            "{what} on {node} until the next event: the scheduler would undo its last move without a new reason"
+        );
+        let sticks = (!place.is_role).then(|| Remedy::Stickiness(base_name(resource).to_owned()));
+        let remedies = sticks.into_iter().chain([Remedy::Release(base_name(resource).to_owned())]);
+        let wait = Wait::new(WaitKind::HeldMove, &node, text, remedies.collect());
+        wait.blocking(if place.is_role { Op::Demote } else { Op::Stop }, resource)
     }
 
     fn apply(&mut self, effect: Effect, out: &mut Outbox) {
@@ -164,19 +206,34 @@ impl Node {
     /// Timeout and delay are the scheduler's and the configuration's (rules 4.53.1, 4.54.3).
     fn fence_for_plan(&mut self, transition: u64, action: &transition::Action, out: &mut Outbox) {
         let number = |name: &str| action.meta(name).and_then(|text| cib::value::parse_interval(text));
-        let mut request = FenceRequest {
-            target: action.node.as_ref().map_or("", |node| &node.name).into(),
-            action: FenceAction::of(action),
-            timeout: self.options().fencing_timeout,
-            delay: Some(number("priority_fencing_delay").or(number("priority-fencing-delay")).unwrap_or(0)),
-            tolerance: 0,
-            client: DC_CLIENT.to_owned(),
-        };
+        let delay = number("priority_fencing_delay").or(number("priority-fencing-delay")).unwrap_or(0);
+        let target = action.node.as_ref().map_or("", |node| &node.name).into();
+        let reason = action.reason.as_deref().unwrap_or_default().to_owned();
+        self.fence_as_dc(
+            target,
+            FenceAction::of(action),
+            delay,
+            reason,
+            Waiting::Action(transition, action.id),
+            out,
+        );
+    }
+
+    fn fence_as_dc(
+        &mut self,
+        target: NodeName,
+        action: FenceAction,
+        delay: u64,
+        reason: String,
+        waiting: Waiting,
+        out: &mut Outbox,
+    ) {
+        let (timeout, client) = (self.options().fencing_timeout, DC_CLIENT.to_owned());
+        let mut request = FenceRequest { target, action, timeout, delay: Some(delay), tolerance: 0, client };
         if request.takes_down() {
             request.delay = request.delay.max(Some(self.repetition_delay(&request.target)));
         }
-        let reason = action.reason.as_deref().unwrap_or_default().to_owned();
-        self.start_fence(request, None, reason, Waiting::Action(transition, action.id), out);
+        self.start_fence(request, None, reason, waiting, out);
     }
 
     /// Returns whether there was a change to send.

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::Node;
-use super::joining::modify;
+use super::edits::modify;
 use super::problems::DISCARDED;
 use crate::changes::Changes;
 use crate::join::{Decision, Hello};

@@ -9,7 +9,7 @@ mod owned;
 mod scene;
 mod survivors;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -29,11 +29,12 @@ use crate::interface::{Outbox, Output};
 use crate::membership::NodeId;
 use crate::message::Body;
 use crate::operation::{ExecutionStatus, ExitCode, OperationResult};
+use crate::protocol::Feature;
 use crate::request::{FenceRequest, RefusalCode, Reply, RequestId};
 use early::Early;
 use own_devices::OwnDevices;
 use owned::{Owned, Step};
-use scene::{Departed, Host, Scene};
+use scene::{Host, Scene};
 
 /// Why a fencing operation was taken back.
 const NOT_WANTED: &str = "it is not wanted any more";
@@ -49,15 +50,11 @@ pub(super) struct Fencing {
     waiting: BTreeMap<String, Vec<Waiting>>,
     /// How many operations this node has asked for.
     count: u64,
-    /// When the latest known daemon of each node started, in epoch milliseconds.
-    #[serde(default)]
-    starts: BTreeMap<crate::NodeName, i64>,
     /// When this DC last planned a fencing that repeated the one before, in epoch milliseconds.
     #[serde(default)]
     repetitions: BTreeMap<crate::NodeName, i64>,
     /// Until the DC has stored them in the configuration; each with whether this node had quorum when it learned of it.
     false_successes: Vec<(FalseSuccess, bool)>,
-    departed: Departed,
 }
 
 impl Fencing {
@@ -69,10 +66,8 @@ impl Fencing {
             early: Early::default(),
             waiting: BTreeMap::new(),
             count: 0,
-            starts: BTreeMap::new(),
             repetitions: BTreeMap::new(),
             false_successes: Vec::new(),
-            departed: Departed::new(),
         }
     }
 
@@ -167,7 +162,8 @@ impl Fencing {
     }
 
     fn add_waiting(&mut self, operation: String, waiting: Waiting) {
-        self.waiting.entry(operation).or_default().push(waiting);
+        let all = self.waiting.entry(operation).or_default();
+        all.extend((!all.contains(&waiting)).then_some(waiting));
     }
 
     /// An operation is announced; an equal one that is under way is waited for instead (rule 4.61.1). False if it is
@@ -193,7 +189,7 @@ impl Fencing {
     ) -> Vec<Step> {
         let timeout = request.timeout;
         if record.owner == scene.config.incarnation {
-            let has_left = scene.has_left_cleanly(&record.target, &self.departed, &self.history);
+            let has_left = scene.has_left_cleanly(&record.target, &self.history);
             self.owned.begin(record.clone(), request, has_left, &scene, self.devices.all());
             self.owned.queue(record, &self.history);
         }
@@ -207,8 +203,9 @@ impl Fencing {
     /// begun (rule 4.55.6); and always what has come back since as another run: a device that is used only now would hit
     /// the run that has joined, and if that one is lost again, this proves nothing of it.
     fn unwanted(&self, scene: &Scene<'_>, is_wanted: impl Fn(&str) -> bool) -> Vec<String> {
-        let is_unwanted =
-            |record: &&FenceRecord| !(scene.is_about_latest_run(record) && is_wanted(&record.target));
+        let is_unwanted = |record: &&FenceRecord| {
+            !(scene.is_about_latest_run(record) && (is_wanted(&record.target) || scene.dlm_awaits(record)))
+        };
         self.history.taking_down(DC_CLIENT).filter(is_unwanted).map(|record| record.id.clone()).collect()
     }
 
@@ -270,8 +267,16 @@ impl Node {
     fn fencing_parts(&mut self) -> (&mut Fencing, (Scene<'_>, Host<'_>)) {
         let (config, now) = (&self.config, self.now);
         let (view, members, replica, history) = (&self.view, &self.members, &self.replica, &self.history);
-        let scene =
-            Scene { config, now, view, members, replica, history, quorum_delay: self.hearing.quorum_delay };
+        let scene = Scene {
+            config,
+            now,
+            view,
+            members,
+            replica,
+            history,
+            hosts: &self.hosts,
+            hearing: &self.hearing,
+        };
         let host = Host { config, now, agents: &mut self.executor, history };
         (&mut self.fencing, (scene, host))
     }
@@ -279,7 +284,7 @@ impl Node {
     pub(super) fn fencing_scene(&self) -> Scene<'_> {
         let (config, now) = (&self.config, self.now);
         let (view, members, replica, history) = (&self.view, &self.members, &self.replica, &self.history);
-        Scene { config, now, view, members, replica, history, quorum_delay: self.hearing.quorum_delay }
+        Scene { config, now, view, members, replica, history, hosts: &self.hosts, hearing: &self.hearing }
     }
 
     /// Does what fencing wants.
@@ -338,7 +343,7 @@ impl Node {
         waiting: Waiting,
         out: &mut Outbox,
     ) {
-        if let (Waiting::Action(..), Some(id)) = (&waiting, self.fence_under_way(&request)) {
+        if let (Waiting::Action(..) | Waiting::Proof, Some(id)) = (&waiting, self.fence_under_way(&request)) {
             // the same plan again: nothing new has to be said
             self.fencing.add_waiting(id, waiting);
             return;
@@ -521,14 +526,32 @@ impl Node {
         self.take_steps(steps, out);
     }
 
-    /// A member is ordered to leave, which disarms its watchdog.
-    pub(super) fn note_disarming(&mut self, member: NodeId) {
-        if member == self.config.id {
-            self.leaving.note_order();
-        }
-        if let Some(run) = self.members.run(member) {
-            self.fencing.departed.insert(self.name_of(member).into(), run.clone());
-        }
+    /// See [`crate::join::Hello::irrevocable`].
+    pub(super) fn irrevocable_fencings(&self) -> BTreeSet<String> {
+        let Fencing { owned, devices, history, .. } = &self.fencing;
+        let is_awaited = |id: &str| {
+            let is_for_client =
+                |it: &FenceRecord| it.client != DC_CLIENT || self.fencing_scene().dlm_awaits(it);
+            history.get(id).is_some_and(is_for_client) || !history.merged(id).is_empty()
+        };
+        let owned =
+            owned.with_devices().filter(|(id, has_acted)| *has_acted || is_awaited(id)).map(|(id, _)| id);
+        let done = self.outgoing.undelivered().filter_map(|body| match body {
+            Body::FenceExecuted { operation, status: ExecutionStatus::Done, .. } => Some(operation.as_str()),
+            Body::FenceDone(record) if record.state == FenceState::Done => Some(&record.id),
+            _ => None,
+        });
+        let counts = |id: &&str| history.get(id).is_some_and(|it| it.is_under_way() && it.takes_down());
+        let all = devices.begun().chain(owned).chain(done).filter(counts);
+        all.filter(|_| Feature::OutWhileFenced.is_in(self.levels.newest)).map(str::to_owned).collect()
+    }
+
+    /// This node stays out of the cluster because of that fencing, and so fences nobody itself.
+    pub(super) fn suspend_fencing(&mut self, record: &FenceRecord) {
+        self.fencing.history.take(record);
+        let pending =
+            self.fencing.records().iter().filter(|it| it.state.is_pending()).map(|it| it.id.clone());
+        Vec::from_iter(pending).iter().for_each(|id| self.forget_devices_of(id));
     }
 
     /// After how many milliseconds the others take this host for down, if watchdog fencing applies to it.

@@ -7,7 +7,8 @@ use cib::config::Constraint;
 use cib::live::HistoryChange;
 
 use super::Node;
-use super::joining::{SHUTDOWN, set_property};
+use super::edits::set_property;
+use super::joining::SHUTDOWN;
 use super::trigger::Trigger;
 use crate::event::Severity;
 use crate::history::{Entry, ResourceHistory};
@@ -114,7 +115,9 @@ impl Node {
             self.write_own(&[set_property("last-lrm-refresh", &at.to_string())], at);
         }
         self.flush_attributes(&names, out);
-        if told {
+        let retries = all.iter().any(|what| what.by_administrator)
+            && (self.interlock.retry_checks() || self.waits.has_any());
+        if told || retries {
             self.trigger(Trigger::CleanedUp, None);
         } else if forgotten.iter().any(|(_, name)| known.iter().any(|of| of.name == *name)) {
             // a removed remote node exists for the scheduler as long as its connection has a history

@@ -23,7 +23,7 @@ pub(super) struct Hearing {
     /// Silences that count if their host is still a member at that moment; one that rebooted is not.
     ended: Vec<(u64, NodeId, Silence)>,
     silences: Silences,
-    /// This lags by some seconds, so it serves only the forecast.
+    /// This lags by some seconds.
     #[serde(default)]
     pub dlm_runs: bool,
 }

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::join::{Decision, Hello, agreed_runs, latest_runs};
 use crate::load::Load;
 use crate::membership::{AnyNode, NodeId};
+use crate::protocol::Feature;
 use crate::protocol::Levels;
 use crate::{Incarnation, NodeName};
 
@@ -93,6 +94,10 @@ impl Members {
     /// The newest level of the protocol that all members speak. It changes only with a join round.
     pub fn level(&self) -> u16 {
         self.level
+    }
+
+    pub fn has(&self, feature: Feature) -> bool {
+        feature.is_in(self.level)
     }
 
     /// Names of the members of an older release, if there are members of a newer one.

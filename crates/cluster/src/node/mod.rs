@@ -8,13 +8,14 @@ mod commands;
 mod coordination;
 mod coordinator;
 mod divergence;
-mod fenced_hosts;
+mod edits;
 mod fences;
 mod forgetting;
 mod guards;
 pub(crate) mod health;
 mod hearing;
 mod host_load;
+mod hosts;
 mod idle;
 mod incompatible;
 mod interlock;
@@ -33,9 +34,9 @@ mod quorum;
 mod remotes;
 mod repeats;
 mod restart;
-mod round;
 mod tools;
 mod trigger;
+mod waits;
 mod watching;
 mod writers;
 
@@ -53,7 +54,7 @@ use crate::membership::{AnyNode, NodeId, View};
 use crate::message::{Body, Message, ResultMessage};
 use crate::operation::ExecutionStatus;
 use crate::planner::Planner;
-use crate::protocol::{Levels, PROTOCOL};
+use crate::protocol::{Feature, Levels, PROTOCOL};
 use crate::replica::Replica;
 use crate::request::Phase;
 use crate::state_form::StateForm;
@@ -61,13 +62,14 @@ use crate::time::Now;
 use attributes::NodeAttributes;
 use cib_file::CibFile;
 use coordinator::Coordinator;
-use fenced_hosts::FencedHosts;
 use fences::Fencing;
 use hearing::Hearing;
 use host_load::HostLoad;
+use hosts::Hosts;
 use idle::Idle;
 use incompatible::Incompatible;
 use interlock::Interlock;
+use joining::Round;
 use journal::Journal;
 use leaving::Leaving;
 use legacy::{Departures, Doubts};
@@ -79,9 +81,9 @@ use quorum::Quorum;
 use remotes::Remotes;
 use repeats::Repeats;
 use restart::Restart;
-use round::Round;
 use serde::{Deserialize, Serialize};
 use tools::Tools;
+use waits::Waits;
 use writers::Writers;
 
 /// Most commands that may wait while a join round is under way; further client requests are refused.
@@ -109,7 +111,7 @@ pub struct Node {
     view: View,
     round: Round,
     incompatible: Incompatible,
-    fenced_hosts: FencedHosts,
+    hosts: Hosts,
     members: Members,
     quorum: Quorum,
     leaving: Leaving,
@@ -150,6 +152,7 @@ pub struct Node {
     journal: Journal,
     restart: Restart,
     announced: problems::Announced,
+    waits: Waits,
 }
 
 impl Node {
@@ -178,7 +181,7 @@ impl Node {
             view: View::default(),
             round: Round::default(),
             incompatible: Incompatible::default(),
-            fenced_hosts: FencedHosts::default(),
+            hosts: Hosts::default(),
             members: Members::default(),
             quorum: Quorum::new(restored.quorum_round),
             leaving: Leaving::default(),
@@ -206,6 +209,7 @@ impl Node {
             journal: Journal::default(),
             restart: Restart::default(),
             announced: problems::Announced::default(),
+            waits: Waits::default(),
         };
         node.restore(restored.checkpoint, restored.away, restored.jobs);
         node
@@ -221,6 +225,10 @@ impl Node {
     #[must_use]
     pub fn level(&self) -> u16 {
         self.members.level()
+    }
+
+    fn has(&self, feature: Feature) -> bool {
+        self.members.has(feature)
     }
 
     fn state_form(&self) -> StateForm {
@@ -258,6 +266,7 @@ impl Node {
         self.announce_load(outbox);
         self.flush_batched(outbox);
         self.coordinate(outbox);
+        self.watch_dc(outbox);
         self.announce_problems(outbox);
         self.save_changes(outbox);
         self.write_cib(outbox);
@@ -275,7 +284,7 @@ impl Node {
         let (is_joined, is_joining) = (self.is_joined(), self.phase == Phase::Joining);
         self.round.check(&self.view.members, is_joining);
         self.incompatible.check(is_joining);
-        self.fenced_hosts.check(&self.view.hosts, is_joining);
+        self.hosts.check(&self.view.hosts);
         self.members.check(self.config.id, is_joined);
         self.leaving.check();
         self.outgoing.check(is_joined);
@@ -340,7 +349,7 @@ impl Node {
         let dc = self.dc.as_ref().filter(|_| self.is_joined());
         [
             self.round.next_deadline(),
-            self.fenced_hosts.next_deadline(),
+            self.waits.next_deadline(),
             self.incompatible.next_deadline(),
             self.leaving.next_deadline(),
             self.outgoing.next_deadline(),
@@ -360,7 +369,7 @@ impl Node {
 
     /// Sends stored events to the other members, if all of them know that message.
     pub fn share_events(&mut self, events: String, out: &mut Outbox) {
-        if self.level() >= 3 {
+        if self.has(Feature::PastEvents) {
             self.broadcast(Body::PastEvents { events }, out);
         }
     }
@@ -464,7 +473,8 @@ impl Node {
     /// Whether it takes part in fencing: it does so during join rounds too, which a manager that hangs may hold
     /// up (rule 4.50.3), but not before it has been in the cluster once and has its configuration.
     fn may_fence(&self) -> bool {
-        self.is_joined() || self.phase == Phase::Joining && !self.fresh
+        self.is_joined()
+            || self.phase == Phase::Joining && !self.fresh && self.round.awaited_fencing().is_none()
     }
 
     fn is_dc(&self) -> bool {
@@ -497,8 +507,12 @@ impl Node {
 
     /// Takes a message unless it is void: of another view or round, or of who is no member (rule 4.20.5).
     fn on_message(&mut self, message: Message, out: &mut Outbox) {
-        let valid = message.protocol == PROTOCOL
-            && message.view == self.view.id
+        let is_of_view = message.protocol == PROTOCOL && message.view == self.view.id;
+        if is_of_view && self.round.awaited_fencing().is_some() {
+            self.on_message_while_out(message.round, &message.body, out);
+        }
+        let valid = is_of_view
+            && self.round.awaited_fencing().is_none()
             // who was fenced may still be in a round that the others have left without it
             && (message.round == self.round.number() || matches!(message.body, Body::FenceSurvived { .. }))
             && self.view.members.contains(&message.from);
@@ -509,6 +523,9 @@ impl Node {
             self.outgoing.delivered(&message.body);
         }
         self.restart.note_delivery();
+        if self.members.dc() == Some(message.from) {
+            self.waits.hear_dc(self.now.monotonic);
+        }
         self.deliver(message.from, message.body, out);
     }
 
@@ -585,6 +602,7 @@ impl Node {
                 executor: self.config.id,
                 recorded: order.operation.is_recorded()
                     && entry.status != ExecutionStatus::Refused
+                    && !(order.is_for_proof && interlock::is_error(&entry))
                     && !self.history.is_confirmed_by(node, &order.resource, &entry),
                 on_fail: order.meta("on_fail").map(str::to_owned),
                 resource: order.resource.clone(),
@@ -633,8 +651,8 @@ impl Node {
         if self.round.take_due(now) {
             self.proceed_without_silent(out);
         }
-        if self.fenced_hosts.take_due(now) {
-            self.proceed_without(self.fenced_hosts.all(), out);
+        if self.round.take_fenced_due(now) {
+            self.proceed_without(Vec::from_iter(self.hosts.lingering()), out);
         }
         if self.incompatible.take_due(now) {
             self.resolve_incompatible(out);
@@ -682,6 +700,7 @@ impl Node {
             if self.phase == Phase::Joined {
                 self.phase = Phase::ShuttingDown;
             }
+            self.restart.note_shared_change();
             self.send(Body::ShutdownRequested { node, asker, at }, out);
         }
     }

@@ -47,7 +47,7 @@ impl Body {
                 | Body::Idle { .. }
                 | Body::Differs { .. }
                 | Body::Interlock(_) | Body::Watching { .. } | Body::Rejoin { .. }
-                | Body::Load(_)
+                | Body::Load(_) | Body::Waits(_) | Body::Query | Body::Answer
                 | Body::FenceWithdrawn { .. }
                 | Body::Hello(_)
                 | Body::CibCopy { .. }

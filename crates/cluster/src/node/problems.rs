@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::Node;
+use crate::protocol::Feature;
 use crate::{AttributeUpdate, Body, Outbox};
 
 const WRITE: &str = "#cib-write-problem";
@@ -27,7 +28,7 @@ impl Node {
     pub(super) fn announce_problems(&mut self, out: &mut Outbox) {
         let problems = self.own_problems();
         let present = problems.map(|it| it.is_some());
-        if present == self.announced.0 || !self.is_joined() || self.level() < 3 {
+        if present == self.announced.0 || !self.is_joined() || !self.has(Feature::ProblemAttributes) {
             return;
         }
         let changed = ATTRIBUTES

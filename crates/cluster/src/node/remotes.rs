@@ -10,7 +10,8 @@ use cib::status::{MemberState, NodeState};
 use serde::{Deserialize, Serialize};
 
 use super::Node;
-use super::joining::{SHUTDOWN, delete, modify_scope, modify_status, without_quorum};
+use super::edits::{delete, modify_scope, modify_status};
+use super::joining::{SHUTDOWN, without_quorum};
 use super::pretended::Pretended;
 use super::trigger::Trigger;
 use crate::event::Severity;
@@ -20,6 +21,7 @@ use crate::interface::{Outbox, Output};
 use crate::membership::{AnyNode, NodeId};
 use crate::message::{Body, RemoteUp, Task};
 use crate::operation::{AgentRun, ExecutionStatus, ExitCode, Op, OperationId, OperationResult};
+use crate::protocol::Feature;
 use crate::remote::host::{self, Effect, Host};
 use crate::remote::message::Registered;
 use crate::remote::{LinkEvent, LinkId};
@@ -438,6 +440,7 @@ impl Node {
     pub(super) fn on_remote_up(&mut self, from: NodeId, up: &RemoteUp, out: &mut Outbox) {
         let name = &up.name;
         self.members.begin_run(AnyNode::Remote(name.clone()), up.run.clone());
+        self.interlock.forget_checks(&AnyNode::Remote(name.clone()));
         let state = self.remote_state(name);
         // of what a lost member had under way there nobody will hear
         if up.taken_over && self.history.is_connected_by_another(name, from) {
@@ -521,12 +524,15 @@ impl Node {
         let was_down =
             |state: NodeState| state.was_in_maintenance || state.expected.as_deref() == Some("down");
         let was_connected = self.history.is_connected(name)
-            || self.level() >= 4 && self.history.is_connected_after_move(name);
+            || self.has(Feature::LeaveDuringMove) && self.history.is_connected_after_move(name);
         let is_down = is_vacated && was_connected || self.remote_state(name).is_some_and(was_down);
-        let expected = if is_down { "down" } else { "member" };
+        let (expected, before) = (if is_down { "down" } else { "member" }, self.remote_state(name));
         self.write_status(&[membership(name, 0, &[("expected", expected)], self.state_form())]);
-        let event = self.notice(Severity::Info, format!("{name} is not connected any more"), out);
-        self.trigger(Trigger::Disconnected(name.into()), Some(event));
+        // a plan may want the same stop again, which is no event
+        if was_connected || self.remote_state(name) != before {
+            let event = self.notice(Severity::Info, format!("{name} is not connected any more"), out);
+            self.trigger(Trigger::Disconnected(name.into()), Some(event));
+        }
     }
 
     /// Converts what was written before a rolling upgrade. A join round rewrites the states of cluster nodes anyway.

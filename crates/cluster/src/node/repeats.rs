@@ -126,6 +126,12 @@ impl Repeats {
         until.filter(|until| *until > now)
     }
 
+    /// The operations whose backoff has been reported, each with its end.
+    pub fn paused(&self, now: u64) -> impl Iterator<Item = (&InFlightKey, u64)> {
+        let reported = self.known.iter().filter(|(_, repeat)| repeat.told);
+        reported.filter_map(move |(key, _)| Some((key, self.paused_until(key, now)?)))
+    }
+
     /// An administrator cleaned up: they and their instances may be tried at once. Nothing stands for all.
     pub fn forget(&mut self, resources: Option<BTreeSet<&str>>) {
         let is_kept =

@@ -3,22 +3,24 @@
 //! The successor presents its predecessor's history, attributes and operations in its hello, like any member that has never
 //! been away. So members of every protocol level take them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
+use cib::status::{Note, TicketState};
 use serde::{Deserialize, Serialize};
 
 use super::Node;
 use super::commands::in_flight_key;
-use crate::attributes::Attributes;
-use crate::checkpoint::{Checkpoint, FEATURE_SET_ATTRIBUTE, LONGEST_GAP, Resource, is_of_one_daemon};
+use super::joining::Agreement;
+use crate::checkpoint::{Checkpoint, LONGEST_GAP, Resource, Shared, Tickets};
 use crate::executor::Job;
 use crate::history::{Migration, ResourceHistory};
-use crate::join::{Decision, Hello};
+use crate::join::Hello;
 use crate::message::{Body, Forget, ResultMessage, Task, Work};
-use crate::planner::Probes;
+use crate::planner::InputEdits;
+use crate::protocol::Feature;
 use crate::remote::host::is_connection;
 use crate::{
-    AnyNode, AttributeUpdate, FenceAction, FenceState, NodeId, Op, Outbox, Output, Phase, StartState,
+    AnyNode, AttributeUpdate, FenceAction, FenceState, NodeId, Op, Outbox, Output, Phase, StartState, View,
 };
 
 /// How long a daemon may be away while its host is there, at least, in milliseconds.
@@ -41,10 +43,10 @@ pub(super) struct Restart {
     unknown_guests: Vec<String>,
     /// Why the next hello leaves out what was restored.
     outdated: Option<Outdated>,
-    /// The absent nodes without which something was started.
-    started_without: BTreeSet<NodeId>,
-    /// Since when each host has been in the ring without the daemon that it should have.
-    vanished: BTreeMap<NodeId, u64>,
+    /// What the predecessor knew of the whole cluster, while that holds and no member knows better.
+    inherited: Shared,
+    /// That may have changed in this step.
+    has_shared_change: bool,
 }
 
 /// What the cluster has done while a daemon was away.
@@ -59,6 +61,25 @@ enum Outdated {
 impl Restart {
     pub fn note_delivery(&mut self) {
         self.may_differ = true;
+    }
+
+    pub fn note_shared_change(&mut self) {
+        (self.may_differ, self.has_shared_change) = (true, true);
+    }
+
+    /// Comes before this node's hello, which may lead the view's members to start something.
+    pub fn enter_view(&mut self, view: &View, own: NodeId) {
+        self.note_shared_change();
+        if view.ring == 0 || view.ring != self.inherited.ring {
+            self.inherited = Shared::default();
+        }
+        if let Some(closed) = &mut self.inherited.closed {
+            view.members.iter().chain([&own]).for_each(|id| closed.reopen(id.0));
+        }
+    }
+
+    pub fn inherited_closed(&self) -> Option<interlock::Closed> {
+        self.inherited.closed.clone()
     }
 }
 
@@ -105,6 +126,7 @@ impl Node {
 
     fn restore_checkpoint(&mut self, checkpoint: Checkpoint) {
         self.config.start_state = StartState::Default;
+        self.restart.inherited = checkpoint.shared.clone();
         self.attributes.replace(checkpoint.attributes(&self.config.name));
         self.restart.restored = Some(self.attributes.table().names("", None));
         let is_unknown = |it: &Resource| {
@@ -150,7 +172,9 @@ impl Node {
     pub(super) fn with_restart(&self, mut hello: Hello) -> Hello {
         hello.resumes = self.restart.restored.is_some() && self.restart.outdated.is_none();
         hello.resumes_recent = hello.resumes && self.fresh && self.restart.is_recent;
-        hello.started_without.clone_from(&self.restart.started_without);
+        let is_recent = self.now.epoch_ms.abs_diff(hello.started) <= LONGEST_GAP;
+        hello.tickets =
+            self.restart.inherited.tickets.clone().filter(|it| is_recent && !it.states.is_empty());
         let Some(outdated) = self.restart.outdated else { return hello };
         if let Some(histories) = hello.history.nodes.get_mut(&self.config.id.into()) {
             histories.retain(|name, it| {
@@ -163,46 +187,15 @@ impl Node {
         hello
     }
 
-    /// The attributes of hosts whose daemon is restarting, or has just done so. The DC's are newer than the checkpoint's: another
-    /// node may have set one meanwhile.
-    pub(super) fn kept_attributes(
-        &self,
-        decision: &Decision,
-        dc: &Hello,
-        hellos: &BTreeMap<NodeId, Hello>,
-    ) -> Attributes {
-        let is_kept = |id: NodeId| match hellos.get(&id).filter(|_| decision.members.contains(&id)) {
-            Some(hello) => hello.resumes_recent,
-            None => dc.hosts.contains(&id) && dc.ends.get(&id) == Some(&false),
-        };
-        let mut kept = Attributes::default();
-        for name in
-            dc.peers.iter().filter(|it| self.level() >= 4 && !dc.fresh && is_kept(it.id)).map(|it| &it.name)
-        {
-            kept.take_node(&dc.attributes, name);
-            // the feature set shows that the DC has this node's attributes at all
-            let ended = dc
-                .attributes
-                .of_node(name)
-                .filter(|(it, ..)| is_of_one_daemon(it) && *it != FEATURE_SET_ATTRIBUTE);
-            for (attribute, ..) in ended {
-                kept.update(&AttributeUpdate::delete(name, attribute), name);
-            }
-            if kept.get(FEATURE_SET_ATTRIBUTE, name).is_none() {
-                kept.forget_node(name);
-            }
-        }
-        kept
-    }
-
     /// The end of a join round. Returns why another one has to follow, if this node is to ask for it.
-    pub(super) fn review_restarts(
-        &mut self,
-        decision: &Decision,
-        hellos: &BTreeMap<NodeId, Hello>,
-    ) -> Option<String> {
-        self.restart.started_without.retain(|id| !decision.members.contains(id));
-        self.note_vanished();
+    pub(super) fn review_restarts(&mut self, round: &Agreement<'_>) -> Option<String> {
+        let Agreement { decision, hellos, .. } = *round;
+        self.restart.note_shared_change();
+        // the tickets are restored now, or a member that has never been away knows them
+        self.restart.inherited.tickets.take_if(|saved| {
+            let members = || round.accepted().filter(|hello| saved.members.contains(&hello.id));
+            members().count() == saved.members.len() || members().any(|hello| hello.tickets.is_none())
+        });
         let was_outdated = self.restart.outdated.take().is_some();
         self.restart.outdated = hellos.get(&self.config.id).and_then(|own| outdated(own, hellos));
         if self.restart.outdated.is_some() {
@@ -223,19 +216,9 @@ impl Node {
         let what = Vec::from_iter(
             guests.map(|guest| Forget { resource: None, ..Forget::planned(String::new(), guest) }),
         );
-        if !what.is_empty() && self.level() < 4 {
+        if !what.is_empty() && !self.has(Feature::UnnoticedRestarts) {
             self.send(Body::Forget { what, at: self.now.epoch() }, out);
         }
-    }
-
-    fn note_vanished(&mut self) {
-        let cib = self.replica.states();
-        let is_expected = |id: &&NodeId| {
-            cib.status.node(&id.to_string()).is_some_and(|state| state.expected.as_deref() == Some("member"))
-        };
-        let absent = self.view.hosts.iter().filter(|id| !self.view.members.contains(id)).filter(is_expected);
-        let since = |id: &NodeId| self.restart.vanished.get(id).copied().unwrap_or(self.now.monotonic);
-        self.restart.vanished = absent.map(|id| (*id, since(id))).collect();
     }
 
     /// A daemon that has vanished from a host in the ring comes back at once, so nothing is planned until this moment (rule
@@ -243,12 +226,7 @@ impl Node {
     pub(super) fn return_hold(&self) -> Option<u64> {
         // the token timeout says for how long a host of this cluster may stall
         let hold = SHORTEST_HOLD.max(self.hearing.times().map_or(0, |times| times.token));
-        self.restart
-            .vanished
-            .values()
-            .max()
-            .map(|since| since + hold)
-            .filter(|until| *until > self.now.monotonic)
+        self.hosts.restarting_since().map(|since| since + hold).filter(|until| *until > self.now.monotonic)
     }
 
     pub(super) fn note_starts_without_absent(&mut self, work: &[Work]) {
@@ -256,7 +234,7 @@ impl Node {
         if work.iter().any(starts) {
             let absent =
                 self.config.peers.iter().map(|peer| peer.id).filter(|id| !self.members.contains(*id));
-            self.restart.started_without.extend(absent);
+            self.hosts.note_start_without(absent);
         }
     }
 
@@ -278,7 +256,7 @@ impl Node {
     }
 
     /// Has a restored history checked, as Pacemaker probes a node after a restart. A probe would hide a failure or a migration.
-    pub(super) fn add_restart_probes(&self, probes: &mut Probes) {
+    pub(super) fn add_restart_probes(&self, edits: &mut InputEdits) {
         if !self.options().enable_startup_probes {
             return;
         }
@@ -291,7 +269,7 @@ impl Node {
                     && !self.history.histories_of(name).any(|(_, other)| other.has_sent(name))
             };
             for (name, _) in histories.iter().filter(is_due) {
-                probes.entry(node.clone()).or_default().insert(name.clone());
+                edits.note(Note::Reprobe, node.clone(), name.clone());
             }
         }
     }
@@ -307,16 +285,52 @@ impl Node {
         if self.fresh || self.phase == Phase::Ended || !std::mem::take(&mut self.restart.may_differ) {
             return;
         }
+        let shared = std::mem::take(&mut self.restart.has_shared_change).then(|| self.shared_state());
         let (is_first, none) = (self.restart.saved.is_none(), BTreeMap::new());
         let saved = self.restart.saved.get_or_insert_default();
         let histories = self.history.nodes.get(&self.config.id.into()).unwrap_or(&none);
         let parameters = |resource: &str| self.executor.start_parameters(resource).cloned();
         let mut update = saved.difference(histories, parameters, self.attributes.table(), &self.config.name);
+        update.shared = shared.filter(|it| *it != saved.shared);
         update.finished = std::mem::take(&mut self.restart.finished);
         if is_first || !update.is_empty() {
             saved.apply(&update);
             out.insert(0, Output::Checkpoint(update));
         }
+    }
+
+    /// Rule 4.38.12. While a join round is under way, what was saved stays, without the nodes that have come.
+    fn shared_state(&mut self) -> Shared {
+        self.flush_history();
+        let Restart { saved, inherited, .. } = &mut self.restart;
+        if self.leaving.is_wanted()
+            || self.view.ring == 0
+            || !Feature::SavedClusterState.is_in(self.levels.newest)
+        {
+            *inherited = Shared::default();
+            return Shared::default();
+        }
+        if self.phase != Phase::Joined {
+            let mut shared = saved.as_ref().map_or(&*inherited, |it| &it.shared).clone();
+            shared.closed.iter_mut().for_each(|it| self.view.members.iter().for_each(|id| it.reopen(id.0)));
+            shared.tickets.iter_mut().for_each(|it| it.members.extend(&self.view.members));
+            return if shared.ring == self.view.ring { shared } else { Shared::default() };
+        }
+        let closed = self.interlock.gate().closed(self.config.id.0);
+        inherited.closed.take_if(|_| closed.is_some());
+        let attributes = |it: &TicketState| {
+            it.attributes.iter().map(|(name, it)| (name.to_string(), it.to_string())).collect()
+        };
+        let states = self
+            .replica
+            .states()
+            .status
+            .tickets
+            .iter()
+            .map(|it| (it.id.to_string(), attributes(it)))
+            .collect();
+        let tickets = Some(Tickets { states, members: self.members.ids().collect() });
+        Shared { ring: self.view.ring, closed: closed.or_else(|| inherited.closed.clone()), tickets }
     }
 
     /// What a restart of this daemon would interrupt now (rule 4.38.10).

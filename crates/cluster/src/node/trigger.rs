@@ -93,6 +93,17 @@ impl Trigger {
         }
     }
 
+    /// Whether it brings news for the placement. Attributes count when they are written, by their names.
+    pub fn is_input(&self) -> bool {
+        !matches!(
+            self,
+            Trigger::Sequel
+                | Trigger::Reprobe
+                | Trigger::AttributeChanged { .. }
+                | Trigger::AttributesWritten
+        )
+    }
+
     /// The resources whose transitions it aborts (rule 4.33.2).
     pub fn scope(&self) -> Scope {
         match self {

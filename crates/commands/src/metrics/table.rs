@@ -16,6 +16,12 @@ pub const METRICS: &[(&str, &[&str], &str)] = &[
         "Number of running services that cannot fail over. A standby raises this, but not the number of problems.",
     ),
     ("interlock_refusals", &[], "Number of operations that the interlock refuses."),
+    (
+        "waits",
+        &["kind"],
+        "Number of things that the cluster waits for. Only the kinds that occur are listed.",
+    ),
+    ("waits_for_administrator", &[], "Number of waits that only an administrator can end."),
     ("quorate", &[], "1 if this node has quorum."),
     ("votes", &["kind"], "Quorum votes: expected, present or needed."),
     (

@@ -88,7 +88,14 @@ fn finding(it: &Finding, scene: &Scene) -> Attention {
 /// What is wrong now.
 pub fn problems(scene: &Scene) -> Vec<Attention> {
     let complaints = scene.health.facts.complaints.iter().map(|it| Attention::new(scene.mask.text(&it.text)));
-    scene.health.problems.iter().map(|it| finding(it, scene)).chain(complaints).collect()
+    // a running operation is shown with its resource
+    let waits = scene.health.other_waits().filter(|it| it.kind != "operation").map(|it| Attention {
+        resources: it.resources.clone(),
+        nodes: it.nodes.clone(),
+        explanation: Some(it.advice.clone()),
+        ..Attention::new(scene.mask.text(&it.text)).titled("Waiting")
+    });
+    scene.health.problems.iter().map(|it| finding(it, scene)).chain(waits).chain(complaints).collect()
 }
 
 /// What will hurt at the next failure.

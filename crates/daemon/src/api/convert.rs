@@ -147,7 +147,8 @@ pub(super) fn status(status: NodeStatus, frame: Frame) -> api::Status {
         last_event: frame.last_event,
         plans: frame.plans,
         problems: frame.problems.into_iter().chain(status.problems).collect(),
-        refusals: status.refusals.iter().map(interlock_refusal).collect(),
+        refusals: status.refusals.iter().map(|it| interlock_refusal(it, &status.waits)).collect(),
+        waiting: status.waits.iter().map(wait).collect(),
         fencing_loops: status.fencing_loops.iter().map(fencing_loop).collect(),
         pending: status.pending.into_iter().map(pending_action).collect(),
     }
@@ -161,9 +162,28 @@ fn pending_action(it: cluster::PendingOperation) -> api::PendingAction {
     api::PendingAction { resource: it.resource, node: it.node, action: it.action, readers }
 }
 
-fn interlock_refusal(report: &cluster::Unproven) -> api::InterlockRefusal {
+fn wait(it: &cluster::Wait) -> api::Wait {
+    let resources =
+        std::collections::BTreeSet::from_iter(it.blocked.iter().map(|(_, resource)| resource.clone()));
+    api::Wait {
+        kind: it.kind.name(),
+        nodes: it.nodes.iter().map(ToString::to_string).collect(),
+        text: it.text.clone(),
+        resources: Vec::from_iter(resources),
+        needs_administrator: !it.kind.ends_by_itself(),
+        since: it.since,
+        deadline: it.deadline,
+        remedies: it
+            .remedies
+            .iter()
+            .map(|it| api::Remedy { text: it.to_string(), command: it.command() })
+            .collect(),
+    }
+}
+
+fn interlock_refusal(report: &cluster::Unproven, waits: &[cluster::Wait]) -> api::InterlockRefusal {
     let hosts = report.missing.iter().map(|(host, _)| host.to_string()).collect();
-    api::InterlockRefusal { resource: report.resource.clone(), hosts, text: report.with_advice() }
+    api::InterlockRefusal { resource: report.resource.clone(), hosts, text: report.with_advice(waits) }
 }
 
 fn fencing_loop(it: &cluster::fencing::loops::FencingLoop) -> api::FencingLoop {

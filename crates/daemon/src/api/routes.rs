@@ -148,8 +148,11 @@ pub(super) async fn status(caller: Caller) -> Answer<Json<Status>> {
         Reply::Status(status) => convert::status(*status, frame),
         other => return Err(unexpected(&other)),
     };
-    if !status.pending.is_empty() && super::rights::of(&caller).await?.is_some_and(|it| !it.reads_all()) {
+    let names_resources =
+        !status.pending.is_empty() || status.waiting.iter().any(|it| !it.resources.is_empty());
+    if names_resources && super::rights::of(&caller).await?.is_some_and(|it| !it.reads_all()) {
         status.pending.clear();
+        status.waiting.retain(|it| it.resources.is_empty());
     }
     if caller.client.restricted {
         for device in &mut status.registered {

@@ -1,18 +1,24 @@
-//! The production gate behind small numbers. The search meets the same gate in many worlds, so each of its transitions is
-//! computed once.
+//! The production code behind small numbers. The search meets the same state of a daemon in many worlds, so each of its
+//! transitions is computed once.
 
 use std::collections::BTreeMap;
+use std::hash::Hash;
 
-use interlock::{Action, Gate, Host, Inventory, Order, Outcome, Policy, Role, Verdict, Waiver};
+use interlock::{
+    Action, Admission, Closed, Decision, Gate, Host, Inventory, Order, Outcome, Policy, Role, Waiver,
+};
 use rustc_hash::FxHashMap;
 
 use crate::setup::{Broken, LAUNCHER, MAX_HOSTS, Setup};
-use crate::world::Set;
+use crate::world::{Set, each};
 
 const RESOURCES: [&str; 2] = ["service", "launcher"];
 
 /// 0 is the gate of a daemon that has just started.
 pub type GateId = u32;
+
+/// 0 is nothing.
+pub type SavedId = u16;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Kind {
@@ -24,6 +30,7 @@ pub enum Kind {
     Demote,
     Probe,
     Fence,
+    Confirm,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -36,18 +43,39 @@ pub struct Job {
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Event {
-    EndRound { own: u8, is_leaving: bool },
-    Confirmed,
+    EndRound {
+        is_leaving: bool,
+    },
+    /// The number of hosts whose votes it counts beside those of the members.
+    ConsidersRound {
+        other_votes: u32,
+    },
+    Confirmed {
+        member: u8,
+        count: u8,
+    },
+    Acknowledged(u8),
     Left(u8),
     Ordered(u8, Job),
     Finished(u8, Job, Outcome),
 }
 
-#[derive(Clone, Copy, PartialEq)]
-pub enum Answer {
-    Now,
-    AfterAcknowledgement,
-    No,
+/// What a daemon does after an event.
+#[derive(Clone, Default)]
+pub struct Reaction {
+    pub decision: Option<Decision>,
+    /// It confirms the round with so many members.
+    pub confirms: Option<u8>,
+    /// Jobs that wait no longer, each with whether it begins.
+    pub released: Vec<(Job, bool)>,
+}
+
+/// What a member brings to a round.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub struct Hello {
+    pub gate: GateId,
+    pub boot: bool,
+    pub saved: SavedId,
 }
 
 impl Policy for Setup {
@@ -61,40 +89,53 @@ impl Policy for Setup {
     }
 
     fn waiver(&self, resource: Option<&str>, host: &Host) -> Waiver {
-        if resource == Some(RESOURCES[1]) && host.is_remote() { Waiver::All } else { Waiver::None }
+        match host {
+            Host::Remote(_) if resource == Some(RESOURCES[1]) => Waiver::All,
+            Host::Node(id) if resource.is_some() && self.is_quorum_node(*id as u8) => Waiver::Unknown,
+            _ => Waiver::None,
+        }
+    }
+}
+
+/// Equal values get one number, and the default gets 0.
+struct Numbered<T>(Vec<T>, FxHashMap<T, u32>);
+
+impl<T: Clone + Default + Eq + Hash> Numbered<T> {
+    fn new() -> Numbered<T> {
+        Numbered(vec![T::default()], FxHashMap::from_iter([(T::default(), 0)]))
+    }
+
+    fn number(&mut self, value: T) -> u32 {
+        *self.1.entry(value).or_insert_with_key(|value| {
+            self.0.push(value.clone());
+            self.0.len() as u32 - 1
+        })
     }
 }
 
 pub struct Gates {
     setup: Setup,
-    all: Vec<Gate>,
-    ids: FxHashMap<Gate, GateId>,
-    steps: FxHashMap<(GateId, Event), GateId>,
-    joins: FxHashMap<[Option<GateId>; MAX_HOSTS], GateId>,
-    answers: FxHashMap<(GateId, Job), Answer>,
+    all: Numbered<Admission<Job>>,
+    saved: Numbered<Option<Closed>>,
+    steps: FxHashMap<(u8, GateId, Event), (GateId, Reaction)>,
+    joins: FxHashMap<(u8, [Option<Hello>; MAX_HOSTS], Set), GateId>,
     checks: FxHashMap<GateId, Set>,
 }
 
 impl Gates {
     pub fn new(setup: Setup) -> Gates {
-        let (all, ids, steps, joins, answers, checks) = Default::default();
-        let mut gates = Gates { setup, all, ids, steps, joins, answers, checks };
-        gates.id(Gate::default());
-        gates
+        let (steps, joins, checks) = Default::default();
+        Gates { setup, all: Numbered::new(), saved: Numbered::new(), steps, joins, checks }
     }
 
     pub fn get(&self, id: GateId) -> &Gate {
-        &self.all[id as usize]
+        self.all.0[id as usize].gate()
     }
 
-    fn id(&mut self, mut gate: Gate) -> GateId {
-        if self.setup.guest {
-            gate.check_guest(&self.host(self.setup.nodes), RESOURCES[LAUNCHER as usize], &self.setup);
-        }
-        *self.ids.entry(gate).or_insert_with_key(|gate| {
-            self.all.push(gate.clone());
-            self.all.len() as GateId - 1
-        })
+    /// Returns the jobs that never begin.
+    fn check_guest(&self, daemon: &mut Admission<Job>) -> Vec<Job> {
+        let (guest, launcher) = (self.host(self.setup.nodes), RESOURCES[LAUNCHER as usize]);
+        if self.setup.guest { daemon.check_guest(&guest, launcher, &self.setup) } else { Vec::new() }
     }
 
     fn host(&self, number: u8) -> Host {
@@ -110,23 +151,10 @@ impl Gates {
             Kind::Stop => Action::Stop,
             Kind::Demote => Action::Demote,
             Kind::Probe => Action::Probe,
-            Kind::Fence => return None,
+            Kind::Fence | Kind::Confirm => return None,
         };
         let resource = RESOURCES[job.resource as usize];
         Some(Order { id, resource, host: self.host(job.on), executor: job.by.into(), action })
-    }
-
-    pub fn judge(&mut self, id: GateId, job: Job) -> Answer {
-        if let Some(answer) = self.answers.get(&(id, job)) {
-            return *answer;
-        }
-        let answer = match self.order("", job).map(|order| self.get(id).judge(&order, &self.setup)) {
-            None | Some(Verdict::Admitted) => Answer::Now,
-            Some(Verdict::AfterAcknowledgement) => Answer::AfterAcknowledgement,
-            Some(Verdict::Refused(_)) => Answer::No,
-        };
-        self.answers.insert((id, job), answer);
-        answer
     }
 
     /// The hosts that the DC would probe or fence for the service.
@@ -143,52 +171,102 @@ impl Gates {
         hosts
     }
 
-    pub fn apply(&mut self, id: GateId, event: Event) -> GateId {
-        if let Some(next) = self.steps.get(&(id, event)) {
-            return *next;
+    /// What the daemon `own` saves now, if it may.
+    pub fn save(&mut self, own: u8, id: GateId) -> Option<SavedId> {
+        let closed = self.get(id).closed(own.into())?;
+        Some(self.saved.number(Some(closed)) as SavedId)
+    }
+
+    pub fn reopen(&mut self, id: SavedId, nodes: Set) -> SavedId {
+        let mut saved = self.saved.0[id as usize].clone();
+        saved.iter_mut().for_each(|closed| each(nodes).for_each(|node| closed.reopen(node.into())));
+        self.saved.number(saved) as SavedId
+    }
+
+    pub fn apply(&mut self, own: u8, id: GateId, event: Event) -> (GateId, Reaction) {
+        if let Some(known) = self.steps.get(&(own, id, event)) {
+            return known.clone();
         }
-        let (mut gate, policy) = (self.get(id).clone(), &self.setup);
-        let name = |slot: u8, job: Job| format!("{}.{slot}", job.by);
-        match event {
-            Event::EndRound { own, is_leaving } => drop(gate.end_round(own.into(), is_leaving)),
-            Event::Confirmed => {
-                let members = gate.members().clone();
-                if gate.needs_confirmation(policy) {
-                    members.iter().for_each(|member| gate.confirm(*member, members.len()));
-                }
-            }
-            Event::Left(node) => {
-                gate.left(&self.host(node), RESOURCES.into_iter().take(policy.resources().len()))
-            }
-            Event::Ordered(slot, job) => match self.order(&name(slot, job), job) {
-                Some(order) => gate.ordered(&order, policy),
-                None => gate.fencing_ordered(&name(slot, job), job.by.into(), &self.host(job.on), policy),
-            },
-            Event::Finished(slot, job, outcome) => match self.order(&name(slot, job), job) {
-                Some(order) => gate.finished(order.id, order.resource, &order.host, outcome),
-                None => gate.fencing_finished(&name(slot, job), outcome == Outcome::Succeeded),
-            },
-        }
-        let next = self.id(gate);
-        self.steps.insert((id, event), next);
+        let mut daemon = self.all.0[id as usize].clone();
+        let reaction = self.react(own, &mut daemon, event);
+        let next = (self.all.number(daemon), reaction);
+        self.steps.insert((own, id, event), next.clone());
         next
     }
 
-    pub fn join(&mut self, members: [Option<GateId>; MAX_HOSTS]) -> GateId {
-        if let Some(joined) = self.joins.get(&members) {
+    fn react(&self, own: u8, daemon: &mut Admission<Job>, event: Event) -> Reaction {
+        let (policy, mut reaction) = (&self.setup, Reaction::default());
+        let name = |slot: u8, job: Job| format!("{}.{slot}", job.by);
+        let mut dropped = Vec::new();
+        match event {
+            Event::EndRound { is_leaving } => dropped = daemon.end_round(own.into(), is_leaving, policy).1,
+            Event::ConsidersRound { other_votes } => {
+                let has_quorum = |count: usize| count as u32 + other_votes >= policy.quorum();
+                reaction.confirms = daemon.confirmation_due(has_quorum, policy).map(|count| count as u8);
+            }
+            Event::Confirmed { member, count } => daemon.gate_mut().confirm(member.into(), count.into()),
+            Event::Acknowledged(member) => {
+                daemon.acknowledge(member.into(), 0);
+                reaction.released = daemon.take_acknowledged(own.into(), true, policy);
+            }
+            Event::Left(node) => {
+                daemon
+                    .gate_mut()
+                    .left(&self.host(node), RESOURCES.into_iter().take(policy.resources().len()));
+            }
+            Event::Ordered(slot, job) => match self.order(&name(slot, job), job) {
+                Some(order) => {
+                    let mut decision = daemon.admit(own.into(), &order, true, policy).0;
+                    if decision == Decision::Wait && policy.broken == Broken::NoAcknowledgements {
+                        decision = Decision::Begin;
+                    } else if decision == Decision::Wait {
+                        daemon.queue(order.id, order.resource, order.host, 0, job);
+                    }
+                    reaction.decision = Some(decision);
+                }
+                None => {
+                    dropped =
+                        daemon.fencing_ordered(&name(slot, job), job.by.into(), &self.host(job.on), policy);
+                    if job.kind == Kind::Confirm {
+                        daemon.gate_mut().note_confirmation(&name(slot, job));
+                    }
+                }
+            },
+            Event::Finished(slot, job, outcome) => match self.order(&name(slot, job), job) {
+                Some(order) => daemon.gate_mut().finished(order.id, order.resource, &order.host, outcome),
+                None => daemon.gate_mut().fencing_finished(&name(slot, job), outcome == Outcome::Succeeded),
+            },
+        }
+        dropped.extend(self.check_guest(daemon));
+        reaction.released.extend(dropped.into_iter().map(|job| (job, false)));
+        reaction
+    }
+
+    /// The daemon `own` after a round. `bare`: the hosts that are in the membership without a daemon.
+    pub fn join(&mut self, own: u8, hellos: [Option<Hello>; MAX_HOSTS], bare: Set) -> GateId {
+        if let Some(joined) = self.joins.get(&(own, hellos, bare)) {
             return *joined;
         }
-        let summary =
-            |(node, id): (u32, Option<GateId>)| Some((node, self.get(id?).clone().end_round(node, false)));
-        let summaries: BTreeMap<_, _> = (0..).zip(members).filter_map(summary).collect();
+        let summary = |(node, hello): (u32, Option<Hello>)| {
+            let mut summary = self.get(hello?.gate).clone().end_round(node, false);
+            summary.boot = self.setup.boots.then_some(hello?.boot).map(|it| it.to_string());
+            summary.closed.clone_from(&self.saved.0[hello?.saved as usize]);
+            Some((node, summary))
+        };
+        let summaries: BTreeMap<_, _> = (0..).zip(hellos).filter_map(summary).collect();
         let migrates = self.setup.migrate && self.setup.broken != Broken::MigratableNotListed;
         let inventory = Inventory {
             hosts: self.setup.hosts().map(|host| self.host(host)).collect(),
+            resources: self.setup.resources().map(|it| RESOURCES[it as usize].to_owned()).collect(),
             migratable: Vec::from_iter(migrates.then(|| RESOURCES[0].to_owned())),
+            without_daemon: each(bare).map(u32::from).collect(),
         };
         let summaries = summaries.iter().map(|(node, summary)| (*node, summary)).collect();
-        let joined = self.id(Gate::join(&summaries, &inventory, &self.setup));
-        self.joins.insert(members, joined);
+        let mut daemon = self.all.0[hellos[own as usize].map_or(0, |it| it.gate) as usize].clone();
+        *daemon.gate_mut() = Gate::join(&summaries, &inventory, &self.setup);
+        self.check_guest(&mut daemon);
+        let joined = self.all.number(daemon);
+        self.joins.insert((own, hellos, bare), joined);
         joined
     }
 }

@@ -16,7 +16,7 @@ const MIGRATING: Setup = Setup { migrate: true, ..TWO };
 /// Clusters with too many states to visit them all.
 const REMOTE: Setup = Setup { remotes: 1, pending: 3, ..TWO };
 const THREE: Setup = Setup { nodes: 3, pending: 3, ..TWO };
-const LARGE: [Setup; 8] = [
+const LARGE: [Setup; 15] = [
     REMOTE,
     THREE,
     Setup { migrate: true, all_results: true, ..REMOTE },
@@ -25,6 +25,21 @@ const LARGE: [Setup; 8] = [
     Setup { roles: true, all_results: true, ..THREE },
     Setup { limit: 2, migrate: true, all_results: true, ..THREE },
     Setup { nodes: 5, ..THREE },
+    Setup { boots: true, migrate: true, all_results: true, ..THREE },
+    Setup { boots: true, all_results: true, ..THREE },
+    Setup { confirmations: true, migrate: true, remotes: 1, ..THREE },
+    Setup { restarts: true, migrate: true, ..THREE },
+    Setup { restarts: true, quorum_node: true, remotes: 1, ..THREE },
+    Setup { restarts: true, limit: 2, ..THREE },
+    Setup {
+        restarts: true,
+        quorum_node: true,
+        boots: true,
+        confirmations: true,
+        migrate: true,
+        nodes: 4,
+        ..THREE
+    },
 ];
 
 fn holds_in_all_states(setup: Setup) {
@@ -53,6 +68,12 @@ fn two_nodes_with_migration_in_all_states() {
 }
 
 #[test]
+fn two_nodes_with_restarts_and_reboots_in_all_states() {
+    holds_in_all_states(Setup { restarts: true, ..TWO });
+    holds_in_all_states(Setup { boots: true, ..TWO });
+}
+
+#[test]
 fn each_assumption_is_needed() {
     let found = [
         exhaustive(Setup { broken: Broken::ProbeOvertakes, ..TWO }),
@@ -60,6 +81,11 @@ fn each_assumption_is_needed() {
         exhaustive(Setup { broken: Broken::NoAcknowledgements, ..MIGRATING }),
         exhaustive(Setup { broken: Broken::MigratableNotListed, ..MIGRATING }),
         random_runs(Setup { broken: Broken::QuorumIgnored, ..THREE }, 3000),
+        random_runs(
+            Setup { broken: Broken::ConfirmedHostReturns, confirmations: true, migrate: true, ..THREE },
+            3000,
+        ),
+        exhaustive(Setup { broken: Broken::RingChangeIgnored, restarts: true, ..TWO }),
     ];
     let problems = found.map(|finding| finding.map_err(|(problem, _)| problem));
     assert!(problems.iter().all(|it| *it == Err(Problem::DoubleStart)), "{problems:?}");
@@ -70,9 +96,12 @@ fn each_assumption_is_needed() {
 fn a_node_that_asked_to_leave_brings_no_proofs() {
     let order = |by, on, kind| Step::Order(Job { by, on, resource: SERVICE, kind });
     let probe = |by, on| vec![order(by, on, Kind::Probe), Step::Happens(0), Step::Reported(0)];
-    let start = |on| vec![order(0, on, Kind::Start), Step::Agent { resource: SERVICE, on, works: true }];
+    let acknowledges = |member| Step::Acknowledges { member, asker: 0 };
+    let start = |on| {
+        vec![order(0, on, Kind::Start), acknowledges(0), Step::Agent { resource: SERVICE, on, works: true }]
+    };
     let join =
-        || vec![Step::Round { members: 3, complete: 3 }, Step::HearsAllConfirm(0), Step::HearsAllConfirm(1)];
+        || vec![Step::Round { members: 3, complete: 3, bare: 0 }, Step::Confirms(0), Step::Confirms(1)];
     let before = [join(), probe(0, 0), probe(1, 1), probe(0, 2), vec![Step::Leaves(1)]].concat();
     let steps = [before, start(2), vec![Step::DaemonRestarts(0)], join(), start(0)].concat();
     for broken in [Broken::Nothing, Broken::LeaverStaysTrusted] {

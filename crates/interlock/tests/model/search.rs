@@ -63,7 +63,7 @@ pub fn random_runs(setup: Setup, runs: u64) -> Finding {
         let mut groups = vec![Vec::new(); 11];
         world.steps().into_iter().for_each(|step| groups[group(step)].push(step));
         let rare = [3, 2, 2, 3, 20, 6].map(|bound| random.below(bound));
-        let weights = rare.into_iter().chain([30, 30, 40, 15, 120]);
+        let weights = rare.into_iter().chain([30, 30, 40, 150, 120]);
         let urn: Vec<usize> =
             weights.enumerate().flat_map(|(group, weight)| vec![group; weight]).chain([0]).collect();
         let (mut state, mut path) = (State::default(), Vec::new());
@@ -75,7 +75,7 @@ pub fn random_runs(setup: Setup, runs: u64) -> Finding {
             state = next;
             path.push(step);
             if !world.is_safe(&state) {
-                return Err((Problem::DoubleStart, path));
+                return Err((Problem::DoubleStart, shortened(&mut world, path)));
             }
         }
         if !world.recovers(&state) {
@@ -85,17 +85,35 @@ pub fn random_runs(setup: Setup, runs: u64) -> Finding {
     Ok(effective)
 }
 
+/// Leaves out the steps that a double start does not need.
+fn shortened(world: &mut World, mut path: Vec<Step>) -> Vec<Step> {
+    let mut is_unsafe = |steps: &[Step]| {
+        let end =
+            steps.iter().fold(State::default(), |state, step| world.next(&state, *step).unwrap_or(state));
+        !world.is_safe(&end)
+    };
+    for length in [256, 64, 16, 4, 3, 2, 1, 3, 1] {
+        for at in (0..path.len()).rev() {
+            let shorter = [&path[..at.min(path.len())], &path[(at + length).min(path.len())..]].concat();
+            if is_unsafe(&shorter) {
+                path = shorter;
+            }
+        }
+    }
+    path
+}
+
 fn group(step: Step) -> usize {
     match step {
-        Step::Round { members, complete } => usize::from(members != complete),
+        Step::Round { members, complete, .. } => usize::from(members != complete),
         Step::PowerCycle(_) | Step::DaemonRestarts(_) | Step::Leaves(_) => 2,
         Step::StopsHearing(_) => 3,
-        Step::Order(job) if job.kind == Kind::Fence => 4,
+        Step::Order(job) if matches!(job.kind, Kind::Fence | Kind::Confirm) => 4,
         Step::Ends { .. } | Step::Agent { works: false, .. } => 5,
         Step::Agent { .. } => 6,
         Step::Order(job) if job.kind.is_gated() => 7,
         Step::Order(_) => 8,
-        Step::HearsAllConfirm(_) => 9,
+        Step::Confirms(_) | Step::Acknowledges { .. } => 9,
         Step::Happens(_) | Step::Reported(_) => 10,
     }
 }

@@ -16,6 +16,8 @@ pub enum Broken {
     QuorumIgnored,
     MigratableNotListed,
     LeaverStaysTrusted,
+    ConfirmedHostReturns,
+    RingChangeIgnored,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -34,6 +36,14 @@ pub struct Setup {
     /// Starts report results too, refused orders are delivered, and stops are operations of their own. Without this a stop
     /// is a service that ends and a probe, which needs far fewer states.
     pub all_results: bool,
+    /// Hosts have boot ids, and a probe may report "not installed" for a running service whose start its executor remembers.
+    pub boots: bool,
+    /// An administrator confirms that hosts are off.
+    pub confirmations: bool,
+    /// Hosts are in the membership without a daemon, and daemons save the closed nodes.
+    pub restarts: bool,
+    /// The service is neither started nor probed on the last cluster node.
+    pub quorum_node: bool,
     pub broken: Broken,
 }
 
@@ -47,6 +57,10 @@ impl Setup {
         limit: 1,
         pending: 1,
         all_results: false,
+        boots: false,
+        confirmations: false,
+        restarts: false,
+        quorum_node: false,
         broken: Broken::Nothing,
     };
 
@@ -56,6 +70,10 @@ impl Setup {
 
     pub fn resources(&self) -> Range<u8> {
         0..1 + u8::from(self.guest)
+    }
+
+    pub fn is_quorum_node(&self, host: u8) -> bool {
+        self.quorum_node && host == self.nodes - 1
     }
 
     /// With `two_node`, each node has quorum alone.

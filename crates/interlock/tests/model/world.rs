@@ -1,15 +1,15 @@
 //! Hosts, agents and a network around the gates. The planner orders anything at any time. Power cuts, restarts, splits and
 //! half-heard join rounds have no limit, and agents and devices take any time.
 
-use interlock::{Outcome, Role};
+use interlock::{Decision, Outcome, Role};
 
-use crate::gates::{Answer, Event, GateId, Gates, Job, Kind};
+use crate::gates::{Event, GateId, Gates, Hello, Job, Kind, Reaction, SavedId};
 use crate::setup::{Broken, LAUNCHER, MAX_HOSTS, SERVICE, Setup};
 
 /// A set of hosts.
 pub type Set = u8;
 
-fn each(set: Set) -> impl Iterator<Item = u8> {
+pub fn each(set: Set) -> impl Iterator<Item = u8> {
     (0..MAX_HOSTS as u8).filter(move |host| has(set, *host))
 }
 
@@ -34,6 +34,17 @@ pub struct State {
     promoted: Set,
     /// By resource and host: a running start, promotion or migration. It outlives its daemon.
     agents: [[Option<Kind>; MAX_HOSTS]; 2],
+    /// By resource: the hosts where that agent has not begun, because its executor waits for acknowledgements.
+    queued: [Set; 2],
+    /// The hosts whose boot id has changed an odd number of times.
+    boots: Set,
+    /// By host: the daemons that remember that the service was started there.
+    witnesses: [Set; MAX_HOSTS],
+    /// The hosts that an administrator keeps off until they join again, or are connected.
+    off: Set,
+    /// The hosts of each node's membership, with or without a daemon; empty once that has changed.
+    hosts: [Set; MAX_HOSTS],
+    saved: [SavedId; MAX_HOSTS],
     /// Jobs whose results are yet to be delivered.
     slots: [Option<(Job, Option<Outcome>)>; 3],
 }
@@ -52,11 +63,17 @@ pub enum Step {
     StopsHearing(u8),
     /// The others hear the order to leave; the node itself may not.
     Leaves(u8),
-    HearsAllConfirm(u8),
+    Confirms(u8),
+    Acknowledges {
+        member: u8,
+        asker: u8,
+    },
     /// All members have sent their hellos; only those in `complete` see the round's end.
     Round {
         members: Set,
         complete: Set,
+        /// Hosts that are in the membership without a daemon.
+        bare: Set,
     },
     Ends {
         resource: u8,
@@ -74,7 +91,7 @@ pub enum Step {
 
 impl Kind {
     pub fn is_gated(self) -> bool {
-        !matches!(self, Kind::Stop | Kind::Demote | Kind::Probe | Kind::Fence)
+        !matches!(self, Kind::Stop | Kind::Demote | Kind::Probe | Kind::Fence | Kind::Confirm)
     }
 }
 
@@ -92,14 +109,17 @@ impl World {
         let setup = self.setup;
         let mut all = Vec::new();
         for members in 1..1 << setup.nodes {
-            let parts = (1..=members).rev().filter(|part| part & !members == 0);
-            all.extend(parts.map(|complete| Step::Round { members, complete }));
+            let others = if setup.restarts { 0..1 << setup.nodes } else { 0..1 };
+            for bare in others.filter(|bare| bare & members == 0) {
+                let parts = (1..=members).rev().filter(|part| part & !members == 0);
+                all.extend(parts.map(|complete| Step::Round { members, complete, bare }));
+            }
         }
         for by in 0..setup.nodes {
             all.extend(
-                [Step::DaemonRestarts, Step::StopsHearing, Step::Leaves, Step::HearsAllConfirm]
-                    .map(|it| it(by)),
+                [Step::DaemonRestarts, Step::StopsHearing, Step::Leaves, Step::Confirms].map(|it| it(by)),
             );
+            all.extend((0..setup.nodes).map(|member| Step::Acknowledges { member, asker: by }));
             all.extend(setup.hosts().flat_map(|on| self.jobs(by, on)).map(Step::Order));
         }
         for on in setup.hosts() {
@@ -116,11 +136,14 @@ impl World {
     fn jobs(&self, by: u8, on: u8) -> Vec<Job> {
         let setup = self.setup;
         let mut kinds = Vec::from_iter((on != by && !self.is_guest(on)).then_some(Kind::Fence));
-        if on == by || on >= setup.nodes {
+        kinds.extend(kinds.first().filter(|_| setup.confirmations).map(|_| Kind::Confirm));
+        if on == by && !setup.is_quorum_node(on) || on >= setup.nodes {
             kinds.extend([Kind::Start, Kind::Probe]);
             kinds.extend(setup.all_results.then_some(Kind::Stop));
             kinds.extend([Kind::Promote, Kind::Demote].into_iter().filter(|_| setup.roles));
-            for other in setup.hosts().filter(|other| setup.migrate && *other != on) {
+            for other in
+                setup.hosts().filter(|other| setup.migrate && *other != on && !setup.is_quorum_node(*other))
+            {
                 kinds.push(Kind::MigrateTo(other));
                 kinds.extend(setup.all_results.then_some(Kind::MigrateFrom(other)));
             }
@@ -145,14 +168,21 @@ impl World {
             Step::Leaves(node) => {
                 self.deliver(s, s.rings[node as usize] & !(1 << node), Event::Left(node));
                 self.end_round(s, node, self.setup.broken != Broken::LeaverStaysTrusted);
+                s.saved[node as usize] = 0;
             }
-            Step::HearsAllConfirm(node) => {
-                need(self.all_answer(s, node) && self.members(s, node).count_ones() >= self.setup.quorum())?;
-                self.deliver(s, 1 << node, Event::Confirmed);
+            Step::Confirms(node) => self.confirm(s, node)?,
+            Step::Acknowledges { member, asker } => {
+                need(has(s.rings[asker as usize], member) && s.queued != [0, 0])?;
+                // it has confirmed the round before, if it does so at all
+                self.confirm(s, member);
+                self.deliver(s, 1 << asker, Event::Acknowledged(member));
             }
-            Step::Round { members, complete } => self.round(s, members, complete),
+            Step::Round { members, complete, bare } => self.round(s, members, complete, bare)?,
             Step::Ends { resource, on } => s.active[resource as usize] &= !(1 << on),
-            Step::Agent { resource, on, works } => end_agent(s, resource, on, works)?,
+            Step::Agent { resource, on, works } => {
+                need(!has(s.queued[resource as usize], on))?;
+                end_agent(s, resource, on, works)?;
+            }
             Step::Order(job) => self.order(s, job)?,
             Step::Happens(slot) => self.happen(s, slot)?,
             Step::Reported(slot) => {
@@ -165,32 +195,72 @@ impl World {
         if self.setup.guest && s.active[LAUNCHER as usize] == 0 {
             self.cut_power(s, self.setup.nodes, false);
         }
+        s.active.iter_mut().for_each(|active| *active &= !s.off);
         s.promoted &= s.active[SERVICE as usize];
         self.drop_ignored_jobs(s);
+        for node in (0..self.setup.nodes).filter(|_| self.setup.restarts) {
+            let saved = self.gates.save(node, s.gates[node as usize]).filter(|_| s.hosts[node as usize] != 0);
+            s.saved[node as usize] = saved.unwrap_or(s.saved[node as usize]);
+        }
         Some(state)
     }
 
     fn deliver(&mut self, s: &mut State, to: Set, event: Event) {
-        each(to).for_each(|node| s.gates[node as usize] = self.gates.apply(s.gates[node as usize], event));
+        each(to).for_each(|node| drop(self.react(s, node, event)));
+    }
+
+    fn react(&mut self, s: &mut State, node: u8, event: Event) -> Reaction {
+        let (gate, reaction) = self.gates.apply(node, s.gates[node as usize], event);
+        s.gates[node as usize] = gate;
+        for (job, begins) in &reaction.released {
+            s.queued[job.resource as usize] &= !(1 << job.on);
+            if !begins {
+                s.agents[job.resource as usize][job.on as usize] = None;
+                let own = s.slots.iter_mut().flatten().filter(|(it, _)| it == job);
+                own.for_each(|(_, outcome)| _ = outcome.get_or_insert(Outcome::NotRun));
+            }
+        }
+        reaction
     }
 
     fn members(&self, s: &State, node: u8) -> Set {
         self.gates.get(s.gates[node as usize]).members().iter().fold(0, |set, member| set | 1 << member)
     }
 
-    fn all_answer(&self, s: &State, node: u8) -> bool {
-        self.members(s, node) & !s.rings[node as usize] == 0
+    fn confirm(&mut self, s: &mut State, member: u8) -> Option<()> {
+        let ring = s.rings[member as usize];
+        need(ring != 0)?;
+        let other_votes = (s.hosts[member as usize] & !self.members(s, member)).count_ones();
+        let count = self.react(s, member, Event::ConsidersRound { other_votes }).confirms?;
+        self.deliver(s, ring, Event::Confirmed { member, count });
+        Some(())
     }
 
     fn end_round(&mut self, s: &mut State, own: u8, is_leaving: bool) {
         s.rings[own as usize] = 0;
         s.rings.iter_mut().for_each(|ring| *ring &= !(1 << own));
-        self.deliver(s, 1 << own, Event::EndRound { own, is_leaving });
+        self.deliver(s, 1 << own, Event::EndRound { is_leaving });
+        if !self.gates.get(s.gates[own as usize]).is_trusted(own.into()) {
+            let others = s.witnesses.iter_mut().enumerate().filter(|(host, _)| *host != own as usize);
+            others.for_each(|(_, witnesses)| *witnesses &= !(1 << own));
+        }
     }
 
     fn restart(&mut self, s: &mut State, node: u8) {
         self.end_round(s, node, false);
         s.gates[node as usize] = 0;
+        s.witnesses.iter_mut().for_each(|witnesses| *witnesses &= !(1 << node));
+    }
+
+    /// These hosts are now in the membership `hosts`, or in none.
+    fn change_membership(&self, s: &mut State, moved: Set, hosts: Set) {
+        for node in (0..self.setup.nodes as usize).filter(|_| self.setup.restarts) {
+            if s.hosts[node] & moved != 0 && s.hosts[node] != hosts {
+                s.hosts[node] = 0;
+                s.saved[node] *= SavedId::from(self.setup.broken == Broken::RingChangeIgnored);
+            }
+        }
+        each(hosts).filter(|_| self.setup.restarts).for_each(|node| s.hosts[node as usize] = hosts);
     }
 
     /// Only to save states: drops the jobs whose success their executor's gate would ignore. Power cuts and services that
@@ -199,7 +269,7 @@ impl World {
         for slot in 0..self.setup.pending {
             let Some((job, _)) = s.slots[slot as usize] else { continue };
             let gate = s.gates[job.by as usize];
-            if self.gates.apply(gate, Event::Finished(slot, job, Outcome::Succeeded)) == gate {
+            if self.gates.apply(job.by, gate, Event::Finished(slot, job, Outcome::Succeeded)).0 == gate {
                 s.slots[slot as usize] = None;
                 self.deliver(s, s.hearing(), Event::Finished(slot, job, Outcome::NoAnswer));
             }
@@ -208,19 +278,37 @@ impl World {
 
     fn cut_power(&mut self, s: &mut State, host: u8, ends_daemon: bool) {
         for resource in self.setup.resources() {
-            end_agent(s, resource, host, false);
+            if !has(s.queued[resource as usize], host) {
+                end_agent(s, resource, host, false);
+            }
             s.active[resource as usize] &= !(1 << host);
         }
         if host < self.setup.nodes && ends_daemon {
             self.restart(s, host);
+            self.change_membership(s, 1 << host, 0);
+            s.saved[host as usize] = 0;
+            s.boots ^= Set::from(self.setup.boots) << host;
         }
     }
 
-    fn round(&mut self, s: &mut State, members: Set, complete: Set) {
-        each(members).for_each(|node| self.end_round(s, node, false));
-        let joined =
-            self.gates.join(std::array::from_fn(|node| has(members, node as u8).then_some(s.gates[node])));
-        each(complete).for_each(|node| (s.gates[node as usize], s.rings[node as usize]) = (joined, complete));
+    fn round(&mut self, s: &mut State, members: Set, complete: Set, bare: Set) -> Option<()> {
+        need(each(bare).all(|node| s.gates[node as usize] == 0) && bare & s.off == 0)?;
+        s.off &= !members;
+        self.change_membership(s, members | bare, members | bare);
+        for node in each(members) {
+            self.end_round(s, node, false);
+            s.saved[node as usize] = self.gates.reopen(s.saved[node as usize], members);
+        }
+        let hellos = std::array::from_fn(|node| {
+            let hello = Hello { gate: s.gates[node], boot: has(s.boots, node as u8), saved: s.saved[node] };
+            has(members, node as u8).then_some(hello)
+        });
+        for node in each(complete) {
+            (s.gates[node as usize], s.rings[node as usize]) =
+                (self.gates.join(node, hellos, bare), complete);
+        }
+        s.witnesses.iter_mut().filter(|it| **it & members != 0).for_each(|it| *it |= complete);
+        Some(())
     }
 
     fn order(&mut self, s: &mut State, job: Job) -> Option<()> {
@@ -228,20 +316,29 @@ impl World {
         need(ring != 0 && !(is_gated && s.agents[job.resource as usize][job.on as usize].is_some()))?;
         let free = (0..self.setup.pending).find(|slot| s.slots[*slot as usize].is_none());
         let slot = if is_gated { free.filter(|_| self.setup.all_results) } else { Some(free?) };
-        let begins = match self.gates.judge(s.gates[job.by as usize], job) {
-            Answer::Now => true,
-            Answer::AfterAcknowledgement => {
-                self.all_answer(s, job.by) || self.setup.broken == Broken::NoAcknowledgements
-            }
-            Answer::No => slot.map(|_| false)?,
-        };
-        self.deliver(s, ring, Event::Ordered(slot.unwrap_or(UNREPORTED), job));
+        let ordered = Event::Ordered(slot.unwrap_or(UNREPORTED), job);
+        let decision = self.react(s, job.by, ordered).decision;
+        let is_refused = decision == Some(Decision::Refuse);
+        need(!is_refused || slot.is_some())?;
+        self.deliver(s, ring & !(1 << job.by), ordered);
         match slot {
-            Some(slot) => s.slots[slot as usize] = Some((job, (!begins).then_some(Outcome::NotRun))),
+            Some(slot) => s.slots[slot as usize] = Some((job, is_refused.then_some(Outcome::NotRun))),
             None => self.deliver(s, ring, Event::Finished(UNREPORTED, job, Outcome::NoAnswer)),
         }
-        if is_gated && begins {
+        if is_gated && !is_refused {
             s.agents[job.resource as usize][job.on as usize] = Some(job.kind);
+            s.queued[job.resource as usize] |= Set::from(decision == Some(Decision::Wait)) << job.on;
+            let target = if let Kind::MigrateTo(target) = job.kind { target } else { job.on };
+            s.witnesses[target as usize] = if self.setup.boots { ring } else { 0 };
+        }
+        if job.kind == Kind::Confirm {
+            // unlike a device, the administrator has acted before
+            self.cut_power(s, job.on, true);
+            s.off |= Set::from(self.setup.broken != Broken::ConfirmedHostReturns) << job.on;
+            s.slots[slot? as usize] = None;
+            self.deliver(s, s.rings[job.by as usize], Event::Finished(slot?, job, Outcome::Succeeded));
+        } else if job.kind != Kind::Fence {
+            s.off &= !(1 << job.on);
         }
         Some(())
     }
@@ -257,6 +354,9 @@ impl World {
             Kind::Fence => self.cut_power(s, job.on, self.setup.broken != Broken::FencingSparesDaemon),
             Kind::Stop => s.active[job.resource as usize] &= !(1 << job.on),
             Kind::Demote => s.promoted &= !(1 << job.on),
+            _ if has(s.witnesses[job.on as usize], job.by) && has(s.boots, job.on) => {
+                outcome = Outcome::NotInstalled
+            }
             _ if has(s.promoted, job.on) => outcome = Outcome::Found(Role::Promoted),
             _ if has(s.active[job.resource as usize], job.on) => outcome = Outcome::Found(Role::Active),
             _ => {}
@@ -279,8 +379,8 @@ impl World {
 
     /// Two passes of stops on reachable hosts and fencings of absent nodes must be enough, only where the gate asks for them.
     fn recovers_with(&mut self, mut s: State, members: Set) -> bool {
-        self.round(&mut s, members, members);
-        let mut gate = s.gates[0];
+        self.round(&mut s, members, members, 0);
+        let (mut gate, count) = (s.gates[0], members.count_ones() as u8);
         for on in self.setup.hosts().chain(self.setup.hosts()) {
             if !has(self.gates.worth_checking(gate), on) {
                 continue;
@@ -288,12 +388,16 @@ impl World {
             let kind = if on < self.setup.nodes && !has(members, on) { Kind::Fence } else { Kind::Stop };
             let (by, resource) = (if has(members, on) { on } else { 0 }, SERVICE);
             let job = Job { by, on, resource, kind };
-            gate = self.gates.apply(gate, Event::Ordered(UNREPORTED, job));
-            gate = self.gates.apply(gate, Event::Finished(UNREPORTED, job, Outcome::Succeeded));
+            gate = self.gates.apply(0, gate, Event::Ordered(UNREPORTED, job)).0;
+            gate = self.gates.apply(0, gate, Event::Finished(UNREPORTED, job, Outcome::Succeeded)).0;
         }
-        gate = self.gates.apply(gate, Event::Confirmed);
+        if self.gates.apply(0, gate, Event::ConsidersRound { other_votes: 0 }).1.confirms.is_some() {
+            each(members)
+                .for_each(|member| gate = self.gates.apply(0, gate, Event::Confirmed { member, count }).0);
+        }
         let kind = if self.setup.roles { Kind::Promote } else { Kind::Start };
-        self.gates.judge(gate, Job { by: 0, on: 0, resource: SERVICE, kind }) == Answer::Now
+        let start = Event::Ordered(UNREPORTED, Job { by: 0, on: 0, resource: SERVICE, kind });
+        self.gates.apply(0, gate, start).1.decision == Some(Decision::Begin)
     }
 }
 

@@ -138,7 +138,7 @@ impl Views {
         // two processes of one node while one succeeds the other
         members.dedup();
         let hosts = ring.hosts.iter().copied().map(NodeId).collect();
-        let view = View { id: self.id, hosts, members, quorate };
+        let view = View { id: self.id, hosts, members, quorate, ring: name(ring, &[]).0 };
         if self.told.as_ref() == Some(&view) {
             return None;
         }

@@ -233,6 +233,7 @@ mod tests {
         round(Frame::Ack { view: 1, sequence: u64::MAX });
         round(Frame::View(View {
             id: ViewId(4),
+            ring: 0,
             hosts: vec![NodeId(1)],
             members: vec![NodeId(1)],
             quorate: true,

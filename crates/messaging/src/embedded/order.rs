@@ -242,7 +242,7 @@ impl Order {
     fn view(&mut self, members: Vec<NodeId>) -> View {
         self.changes += 1;
         let id = ViewId(u64::from(self.generation) << 32 | u64::from(self.changes));
-        View { id, hosts: members.clone(), quorate: self.quorate(&members), members }
+        View { id, hosts: members.clone(), quorate: self.quorate(&members), members, ring: 0 }
     }
 
     /// More than half of the configured nodes; with `two_node` also a single one that has once seen both.

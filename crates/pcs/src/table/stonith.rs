@@ -235,7 +235,7 @@ const COMMANDS: &[Command] = &[
         .with_options("--force --yes")
         .with_help(&[help(
             "confirm <node> [--force]",
-            "Confirms that a node is off. Check first: if it is not, data can be destroyed.",
+            "Confirms that a node is off, and stays off while another is missing. If not, data can be destroyed.",
             "pcs stonith confirm node2",
         )]),
     command("history [show]", 0..=1, Reads, |pcs, args| stonith::history(&mut pcs.session()?, first(args)))

@@ -1,7 +1,7 @@
 //! A cluster is idle only when the scheduler has nothing to start, stop, promote or fence: no service stays down that may run.
 
 use cluster::planner::Planned;
-use cluster::{FenceState, Node, Planner, SchedulerPlanner};
+use cluster::{FenceState, Node, Planner, SchedulerPlanner, WaitKind};
 use transition::Work;
 
 use crate::world::World;
@@ -19,6 +19,9 @@ pub fn is_at_fixed_point(world: &World) -> Result<(), String> {
     };
     // a monitor that fails from its first run on is wanted again by every plan, if nothing recovers the resource
     if does_only(&["monitor"]) && super::wishes::has_unmanaged(&node.cib()) {
+        return Ok(());
+    }
+    if node.status().waits.iter().any(|it| it.kind == WaitKind::HeldMove) {
         return Ok(());
     }
     // when a failure expires depends on clocks that may have jumped

@@ -1,4 +1,4 @@
-//! With the faults still in place, a service that can run does run, unless it waits for a cause that the manual names.
+//! With the faults still in place, a service that can run does run, unless a wait names a real cause.
 //!
 //! The scheduler says what can run; it is compared with Pacemaker's elsewhere. The hosts say what does.
 
@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cib::base_name;
 use cib::value::Role;
-use cluster::{ExecutionStatus, FenceState, Node};
+use cluster::{ExecutionStatus, FenceState, Node, Wait, WaitKind};
 use scheduler::Plan;
 use scheduler::model::{Model, Resource};
 use transition::{Action, Work};
@@ -22,13 +22,36 @@ pub const NO_PROGRESS: &str = "no progress";
 /// Milliseconds for which a service may be overdue: one default `cluster-recheck-interval`, and time to act after it.
 pub const BOUND: u64 = 1_200_000;
 
+/// Those of one node, with its name: of one with quorum, if there is any.
+pub fn waits_for_administrator(world: &World) -> Vec<(String, Wait)> {
+    let awake = world.hosts.values().filter(|host| !world.bus.frozen.contains(&host.id));
+    let Some(node) = world.quorate_node().or_else(|| awake.filter_map(|host| host.node.as_ref()).next())
+    else {
+        return Vec::new();
+    };
+    let status = node.status();
+    status
+        .waits
+        .into_iter()
+        .filter(|it| !it.kind.ends_by_itself())
+        .map(|it| (status.name.clone(), it))
+        .collect()
+}
+
 /// What is overdue at this moment. Nothing is expected without quorum.
 pub fn overdue(world: &World) -> BTreeSet<String> {
     let Some(node) = world.quorate_node() else { return BTreeSet::new() };
     let cib = node.cib();
     let plan = plan(world, &cib);
-    let unfenced = failed_fencings(world, node);
-    // "A node cannot be fenced": nothing starts while it is absent
+    let (mut unfenced, waits) = (failed_fencings(world, node), node.status().waits);
+    let is_named = |host: &String, kinds: &[WaitKind]| {
+        waits.iter().any(|it| kinds.contains(&it.kind) && it.nodes[0] == *host)
+    };
+    unfenced.retain(|host| is_named(host, &[WaitKind::FencingFailed, WaitKind::Fencing]));
+    let hung =
+        world.hosts.values().filter(|host| world.bus.frozen.contains(&host.id)).map(|host| host.name.clone());
+    unfenced.extend(hung.filter(|host| is_named(host, &[WaitKind::FencingWithheld])));
+    // nothing starts while such a host is absent
     if unfenced
         .iter()
         .any(|host| !plan.model.nodes.values().any(|it| *it.name == **host && it.online && !it.unclean))
@@ -115,10 +138,11 @@ fn failed_fencings(world: &World, node: &Node) -> Vec<String> {
 
 /// The actions that cannot succeed while the faults last, and those that are ordered after them.
 fn hindered(world: &World, node: &Node, plan: &Plan<'_>, unfenced: &[String]) -> BTreeSet<u32> {
-    let refusals = node.status().refusals;
-    let waiting =
-        refusals.iter().filter(|it| it.missing.iter().any(|(host, _)| is_awaited(world, &plan.model, host)));
-    let waiting: Vec<&str> = waiting.map(|it| base_name(&it.resource)).collect();
+    let waits = node.status().waits;
+    let blocked = waits
+        .iter()
+        .flat_map(|wait| wait.blocked.iter().filter(|(_, it)| has_cause(world, &plan.model, wait, it)));
+    let waiting: Vec<&str> = blocked.map(|(_, resource)| base_name(resource)).collect();
     let cannot_succeed = |action: &Action| {
         let host = action.node.as_ref().map_or("", |node| &node.name);
         match (action.work(), &action.primitive) {
@@ -145,10 +169,18 @@ fn hindered(world: &World, node: &Node, plan: &Plan<'_>, unfenced: &[String]) ->
     }
 }
 
-/// Whether the manual lets the interlock wait for this host: it left while resources may have run there, or it is a remote node
-/// whose connection is unmanaged and down.
-fn is_awaited(world: &World, model: &Model<'_>, host: &str) -> bool {
+/// Whether the hosts bear out a wait of this resource.
+fn has_cause(world: &World, model: &Model<'_>, wait: &Wait, resource: &str) -> bool {
+    let host = &*wait.nodes[0];
     let connection = model.nodes.values().find(|it| *it.name == *host).and_then(|it| it.connection);
-    world.watch.causes.as_ref().is_some_and(|it| it.fencings.has_left_in_maintenance(host))
-        || connection.is_some_and(|it| !model.resources[it].managed) && world.connected_to(host).is_empty()
+    match wait.kind {
+        WaitKind::LeftNode | WaitKind::UnmanagedNode => {
+            world.watch.causes.as_ref().is_some_and(|it| it.fencings.has_left_in_maintenance(host))
+                || connection.is_some_and(|it| !model.resources[it].managed)
+                    && world.connected_to(host).is_empty()
+        }
+        WaitKind::PendingNode => world.host(host).node.is_none(),
+        WaitKind::ProofFailed => world.agents.is_broken(world.id(host), host, resource, None),
+        _ => false,
+    }
 }

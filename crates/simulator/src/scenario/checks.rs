@@ -24,8 +24,9 @@ impl Player {
         if self.world.watch.causes.is_none() || self.world.planted.is_some() {
             return;
         }
+        self.check_remedies();
         let mut overdue = progress::overdue(&self.world);
-        if overdue.is_empty() {
+        if overdue.is_empty() || !self.violations().is_empty() {
             return;
         }
         let mut future = self.clone();

@@ -187,6 +187,7 @@ const LINES: &[(&str, &str, fn(&mut Line<'_>) -> Parsed<Deed>)] = &[
     ("pause", "pause NODE TIME", |line| Ok(Deed::Host(HostEvent::Pause(line.node()?, line.time()?)))),
     ("interrupt", "interrupt NODE STEPS", hosts::interrupt),
     ("restart", "restart [unnoticed] NODE...", hosts::restart),
+    ("corosync", "corosync NODE", |line| Ok(Deed::Host(HostEvent::Corosync(line.node()?)))),
     ("escalate", "escalate NODE", |line| Ok(Deed::Host(HostEvent::Escalate(line.node()?)))),
     ("services", "services fail on NODE", hosts::services),
     ("claim", "claim NODE", |line| Ok(Deed::Host(HostEvent::Claim(line.remote()?)))),

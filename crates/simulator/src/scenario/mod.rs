@@ -11,6 +11,7 @@ mod line;
 mod lines;
 mod play;
 mod recover;
+mod remedies;
 mod setup;
 mod story;
 mod trace;

@@ -68,6 +68,8 @@ pub(super) struct Player {
     /// The node that the current step names with `at`.
     named_contact: Option<String>,
     has_damaged_disk: bool,
+    /// See [`Player::check_remedies`].
+    pub(super) tried_remedies: std::collections::BTreeSet<String>,
     /// What the last event deleted, if the cluster was idle then.
     deleted: Vec<String>,
 }
@@ -109,6 +111,7 @@ impl Player {
             checks_recovery: true,
             named_contact: None,
             has_damaged_disk: false,
+            tried_remedies: Default::default(),
             deleted: Vec::new(),
         }
     }

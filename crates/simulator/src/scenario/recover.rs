@@ -16,8 +16,7 @@ const RECHECK: u64 = 900_000;
 impl Player {
     /// `down`: nodes that lose their power and stay off.
     pub(super) fn recover(&mut self, down: &[String], place: Place) {
-        let AgentRules { shortest, longest, supplies, writes, .. } = std::mem::take(&mut self.world.agents);
-        self.world.agents = AgentRules { shortest, longest, supplies, writes, ..AgentRules::default() };
+        self.repair_agents();
         self.world.stay_off = down.iter().map(|name| self.world.id(name)).collect();
         for name in down {
             if self.world.host(name).powered {
@@ -43,8 +42,14 @@ impl Player {
         }
     }
 
+    /// Fence devices too.
+    pub(super) fn repair_agents(&mut self) {
+        let AgentRules { shortest, longest, supplies, writes, .. } = std::mem::take(&mut self.world.agents);
+        self.world.agents = AgentRules { shortest, longest, supplies, writes, ..AgentRules::default() };
+    }
+
     /// What the manual tells an administrator to do if the interlock waits for an unmanaged connection.
-    fn manage_everything(&mut self, place: Place) -> Result<(), String> {
+    pub(super) fn manage_everything(&mut self, place: Place) -> Result<(), String> {
         self.say(self.world.time, "all resources are managed again");
         let changed = self.change(place, |cib| {
             let is_meant = |it: &_| {

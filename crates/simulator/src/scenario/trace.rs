@@ -131,8 +131,10 @@ pub(super) fn status(world: &World) -> Vec<String> {
             places.entry(resource).or_default().push(format!("{host}{role}"));
         }
     }
-    if places.is_empty() {
-        return vec!["nothing runs".to_owned()];
-    }
-    places.iter().map(|(resource, nodes)| format!("{resource}: {}", nodes.join(", "))).collect()
+    let mut lines =
+        Vec::from_iter(places.iter().map(|(resource, nodes)| format!("{resource}: {}", nodes.join(", "))));
+    lines.extend(places.is_empty().then(|| "nothing runs".to_owned()));
+    let waits = crate::invariants::progress::waits_for_administrator(world).into_iter();
+    lines.extend(waits.map(|(_, wait)| format!("waiting: {}. To end that, {}", wait.text, wait.advice())));
+    lines
 }

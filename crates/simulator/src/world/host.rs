@@ -23,6 +23,8 @@ pub struct Host {
     pub(super) deadline: Option<u64>,
     /// How often it was started.
     pub runs: u32,
+    /// How often it has lost its power.
+    boots: u32,
     pub disk: Disk,
     pub records: Records,
     /// What was kept of the history of the configuration.
@@ -73,6 +75,7 @@ impl Host {
             node: None,
             deadline: None,
             runs: 0,
+            boots: 0,
             disk: Disk::default(),
             records: Records::default(),
             changes: cluster::Changes::default(),
@@ -158,6 +161,7 @@ impl World {
         host.has_view = false;
         let mut config = Config::plain(id.0, name, &peers);
         config.incarnation = host.incarnation().into();
+        config.boot = Some(host.boots.to_string());
         config.have_watchdog = self.watchdog_bound.is_some();
         config.watchdog_bound = self.watchdog_bound;
         config.action_limit = self.action_limit;
@@ -168,6 +172,7 @@ impl World {
         let mut leftovers = host.take_leftovers(time);
         let (mut jobs, away) = host.records.inherit(time);
         let checkpoint = host.records.checkpoint.clone();
+        host.records.checkpoint.iter_mut().for_each(|it| it.apply(&cluster::checkpoint::Update::on_taking()));
         self.watch.counters.restore((id, host.runs), name, checkpoint.as_ref());
         let mut planner = (self.planner)();
         if let Some(planted) = self.planted {
@@ -235,6 +240,7 @@ impl World {
         let id = self.id(name);
         let Some(host) = self.hosts.get_mut(&id) else { return };
         host.powered = false;
+        host.boots += 1;
         host.node = None;
         host.lost_at = Some(self.time + self.losses_noticed_after);
         host.off_at = Some(self.time);
@@ -321,6 +327,25 @@ impl World {
             host.supplies_off.clear();
             self.note(name, "power on");
         }
+    }
+
+    /// Starts the cluster on a host in any state. Storage fencing leaves services running, so such a host is rebooted first.
+    pub(crate) fn bring_back(&mut self, name: &str) {
+        if self.lacks_storage(name) {
+            self.power_off(name);
+        }
+        self.notice_losses();
+        self.thaw(name);
+        self.power_on(name);
+        self.start(name);
+    }
+
+    /// An administrator ends a service on a host of any kind.
+    pub(crate) fn stop_by_hand(&mut self, resource: &str, name: &str) {
+        let id = self.id(name);
+        let remote = self.remotes.get_mut(name).map(|it| [&mut it.active, &mut it.promoted]);
+        let lists = remote.or_else(|| self.hosts.get_mut(&id).map(|it| [&mut it.active, &mut it.promoted]));
+        lists.into_iter().flatten().for_each(|list| list.retain(|it| it != resource));
     }
 
     /// Gives a host its power back after so many milliseconds, and starts its daemon then.

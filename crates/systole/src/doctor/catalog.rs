@@ -13,6 +13,7 @@ pub const FINDINGS: &[(u32, &[Severity], &str)] = &[
     (4, &[Warning, Critical], "A running service cannot fail over."),
     (5, &[Note], "It is unknown whether a service can fail over."),
     (6, &[Warning], "A standby or another deliberate setting keeps a service down."),
+    (7, &[Note, Warning], "The cluster waits for something; a warning if that needs an administrator."),
     (11, &[Critical], "A node cannot be fenced."),
     (12, &[Warning], "Fencing of a node has not been tested with its present devices."),
     (13, &[Warning], "A daemon reports a problem on its node."),

@@ -2,7 +2,7 @@
 
 use view::health::{self, Health};
 use view::status::monitor::FailCount;
-use view::why::{Cause, Complaint, Risk};
+use view::why::{Cause, ClusterWait, Complaint, Risk};
 
 use super::{Finding, Severity};
 
@@ -24,7 +24,17 @@ pub(super) fn findings(health: &Health) -> Vec<Finding> {
     );
     found.extend(health.fail_counts.iter().map(failures));
     found.extend(health.facts.complaints.iter().map(complaint));
+    found.extend(health.other_waits().map(wait));
     found
+}
+
+fn wait(it: &ClusterWait) -> Finding {
+    let (severity, why, risk) = match it.needs_administrator {
+        true => (Severity::Warning, "the cluster has no further step of its own", Risk::Interrupts),
+        false => (Severity::Note, "the cluster is waiting for this", Risk::Safe),
+    };
+    let what = it.sentence(commands::clock::now().timestamp());
+    Finding { number: 7, severity, what, why: why.to_owned(), command: it.advice.clone(), risk }
 }
 
 fn finding(number: u32, severity: Severity, cause: &Cause, why: String) -> Finding {

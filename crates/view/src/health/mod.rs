@@ -50,6 +50,13 @@ pub struct Health {
     is_fencing_off: bool,
 }
 
+impl Health {
+    /// The waits that are not listed as problems already.
+    pub fn other_waits(&self) -> impl Iterator<Item = &why::ClusterWait> {
+        self.facts.waiting.iter().filter(|wait| self.problems.iter().all(|it| it.cause != wait.cause()))
+    }
+}
+
 /// Assesses the whole cluster.
 pub fn assess(cib: &Cib, now: Clock, facts: &Facts) -> Health {
     of_run(Run::new(cib, now, facts))
@@ -97,13 +104,23 @@ pub fn explain(cib: &Cib, now: Clock, id: &str, node: Option<&str>, facts: &Fact
 }
 
 fn of_run(mut run: Run<'_>) -> Health {
-    let shortcomings = why::all_shortcomings(&run);
+    let mut shortcomings = why::all_shortcomings(&run);
+    shortcomings.iter_mut().for_each(|it| run.facts.correct_for_waits(&it.id, &mut it.obstacles));
     let mut services = service::all(&run);
     failover::assess(&run, &mut services, failover::WORK_LIMIT);
     let found = findings::present(&run, &shortcomings, &services);
     let (wished, mut problems) = found.into_iter().partition(|it| it.cause.is_requested());
     let pending = pending::take(&mut run.model, &mut problems);
     let hosts = || run.model.nodes.values().filter(|node| !node.is_guest());
+    // a refusal that a problem explains is not a second problem
+    let mut facts = run.facts.clone();
+    let is_explained = |resource: &str| {
+        let mut waits = run.facts.waiting.iter().filter(|wait| wait.names(resource));
+        waits.any(|wait| problems.iter().any(|it| it.cause == wait.cause()))
+    };
+    facts
+        .complaints
+        .retain(|it| !run.facts.refusals.iter().any(|(name, text)| *text == it.text && is_explained(name)));
     Health {
         problems,
         wished,
@@ -115,7 +132,7 @@ fn of_run(mut run: Run<'_>) -> Health {
         shortcomings: shortcomings.into_iter().map(|it| (it.id.clone(), it)).collect(),
         nodes: (hosts().filter(|node| node.online).count(), hosts().count()),
         is_fencing_off: !run.model.options.fencing_enabled,
-        facts: run.facts.clone(),
+        facts,
         fail_counts: run.fail_counts,
     }
 }

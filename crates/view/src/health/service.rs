@@ -101,6 +101,7 @@ fn assess(run: &Run<'_>, id: &str, instances: Vec<ResourceId>) -> Service {
     let hosts: BTreeSet<NodeId> = instances.iter().filter_map(|it| serves_on(run, *it)).collect();
     let (state, mut obstacles) =
         if hosts.is_empty() { when_down(run, &instances) } else { when_up(run, &instances) };
+    run.facts.correct_for_waits(id, &mut obstacles);
     obstacles.sort();
     obstacles.dedup();
     if obstacles.is_empty() && state != State::Up {

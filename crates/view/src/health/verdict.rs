@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Finding, Health, Service};
-use crate::why::{Cause, Complaint, Obstacle, Readiness, Shortcoming};
+use crate::why::{Cause, ClusterWait, Complaint, Obstacle, Readiness, Shortcoming};
 
 /// How many names or causes a line lists.
 const LISTED: usize = 3;
@@ -102,7 +102,10 @@ impl Health {
                 )
             }
         };
-        let waits = abridged(self.waits.iter().map(|(name, wait)| format!("{name} for {wait}")), "; ");
+        let is_general = |it: &&ClusterWait| !it.needs_administrator && it.resources.is_empty();
+        let general = self.other_waits().filter(is_general).map(|it| it.text.clone());
+        let waits =
+            abridged(general.chain(self.waits.iter().map(|(name, wait)| format!("{name} for {wait}"))), "; ");
         crate::plain::plain(&(line + &clause(". Waiting: ", &waits))).into_owned()
     }
 

@@ -23,6 +23,7 @@ pub fn json(status: &Status, health: &Health) -> Value {
         "problems": problems,
         "wished": findings(&health.wished),
         "waits": health.waits,
+        "waiting": health.facts.waiting,
         "quorate": status.quorate,
         "dc": status.dc.as_ref().map(|dc| &dc.name),
         "nodes": status.nodes.iter().map(node).collect::<Vec<Value>>(),

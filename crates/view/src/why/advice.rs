@@ -47,7 +47,8 @@ impl Cause {
                 Cause::Fencing {
                     trouble: FenceTrouble::Failed { .. } | FenceTrouble::Distrusted { .. }, ..
                 }
-                | Cause::FencingLoop { .. },
+                | Cause::FencingLoop { .. }
+                | Cause::Waiting { .. },
                 _,
             ) => Risk::Interrupts,
             (
@@ -89,6 +90,7 @@ impl Cause {
                  migration-threshold applies. Fix the cause, or move it with 'pcs resource ban {resource} {node}'"
             ),
             Cause::QuorumUnknown => "run 'systole survive' to check this with corosync.conf".to_owned(),
+            Cause::Waiting { advice, .. } => advice.clone(),
             Cause::NoOtherNode => "add a node that can run it".to_owned(),
             Cause::NotAssessed => "run 'systole why RESOURCE' to assess a single service".to_owned(),
             Cause::Unsupported { .. } => "upgrade Systole on this host".to_owned(),

@@ -160,6 +160,8 @@ pub enum Cause {
     Unsupported { feature_set: String },
     /// The search for a cause found none.
     Unexplained { resource: String },
+    /// The running cluster has no further step of its own.
+    Waiting { text: String, advice: String },
 }
 
 /// A moment as people see it on this host's clock; programs get the seconds since the epoch.
@@ -277,6 +279,7 @@ impl Cause {
             | Cause::NoOtherNode
             | Cause::NotAssessed
             | Cause::Unsupported { .. }
+            | Cause::Waiting { .. }
             | Cause::Unexplained { .. } => Remedy::Manual,
         }
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use super::{Cause, NodeTrouble, Votes};
+use super::{Cause, NodeTrouble, Obstacle, Remedy, Votes};
 
 /// How many words of a complaint a summary quotes.
 const QUOTED_WORDS: usize = 12;
@@ -28,8 +28,45 @@ pub struct Facts {
     pub complaints: Vec<Complaint>,
     /// Why the interlock refuses an operation, by resource.
     pub refusals: BTreeMap<String, String>,
+    /// What the cluster waits for.
+    pub waiting: Vec<ClusterWait>,
     /// The running actions. The CIB does not show notifications.
     pub pending: Vec<cluster::PendingOperation>,
+}
+
+/// A [`cluster::Wait`] in words.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct ClusterWait {
+    pub kind: String,
+    pub nodes: Vec<String>,
+    pub text: String,
+    /// Empty if it holds up all recovery.
+    pub resources: Vec<String>,
+    pub needs_administrator: bool,
+    /// Epoch seconds.
+    pub since: Option<i64>,
+    pub deadline: Option<i64>,
+    /// All remedies, in one sentence.
+    pub advice: String,
+}
+
+impl ClusterWait {
+    /// By the name of a primitive or an instance.
+    pub fn names(&self, resource: &str) -> bool {
+        self.resources.iter().any(|it| cib::base_name(it) == cib::base_name(resource))
+    }
+
+    pub fn cause(&self) -> Cause {
+        Cause::Waiting { text: self.text.clone(), advice: self.advice.clone() }
+    }
+
+    /// With what it blocks, and its deadline. `now`: epoch seconds.
+    pub fn sentence(&self, now: i64) -> String {
+        let blocked = (!self.resources.is_empty()).then(|| format!("holds up {}", self.resources.join(", ")));
+        let left = self.deadline.map(|at| format!("at most {} s more", (at - now).max(0)));
+        let details = Vec::from_iter(blocked.into_iter().chain(left)).join("; ");
+        if details.is_empty() { self.text.clone() } else { format!("{} ({details})", self.text) }
+    }
 }
 
 /// Whether quorum survives the loss of one more node.
@@ -112,6 +149,16 @@ impl Facts {
     /// `alice, Tue 14:02`: whose wish the cause is.
     pub fn author(&self, cause: &Cause) -> Option<&str> {
         self.authors.get(&cause.set_by()?).map(String::as_str)
+    }
+
+    /// A resource that waits for an administrator is not "starting", although the scheduler's plan says so.
+    pub(crate) fn correct_for_waits(&self, resource: &str, obstacles: &mut Vec<Obstacle>) {
+        let waits = self.waiting.iter().filter(|it| it.needs_administrator && it.names(resource));
+        let causes = Vec::from_iter(waits.map(|it| Obstacle { through: Vec::new(), cause: it.cause() }));
+        if !causes.is_empty() && obstacles.extract_if(.., |it| it.cause.remedy() == Remedy::Wait).count() > 0
+        {
+            obstacles.extend(causes);
+        }
     }
 
     /// `needed`: the node has to be fenced now.

@@ -26,7 +26,7 @@ mod words;
 pub use advice::Risk;
 pub use cause::{Cause, Link, Moment, NodeTrouble, Obstacle, Relation, Votes};
 pub(crate) use change::mark_fenced;
-pub use facts::{Complaint, Facts, FenceTrouble, FencingLoop, QuorumMargin};
+pub use facts::{ClusterWait, Complaint, Facts, FenceTrouble, FencingLoop, QuorumMargin};
 pub use guard::Guard;
 pub use json::{
     json, obstacles as obstacles_as_json, readiness as readiness_as_json, shortfall as shortfall_word,
@@ -153,7 +153,11 @@ pub(crate) fn answer(run: &mut Run<'_>, id: &str, node: Option<&str>) -> Option<
     let (mut tried, waits) = (prospect::Tried::default(), waits::all(run));
     for part in &mut parts {
         part.nodes.retain(|other| node.is_none_or(|node| node.eq_ignore_ascii_case(&other.name)));
-        part.remarks.extend(facts.refusals.get(&part.name).cloned());
+        let awaited =
+            Vec::from_iter(facts.waiting.iter().filter(|it| it.names(&part.name) && it.kind != "operation"));
+        part.remarks.extend(facts.refusals.get(&part.name).filter(|_| awaited.is_empty()).cloned());
+        part.remarks
+            .extend(awaited.iter().map(|it| format!("waits: {}. To end that, {}", it.text, it.advice)));
         let wait = waits.get(&part.name).filter(|_| !part.actions.is_empty());
         part.remarks.extend(wait.map(|it| format!("waits for {it}, which is still running")));
         part.prospect = tried.of(run, part);

@@ -95,7 +95,7 @@ impl Remedy {
     /// What to type; what has to be done first, or can be done instead, is said around it.
     pub(super) fn command(&self) -> String {
         match self {
-            Remedy::Wait => "wait".to_owned(),
+            Remedy::Wait => cluster::Remedy::Follow.command(),
             Remedy::Manual => "see docs/trouble.md".to_owned(),
             Remedy::AddFenceDevice => "pcs stonith create …, or: systole fence setup".to_owned(),
             Remedy::Option { name, value } => format!("pcs property set {name}={value}"),
@@ -176,7 +176,9 @@ fn await_fencing(node: &str) -> String {
 fn bring_back(node: &str, state: NodeTrouble) -> String {
     match state {
         NodeTrouble::Offline => format!("start {node}: systemctl start systole there"),
-        NodeTrouble::Joining => "wait".to_owned(),
+        NodeTrouble::Joining => {
+            format!("start the daemon on {node} if it is not starting: systemctl start systole there")
+        }
         NodeTrouble::Leaving => format!("wait until it is down, then start {node} again"),
         NodeTrouble::Standby => format!("pcs node unstandby {node}"),
         NodeTrouble::StandbyOnFail => format!("pcs resource cleanup node={node}"),

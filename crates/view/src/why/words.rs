@@ -80,6 +80,7 @@ fn cause(it: &Cause) -> String {
         | Cause::QuorumUnknown
         | Cause::NoOtherNode
         | Cause::NotAssessed
+        | Cause::Waiting { .. }
         | Cause::Unexplained { .. } => short(it),
         Cause::Unmanaged { on, setting } => {
             let value = if setting == "is-managed" { "false" } else { "true" };
@@ -337,6 +338,7 @@ fn short(it: &Cause) -> String {
         Cause::NoOtherNode => "no other node can take over".to_owned(),
         Cause::NotAssessed => "the cluster is too large to check the loss of every host".to_owned(),
         Cause::Unsupported { feature_set } => format!("unsupported feature set {feature_set}"),
+        Cause::Waiting { text, .. } => text.clone(),
         Cause::Unexplained { resource } => format!("{resource} is down for an unknown reason"),
     }
 }

@@ -67,8 +67,8 @@ fn a_service_that_keeps_failing_on_one_node_is_offered_a_move() {
     };
     assert!(advice("19", "INFINITY").ends_with("move it with 'pcs resource ban A node1'"));
     assert!(advice("19", "0").contains("has failed 19 times on node1 and will never move"));
-    assert!(advice("1", "INFINITY").starts_with("wait"));
-    assert!(advice("19", "30").starts_with("wait"));
+    assert!(advice("1", "INFINITY").starts_with("systole events --follow"));
+    assert!(advice("19", "30").starts_with("systole events --follow"));
 }
 
 #[test]

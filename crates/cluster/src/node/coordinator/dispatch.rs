@@ -229,8 +229,9 @@ impl Runner {
             return self.held.push((action, Some(until)));
         }
         self.note_sent(key, &action, context);
-        let mut job =
-            Job { awaited: self.walker.is_waited_for(action.id), ..order(&action, self.id(), context.run) };
+        let (awaited, is_for_proof) =
+            (self.walker.is_waited_for(action.id), self.for_proofs.contains(&action.id));
+        let mut job = Job { awaited, is_for_proof, ..order(&action, self.id(), context.run) };
         if job.operation == Op::Stop && is_connection(&job.agent) && self.vacates(&job.resource, context) {
             job.parameters.insert(VACATED.to_owned(), true.to_string());
         }

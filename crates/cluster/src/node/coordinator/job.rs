@@ -40,6 +40,7 @@ pub(super) fn order(action: &Action, transition: u64, incarnation: &Incarnation)
         shutdown_lock: action.shutdown_lock,
         anonymous: is_anonymous(action),
         awaited: true,
+        is_for_proof: false,
     }
 }
 

@@ -7,6 +7,7 @@ mod dispatch;
 mod idle;
 mod job;
 mod limits;
+mod moves;
 mod planning;
 mod runner;
 mod schedule;
@@ -32,7 +33,9 @@ use crate::request::TransitionStatus;
 use crate::time::Now;
 use crate::{ExecutionStatus, ExitCode, Incarnation, NodeName, Scope};
 pub(super) use idle::IdleWork;
+pub(super) use moves::{Moves, Place};
 use runner::Runner;
+pub(super) use runner::fencing_target;
 use schedule::{FollowUp, Schedule};
 use unowned::Unowned;
 
@@ -50,6 +53,7 @@ pub(super) struct Coordinator {
     #[serde(skip)]
     series: Series,
     unowned: Unowned,
+    moves: Moves,
     /// Resources that were refreshed on a node during an action there. A success gives them a history again, which the
     /// next plan does not see, so that it probes them as Pacemaker does.
     refreshed: BTreeSet<(AnyNode, String)>,
@@ -135,6 +139,9 @@ impl Coordinator {
     /// Something happened that may change what should be done (rule 4.33.2).
     pub fn trigger(&mut self, what: Trigger, context: &Context<'_>) {
         self.series.clear();
+        if what.is_input() {
+            self.moves.forget(false);
+        }
         self.runners.iter_mut().for_each(Runner::interrupt);
         self.abort(&what.scope());
         let delay = context.options().transition_delay;
@@ -149,6 +156,24 @@ impl Coordinator {
                 self.series.clear();
             }
         }
+    }
+
+    /// These node attributes were written.
+    pub fn note_attributes(&mut self, names: &[String]) {
+        self.moves.forget(names.iter().all(|name| name.starts_with("master-")));
+    }
+
+    pub fn moves(&self) -> &Moves {
+        &self.moves
+    }
+
+    /// Until when nothing is planned.
+    pub fn held_until(&self) -> Option<u64> {
+        self.schedule.held_until()
+    }
+
+    pub fn is_recheck_due(&self) -> bool {
+        self.schedule.has(&Trigger::Recheck)
     }
 
     /// Asks for another plan without an event.
@@ -235,10 +260,14 @@ impl Coordinator {
         let is_harmless = |body: &Body| match body {
             // the runners know of these operations, so their sets count as busy
             Body::Execute { work, .. } => !work.iter().any(|it| matches!(it.task, Task::Shutdown)),
-            Body::Interlock(message) => !matches!(message, InterlockMessage::Unmanaged(_)),
+            Body::Interlock(message) => {
+                !matches!(message, InterlockMessage::Unmanaged(_) | InterlockMessage::Leaving(_))
+            }
             Body::Results(_)
             | Body::Idle { .. }
             | Body::Load(_)
+            | Body::Waits(_)
+            | Body::Answer
             | Body::MigrationExpected { .. }
             | Body::FenceStarted { .. }
             | Body::FenceOffer { .. }

@@ -22,12 +22,13 @@ const SHORTEST_RECHECK: u64 = 500;
 
 impl Coordinator {
     /// Begins a transition with the part of the plan that need not wait, and returns the other part. `writers`: see
-    /// [`crate::node::writers`]. `last`: the number of the last transition.
+    /// [`crate::node::writers`]. `for_proofs`: the nodes that the interlock has fenced. `last`: the number of the last transition.
     pub fn begin(
         &mut self,
         mut planned: Planned,
         edits: &InputEdits,
         writers: &BTreeMap<String, Scope>,
+        for_proofs: Vec<NodeName>,
         last: &mut u64,
         context: &Context<'_>,
     ) -> (Deferred, Vec<Effect>) {
@@ -43,6 +44,7 @@ impl Coordinator {
             planned.graph.actions().filter_map(fencing_target).map(NodeName::from).collect();
         fenced.extend(connection_attempts(&planned.graph, context));
         self.runners.iter_mut().for_each(|runner| runner.skip_fencings_except(&fenced));
+        fenced.extend(for_proofs);
         let mut effects = vec![Effect::WithdrawFences { except: fenced }];
         let dependencies = self.combined(&planned.dependencies, writers, context);
         let (sets, deferred) = self.defer(&planned.graph, &dependencies, context);
@@ -69,6 +71,7 @@ impl Coordinator {
                 *last,
                 context,
             ));
+            self.moves.note(&planned.graph);
             // only the newest transition knows all that has to happen before a node leaves
             self.runners.iter_mut().for_each(Runner::skip_shutdowns);
             self.runners.push(Runner::new(*last, planned, sets, because));

@@ -25,6 +25,8 @@ pub(super) struct Runner {
     pub(super) walker: Walker,
     pub(super) notice: PlanNotice,
     pub(super) remotes_in_reach: BTreeSet<String>,
+    /// See [`crate::Job::is_for_proof`].
+    pub(super) for_proofs: BTreeSet<u32>,
     dependencies: Arc<Dependencies>,
     sets: Sets,
     /// By set, the actions with an effect that are in flight or may still start. `None`: fencing and shutdown of cluster nodes.
@@ -73,6 +75,7 @@ impl Runner {
             },
             walker: Walker::new(planned.graph).services_first(),
             remotes_in_reach: planned.remotes_in_reach,
+            for_proofs: planned.for_proofs,
             dependencies: planned.dependencies,
             sets,
             open,
@@ -431,7 +434,7 @@ pub(super) fn has_effect(action: &Action) -> bool {
 }
 
 /// The node that the action takes down with a fence device.
-pub(super) fn fencing_target(action: &Action) -> Option<&str> {
+pub(in crate::node) fn fencing_target(action: &Action) -> Option<&str> {
     let takes_down = action.work() == Kind::Fence && FenceAction::of(action) != FenceAction::On;
     action.node.as_ref().filter(|_| takes_down).map(|node| &*node.name)
 }

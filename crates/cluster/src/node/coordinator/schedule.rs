@@ -43,6 +43,14 @@ impl Schedule {
         self.hold_until = until;
     }
 
+    pub fn held_until(&self) -> Option<u64> {
+        self.hold_until
+    }
+
+    pub fn has(&self, trigger: &Trigger) -> bool {
+        self.triggers.contains(trigger)
+    }
+
     pub fn add(&mut self, what: Trigger, not_before: Option<u64>) {
         if !self.triggers.contains(&what) {
             self.triggers.push(what);

@@ -16,13 +16,14 @@ use crate::message::Body;
 use crate::node::Node;
 use crate::node::clients::unknown_node;
 use crate::node::commands::refused;
+use crate::node::edits::delete;
 use crate::node::fences::Fencing;
-use crate::node::joining::{delete, modify_status};
+use crate::node::hosts::{Condition, states};
+use crate::node::joining::Agreement;
 use crate::node::trigger::Trigger;
 use crate::operation::{ExecutionStatus, FenceAction};
 use crate::replica::node_state_path;
 use crate::request::{AttributeUpdate, FenceRequest, RefusalCode, Reply, RequestId};
-use crate::text::Fragment;
 
 impl Fencing {
     /// Operations that waited for this one end as it does (rule 4.61.1).
@@ -112,6 +113,12 @@ impl Node {
             return;
         }
         let target = self.member_id(&record.target).filter(|_| news && down);
+        let node = self.fencing_scene().node(&record.target);
+        let is_out =
+            matches!(node, AnyNode::Cluster(id) if self.hosts.condition(id) == Condition::BeingFenced);
+        if let (AnyNode::Cluster(id), true) = (node, news && down) {
+            self.hosts.note_fenced(id, (target.is_some() || is_out) && self.view.hosts.contains(&id));
+        }
         if news && down {
             self.note_node_down(&record.target, record.seconds(), out);
             self.give_up_missing(&record.target);
@@ -123,10 +130,10 @@ impl Node {
         if let Some(id) = target {
             // what that run still said before it died is void for everybody from here on
             self.members.remove(id);
-            self.fenced_hosts.add(id);
             self.as_dc(|dc, context| dc.on_member_lost(context.members));
         }
         self.take_proof_of_fencing(&record, down);
+        self.restart.note_shared_change();
         self.review_proofs(out);
         self.tell_waiting(&record, out);
         if news && down {
@@ -134,6 +141,8 @@ impl Node {
         }
         if target.is_some() && target == self.members.dc() {
             self.replace_fenced_dc(out);
+        } else if is_out && news && !down && record.takes_down() && self.is_joined() {
+            self.join_again(out);
         }
     }
 
@@ -166,13 +175,8 @@ impl Node {
 
     /// What the members know of fencing. Operations of runs that are gone have failed: the DC's next plan sees to
     /// them (rule 4.55.3), since a node stays unclean until it was fenced (rule 4.55.4).
-    pub(in crate::node) fn take_fencing(
-        &mut self,
-        decision: &Decision,
-        dc: &Hello,
-        hellos: &BTreeMap<NodeId, Hello>,
-        out: &mut Outbox,
-    ) {
+    pub(in crate::node) fn take_fencing(&mut self, round: &Agreement<'_>, out: &mut Outbox) {
+        let Agreement { decision, dc, hellos, .. } = *round;
         let told = decision.members.iter().filter_map(|id| hellos.get(id)).flat_map(|hello| &hello.fencing);
         let news = told.filter(|record| self.fencing.history.take(record)).count();
         if news > 0 {
@@ -184,7 +188,6 @@ impl Node {
         }
         self.fencing.history.end_round();
         self.find_survivors(hellos, out);
-        self.note_starts(decision.members.iter().filter_map(|id| hellos.get(id)));
         let runs: Vec<&Incarnation> =
             decision.members.iter().filter_map(|id| hellos.get(id)).map(|hello| &hello.incarnation).collect();
         for record in self.fencing.end_abandoned(&runs, dc.now * 1000) {
@@ -224,14 +227,7 @@ impl Node {
         let Some((id, name)) = known else { return };
         let path = node_state_path(&id);
         let has_state = self.replica.has(&path);
-        let mut state = Fragment::new();
-        state.open("node_state").attribute("id", &id).attribute("uname", &name);
-        if self.replica.is_remote(&id) {
-            let fenced = [("remote_node", "true"), ("node_fenced", &at.to_string()), ("expected", "down")];
-            self.state_form().write(&mut state, 0, None, &fenced);
-        } else {
-            self.state_form().write(&mut state, 0, Some(0), &[("join", "down"), ("expected", "down")]);
-        }
+        let state = states::fenced(&id, &name, self.replica.is_remote(&id).then_some(at), self.state_form());
         // its wish to leave goes too, so the plan that fenced it cannot have connected to it again
         if self.replica.is_remote(&id) && self.replica.has(&format!("{path}/transient_attributes/*/nvpair")) {
             self.trigger(Trigger::AttributesLost(name.clone()), None);
@@ -244,7 +240,7 @@ impl Node {
             changes.push(delete(format!("{path}/lrm")));
             changes.push(delete(format!("{path}/transient_attributes")));
         }
-        changes.push(modify_status(state.finish()));
+        changes.push(state);
         self.write_status(&changes);
         if !lost.is_empty() {
             self.write_histories(lost.iter().map(|(node, resource)| (node, resource.as_str())));
@@ -270,13 +266,14 @@ impl Node {
     }
 
     /// Others say this node was fenced, and yet it runs (rules 4.57.6, 4.58.2).
-    fn on_own_fencing(&mut self, record: &FenceRecord, out: &mut Outbox) {
+    pub(in crate::node) fn on_own_fencing(&mut self, record: &FenceRecord, out: &mut Outbox) {
         let reason = format!("fenced by {} on behalf of {}", record.origin, record.client);
         if self.options().fencing_reaction_panic {
             out.push(Output::Panic { reason: reason.clone() });
         }
         // the last word of this run: whoever relies on the device should know
-        self.send(Body::FenceSurvived { operation: record.id.clone() }, out);
+        self.flush_results(out);
+        self.broadcast(Body::FenceSurvived { operation: record.id.clone() }, out);
         self.end(100, &reason, out);
     }
 
@@ -295,6 +292,7 @@ impl Node {
                 Waiting::Client(id) => {
                     self.reply(id, fence_reply(record), out);
                 }
+                Waiting::Proof => planned |= !success,
                 Waiting::Action(transition, action) => {
                     let awaited =
                         self.dc.as_mut().and_then(|dc| dc.finish_fencing(transition, action, counts));
@@ -363,7 +361,7 @@ impl Node {
         };
         let (fencing, (scene, _)) = self.fencing_parts();
         let record = FenceRecord {
-            executor: Some("a human".to_owned()),
+            executor: Some(crate::fencing::HUMAN.to_owned()),
             state: FenceState::Done,
             ..fencing.new_record(&request, asker.user, &scene)
         };

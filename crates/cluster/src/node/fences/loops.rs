@@ -1,33 +1,23 @@
 //! The node's part in detecting fencing loops: see [`crate::fencing::loops`].
 
 use crate::fencing::loops::{self, FenceCause, FencingLoop, JOIN_WINDOW};
-use crate::join::Hello;
 use crate::node::Node;
+use crate::protocol::Feature;
 use crate::request::FenceRequest;
 use crate::{AnyNode, FenceState, NodeName, Op};
-
-/// The protocol level from which fencing records have a cause.
-const LEVEL: u16 = 3;
 
 /// A fencing that is planned within so many milliseconds of the previous one's success repeats it.
 const REPEAT_WINDOW: u64 = 2000;
 
 impl Node {
-    /// Notes when the daemons of these members started, by this node's clock.
-    pub(super) fn note_starts<'h>(&mut self, members: impl Iterator<Item = &'h Hello>) {
-        for hello in members {
-            let uptime = hello.now.saturating_mul(1000).saturating_sub(hello.started);
-            self.fencing.starts.insert(hello.name.clone(), self.now.epoch_ms.saturating_sub(uptime));
-        }
-    }
-
     fn has_just_joined(&self, node: &NodeName) -> bool {
-        self.fencing.starts.get(node).is_some_and(|at| self.now.epoch_ms.saturating_sub(*at) < JOIN_WINDOW)
+        let AnyNode::Cluster(id) = self.fencing_scene().node(node) else { return false };
+        self.hosts.started(id).is_some_and(|at| self.now.epoch_ms.saturating_sub(at) < JOIN_WINDOW)
     }
 
     /// The cause of a planned fencing. It has to be recorded, because fencing erases the node's operation history.
     pub(super) fn fence_cause(&self, request: &FenceRequest, planned_for: &str) -> Option<FenceCause> {
-        if self.level() < LEVEL || !request.takes_down() {
+        if !self.has(Feature::FencingLoops) || !request.takes_down() {
             return None;
         }
         let histories = self
@@ -64,7 +54,7 @@ impl Node {
         let of_node = |node: &NodeName| {
             let (latest, times) = loops::find(self.fencing.records(), node)?;
             let is_out = self.fencing_scene().is_about_latest_run(latest);
-            let kept_out = is_out && self.level() >= LEVEL && self.options().fencing_loop_keeps_out;
+            let kept_out = is_out && self.has(Feature::FencingLoops) && self.options().fencing_loop_keeps_out;
             let found = FencingLoop { node: node.clone(), times, cause: latest.cause.clone()?, kept_out };
             (is_out || self.has_just_joined(node)).then_some(found)
         };

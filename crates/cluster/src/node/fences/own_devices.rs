@@ -115,6 +115,10 @@ impl OwnDevices {
         self.executor.withdraw(operation, reason, host.agents)
     }
 
+    pub fn begun(&self) -> impl Iterator<Item = &str> {
+        self.executor.begun()
+    }
+
     /// Nobody waits any more for what the devices were to do for an operation.
     pub fn forget(&mut self, operation: &str, host: &mut Host<'_>) {
         self.inquiries.forget(operation);

@@ -148,7 +148,7 @@ impl Owned {
             operation.has_lost_target = scene.unfences_absent_node(&operation.record, history);
             if let AnyNode::Cluster(target) = scene.node(&operation.record.target) {
                 let has_restarted = !scene.is_about_latest_run(&operation.record);
-                operation.watch_target(target, scene.view, has_restarted);
+                operation.watch_target(target, scene.view, has_restarted, now);
             }
             if operation.deadline <= now {
                 let failure = (ExecutionStatus::TimedOut, "it took too long".to_owned());
@@ -189,6 +189,12 @@ impl Owned {
         let given_up: Vec<FenceRecord> = known.filter(|record| !record.state.is_pending()).cloned().collect();
         given_up.iter().for_each(|record| drop(self.operations.remove(&record.id)));
         given_up
+    }
+
+    /// The operations that use devices, each with whether one of those has acted.
+    pub fn with_devices(&self) -> impl Iterator<Item = (&str, bool)> {
+        let all = self.operations.iter().filter(|(_, it)| it.uses_device());
+        all.map(|(id, it)| (id.as_str(), !it.record.devices.is_empty()))
     }
 
     pub fn contains(&self, id: &str) -> bool {

@@ -1,6 +1,6 @@
 //! What fencing has to know of the rest of its node, as of this step.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use crate::config::Config;
 use crate::executor::Executor;
@@ -8,13 +8,12 @@ use crate::fencing::devices::Devices;
 use crate::fencing::{DC_CLIENT, FenceHistory, FenceRecord, FenceState, watchdog};
 use crate::history::{History, ResourceHistory};
 use crate::membership::{AnyNode, NodeId, View};
+use crate::node::hearing::Hearing;
+use crate::node::hosts::{Condition, Hosts};
 use crate::node::members::Members;
 use crate::replica::Replica;
 use crate::time::Now;
 use crate::{Incarnation, NodeName};
-
-/// The last run of each node that has left cleanly.
-pub(super) type Departed = BTreeMap<NodeName, Incarnation>;
 
 /// The node among the others.
 pub(in crate::node) struct Scene<'a> {
@@ -23,8 +22,8 @@ pub(in crate::node) struct Scene<'a> {
     pub view: &'a View,
     pub members: &'a Members,
     pub replica: &'a Replica,
-    /// Milliseconds by which a quorum device may delay the news that quorum is lost.
-    pub quorum_delay: u64,
+    pub hosts: &'a Hosts,
+    pub hearing: &'a Hearing,
     pub history: &'a History,
 }
 
@@ -82,13 +81,36 @@ impl Scene<'_> {
         !self.is_online(&record.target) && !self.is_about_latest_run(record)
     }
 
-    /// Whether a cluster node has left on the DC's order, and was not fenced since. `departed`: the runs that this node saw
-    /// leave; the interlock marks a node as unclean again if it needs a proof from it.
-    pub(super) fn has_left_cleanly(&self, target: &str, departed: &Departed, history: &FenceHistory) -> bool {
-        let cib = self.replica.states();
-        let state = cib.status.node(&self.node(target).to_string());
-        let has_left = state.is_some_and(|state| state.expected.as_deref() == Some("down"))
-            || departed.get(&target.into()).is_some_and(|run| self.latest_run(target).as_ref() == Some(run));
+    /// DLM needs the fencing of a node that has dropped out of the membership, even if that comes back. It waits for the
+    /// pending one without a request of its own (rule 4.62.4).
+    pub fn dlm_awaits(&self, record: &FenceRecord) -> bool {
+        self.hearing.dlm_runs
+            && self.is_about_latest_run(record)
+            && matches!(self.node(&record.target), AnyNode::Cluster(_))
+            && !record.target_was_online
+    }
+
+    /// Whether a majority of the hosts is left after the fencing of this one, or quorum does not matter.
+    pub fn keeps_quorum_without(&self, node: &AnyNode) -> bool {
+        let (hosts, nodes) = (&self.view.hosts, self.config.peers.len());
+        !matches!(node, AnyNode::Cluster(id) if hosts.contains(id))
+            || nodes <= 2
+            || (hosts.len() - 1) * 2 > nodes
+            || self.replica.options(self.now.local()).no_quorum_policy == cib::options::NoQuorumPolicy::Ignore
+    }
+
+    /// Whether a cluster node has left on the DC's order, and was not fenced since.
+    pub(super) fn has_left_cleanly(&self, target: &str, history: &FenceHistory) -> bool {
+        let (cib, node) = (self.replica.states(), self.node(target));
+        let is_down =
+            cib.status.node(&node.to_string()).is_some_and(|it| it.expected.as_deref() == Some("down"));
+        let has_left = match node {
+            AnyNode::Cluster(id) if self.hosts.condition(id) == Condition::Pending => false,
+            AnyNode::Cluster(id) => {
+                is_down || self.members.run(id).is_some_and(|run| self.hosts.has_left(id, run))
+            }
+            AnyNode::Remote(_) => is_down,
+        };
         has_left && !history.records().iter().any(|one| one.target == target && self.proves_end(one))
     }
 
@@ -121,7 +143,9 @@ impl Scene<'_> {
         let is_node = self.replica.cluster_nodes().iter().any(|(_, name)| name == target);
         watchdog::wait(property, self.config.watchdog_bound)
             .filter(|_| self.view.quorate && is_node && devices.watchdog_applies_to(target))
-            .map(|wait| watchdog::with_quorum_delay(wait, self.config.watchdog_bound, self.quorum_delay))
+            .map(|wait| {
+                watchdog::with_quorum_delay(wait, self.config.watchdog_bound, self.hearing.quorum_delay)
+            })
     }
 }
 

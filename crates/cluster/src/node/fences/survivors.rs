@@ -95,7 +95,7 @@ impl Node {
         if self.options().fencing_enabled && has_other_way && is_unfenced && self.member_id(target).is_none()
         {
             edits.extend(
-                self.replica.node_id(target).map(|id| crate::node::joining::expect_member(id, target)),
+                self.replica.node_id(target).map(|id| crate::node::hosts::states::unclean(id, target)),
             );
         }
         Some(Edit::Transaction(edits))

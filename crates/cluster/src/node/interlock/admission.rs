@@ -1,14 +1,14 @@
 //! Has the gate judge the operations that the DC dispatches (K2, K3).
 
-use cib::options::NoQuorumPolicy;
-use interlock::{Action, Gap, Host, Order, Policy, Verdict};
+use interlock::{Action, Decision, Gap, Host, Order, Verdict};
 
-use super::{any_node, host};
+use super::{OwnJob, Steps, any_node, host};
 use crate::executor::Job;
 use crate::message::{InterlockMessage, Task, Work};
 use crate::node::Node;
 use crate::node::commands::in_flight_key;
 use crate::node::trigger::Trigger;
+use crate::planner::{InputEdits, Planned};
 use crate::{AnyNode, Body, EventKind, NodeName, Op, Outbox, Unproven};
 
 /// The target or source of a migration.
@@ -46,75 +46,64 @@ impl Node {
     /// Every member passes the work to its gate. False if this node is its executor, and has refused it or makes it wait.
     pub(in crate::node) fn admit(&mut self, item: &Work, out: &mut Outbox) -> bool {
         let Task::Run(job) = &item.task else { return true };
-        let is_enforced = self.options().interlock_enforced;
-        // even with `warn`, all members must know of a migration, or nobody would probe its target
-        let is_acknowledged_first = is_enforced || job.operation == Op::MigrateTo;
-        let must_wait = match self.verdict(item, job) {
-            Verdict::Admitted => false,
-            Verdict::AfterAcknowledgement => is_acknowledged_first,
-            Verdict::Refused(gaps) => {
-                let report = self.report(job, &gaps, is_enforced);
-                let reason = report.to_string();
-                self.send(Body::Interlock(InterlockMessage::Unproven(report)), out);
-                if is_enforced {
-                    self.refuse(&item.node, Job::clone(job), &reason);
-                    return false;
-                }
-                is_acknowledged_first
+        let (own, is_enforced, question) =
+            (self.config.id, self.options().interlock_enforced, self.interlock.asked + 1);
+        let order = self.has_interlock().then(|| self.gate_order(item, job)).flatten();
+        let (decision, gaps) = order.map_or((Decision::Begin, Vec::new()), |order| {
+            let (admission, _, policy) = self.admission();
+            admission.admit(own.0, &order, is_enforced, &policy)
+        });
+        if !gaps.is_empty() {
+            let report = self.report(job, &gaps, is_enforced);
+            if decision == Decision::Refuse {
+                self.send(Body::Interlock(InterlockMessage::Unproven(report.clone())), out);
+                self.refuse(vec![(item.node.clone(), Job::clone(job))], &report.to_string());
+                return false;
             }
-        };
-        let waiting = &mut self.interlock.waiting;
-        let must_wait =
-            must_wait || item.executor == self.config.id && waiting.has(&item.node, &job.resource);
-        if must_wait {
-            waiting.add(item.node.clone(), Job::clone(job));
+            self.send(Body::Interlock(InterlockMessage::Unproven(report)), out);
         }
-        !must_wait
+        let (admission, host) = (&mut self.interlock.admission, host(&item.node));
+        let waits =
+            decision == Decision::Wait || item.executor == own && admission.is_waiting(&job.resource, &host);
+        if waits {
+            admission.queue(
+                &job.transition_key,
+                &job.resource,
+                host,
+                question,
+                (item.node.clone(), Job::clone(job)),
+            );
+        }
+        !waits
     }
 
-    /// The result leaves no trace in the history, and the DC tries again with backoff.
-    pub(super) fn refuse(&mut self, node: &AnyNode, job: Job, reason: &str) {
-        let result = self.executor.refuse(job, reason, self.now);
-        self.tell_results_of(node, vec![result]);
+    /// The result leaves no trace in the history.
+    pub(super) fn refuse(&mut self, jobs: Vec<OwnJob>, reason: &str) {
+        for (node, job) in jobs {
+            let result = self.executor.refuse(job, reason, self.now);
+            self.tell_results_of(&node, vec![result]);
+        }
     }
 
     /// After the work of one message is admitted.
     pub(in crate::node) fn ask_for_acknowledgements(&mut self, out: &mut Outbox) {
-        if let Some(number) = self.interlock.waiting.next_question() {
+        if let Some(number) = self.interlock.admission.last_question().filter(|it| *it > self.interlock.asked)
+        {
+            self.interlock.asked = number;
             self.send(Body::Interlock(InterlockMessage::Ask { number }), out);
         }
-        self.begin_acknowledged(out);
     }
 
     pub(super) fn begin_acknowledged(&mut self, out: &mut Outbox) {
-        let own = self.config.id;
-        for (node, job) in self.interlock.waiting.take_acknowledged(self.interlock.gate.members()) {
+        let (own, is_enforced) = (self.config.id.0, self.options().interlock_enforced);
+        let (admission, _, policy) = self.admission();
+        for ((node, job), is_admitted) in admission.take_acknowledged(own, is_enforced, &policy) {
             let pending = self.history.in_flight.get(&in_flight_key(&node, &job));
-            let is_pending = pending.is_some_and(|it| it.entry.transition_key == job.transition_key);
-            let is_trusted = self.enforced_gate().is_none_or(|(gate, policy)| {
-                gate.is_trusted(own.0) || !policy.requires_fencing(&job.resource)
-            });
-            if is_pending && is_trusted {
+            if is_admitted && pending.is_some_and(|it| it.entry.transition_key == job.transition_key) {
                 self.begin_task(node, Task::Run(Box::new(job)), out);
             } else {
-                self.refuse(&node, job, "not all members acknowledged the operation in time");
+                self.refuse(vec![(node, job)], "not all members acknowledged the operation in time");
             }
-        }
-    }
-
-    /// Only the executor judges.
-    fn verdict(&mut self, item: &Work, job: &Job) -> Verdict {
-        let (is_own, has_confirmed) = (item.executor == self.config.id, self.interlock.confirmed.is_some());
-        let Some(order) = self.gate_order(item, job) else { return Verdict::Admitted };
-        let Some((gate, policy)) = self.gate() else { return Verdict::Admitted };
-        let verdict = if is_own { gate.judge(&order, &policy) } else { Verdict::Admitted };
-        gate.ordered(&order, &policy);
-        match verdict {
-            // the others confirm the round before they acknowledge the order
-            Verdict::Refused(gaps) if has_confirmed && matches!(gaps[..], [(_, Gap::Untrusted)]) => {
-                Verdict::AfterAcknowledgement
-            }
-            verdict => verdict,
         }
     }
 
@@ -136,38 +125,47 @@ impl Node {
         }
     }
 
-    /// A refusal that is repeated with backoff is reported once.
+    /// A refusal is reported once.
     pub(super) fn on_unproven(&mut self, report: Unproven, out: &mut Outbox) {
-        let has_quorum = self.view.quorate || self.options().no_quorum_policy == NoQuorumPolicy::Ignore;
-        if report.refused && self.is_dc() && has_quorum {
-            self.fence_for_proofs(&report.resource, &report.operation, out);
+        if self.interlock.escalation.add_refusal(&report) {
+            self.waits.outdate();
+            self.event(EventKind::Interlock(report), None, self.journal.plan(), out);
         }
-        if self.interlock.refusals.contains(&report) {
-            return;
-        }
-        self.interlock.refusals.retain(|it| (&it.resource, &it.node) != (&report.resource, &report.node));
-        self.interlock.refusals.extend(report.refused.then(|| report.clone()));
-        self.event(EventKind::Interlock(report), None, self.journal.plan(), out);
     }
 
     /// Ends the refusals whose proofs have arrived, and their backoff.
     pub(super) fn retry_refused(&mut self) {
-        for report in std::mem::take(&mut self.interlock.refusals) {
-            if self.is_still_refused(&report) == Some(true) {
-                self.interlock.refusals.push(report);
+        let mut kept = Vec::new();
+        for report in self.interlock.refusals().to_vec() {
+            if let Some(gaps) = self.gaps_of(&report) {
+                let missing = gaps.iter().map(|(host, gap)| (self.name_of_host(host), *gap)).collect();
+                kept.push(Unproven { missing, ..report });
             } else {
                 self.repeats.forget(Some([report.resource.as_str()].into()));
                 self.trigger(Trigger::ProofObtained { resource: report.resource }, None);
             }
         }
+        self.interlock.escalation.set_refusals(kept);
     }
 
-    fn is_still_refused(&mut self, report: &Unproven) -> Option<bool> {
+    /// `None` if it would not be refused again.
+    fn gaps_of(&mut self, report: &Unproven) -> Option<Vec<(Host, Gap)>> {
         let node = self.any_node(&report.node)?;
         let action = self.gate_action(&report.operation, report.other_end.as_deref())?;
         let executor = self.history.executor_of(&node)?.0;
         let order = Order { id: "", resource: &report.resource, host: host(&node), executor, action };
         let (gate, policy) = self.enforced_gate()?;
-        Some(matches!(gate.judge(&order, &policy), Verdict::Refused(_)))
+        if let Verdict::Refused(gaps) = gate.judge(&order, &policy) { Some(gaps) } else { None }
+    }
+
+    /// Before a plan is made.
+    pub(in crate::node) fn note_missing_proofs(&mut self, edits: &mut InputEdits) {
+        self.retry_refused();
+        self.escalate(|escalation, situation| escalation.edit_input(situation, edits));
+    }
+
+    /// After it.
+    pub(in crate::node) fn steps_for_proofs(&mut self, planned: &mut Planned) -> Steps {
+        self.escalate(|escalation, situation| escalation.take_plan(situation, planned))
     }
 }

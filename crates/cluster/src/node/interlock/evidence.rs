@@ -3,10 +3,13 @@
 use interlock::{Host, Outcome, Policy, Role, Waiver};
 
 use super::host;
+use crate::Scope;
 use crate::fencing::method::Method;
 use crate::history::Entry;
 use crate::message::ResultMessage;
 use crate::node::Node;
+use crate::node::trigger::Trigger;
+use crate::protocol::Feature;
 use crate::{AnyNode, ExecutionStatus, ExitCode, FenceRecord, NodeId, Op};
 
 /// `None` if it is of no interest to the gate.
@@ -29,6 +32,11 @@ fn outcome(entry: &Entry) -> Option<Outcome> {
     })
 }
 
+/// Whether the result says neither that the resource runs nor that it does not.
+pub(in crate::node) fn is_error(entry: &Entry) -> bool {
+    !matches!(outcome(entry), Some(Outcome::Succeeded | Outcome::Found(_)))
+}
+
 impl Node {
     pub(in crate::node) fn take_proof_of_result(&mut self, result: &ResultMessage) {
         let ResultMessage { node, resource, entry, .. } = result;
@@ -38,6 +46,9 @@ impl Node {
             || gate.may_send(resource, &host(node), &policy);
         let is_launcher = policy.limits.nodes.values().any(|it| it.launcher.as_ref() == Some(resource));
         gate.finished(&entry.transition_key, resource, &host(node), outcome);
+        let lacks_proof = |role| gate.worth_checking_on(resource, role, &host(node), &policy).is_some();
+        let lacks_proof = policy.limited_roles(resource).any(lacks_proof);
+        self.interlock.escalation.note_result((node.clone(), resource.clone()), entry, outcome, lacks_proof);
         self.check_guests(Some(resource));
         if outcome != Outcome::NotRun {
             self.retry_refused();
@@ -49,12 +60,40 @@ impl Node {
 
     /// Those of one launcher, or all.
     pub(super) fn check_guests(&mut self, only: Option<&str>) {
-        let Some((gate, policy)) = self.gate() else { return };
+        if !self.has_interlock() {
+            return;
+        }
+        let ((admission, _, policy), mut dropped) = (self.admission(), Vec::new());
         for (id, node) in &policy.limits.nodes {
             if let Some(launcher) = node.launcher.as_deref().filter(|it| only.is_none_or(|only| only == *it))
             {
-                gate.check_guest(&Host::from(id.clone()), launcher, &policy);
+                dropped.extend(admission.check_guest(&Host::from(id.clone()), launcher, &policy));
             }
+        }
+        self.refuse(dropped, "the guest does not run");
+    }
+
+    /// After a result of this resource, or a fencing: a migration may have ended, so that a probe of its target counts now.
+    fn plan_second_probes(&mut self, only: Option<&str>) {
+        if !self.is_dc() || !self.has_interlock() {
+            return;
+        }
+        let (admission, escalation, policy) = self.admission();
+        let is_due = |resource: &str| {
+            policy.history.histories_of(resource).any(|(node, _)| {
+                escalation.needs_check(admission.gate(), &policy, resource, &host(node))
+                    && policy.is_reachable(&host(node))
+                    && policy.history.pending(node, resource).all(|(key, _)| key.recurs())
+            })
+        };
+        let migratable =
+            policy.limits.resources.iter().filter(|(_, it)| it.migrates).map(|(name, _)| name.as_str());
+        let due = Scope::of(
+            only.into_iter().chain(migratable.take_while(|_| only.is_none())).filter(|it| is_due(it)),
+        );
+        if due != Scope::NONE {
+            self.trigger(Trigger::Reprobe, None);
+            self.abort(&due);
         }
     }
 
@@ -74,22 +113,25 @@ impl Node {
     pub(super) fn await_proof_of_fencing(&mut self, id: &str, owner: NodeId) {
         let record = self.fencing.record(id).filter(|record| record.takes_down());
         let Some(target) = record.and_then(|record| self.any_node(&record.target)) else { return };
-        if let Some((gate, policy)) = self.gate() {
-            gate.fencing_ordered(id, owner.0, &host(&target), &policy);
-        }
-        // the fencing would count for these too, though they could begin after it
-        for (node, job) in self.interlock.waiting.take(|_, node| *node == target) {
-            self.refuse(&node, job, "the node is being fenced");
+        if self.has_interlock() {
+            let (admission, _, policy) = self.admission();
+            let dropped = admission.fencing_ordered(id, owner.0, &host(&target), &policy);
+            self.refuse(dropped, "the node is being fenced");
         }
     }
 
     pub(in crate::node) fn take_proof_of_fencing(&mut self, record: &FenceRecord, is_down: bool) {
         let mut devices = record.devices.iter().filter_map(|id| self.fencing.devices().get(id));
         let keeps_running = is_down && devices.any(|it| it.method() == Method::Storage);
-        if let Some(target) = self.any_node(&record.target).filter(|_| keeps_running) {
-            self.interlock.gate.note_survivors(&host(&target));
+        let survivor = self.any_node(&record.target).filter(|_| keeps_running);
+        let stays_off = self.has(Feature::LastingConfirmations)
+            && record.executor.as_deref() == Some(crate::fencing::HUMAN);
+        let gate = self.interlock.admission.gate_mut();
+        survivor.iter().for_each(|target| gate.note_survivors(&host(target)));
+        if stays_off {
+            gate.note_confirmation(&record.id);
         }
-        self.interlock.gate.fencing_finished(&record.id, is_down);
+        gate.fencing_finished(&record.id, is_down);
         if is_down {
             self.check_guests(None);
             self.plan_second_probes(None);
@@ -98,6 +140,7 @@ impl Node {
 
     /// A node is ordered to leave, or the connection to a remote node is stopped.
     pub(in crate::node) fn note_departure(&mut self, node: &AnyNode) {
+        self.revoke_unchecked(&host(node));
         let Some((gate, policy)) = self.gate() else { return };
         let host = host(node);
         let configured = policy.limits.resources.keys().map(String::as_str);

@@ -1,38 +1,101 @@
 //! People start services by hand during maintenance. When it ends, the proofs of reachable hosts are revoked, so those are
-//! probed before anything starts. All members know what is in maintenance, so that a new DC notices its end too.
+//! probed before anything starts; the same happens to a host that is about to leave. All members know what is in
+//! maintenance, so that a new DC notices its end too.
 
-use interlock::Host;
+use std::collections::BTreeSet;
+
+use interlock::{Host, Role};
+use transition::{Action, Work};
 
 use crate::message::InterlockMessage;
 use crate::node::Node;
-use crate::planner::Unmanaged;
-use crate::{Body, Outbox};
+use crate::planner::{Planned, Unmanaged};
+use crate::protocol::Feature;
+use crate::{Body, Op, Outbox};
+
+/// The cluster nodes that the plan shuts down, and the resources that it stops for good: some may be connections.
+fn departures(planned: &Planned) -> BTreeSet<Host> {
+    let resources = |operations: &[Op]| {
+        let actions = planned.graph.actions().filter(|it| operations.contains(&Op::of(it)));
+        BTreeSet::from_iter(
+            actions.filter_map(|it| Some(Host::Remote(it.primitive.as_ref()?.id.as_ref().into()))),
+        )
+    };
+    let node = |action: &Action| Some(Host::from(action.node.as_ref()?.id.to_string()));
+    let mut all = &resources(&[Op::Stop]) - &resources(&[Op::Start, Op::MigrateFrom]);
+    all.extend(planned.graph.actions().filter(|it| it.work() == Work::Shutdown).filter_map(node));
+    all
+}
 
 impl Node {
-    /// Tells the members what a new plan leaves alone. True if a maintenance has ended: the plan lacks its probes, and is
-    /// made again.
-    pub(in crate::node) fn announce_unmanaged(&mut self, now: &Unmanaged, out: &mut Outbox) -> bool {
-        if *now == self.interlock.unmanaged || self.gate().is_none() {
+    /// Tells the members what a new plan leaves alone, and who leaves meanwhile. True if the plan lacks the probes that follow
+    /// from that, and is made again.
+    pub(in crate::node) fn announce_unmanaged(&mut self, planned: &Planned, out: &mut Outbox) -> bool {
+        let now = &planned.unmanaged;
+        if *now != self.interlock.unmanaged && self.has_interlock() {
+            self.send(Body::Interlock(InterlockMessage::Unmanaged(now.clone())), out);
+            return self.interlock.unmanaged.without(now) != Unmanaged::default()
+                || self.announce_leaving(planned, out);
+        }
+        self.announce_leaving(planned, out)
+    }
+
+    fn announce_leaving(&mut self, planned: &Planned, out: &mut Outbox) -> bool {
+        if planned.unmanaged == Unmanaged::default() || !self.has(Feature::ProbesAroundMaintenance) {
             return false;
         }
-        self.send(Body::Interlock(InterlockMessage::Unmanaged(now.clone())), out);
-        self.interlock.unmanaged.without(now) != Unmanaged::default()
+        let hosts = &departures(planned) - &self.interlock.leaving;
+        let (_, _, policy) = self.admission();
+        let is_probed = |host: &Host| {
+            policy.is_reachable(host) && policy.node(host).is_some_and(|it| it.launcher.is_none())
+        };
+        let hosts = Vec::from_iter(hosts.into_iter().filter(is_probed));
+        let has_any = !hosts.is_empty();
+        if has_any {
+            self.send(Body::Interlock(InterlockMessage::Leaving(hosts)), out);
+        }
+        has_any
     }
 
     pub(super) fn on_unmanaged(&mut self, now: Unmanaged) {
         let ended = self.interlock.unmanaged.without(&now);
         self.interlock.unmanaged = now;
-        let Some((gate, policy)) = self.gate() else { return };
+        self.revoke(&ended, None);
+    }
+
+    pub(super) fn on_leaving(&mut self, hosts: Vec<Host>) {
+        hosts.iter().for_each(|host| self.revoke(&self.interlock.unmanaged.clone(), Some(host)));
+        self.interlock.leaving.extend(hosts);
+    }
+
+    /// A host is gone. Unless it was probed for that, something may have been started there by hand.
+    pub(super) fn revoke_unchecked(&mut self, host: &Host) {
+        if !self.interlock.leaving.remove(host)
+            && self.has(Feature::ProbesAroundMaintenance)
+            && !self.interlock.gate().is_closed(host)
+        {
+            self.revoke(&self.interlock.unmanaged.clone(), Some(host));
+        }
+    }
+
+    /// On one host, or on all that can be reached.
+    fn revoke(&mut self, unmanaged: &Unmanaged, only: Option<&Host>) {
+        if *unmanaged == Unmanaged::default() || !self.has_interlock() {
+            return;
+        }
+        let role = if self.has(Feature::ProbesAroundMaintenance) { Role::Promoted } else { Role::Active };
+        let (admission, escalation, policy) = self.admission();
         for (id, node) in &policy.limits.nodes {
             let host = Host::from(id.clone());
-            if !policy.is_reachable(&host) {
+            if only.map_or(!policy.is_reachable(&host), |only| *only != host) {
                 continue;
             }
+            escalation.retry(|it, _| *it == super::any_node(&host));
             for (resource, limits) in &policy.limits.resources {
                 if limits.is_probed_on(node)
-                    && (ended.nodes.contains(id) || ended.resources.contains(resource))
+                    && (unmanaged.nodes.contains(id) || unmanaged.resources.contains(resource))
                 {
-                    gate.revoke(resource, &host);
+                    admission.revoke(resource, &host, role);
                 }
             }
         }

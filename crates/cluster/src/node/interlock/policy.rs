@@ -64,8 +64,9 @@ impl Policy for Configured<'_> {
         names.take_while(|name| cib::base_name(name) == base).collect()
     }
 
-    fn former_name<'a>(&self, resource: &'a str, role: Role) -> Option<&'a str> {
-        Some(cib::base_name(resource)).filter(|base| role == Role::Promoted && *base != resource)
+    fn is_former_name(&self, resource: &str, name: &str) -> bool {
+        let base = cib::base_name(resource);
+        cib::base_name(name) == base && (name == base) != (resource == base)
     }
 
     fn requires_fencing(&self, resource: &str) -> bool {

@@ -10,7 +10,7 @@ use crate::{AnyNode, Op};
 
 impl Node {
     pub(super) fn import_status(&mut self, inventory: &Inventory) {
-        let (cib, gate) = (self.replica.typed(), &mut self.interlock.gate);
+        let (cib, gate) = (self.replica.typed(), self.interlock.admission.gate_mut());
         let is_settled = |resource: &str| self.history.migrations.iter().all(|it| it.resource != resource);
         for state in &cib.status.nodes {
             let host = Host::from(state.id.to_string());

@@ -14,7 +14,7 @@ use crate::membership::{AnyNode, NodeId};
 use crate::message::{Body, ResultMessage, Task, Work};
 use crate::node::Node;
 use crate::node::commands::in_flight_key;
-use crate::node::joining::modify_status;
+use crate::node::edits::modify_status;
 use crate::node::outgoing::Outgoing;
 use crate::node::trigger::Trigger;
 use crate::operation::{ExecutionStatus, ExitCode, Op};

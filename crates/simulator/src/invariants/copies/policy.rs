@@ -19,6 +19,8 @@ use super::Role;
 pub(crate) struct Policy {
     /// By the ID of the primitive.
     resources: BTreeMap<String, ResourcePolicy>,
+    /// Those of them that no configuration has any more.
+    deleted: BTreeSet<String>,
     pub fencing_off: bool,
     pub startup_fencing_off: bool,
     pub quorum_ignored: bool,
@@ -100,8 +102,13 @@ impl Policy {
         let earlier = std::mem::take(self).resources;
         cibs.iter().for_each(|cib| self.add(cib, now));
         for (id, policy) in earlier {
+            self.deleted.extend((!self.resources.contains_key(&id)).then(|| id.clone()));
             self.resources.entry(id).or_insert(policy);
         }
+    }
+
+    pub(super) fn is_deleted(&self, resource: &str) -> bool {
+        self.deleted.contains(base_name(resource))
     }
 
     pub(super) fn is_probed(&self, resource: &str, host: &str) -> bool {

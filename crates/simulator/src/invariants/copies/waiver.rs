@@ -28,17 +28,22 @@ pub(super) enum Waiver {
     Launcher,
     /// `resource-discovery` or `enable-startup-probes=false`: an unknown copy, until a monitor finds it.
     NotProbed,
+    /// An unknown copy of a resource that was deleted while it ran; until a monitor finds it.
+    Deleted,
     /// A person started the copy, other than in maintenance on an online node; until a monitor finds it.
     StartedByHand,
     /// A person started the copy on a node in maintenance; until a monitor finds it, or that maintenance has ended.
     NodeInMaintenance,
-    /// A monitor has found a copy with one of the last three waivers, and the cluster has yet to react.
+    /// A monitor has found a copy with one of the last four waivers, and the cluster has yet to react.
     JustFound,
 }
 
 impl Waiver {
     fn lasts_until_found(self) -> bool {
-        matches!(self, Waiver::NotProbed | Waiver::StartedByHand | Waiver::NodeInMaintenance)
+        matches!(
+            self,
+            Waiver::NotProbed | Waiver::Deleted | Waiver::StartedByHand | Waiver::NodeInMaintenance
+        )
     }
 
     /// For a copy that a person starts now. The guarantee covers it if maintenance has taken effect, and the host is online.
@@ -151,6 +156,7 @@ impl Copies {
         let launcher = world.remotes.get(host).and_then(|remote| remote.launcher.as_ref());
         let conditions = [
             (Waiver::NotProbed, is_unprobed && is_unknown()),
+            (Waiver::Deleted, policy.is_deleted(&place.resource) && is_unknown()),
             (Waiver::FencingOff, policy.fencing_off && is_absent),
             (Waiver::FencingNotRequired, resource.is_some_and(|it| it.needs_no_fencing) && is_absent),
             (Waiver::QuorumIgnored, policy.quorum_ignored && world.hosts.len() > 2 && is_absent),
@@ -177,7 +183,11 @@ impl Copies {
                 Waiver::RemoteWithoutDevice => !policy.without_device.contains(host),
                 Waiver::NotProbed => policy.is_probed(resource, host),
                 Waiver::NodeInMaintenance => !is_in_maintenance(host),
-                Waiver::StorageFenced | Waiver::Launcher | Waiver::StartedByHand | Waiver::JustFound => false,
+                Waiver::StorageFenced
+                | Waiver::Launcher
+                | Waiver::Deleted
+                | Waiver::StartedByHand
+                | Waiver::JustFound => false,
             });
         }
         self.update_waivers(world);

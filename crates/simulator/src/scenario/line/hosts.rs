@@ -44,6 +44,8 @@ pub(in crate::scenario) enum HostEvent {
         nodes: Vec<String>,
         is_checked: bool,
     },
+    /// The host joins the membership without a daemon.
+    Corosync(String),
     Escalate(String),
     ServicesFail(String),
     Claim(String),

@@ -75,6 +75,10 @@ impl Player {
                 }
                 self.restart(nodes);
             }
+            HostEvent::Corosync(node) if world.host(node).node.is_some() || !world.host(node).powered => {
+                return Err(format!("{node} must have power, and run no daemon"));
+            }
+            HostEvent::Corosync(node) => world.set_unmanned(node, true),
             HostEvent::Escalate(node) => world.step(world.id(node), Input::Shutdown { escalate: true }),
             HostEvent::ServicesFail(name) => match world.remotes.get_mut(name) {
                 Some(host) => (host.active, host.promoted) = Default::default(),

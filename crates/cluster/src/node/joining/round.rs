@@ -7,8 +7,11 @@ use serde::{Deserialize, Serialize};
 use crate::join::{Decision, Hello, decide};
 use crate::membership::NodeId;
 
+/// How long a member whose last run was fenced has to present another one, in milliseconds.
+const PATIENCE: u64 = 1_000;
+
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Round {
+pub(in crate::node) struct Round {
     /// Number of the round within its view.
     number: u32,
     hellos: BTreeMap<NodeId, Hello>,
@@ -16,6 +19,10 @@ pub(super) struct Round {
     silent: BTreeSet<NodeId>,
     /// When it goes on without those that say nothing.
     deadline: Option<u64>,
+    /// When it goes on without those of them that were fenced.
+    fenced_deadline: Option<u64>,
+    /// It has ended without this node, which waits for the result of this fencing.
+    awaited_fencing: Option<String>,
     /// It is decided, but the winner's CIB is still on its way.
     awaiting_copy: Option<Decision>,
     /// Quorum or hosts have changed since this node presented itself.
@@ -23,9 +30,20 @@ pub(super) struct Round {
 }
 
 impl Round {
-    /// Begins a round that waits until this moment for those who say nothing.
-    pub fn begin(&mut self, number: u32, deadline: u64) {
-        *self = Round { number, deadline: Some(deadline), ..Round::default() };
+    /// Begins a round that waits for `timeout` for members that say nothing. `awaits_fenced`: some were fenced; only in a
+    /// new view may there be another run of them that has not spoken yet.
+    pub fn begin(&mut self, number: u32, now: u64, timeout: u64, awaits_fenced: bool) {
+        let fenced_deadline = awaits_fenced.then_some(if number == 0 { now + PATIENCE } else { now });
+        *self = Round { number, deadline: Some(now + timeout), fenced_deadline, ..Round::default() };
+    }
+
+    pub fn stay_out(&mut self, fencing: String) {
+        self.end();
+        self.awaited_fencing = Some(fencing);
+    }
+
+    pub fn awaited_fencing(&self) -> Option<&String> {
+        self.awaited_fencing.as_ref()
     }
 
     pub fn number(&self) -> u32 {
@@ -98,7 +116,7 @@ impl Round {
 
     /// Ends the round. Returns what all have said.
     pub fn end(&mut self) -> BTreeMap<NodeId, Hello> {
-        self.deadline = None;
+        (self.deadline, self.fenced_deadline) = (None, None);
         self.silent.clear();
         std::mem::take(&mut self.hellos)
     }
@@ -112,8 +130,17 @@ impl Round {
         self.outdated
     }
 
-    pub fn next_deadline(&self) -> Option<u64> {
+    pub fn deadline(&self) -> Option<u64> {
         self.deadline
+    }
+
+    pub fn next_deadline(&self) -> Option<u64> {
+        self.deadline.into_iter().chain(self.fenced_deadline).min()
+    }
+
+    /// Whether the fenced members have had their time to present themselves.
+    pub fn take_fenced_due(&mut self, now: u64) -> bool {
+        self.fenced_deadline.take_if(|at| *at <= now).is_some()
     }
 
     /// Whether the members that say nothing have had their time.
@@ -124,7 +151,8 @@ impl Round {
     /// `members`: of the view; `is_joining`: a round is under way.
     pub fn check(&self, members: &[NodeId], is_joining: bool) {
         if !is_joining {
-            let is_over = self.hellos.is_empty() && self.deadline.is_none() && self.awaiting_copy.is_none();
+            let is_over =
+                self.hellos.is_empty() && self.next_deadline().is_none() && self.awaiting_copy.is_none();
             assert!(is_over, "a round that is over waits for nothing");
         }
         assert!(self.hellos.keys().all(|id| members.contains(id)), "only members take part in a round");

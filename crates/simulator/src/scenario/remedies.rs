@@ -1,0 +1,99 @@
+//! Each remedy that a wait prints is applied to a copy of the cluster, and has to end that wait.
+
+use cluster::{Remedy, Request, Wait};
+use language::Place;
+
+use super::play::Player;
+use crate::invariants::progress::{self, BOUND, NO_PROGRESS};
+
+/// Milliseconds between two looks at the wait.
+const LOOK: u64 = 2000;
+
+impl Player {
+    /// Once for each remedy in a scenario.
+    pub(super) fn check_remedies(&mut self) {
+        for (contact, wait) in progress::waits_for_administrator(&self.world) {
+            for remedy in &wait.remedies {
+                if !self.tried_remedies.insert(format!("{:?} {remedy}", wait.kind)) {
+                    continue;
+                }
+                if let Err(problem) = self.clone().try_remedy(&contact, &wait, remedy) {
+                    self.world.violations.push(format!("{problem} (if one follows the advice to {remedy})"));
+                    return self.tell();
+                }
+            }
+        }
+    }
+
+    fn try_remedy(mut self, contact: &str, wait: &Wait, remedy: &Remedy) -> Result<(), String> {
+        self.apply_remedy(contact, remedy)?;
+        let (is_same, end) =
+            (|it: &Wait| (it.kind, &it.nodes) == (wait.kind, &wait.nodes), self.world.time + BOUND);
+        while self.world.time < end {
+            self.run(LOOK);
+            if let Some(violation) = self.violations().first() {
+                return Err(violation.clone());
+            }
+            let node = self.world.host(contact).node.as_ref();
+            if node.is_none_or(|node| !node.status().waits.iter().any(is_same)) {
+                return Ok(());
+            }
+        }
+        Err(format!("{NO_PROGRESS}, a remedy does not work: {}", wait.text))
+    }
+
+    fn apply_remedy(&mut self, contact: &str, remedy: &Remedy) -> Result<(), String> {
+        let cleanup = |resource: &String, node: Option<String>| {
+            let (resource, only_failed) = (Some(resource.clone()), node.is_none());
+            Request::Cleanup { resource, node, operation: None, interval: None, only_failed }
+        };
+        let request = match remedy {
+            Remedy::StartCluster(nodes) => {
+                self.heal();
+                return Ok(nodes.iter().for_each(|node| self.world.bring_back(node)));
+            }
+            Remedy::RestartDaemon(node) => {
+                self.world.crash(node);
+                return Ok(self.world.start(node));
+            }
+            Remedy::Manage(_) => return self.manage_everything(Place { line: 0, column: 0 }),
+            Remedy::Stickiness(resource) => {
+                let pair = "<nvpair id='kept-stickiness' name='resource-stickiness' value='INFINITY'/>";
+                let xml = format!("<meta_attributes id='kept' score='INFINITY'>{pair}</meta_attributes>");
+                let operation = cluster::Edit::Create {
+                    scope: None,
+                    xpath: Some(format!("//primitive[@id='{resource}']")),
+                    xml,
+                };
+                Request::Change(cluster::CibChange { operation, dry_run: false })
+            }
+            Remedy::Confirm(node) => {
+                match self.world.remotes.contains_key(&**node) {
+                    true => self.world.power_off_remote(node),
+                    false => self.world.power_off(node),
+                }
+                self.world.stay_off.insert(self.world.id(node));
+                Request::ConfirmFenced { target: node.to_string() }
+            }
+            Remedy::RepairFencing(node) | Remedy::Fence(node) | Remedy::RepairUnfencing(node) => {
+                self.repair_agents();
+                self.world.bus.isolated.clear();
+                let action = if matches!(remedy, Remedy::RepairUnfencing(_)) { "on" } else { "reboot" };
+                Request::Fence(crate::demo::fence(node, action))
+            }
+            Remedy::RepairAgent { resource, node } => {
+                self.repair_agents();
+                self.world.stop_by_hand(resource, node);
+                cleanup(resource, Some(node.to_string()))
+            }
+            Remedy::Release(resource) => cleanup(resource, None),
+            Remedy::Follow => {
+                return Err(format!("{NO_PROGRESS}, a wait for an administrator has no remedy"));
+            }
+        };
+        if self.world.host(contact).node.is_some() {
+            self.world.request(contact, request);
+        }
+        Ok(())
+    }
+}
