@@ -35,6 +35,8 @@ pub struct Planned {
     pub failure_records: Vec<scheduler::state::FailureRecord>,
     pub dependencies: Arc<scheduler::Dependencies>,
     pub unmanaged: Unmanaged,
+    /// The remote and guest nodes whose connection or launcher is unmanaged.
+    pub unmanaged_hosts: BTreeSet<NodeName>,
     /// See [`scheduler::Plan::refused`].
     pub refused: Vec<(Op, String, NodeName)>,
     /// See [`scheduler::Plan::awaiting_pending`].
@@ -87,6 +89,15 @@ impl Unmanaged {
             nodes: model.nodes.values().filter(|it| it.maintenance).map(|it| it.id.to_string()).collect(),
         }
     }
+}
+
+fn unmanaged_hosts(model: &scheduler::model::Model<'_>) -> BTreeSet<NodeName> {
+    let is_unmanaged = |connection| {
+        let launcher = model.resources[connection].launcher;
+        launcher.into_iter().chain([connection]).any(|it| !model.resources[it].managed)
+    };
+    let hosts = model.nodes.values().filter(|it| it.connection.is_some_and(is_unmanaged));
+    hosts.map(|it| NodeName::from(&*it.name)).collect()
 }
 
 /// Calls the scheduler. Every member has the same input, so a panic there would end all daemons in turn (rule 4.25.5).
@@ -279,6 +290,7 @@ impl Planner for SchedulerPlanner {
             remotes_in_reach: plan.remotes_in_reach(),
             migratable: plan.migratable(),
             unmanaged: Unmanaged::of(&plan.model),
+            unmanaged_hosts: unmanaged_hosts(&plan.model),
             dependencies: Arc::new(scheduler::Dependencies::of(&plan.model)),
             failure_records: scheduler::state::failure_records(&plan.model),
             refused: (plan.refused())

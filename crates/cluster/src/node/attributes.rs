@@ -1,6 +1,6 @@
 //! Transient node attributes, with the moments at which dampened ones are written into the CIB.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use serde::{Deserialize, Serialize};
 
@@ -18,6 +18,9 @@ pub(super) struct NodeAttributes {
     /// Attribute and node of the latest deletions. Only queries on this node use them, so members need not agree.
     #[serde(default, skip_serializing_if = "VecDeque::is_empty")]
     deleted: VecDeque<(String, NodeName)>,
+    /// The same for attributes whose values were erased with their node.
+    #[serde(default, skip_serializing_if = "VecDeque::is_empty")]
+    erased: VecDeque<String>,
 }
 
 impl NodeAttributes {
@@ -29,6 +32,19 @@ impl NodeAttributes {
     pub fn replace(&mut self, table: Attributes) {
         self.table = table;
         self.write_at.clear();
+        self.note_erased();
+    }
+
+    pub fn drop_unused(&mut self) {
+        self.table.drop_unused();
+    }
+
+    fn note_erased(&mut self) {
+        let unused = self.table.all().filter(|(_, it)| it.values.is_empty()).map(|(name, _)| name);
+        let unused: BTreeSet<&str> = unused.collect();
+        self.erased.retain(|name| !unused.contains(&**name));
+        self.erased.extend(unused.into_iter().map(str::to_owned));
+        self.erased.drain(..self.erased.len().saturating_sub(MOST_DELETED));
     }
 
     /// The values of an attribute, with an empty one for `node` if it has none, or else for each node whose value was
@@ -38,7 +54,9 @@ impl NodeAttributes {
         let mut unset: Vec<&str> =
             self.deleted.iter().filter(|it| it.0 == name).map(|it| it.1.as_str()).collect();
         if let Some(node) = node {
-            let is_known = !unset.is_empty() || self.table.is_private(name).is_some();
+            let is_known = !unset.is_empty()
+                || self.erased.iter().any(|it| it == name)
+                || self.table.is_private(name).is_some();
             unset = Vec::from_iter(is_known.then_some(node));
         }
         unset.retain(|node| !found.iter().any(|it| NodeName::same(&it.node, node)));
@@ -76,6 +94,7 @@ impl NodeAttributes {
     pub fn forget_node(&mut self, node: &str) {
         self.table.forget_node(node);
         self.deleted.retain(|it| it.1 != node);
+        self.note_erased();
     }
 
     /// What must change in the CIB so that it has the attribute's values ([`Attributes::flush`]).

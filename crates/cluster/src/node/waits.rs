@@ -92,11 +92,9 @@ fn blocked_by(planned: &Planned, is_meant: impl Fn(&Action) -> bool) -> Vec<(Op,
 impl Node {
     /// The remote or guest node of an operation that no member can carry out, because the cluster may not connect to it.
     fn unmanaged_target(&self, action: &Action, planned: &Planned) -> Option<NodeName> {
-        let node = action
-            .node
-            .as_ref()
-            .filter(|it| action.work() == Work::Operation && planned.unmanaged.resources.contains(&*it.id))?;
-        self.member_id(&action.executor()?.name).is_none().then(|| NodeName::from(&*node.name))
+        let node = action.node.as_ref().filter(|_| action.work() == Work::Operation)?;
+        let host = planned.unmanaged_hosts.iter().find(|it| **it == *node.name)?;
+        self.member_id(&action.executor()?.name).is_none().then(|| host.clone())
     }
 
     /// Holds back what the plan must not do now, and returns what it waits for.

@@ -176,7 +176,8 @@ fn has_cause(world: &World, model: &Model<'_>, wait: &Wait, resource: &str) -> b
     match wait.kind {
         WaitKind::LeftNode | WaitKind::UnmanagedNode => {
             world.watch.causes.as_ref().is_some_and(|it| it.fencings.has_left_in_maintenance(host))
-                || connection.is_some_and(|it| !model.resources[it].managed)
+                || (connection.into_iter().chain(connection.and_then(|it| model.resources[it].launcher)))
+                    .any(|it| !model.resources[it].managed)
                     && world.connected_to(host).is_empty()
         }
         WaitKind::PendingNode => world.host(host).node.is_none(),

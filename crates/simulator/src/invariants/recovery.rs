@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use cib::config::{Operation, Primitive, Resource, ResourceKind};
 use cib::status::{MemberState, PeerState};
 use cib::{Cib, base_name};
-use cluster::{FenceState, Node, Planner, SchedulerPlanner};
+use cluster::{FenceState, Node, Planner, SchedulerPlanner, Wait, WaitKind};
 use scheduler::model::Model;
 
 use super::copies::{Policy, is_service, pairs, primitives};
@@ -33,15 +33,11 @@ pub fn remotes_without_device(world: &World) -> Option<(String, Vec<String>)> {
     Some((status.name.to_string(), policy.without_device.into_iter().filter(has_failed).collect()))
 }
 
-/// Whether the interlock waits for a remote node whose connection is unmanaged: only an administrator can end that.
+/// Whether the cluster waits for a remote or guest node whose connection is unmanaged: only an administrator can end that.
 pub fn waits_for_unmanaged_remote(world: &World) -> bool {
-    world.quorate_node().is_some_and(|node| {
-        let unmanaged = SchedulerPlanner.plan(&node.cib(), world.now(0).local()).unmanaged.resources;
-        let is_left_alone = |host: &str| unmanaged.contains(host) && world.connected_to(host).is_empty();
-        let refusals = node.status().refusals;
-        !refusals.is_empty()
-            && refusals.iter().all(|it| it.missing.iter().any(|(host, _)| is_left_alone(host)))
-    })
+    let is_meant =
+        |it: &Wait| it.kind == WaitKind::UnmanagedNode && world.remotes.contains_key(&*it.nodes[0]);
+    world.quorate_node().is_some_and(|node| node.status().waits.iter().any(is_meant))
 }
 
 /// Whether an operation has failed, which may keep a service down until it is cleaned up.

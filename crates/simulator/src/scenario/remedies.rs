@@ -27,8 +27,12 @@ impl Player {
 
     fn try_remedy(mut self, contact: &str, wait: &Wait, remedy: &Remedy) -> Result<(), String> {
         self.apply_remedy(contact, remedy)?;
-        let (is_same, end) =
-            (|it: &Wait| (it.kind, &it.nodes) == (wait.kind, &wait.nodes), self.world.time + BOUND);
+        // a move that was let go can fail at its target, and be held again
+        let may_return = matches!(remedy, Remedy::Release(_));
+        let is_same = |it: &Wait| {
+            (it.kind, &it.nodes) == (wait.kind, &wait.nodes) && (!may_return || it.since == wait.since)
+        };
+        let end = self.world.time + BOUND;
         while self.world.time < end {
             self.run(LOOK);
             if let Some(violation) = self.violations().first() {
@@ -50,11 +54,13 @@ impl Player {
         let request = match remedy {
             Remedy::StartCluster(nodes) => {
                 self.heal();
-                return Ok(nodes.iter().for_each(|node| self.world.bring_back(node)));
+                nodes.iter().for_each(|node| self.world.bring_back(node));
+                return Ok(());
             }
             Remedy::RestartDaemon(node) => {
                 self.world.crash(node);
-                return Ok(self.world.start(node));
+                self.world.start(node);
+                return Ok(());
             }
             Remedy::Manage(_) => return self.manage_everything(Place { line: 0, column: 0 }),
             Remedy::Stickiness(resource) => {

@@ -5,7 +5,8 @@ use simulator::invariants::{group_runs_once, replicas_agree};
 use simulator::{World, demo};
 
 use super::{
-    active, change, configured, demo_cluster, dummies, modify, planner, property, settled, started, wait,
+    active, change, configured, demo_cluster, dummies, modify, older_demo_cluster, planner, property,
+    settled, started, wait,
 };
 
 /// Longer than any scenario, in milliseconds.
@@ -425,7 +426,7 @@ fn rule_4_62_3_whoever_watches_is_told_of_what_ends_and_of_what_is_learnt_or_for
 
 #[test]
 fn a_fence_of_an_earlier_run_is_no_proof_that_the_one_after_it_is_down() {
-    let mut world = demo_cluster(321);
+    let mut world = older_demo_cluster(321);
     // the device takes its time to say that it is done: its work was done long before
     world.agents.durations.insert("fence:reboot".to_owned(), 10_000);
     world.agents.fence_lies = true;
@@ -532,5 +533,27 @@ fn rule_4_22_10_a_late_success_proves_nothing_if_its_owner_was_away() {
         world.split(&[&["node5"]]);
         wait(&mut world, 240_000, |world| world.active_on("web").iter().any(|node| node != "node5"));
         assert_eq!(world.active_on("web").len(), 1, "{}", world.timeline_text());
+    }
+}
+
+#[test]
+fn a_node_that_returns_during_the_delay_is_still_fenced_if_dlm_waits_for_that() {
+    for runs in [false, true] {
+        let mut world = demo_cluster(240);
+        let delay = "<resources><primitive id='fence'><instance_attributes id='fence-params'>\
+                     <nvpair id='delay' name='pcmk_delay_base' value='20s'/></instance_attributes></primitive></resources>";
+        change(&mut world, "node1", modify(delay));
+        world.run(100);
+        settled(&mut world, 60_000);
+        for name in ["node1", "node2", "node3"] {
+            world.step(world.id(name), cluster::Input::Ring(cluster::ring::RingEvent::Dlm { runs }));
+        }
+        world.split(&[&["node3"]]);
+        wait(&mut world, 30_000, |world| !world.node("node1").status().fencing.is_empty());
+        world.heal();
+        world.run(60_000);
+        let records = world.node("node1").status().fencing;
+        let done = records.iter().filter(|it| it.state == FenceState::Done);
+        assert_eq!(done.count(), usize::from(runs), "{records:?}");
     }
 }

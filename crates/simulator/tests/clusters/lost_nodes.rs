@@ -1,10 +1,12 @@
 //! What is known of a node that is away, and by whom: the stories of random runs that started a service while another
 //! host still had it, or that never came to rest.
 
-use cluster::{AttributeUpdate, FenceState, Reply, Request};
+use cluster::{AttributeUpdate, FenceState, Reply, Request, WaitKind};
 use simulator::{World, demo};
 
-use super::{active, change, configured, demo_cluster, modify, property, settled, started, wait};
+use super::{
+    active, change, configured, demo_cluster, modify, older_demo_cluster, property, settled, started, wait,
+};
 
 fn fence(world: &mut World, on: &str, target: &str) {
     let request = world.request(on, Request::Fence(demo::fence(target, "reboot")));
@@ -19,7 +21,7 @@ fn is_up(world: &World, name: &str) -> bool {
 /// Seeds 707642 and 3007228.
 #[test]
 fn fencing_of_an_unknown_run_is_no_proof_for_the_one_that_came_after_it() {
-    let mut world = demo_cluster(400);
+    let mut world = older_demo_cluster(400);
     world.reboot_after = Some(1000);
     // the device does its work at once, and says so much later
     world.agents.fence_lag = 15_000;
@@ -100,7 +102,12 @@ fn nor_if_those_others_hang_and_only_lend_their_votes() {
     // the interlock does not count that vote
     world.run(5_000);
     assert_eq!(world.active_on("WEB"), [""; 0]);
-    world.power_on_after("node3", 30_000);
+    let is_withheld = |world: &World| {
+        world.node("node2").status().waits.iter().any(|it| it.kind == WaitKind::FencingWithheld)
+    };
+    assert!(is_withheld(&world), "{:?}", world.node("node2").status().waits);
+    world.crash("node3");
+    world.start("node3");
     wait(&mut world, 120_000, |world| world.active_on("WEB") == ["node2"]);
 }
 
@@ -146,7 +153,7 @@ fn a_node_of_which_there_are_only_attributes_has_not_been_seen() {
 /// Seed 700273.
 #[test]
 fn a_device_that_was_to_be_used_again_is_free_when_that_is_not_wanted_any_more() {
-    let mut world = demo_cluster(404);
+    let mut world = older_demo_cluster(404);
     world.agents.codes.insert("fence:reboot".to_owned(), 1);
     world.kill("node3");
     wait(&mut world, 10_000, |world| {
@@ -210,7 +217,8 @@ fn rule_3_4_5_a_failed_probe_is_no_reason_to_start_what_runs_on_the_other_side()
     world.agents.codes.insert("fence:reboot".to_owned(), 1);
     world.agents.codes.insert("VIP:monitor:node3".to_owned(), 1);
     world.split(&[&["node3"]]);
-    world.kill("node3");
+    world.power_off("node3");
+    world.power_on("node3");
     world.start("node3");
     wait(&mut world, 60_000, |world| world.host("node3").is_doing("stop", "VIP"));
     world.run(60_000);

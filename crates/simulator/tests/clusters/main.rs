@@ -60,8 +60,20 @@ fn demo_cluster(seed: u64) -> World {
     configured(seed, demo::CONFIGURATION)
 }
 
+/// The same at protocol level 3, at which a node joins also while it is being fenced.
+fn older_demo_cluster(seed: u64) -> World {
+    let mut world = World::new(3, seed, planner);
+    world.level = Some(3);
+    (1..=3).for_each(|number| world.start(&format!("node{number}")));
+    settled(&mut world, 60_000);
+    loaded(world, demo::CONFIGURATION)
+}
+
 fn configured(seed: u64, configuration: &str) -> World {
-    let mut world = started(3, seed);
+    loaded(started(3, seed), configuration)
+}
+
+fn loaded(mut world: World, configuration: &str) -> World {
     let request = world.request("node1", demo::load(configuration));
     settled(&mut world, 60_000);
     assert!(matches!(world.replies[&request], Reply::Changed { .. }), "{:?}", world.replies);

@@ -117,6 +117,6 @@ fn a_plan_that_would_follow_itself_for_ever_waits_for_the_recheck() {
     world.run(600_000);
     assert_eq!(attempts(&world, "stop a"), 1, "{}", world.timeline_text());
     world.run(600_000);
-    // once with probes on the other nodes, once with forgetting those
-    assert_eq!(attempts(&world, "stop a"), 3, "{}", world.timeline_text());
+    assert_eq!(attempts(&world, "stop a"), 2, "{}", world.timeline_text());
+    assert_eq!(world.active_on("a"), ["node1"]);
 }

@@ -1,8 +1,8 @@
-//! Compares a play with Pacemaker's answers, and looks its differences up in the two lists in `twin/lists`.
+//! Compares a play with Pacemaker's answers, and looks its differences up in the lists in `twin/lists`.
 //!
 //! `accepted.txt` has the differences that stay. Each heading is a topic in `docs/differences.md`, which gives the reason.
-//! `known-faults.txt` has those that are to be fixed. A newly found fault may join it, a regression never. Both have this form,
-//! where `*` stands for any text:
+//! The same holds for `needed-for-safety.txt`, whose entries name one story each and may name harm. `known-faults.txt` has those
+//! that are to be fixed. A newly found fault may join it, a regression never. All have this form, where `*` stands for any text:
 //!
 //! ```text
 //! # a heading
@@ -11,7 +11,7 @@
 //! ```
 //!
 //! The facts `harm stop NAME`, `harm demote NAME` and `harm fence NODE` of the step `all steps` mean that Systole did that more
-//! often than either version. `harm down NAME` means that a step left fewer instances running or promoted. Only a known fault that
+//! often than either version. `harm down NAME` means that a step left fewer instances running or promoted. Only an entry that
 //! names `harm` excuses them. A difference of the state counts in the step in which it appears. Where only one
 //! version has made the same calls, the variables on which the versions disagree are not compared.
 
@@ -208,7 +208,19 @@ pub struct Exceptions {
 impl Exceptions {
     pub fn load() -> io::Result<Exceptions> {
         let read = |name| fs::read_to_string(super::folder().join("lists").join(name));
-        Exceptions::parse(&read("accepted.txt")?, &read("known-faults.txt")?).map_err(io::Error::other)
+        let for_safety = read("needed-for-safety.txt")?;
+        let exceptions = Exceptions::parse(&read("accepted.txt")?, &read("known-faults.txt")?);
+        exceptions.and_then(|it| it.with_safety(&for_safety)).map_err(io::Error::other)
+    }
+
+    fn with_safety(mut self, list: &str) -> Result<Exceptions, String> {
+        for entry in entries(list)? {
+            if entry.story.contains('*') {
+                return Err(format!("{}: name each story", entry.heading));
+            }
+            self.accepted.push(entry);
+        }
+        Ok(self)
     }
 
     fn parse(accepted: &str, known_faults: &str) -> Result<Exceptions, String> {
@@ -352,6 +364,7 @@ mod tests {
             );
         }
         assert!(Exceptions::parse("# all\n* | * | harm *", "").is_err());
+        assert!(Exceptions::default().with_safety("# all\n* | * | harm *").is_err());
     }
 
     #[test]

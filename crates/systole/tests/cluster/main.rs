@@ -22,4 +22,5 @@ mod replay;
 mod restore;
 mod secrets;
 mod ssh;
+mod waits;
 mod writes;

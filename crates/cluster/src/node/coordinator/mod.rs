@@ -351,7 +351,7 @@ impl Coordinator {
 
     /// The history of a resource on a node was removed, as a transition asked.
     pub fn on_forgotten(&mut self, resource: &str, node: &str) {
-        self.runners.iter_mut().for_each(|runner| runner.forgotten(resource, node));
+        self.runners.iter_mut().for_each(|runner| runner.forgotten(resource, node, &self.series));
     }
 
     pub fn on_refreshed_during_action(&mut self, node: &AnyNode, resource: &str) {

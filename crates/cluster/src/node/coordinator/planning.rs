@@ -52,8 +52,9 @@ impl Coordinator {
         if !deferred.is_empty() {
             deferred.remove_from(Arc::make_mut(&mut planned.graph), &dependencies);
         }
-        let is_new =
-            |action: &Action| has_effect(action) && !self.series.has(action) && !self.has_open(action);
+        let blocked = self.series.still_blocked(&planned.graph);
+        let is_repeat = |action: &Action| self.series.has(action) || blocked.contains(&action.id);
+        let is_new = |action: &Action| has_effect(action) && !is_repeat(action) && !self.has_open(action);
         let has_work = planned.graph.actions().any(is_new);
         *last += u64::from(has_work || self.schedule.has_triggers());
         let because = self.schedule.planned(&deferred, recheck_at, size, now);

@@ -163,7 +163,10 @@ impl Runner {
             } else if open.is_empty() {
                 wanted.get_or_insert(FollowUp::Later);
             }
-            series.add(self.walker.action(id).filter(|_| !self.is_interrupted));
+            match self.walker.action(id).filter(|_| !self.is_interrupted) {
+                Some(action) if self.walker.outcome(id).is_none() => series.add_skipped(action),
+                action => series.add(action),
+            }
         }
         wanted
     }
@@ -217,11 +220,7 @@ impl Runner {
         let action = self.walker.awaited(id)?.clone();
         if !is_success {
             // there may be no retry, and so no abort; and a failure does not hold back a resource of infinite priority
-            let graph = self.walker.graph().clone();
-            let followers = graph.with_followers(|it| it.id == id);
-            let skipped =
-                graph.actions().filter(|it| it.id != id && followers.contains(&it.id) && !outlasts_abort(it));
-            skipped.for_each(|it| self.walker.skip(it.id));
+            self.skip_followers(id, |_| true);
         }
         self.finish(id, is_success);
         Some(action)
@@ -278,9 +277,25 @@ impl Runner {
         result.entry.operation == Op::MigrateFrom && !self.walker.graph().actions().any(begins)
     }
 
-    pub fn forgotten(&mut self, resource: &str, node: &str) {
-        let actions = self.forgetting.remove(&(resource.to_owned(), node.into()));
-        actions.into_iter().flatten().for_each(|action| self.finish(action, true));
+    pub fn forgotten(&mut self, resource: &str, node: &str, series: &Series) {
+        for id in self.forgetting.remove(&(resource.to_owned(), node.into())).into_iter().flatten() {
+            // the history was that of another agent: the next plan probes with the new one before the start
+            if self.walker.action(id).is_some_and(|it| it.work() == Kind::Forget)
+                && self.walker.is_waited_for(id)
+            {
+                self.skip_followers(id, |action| series.has_second_chance(action));
+            }
+            self.finish(id, true);
+        }
+    }
+
+    fn skip_followers(&mut self, id: u32, is_meant: impl Fn(&Action) -> bool) {
+        let graph = self.walker.graph().clone();
+        let mut followers = graph.with_followers(|it| it.id == id);
+        followers.remove(&id);
+        let skipped =
+            graph.actions().filter(|it| followers.contains(&it.id) && !outlasts_abort(it) && is_meant(it));
+        skipped.for_each(|it| self.walker.skip(it.id));
     }
 
     /// An operation ends without a result when its node is fenced, or the connection to it is replaced. It fails in this

@@ -103,9 +103,9 @@ impl Escalation {
     /// Has the steps begin again. Returns whether an operation was waiting after one of them.
     pub fn retry(&mut self, is_meant: impl Fn(&AnyNode, bool) -> bool) -> bool {
         let refused = BTreeSet::from_iter(self.refusals.iter().map(|it| &it.resource));
-        let retried =
-            self.failed.extract_if(.., |(node, resource), _| is_meant(node, refused.contains(resource)));
-        retried.filter(|((_, resource), _)| refused.contains(resource)).count() > 0
+        let was_waiting = self.failed.keys().any(|(node, it)| refused.contains(it) && is_meant(node, true));
+        self.failed.retain(|(node, resource), _| !is_meant(node, refused.contains(resource)));
+        was_waiting
     }
 
     /// Whether the gate knows less of the resource on this host than the history does, so that no plan would probe or stop it

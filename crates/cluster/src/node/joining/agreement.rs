@@ -154,9 +154,6 @@ impl<'a> Agreement<'a> {
             let is_late = !dc.quorate && history.executor_of(&AnyNode::from_id(name)).is_some();
             attributes.update(&without_quorum(name, is_late), name);
         }
-        if self.has(Feature::UnusedAttributesDropped) {
-            attributes.drop_unused();
-        }
         attributes
     }
 

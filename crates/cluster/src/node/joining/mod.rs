@@ -22,6 +22,7 @@ use crate::interface::{Outbox, Output};
 use crate::join::{Decision, Hello, last_quorum_round};
 use crate::membership::{NodeId, View};
 use crate::message::Body;
+use crate::protocol::Feature;
 use crate::replica::Version;
 use crate::request::{Edit, Phase};
 use crate::{FenceRecord, FenceState, Incarnation};
@@ -381,6 +382,9 @@ impl Node {
         self.dc = self.is_dc().then(|| self.dc.take().unwrap_or_default());
         self.as_dc(|dc, context| dc.after_round(is_expected, context));
         self.attributes.replace(round.attributes(&self.replica, &self.history));
+        if round.has(Feature::UnusedAttributesDropped) {
+            self.attributes.drop_unused();
+        }
         let ends = self.hosts.take_round(&round, &self.view, self.now);
         self.take_fencing(&round, out);
         let mut changes = self.join_changes(&round, &ends);
