@@ -68,6 +68,7 @@ chmod 755 /run
 mkdir -p /run/lock /run/apache2 /run/redis
 chown redis: /run/redis 2>/dev/null || true
 mount --bind "$DISK/hosts" /etc/hosts || exit 1
+cat /proc/sys/kernel/random/uuid >"$DISK/boot_id" && mount --bind "$DISK/boot_id" /proc/sys/kernel/random/boot_id || exit 1
 # a node that fences itself must not reset this machine
 for key in /proc/sysrq-trigger /proc/sys/kernel/sysrq; do [ ! -e $key ] || mount --bind /dev/null $key || exit 1; done
 for dir in $OWN; do mount --bind "$DISK$dir" "$dir" || exit 1; done
