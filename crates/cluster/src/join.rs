@@ -242,11 +242,12 @@ pub struct Decision {
 pub fn decide(hellos: &BTreeMap<NodeId, Hello>) -> Option<Decision> {
     let being_fenced = being_fenced(hellos);
     if being_fenced.is_empty() {
-        return decide_among(hellos);
+        return decide_among(hellos, &[]);
     }
     let mut others = hellos.clone();
     others.retain(|id, _| !being_fenced.contains_key(id));
-    decide_among(&others).map(|decision| Decision { being_fenced, ..decision })
+    let out = Vec::from_iter(being_fenced.keys().map(|id| &hellos[id]));
+    decide_among(&others, &out).map(|decision| Decision { being_fenced, ..decision })
 }
 
 /// A node that joined during its fencing would be reset as a member, and then be fenced again (rule 4.22.11). If two sides
@@ -278,7 +279,8 @@ fn being_fenced(hellos: &BTreeMap<NodeId, Hello>) -> BTreeMap<NodeId, FenceRecor
     out
 }
 
-fn decide_among(hellos: &BTreeMap<NodeId, Hello>) -> Option<Decision> {
+/// `out`: those that are being fenced. Their votes are not silent, and they may know of a later round with quorum.
+fn decide_among(hellos: &BTreeMap<NodeId, Hello>, out: &[&Hello]) -> Option<Decision> {
     let owners = owners_of_names(hellos);
     let is_owner = |hello: &&Hello| owners.get(&hello.name) == Some(&hello.id);
     // a newcomer of another major version must not lead those who were there before
@@ -305,7 +307,8 @@ fn decide_among(hellos: &BTreeMap<NodeId, Hello>) -> Option<Decision> {
     refuse_unreadable(dc, hellos, &mut members, &mut refused);
     let accepted = || members.iter().filter_map(|id| hellos.get(id));
     let newest = |hello: &Hello| (hello.version, hello.id == dc.id, Reverse(hello.id));
-    let informed = up_to_date(accepted(), dc.peers.len());
+    let mut informed = up_to_date(accepted().chain(out.iter().copied()), dc.peers.len());
+    informed.retain(|hello| members.contains(&hello.id));
     let behind = members.iter().copied().filter(|id| informed.iter().all(|hello| hello.id != *id)).collect();
     let status_from =
         informed.into_iter().max_by_key(|hello| (hello.was_quorate, newest(hello))).map(|hello| hello.id);

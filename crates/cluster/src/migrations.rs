@@ -38,7 +38,7 @@ impl ResourceHistory {
     }
 
     /// The same, and nothing has started or stopped the resource there since.
-    fn has_just_sent(&self, resource: &str) -> bool {
+    pub(crate) fn has_just_sent(&self, resource: &str) -> bool {
         self.entries.get(&sent_slot(resource)).is_some_and(|sent| {
             self.entries.values().all(|other| !other.changes_state() || other.call_id <= sent.call_id)
         })

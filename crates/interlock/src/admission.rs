@@ -92,6 +92,13 @@ impl<J> Admission<J> {
         (is_due && self.confirmed.replace(count) != Some(count)).then_some(count)
     }
 
+    /// Whether this daemon has confirmed the round, and another one has yet to.
+    #[must_use]
+    pub fn awaits_confirmations(&self) -> bool {
+        let members = self.gate.members();
+        self.confirmed == Some(members.len()) && !members.iter().all(|id| self.gate.is_trusted(*id))
+    }
+
     /// Every member calls this for every order. Returns the missing proofs too. `is_enforced`: they refuse the order.
     pub fn admit(
         &mut self,

@@ -47,6 +47,9 @@ pub struct FenceOperation {
     pub has_lost_target: bool,
     /// The target is known to have left cleanly, which disarms its watchdog.
     pub is_disarmed: bool,
+    /// The target's host was outside the membership at the request, and has not been ordered to reset itself.
+    #[serde(default)]
+    pub was_out_of_reach: bool,
     /// Without the levels that need a skipped device.
     topology: Vec<Vec<String>>,
     /// Every level needs a skipped device.
@@ -134,6 +137,7 @@ impl FenceOperation {
             topology,
             skipped,
             is_disarmed: false,
+            was_out_of_reach: false,
             asked: context.members.to_vec(),
             offers: Offers::about(target),
             gather_until,
@@ -377,7 +381,8 @@ impl FenceOperation {
         let Some(awaited) = &mut self.awaiting else { return };
         awaited.was_absent |= !view.hosts.contains(&target);
         // Corosync alone feeds no watchdog, and a daemon connects to it before it feeds one
-        awaited.may_have_recovered |= awaited.was_absent && view.members.contains(&target);
+        awaited.may_have_recovered |=
+            (awaited.was_absent || self.was_out_of_reach) && view.members.contains(&target);
         if has_restarted {
             (awaited.may_have_recovered, awaited.is_interrupted) = (!awaited.was_absent, false);
         } else if awaited.executor.is_none() {

@@ -46,6 +46,7 @@ impl Node {
             outgoing: &self.outgoing,
             repeats: &self.repeats,
             is_doubted: &|resource| self.doubts.holds_back(resource, &self.history),
+            awaits_confirmations: self.interlock.awaits_confirmations(),
             migrations: (!has_interlock).then_some(&migrations),
         };
         self.dc.as_mut().map(|dc| call(dc, &context))

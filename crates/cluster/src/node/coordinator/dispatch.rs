@@ -20,6 +20,9 @@ use crate::operation::{FenceAction, Op, OperationKey};
 use crate::planner::in_flight_key;
 use crate::remote::host::is_connection;
 
+/// The longest that a shutdown waits for the confirmations of a join round, in milliseconds.
+const CONFIRMATION_WAIT: u64 = 5000;
+
 /// What one pass has dispatched. It takes effect in this order.
 #[derive(Default)]
 struct Batch {
@@ -143,6 +146,12 @@ impl Runner {
         if self.has_to_wait(&action, &node_name, context) || awaits_migration() {
             return self.held.push((action, None));
         }
+        if action.work() == Kind::Shutdown && context.awaits_confirmations {
+            let until = *self.confirmed_by.get_or_insert(context.now.monotonic + CONFIRMATION_WAIT);
+            if context.now.monotonic < until {
+                return self.held.push((action, Some(until)));
+            }
+        }
         let executor = action.executor().and_then(|node| context.members.id(&node.name));
         let resource =
             action.primitive.as_ref().map(|one| one.id.to_string()).or_else(|| history_name(&action));
@@ -213,6 +222,20 @@ impl Runner {
                 let start = OperationKey::new(node, &Op::Start, 0);
                 self.sent.keys().any(|it| it.key == start)
             }
+            // after the target's stop alone, an abandoned move of a connection would count as failed, and its host be fenced
+            Kind::Operation if Op::of(action) == Op::Stop => in_flight_key(action).is_some_and(|own| {
+                let is_source = |key: &InFlightKey| {
+                    let history = context.history.resource(&key.node, &key.resource);
+                    history.is_some_and(|it| it.has_just_sent(&key.resource))
+                };
+                let is_stop_of_source = |it: &Action| {
+                    Op::of(it) == Op::Stop
+                        && in_flight_key(it).is_some_and(|it| it.resource == own.resource && is_source(&it))
+                };
+                context.history.resource(&own.node, &own.resource).is_some_and(|it| is_connection(&it.agent))
+                    && !is_source(&own)
+                    && is_to_come(&is_stop_of_source)
+            }),
             // a probe may yet find what must be stopped before the node leaves
             Kind::Shutdown => is_to_come(&|it| {
                 it.work() == Kind::Operation
@@ -228,10 +251,16 @@ impl Runner {
         if let Some(until) = context.repeats.paused_until(&key, context.now.monotonic) {
             return self.held.push((action, Some(until)));
         }
+        let started =
+            context.history.resource(&key.node, &key.resource).filter(|it| it.is_active(&key.resource));
         self.note_sent(key, &action, context);
         let (awaited, is_for_proof) =
             (self.walker.is_waited_for(action.id), self.for_proofs.contains(&action.id));
         let mut job = Job { awaited, is_for_proof, ..order(&action, self.id(), context.run) };
+        if let Some(history) = started.filter(|_| job.operation == Op::Stop) {
+            // the configuration may name another agent by now (rule 4.10.7)
+            job.agent = history.agent.clone();
+        }
         if job.operation == Op::Stop && is_connection(&job.agent) && self.vacates(&job.resource, context) {
             job.parameters.insert(VACATED.to_owned(), true.to_string());
         }

@@ -76,6 +76,8 @@ pub(super) struct Context<'a> {
     pub repeats: &'a Repeats,
     /// Whether a resource has to be probed again before it is started.
     pub is_doubted: &'a dyn Fn(&str) -> bool,
+    /// The interlock is about to trust the members. Until then, the next join round would forget a clean leave.
+    pub awaits_confirmations: bool,
     /// Only while a member has no interlock.
     pub migrations: Option<&'a OpenMigrations<'a>>,
 }

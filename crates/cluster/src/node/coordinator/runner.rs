@@ -39,6 +39,8 @@ pub(super) struct Runner {
     pub(super) forgetting: BTreeMap<(String, NodeName), Vec<u32>>,
     /// Actions that the walker has released, and that wait for something else: with a time if it is a backoff.
     pub(super) held: Vec<(Action, Option<u64>)>,
+    /// Until when shutdowns wait for [`Context::awaits_confirmations`].
+    pub(super) confirmed_by: Option<u64>,
     /// This node's own shutdown, which comes last.
     pub(super) leave: Option<u32>,
     /// When nodes that are busy enough are given more work at the latest, if there is more.
@@ -83,6 +85,7 @@ impl Runner {
             sent: BTreeMap::new(),
             forgetting: BTreeMap::new(),
             held: Vec::new(),
+            confirmed_by: None,
             leave: None,
             batch_until: None,
             looked_at: None,

@@ -50,6 +50,7 @@ impl Owned {
         let id = record.id.clone();
         let mut operation = FenceOperation::new(record, request, target, &context);
         operation.is_disarmed = has_left_cleanly;
+        operation.was_out_of_reach = matches!(scene.node(&operation.record.target), AnyNode::Cluster(id) if !scene.view.hosts.contains(&id));
         self.operations.insert(id, operation);
     }
 
@@ -224,6 +225,7 @@ fn wait_for_watchdog(operation: &mut FenceOperation, attempt: u32, scene: &Scene
     operation.begin_use(target.to_string(), target_incarnation.clone());
     let mut steps = vec![Step::Warn(format!("waiting for the watchdog of {target} to fire"))];
     if let Some(executor) = scene.members.id(&target) {
+        operation.was_out_of_reach = false;
         steps.push(Step::Send(Body::FenceExecute(FenceOrder {
             operation: operation.record.id.clone(),
             attempt,

@@ -56,6 +56,10 @@ impl Interlock {
         self.admission.gate()
     }
 
+    pub fn awaits_confirmations(&self) -> bool {
+        self.admission.awaits_confirmations()
+    }
+
     pub fn refusals(&self) -> &[Unproven] {
         self.escalation.refusals()
     }
