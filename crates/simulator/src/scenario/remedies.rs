@@ -79,6 +79,8 @@ impl Player {
                     false => self.world.power_off(node),
                 }
                 self.world.stay_off.insert(self.world.id(node));
+                // its guests end too
+                self.run(1);
                 Request::ConfirmFenced { target: node.to_string() }
             }
             Remedy::RepairFencing(node) | Remedy::Fence(node) | Remedy::RepairUnfencing(node) => {

@@ -296,8 +296,10 @@ fn allows_migration(cib: &Cib) -> bool {
     settings.any(|(name, value)| name == "allow-migrate" && cib::value::is_true(Some(value)))
 }
 
+/// One that was never granted counts too.
 fn has_lost_ticket(cib: &Cib) -> bool {
+    let is_held = |id| cib.status.tickets.iter().any(|it| Some(&*it.id) == id && it.granted && !it.standby);
     cib.configuration.constraints.iter().any(|constraint| {
-        matches!(constraint, Constraint::Ticket(it) if it.loss_policy.as_deref() == Some("fence"))
-    }) && cib.status.tickets.iter().any(|ticket| !ticket.granted || ticket.standby)
+        matches!(constraint, Constraint::Ticket(it) if it.loss_policy.as_deref() == Some("fence") && !is_held(it.ticket.as_deref()))
+    })
 }

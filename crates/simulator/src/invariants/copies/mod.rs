@@ -181,7 +181,10 @@ pub(super) fn learn(world: &mut World, id: NodeId, event: &Event) {
     let now = world.now(0);
     let Some(copies) = &mut world.watch.copies else { return };
     match (&event.kind, &world.hosts[&id].node) {
-        (EventKind::OperationDone { node, resource, action, .. }, _) if action == "monitor" => {
+        // "not running" is about the time before a start by hand
+        (EventKind::OperationDone { node, resource, action, exit_code, .. }, _)
+            if action == "monitor" && *exit_code != 7 =>
+        {
             copies.note_monitor(resource, node);
         }
         (EventKind::Joined { dc, .. }, Some(node)) if *dc == world.hosts[&id].name => {

@@ -21,6 +21,8 @@ pub(crate) struct Policy {
     resources: BTreeMap<String, ResourcePolicy>,
     /// Those of them that no configuration has any more.
     deleted: BTreeSet<String>,
+    /// How the names of a bundle's containers and addresses begin, and its primitive.
+    bundles: BTreeMap<String, String>,
     pub fencing_off: bool,
     pub startup_fencing_off: bool,
     pub quorum_ignored: bool,
@@ -93,6 +95,8 @@ impl Policy {
             {
                 self.without_device.insert(id.clone());
             }
+            let bundles = lineage.iter().filter(|it| matches!(it.kind, ResourceKind::Bundle(_)));
+            self.bundles.extend(bundles.map(|it| (format!("{}-", it.id), id.clone())));
             self.resources.entry(id).or_default().add(lineage, &cib.configuration);
         }
     }
@@ -118,7 +122,9 @@ impl Policy {
                 || it.never.contains(&host)
                 || !it.exclusive.is_empty() && !it.exclusive.contains(&host)
         };
-        !self.probes_off && !self.of(resource).is_some_and(|it| it.discoveries.iter().any(skips))
+        let of_bundle = || self.of(self.bundles.iter().find(|(prefix, _)| resource.starts_with(*prefix))?.1);
+        !self.probes_off
+            && !self.of(resource).or_else(of_bundle).is_some_and(|it| it.discoveries.iter().any(skips))
     }
 
     pub(super) fn of(&self, resource: &str) -> Option<&ResourcePolicy> {
