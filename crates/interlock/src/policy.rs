@@ -22,8 +22,8 @@ pub trait Policy {
         vec![resource]
     }
 
-    /// Whether its instances had this name before their clone became unique or anonymous. Such a one counts against the limit
-    /// of promotions, but only where it was promoted.
+    /// Whether its instances had this name before their clone became unique, anonymous or smaller. Such a one counts against the
+    /// limit of promotions, but only where it was promoted.
     fn is_former_name(&self, _resource: &str, _name: &str) -> bool {
         false
     }

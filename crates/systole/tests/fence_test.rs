@@ -54,9 +54,11 @@ fn a_node_that_is_back_before_its_agent_returns_is_proven_until_its_outlet_chang
     assert!(String::from_utf8_lossy(&offline.stderr).contains("node3 is offline"), "{offline:?}");
 
     cluster.start_node(3);
-    cluster.wait_for_members(1, 3);
+    let log = directory.path().join("node3.log");
+    wait("node3 to stay out", || fs::read_to_string(&log).unwrap().contains("stays out of the cluster"));
     fs::remove_file(rebooting).unwrap();
     assert!(test.wait().unwrap().success() && is_proven(&cluster));
+    cluster.wait_for_members(1, 3);
 
     cluster.run("pcs stonith update pdu pcmk_host_map=node1:1;node2:2;node3:4");
     assert!(!is_proven(&cluster));

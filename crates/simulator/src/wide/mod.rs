@@ -80,9 +80,10 @@ mod tests {
     use super::*;
 
     /// Lines of the scenario language that no seed has, with the reason.
-    const EXEMPT_EVENTS: [(&str, &str); 10] = [
+    const EXEMPT_EVENTS: [(&str, &str); 11] = [
         ("restart", "it is a crash and a start"),
         ("unnoticed", "it belongs to 'restart'; the stories have it"),
+        ("corosync", "a 'crash' before the others start has the same effect"),
         ("load", "nodes start with the configuration on their disks"),
         ("expect", "constraints that are drawn may keep a service down"),
         ("placement", "it belongs to 'expect'"),

@@ -66,7 +66,8 @@ impl Policy for Configured<'_> {
 
     fn is_former_name(&self, resource: &str, name: &str) -> bool {
         let base = cib::base_name(resource);
-        cib::base_name(name) == base && (name == base) != (resource == base)
+        let is_other_form = (name == base) != (resource == base);
+        cib::base_name(name) == base && (is_other_form || !self.limits.resources.contains_key(name))
     }
 
     fn requires_fencing(&self, resource: &str) -> bool {

@@ -4,15 +4,23 @@ use crate::model::{Difference, Model, Name, NodeId, ResourceId, Severity};
 use crate::state::definition::Definition;
 use crate::state::resources::{self, Position};
 use crate::state::{clone, find_known, nodes, running};
-use cib::status::ResourceHistory;
+use cib::status::{HistoryText, ResourceHistory};
 use cib::value::Score;
 
 /// Most removed connections to remote nodes that are looked after. Each is a node for every resource, though nobody
 /// will place any there.
 const MOST_REMOVED_CONNECTIONS: usize = 256;
 
-/// The primitive that the history `id` on `node` tells about; `None` if it is removed.
-pub(super) fn resource_of(model: &mut Model, node: NodeId, id: &Name) -> Option<ResourceId> {
+/// Whether the history is that of an instance of a unique clone. Up to feature set 3.0, anonymous ones had numbers too.
+fn was_unique(history: &ResourceHistory) -> bool {
+    let is_recent = |version: &str| !["1.", "2.", "3.0"].iter().any(|old| version.starts_with(old));
+    let mut versions = history.entries.iter().filter_map(|it| it.text(HistoryText::FeatureSet));
+    cib::base_name(&history.id) != &*history.id && versions.any(is_recent)
+}
+
+/// The primitive that the history on `node` tells about; `None` if it is removed.
+pub(super) fn resource_of(model: &mut Model, node: NodeId, history: &ResourceHistory) -> Option<ResourceId> {
+    let id: &Name = &history.id;
     let direct = find_known(model, id);
     let matched = match direct {
         Some(known) if !model.resources[known].is_primitive() => return None,
@@ -29,7 +37,7 @@ pub(super) fn resource_of(model: &mut Model, node: NodeId, id: &Name) -> Option<
     let resource = if model.resources[top].is_clone() && !model.resources[top].unique {
         match model.bundle_of(top) {
             Some(bundle) => bundled_instance(model, bundle, node)?,
-            None if cib::base_name(id) != &**id && model.applies(Difference::FormerInstances) => {
+            None if was_unique(history) && model.applies(Difference::FormerInstances) => {
                 clone::surplus_instance(model, top, cib::base_name(id))?
             }
             None => clone::instance_for(model, top, cib::base_name(id), node)?,

@@ -134,7 +134,7 @@ fn replay_resource<'a>(
     if history.entries.is_empty() && !model.options.shutdown_lock {
         return None;
     }
-    let resource = match find::resource_of(model, node, &history.id) {
+    let resource = match find::resource_of(model, node, history) {
         Some(resource) => resource,
         None if history.entries.is_empty() => return None,
         None => find::create_removed(model, history)?,
