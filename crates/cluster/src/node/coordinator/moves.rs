@@ -56,7 +56,17 @@ impl Moves {
         self.left.retain(|place| only_roles && !place.is_role);
     }
 
+    /// A promotion that undoes nothing is new input for the resources that follow the role.
+    fn has_new_promotion(&self, graph: &Graph) -> bool {
+        let mut promoted = graph.actions().filter(|it| Op::of(it) == Op::Promote).filter_map(in_flight_key);
+        promoted
+            .any(|key| !self.left.contains(&Place { resource: key.resource, is_role: true, node: key.node }))
+    }
+
     pub(super) fn note(&mut self, graph: &Graph) {
+        if self.has_new_promotion(graph) {
+            self.left.retain(|place| place.is_role);
+        }
         self.left.extend(moves(graph).flat_map(|(from, _)| from));
     }
 
@@ -65,6 +75,8 @@ impl Moves {
         if self.left.is_empty() {
             return BTreeSet::new();
         }
-        moves(graph).filter(|(_, to)| !to.is_disjoint(&self.left)).flat_map(|(from, _)| from).collect()
+        let only_roles = self.has_new_promotion(graph);
+        let undone = moves(graph).filter(|(_, to)| !to.is_disjoint(&self.left)).flat_map(|(from, _)| from);
+        undone.filter(|place| place.is_role || !only_roles).collect()
     }
 }
