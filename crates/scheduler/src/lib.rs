@@ -68,7 +68,7 @@ impl Plan<'_> {
 
     /// The numbers of the probes that the interlock has asked for, each with the `timeout` of a stop in its place.
     pub fn requested_probes(&self) -> impl Iterator<Item = (u32, Option<transition::Name>)> {
-        self.model.book.stop_timeouts.iter().map(|(id, timeout)| (id.number(), timeout.clone()))
+        self.model.book.requested_probes.iter().map(|(id, timeout)| (id.number(), timeout.clone()))
     }
 
     /// The resources that cannot start because a pending node cannot be probed, each with that node.

@@ -251,7 +251,9 @@ impl Node {
                 Wait::new(WaitKind::Fencing, target, format!("{target} is being {what}"), remedies.collect());
             Wait { since: Some(record.seconds()), ..wait }.add_to(&mut all);
         }
-        for (key, operation) in self.history.busy_operations() {
+        let slow =
+            self.history.busy_operations().filter(|(_, it)| self.now.epoch() - it.entry.last_change >= SLOW);
+        for (key, operation) in slow {
             let (node, since) = (NodeName::from(self.name_of_any(&key.node)), operation.entry.last_change);
             let text = format!(
                 "the {} of {} on {node} has not finished",
@@ -263,7 +265,7 @@ impl Node {
             let wait = Wait::new(WaitKind::Operation, &node, text, vec![Remedy::Follow]);
             let wait = Wait { since: Some(since), deadline, ..wait }
                 .blocking(operation.entry.operation.clone(), &key.resource);
-            all.extend((self.now.epoch() - since >= SLOW).then_some(wait));
+            all.push(wait);
         }
         for (key, until) in self.repeats.paused(self.now.monotonic) {
             let node = NodeName::from(self.name_of_any(&key.node));

@@ -31,9 +31,8 @@ fn probe_requested(model: &mut Model<'_>) {
                 create(model, resource, node);
             }
             let probe = planned(model, resource, node);
-            model.book.requested_probes.extend(probe);
             let timeout = crate::model::book::stop_timeout(model, resource);
-            model.book.stop_timeouts.extend(probe.map(|probe| (probe, timeout)));
+            model.book.requested_probes.extend(probe.map(|probe| (probe, timeout)));
         }
     }
 }

@@ -9,7 +9,7 @@ use cib::status::MemberState;
 use cib::value::Role;
 
 pub(super) fn order(model: &mut Model<'_>) {
-    let mut probes = std::mem::take(&mut model.book.requested_probes);
+    let mut probes = Vec::from_iter(model.book.requested_probes.iter().map(|(probe, _)| *probe));
     probes.retain(|probe| triggers::enters(model, *probe));
     if probes.is_empty() {
         return;

@@ -251,13 +251,14 @@ impl Runner {
         if let Some(until) = context.repeats.paused_until(&key, context.now.monotonic) {
             return self.held.push((action, Some(until)));
         }
-        let started =
-            context.history.resource(&key.node, &key.resource).filter(|it| it.is_active(&key.resource));
+        let stopped =
+            (Op::of(&action) == Op::Stop).then(|| context.history.resource(&key.node, &key.resource));
+        let started = stopped.flatten().filter(|it| it.is_active(&key.resource));
         self.note_sent(key, &action, context);
         let (awaited, is_for_proof) =
             (self.walker.is_waited_for(action.id), self.for_proofs.contains(&action.id));
         let mut job = Job { awaited, is_for_proof, ..order(&action, self.id(), context.run) };
-        if let Some(history) = started.filter(|_| job.operation == Op::Stop) {
+        if let Some(history) = started {
             // the configuration may name another agent by now (rule 4.10.7)
             job.agent = history.agent.clone();
         }

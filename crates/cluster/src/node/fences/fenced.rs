@@ -176,8 +176,8 @@ impl Node {
     /// What the members know of fencing. Operations of runs that are gone have failed: the DC's next plan sees to
     /// them (rule 4.55.3), since a node stays unclean until it was fenced (rule 4.55.4).
     pub(in crate::node) fn take_fencing(&mut self, round: &Agreement<'_>, out: &mut Outbox) {
-        let Agreement { decision, dc, hellos, .. } = *round;
-        let told = decision.members.iter().filter_map(|id| hellos.get(id)).flat_map(|hello| &hello.fencing);
+        let Agreement { dc, hellos, .. } = *round;
+        let told = round.accepted().flat_map(|hello| &hello.fencing);
         let news = told.filter(|record| self.fencing.history.take(record)).count();
         if news > 0 {
             let how = format!(
@@ -188,8 +188,7 @@ impl Node {
         }
         self.fencing.history.end_round();
         self.find_survivors(hellos, out);
-        let runs: Vec<&Incarnation> =
-            decision.members.iter().filter_map(|id| hellos.get(id)).map(|hello| &hello.incarnation).collect();
+        let runs: Vec<&Incarnation> = round.accepted().map(|hello| &hello.incarnation).collect();
         for record in self.fencing.end_abandoned(&runs, dc.now * 1000) {
             self.forget_devices_of(&record.id);
             self.event(EventKind::FenceDone(record.clone()), None, Vec::new(), out);

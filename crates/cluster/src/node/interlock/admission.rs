@@ -55,12 +55,12 @@ impl Node {
         });
         if !gaps.is_empty() {
             let report = self.report(job, &gaps, is_enforced);
+            let reason = report.to_string();
+            self.send(Body::Interlock(InterlockMessage::Unproven(report)), out);
             if decision == Decision::Refuse {
-                self.send(Body::Interlock(InterlockMessage::Unproven(report.clone())), out);
-                self.refuse(vec![(item.node.clone(), Job::clone(job))], &report.to_string());
+                self.refuse(vec![(item.node.clone(), Job::clone(job))], &reason);
                 return false;
             }
-            self.send(Body::Interlock(InterlockMessage::Unproven(report)), out);
         }
         let (admission, host) = (&mut self.interlock.admission, host(&item.node));
         let waits =

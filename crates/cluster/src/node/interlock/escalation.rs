@@ -199,12 +199,11 @@ impl Escalation {
 
     /// Keeps the errors of requested probes out of the history, and turns a second one into a stop.
     fn mark_checks(&self, policy: &Configured<'_>, planned: &mut Planned) {
-        for (id, stop_timeout) in std::mem::take(&mut planned.requested_probes) {
-            let Some(key) =
-                planned.graph.actions().find(|it| it.id == id).and_then(crate::planner::in_flight_key)
-            else {
-                continue;
-            };
+        let mut requested = std::mem::take(&mut planned.requested_probes);
+        let probes = Vec::from_iter(planned.graph.actions().filter_map(|action| {
+            Some((action.id, requested.remove(&action.id)?, crate::planner::in_flight_key(action)?))
+        }));
+        for (id, stop_timeout, key) in probes {
             let (history, resource) = (policy.history, key.resource.as_str());
             // a restored history is checked as Pacemaker does after a restart, and a migration needs the result
             let is_explained = history

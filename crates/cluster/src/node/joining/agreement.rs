@@ -118,7 +118,7 @@ impl<'a> Agreement<'a> {
     /// Each member's own values win; the DC's for remote nodes; values of lost nodes are gone, unless only their daemon
     /// restarts (rule 4.28). Each member's feature set is one of its attributes (rule 4.22.5).
     pub fn attributes(&self, replica: &Replica, history: &History) -> Attributes {
-        let Agreement { decision, dc, hellos, .. } = *self;
+        let Agreement { dc, hellos, .. } = *self;
         let mut attributes: Attributes = dc.attributes.clone();
         let cluster_nodes = self.cluster_node_names(replica);
         for name in attributes.nodes() {
@@ -126,12 +126,12 @@ impl<'a> Agreement<'a> {
                 attributes.forget_node(&name);
             }
         }
-        for hello in decision.members.iter().filter_map(|id| hellos.get(id)) {
+        for hello in self.accepted() {
             attributes.take_node(&hello.attributes, &hello.name);
         }
         let kept = self.kept_attributes();
         kept.nodes().iter().for_each(|name| attributes.take_node(&kept, name));
-        for hello in decision.members.iter().filter_map(|id| hellos.get(id)) {
+        for hello in self.accepted() {
             attributes.update(
                 &AttributeUpdate::set(&hello.name, FEATURE_SET_ATTRIBUTE, &hello.feature_set),
                 &hello.name,
@@ -213,16 +213,10 @@ impl<'a> Agreement<'a> {
 
     /// Nodes and properties that the cluster itself maintains (rules 4.20.7, 4.21.5, 4.22.6).
     pub fn configuration_changes(&self, replica: &Replica, offset: i32) -> Vec<Edit> {
-        let Agreement { decision, dc, hellos, .. } = *self;
+        let Agreement { dc, hellos, .. } = *self;
         let mut nodes: BTreeMap<NodeId, NodeName> =
             dc.peers.iter().map(|peer| (peer.id, peer.name.clone())).collect();
-        nodes.extend(
-            decision
-                .members
-                .iter()
-                .filter_map(|id| hellos.get(id))
-                .map(|hello| (hello.id, hello.name.clone())),
-        );
+        nodes.extend(self.accepted().map(|hello| (hello.id, hello.name.clone())));
         let mut changes = Vec::new();
         for (id, name) in replica.cluster_nodes() {
             let other_id = nodes.iter().any(|(now, known)| *known == name && now.to_string() != id);

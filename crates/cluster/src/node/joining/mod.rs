@@ -128,7 +128,7 @@ impl Node {
         self.review_proofs(out);
         self.on_quorum_as_dc(gained, lost, out);
         if hosts_changed && self.is_dc() {
-            // a host without a manager came or went: what is known of its node is decided anew by all
+            // a host without a daemon came or went: all members decide its state again
             self.send(
                 Body::Rejoin { reason: "hosts without a cluster manager came or went".to_owned() },
                 out,

@@ -39,10 +39,8 @@ pub use runnable::adapt_to_no_node;
 /// What actions and relations are found by.
 #[derive(Default)]
 pub struct Book<'a> {
-    /// The probes that the interlock has asked for.
-    pub(crate) requested_probes: Vec<ActionId>,
-    /// The same, each with the `timeout` of its resource's stop.
-    pub(crate) stop_timeouts: Vec<(ActionId, Option<Name>)>,
+    /// The probes that the interlock has asked for, each with the `timeout` of its resource's stop.
+    pub(crate) requested_probes: Vec<(ActionId, Option<Name>)>,
     /// The actions that are unrunnable because the interlock has refused them.
     pub(crate) refused: Vec<ActionId>,
     /// Settings by operation; they do not depend on the node but for fence devices.

@@ -13,7 +13,7 @@ const MOST_REMOVED_CONNECTIONS: usize = 256;
 
 /// Whether the history is that of an instance of a unique clone. Up to feature set 3.0, anonymous ones had numbers too.
 fn was_unique(history: &ResourceHistory) -> bool {
-    let is_recent = |version: &str| !["1.", "2.", "3.0"].iter().any(|old| version.starts_with(old));
+    let is_recent = |version: &str| cib::value::compare_versions(version, "3.1").is_ge();
     let mut versions = history.entries.iter().filter_map(|it| it.text(HistoryText::FeatureSet));
     cib::base_name(&history.id) != &*history.id && versions.any(is_recent)
 }
