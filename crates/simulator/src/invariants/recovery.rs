@@ -35,9 +35,12 @@ pub fn remotes_without_device(world: &World) -> Option<(String, Vec<String>)> {
 
 /// Whether the cluster waits for a remote or guest node whose connection is unmanaged: only an administrator can end that.
 pub fn waits_for_unmanaged_remote(world: &World) -> bool {
-    let is_meant =
-        |it: &Wait| it.kind == WaitKind::UnmanagedNode && world.remotes.contains_key(&*it.nodes[0]);
-    world.quorate_node().is_some_and(|node| node.status().waits.iter().any(is_meant))
+    world.quorate_node().is_some_and(|node| {
+        let unmanaged = SchedulerPlanner.plan(&node.cib(), world.now(0).local()).unmanaged_hosts;
+        let is_real =
+            |it: &Wait| unmanaged.contains(&it.nodes[0]) && world.connected_to(&it.nodes[0]).is_empty();
+        node.status().waits.iter().any(|it| it.kind == WaitKind::UnmanagedNode && is_real(it))
+    })
 }
 
 /// Whether an operation has failed, which may keep a service down until it is cleaned up.

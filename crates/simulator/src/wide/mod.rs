@@ -83,7 +83,7 @@ mod tests {
     const EXEMPT_EVENTS: [(&str, &str); 11] = [
         ("restart", "it is a crash and a start"),
         ("unnoticed", "it belongs to 'restart'; the stories have it"),
-        ("corosync", "a 'crash' before the others start has the same effect"),
+        ("corosync", "only the scenarios 'pending-node*' have it"),
         ("load", "nodes start with the configuration on their disks"),
         ("expect", "constraints that are drawn may keep a service down"),
         ("placement", "it belongs to 'expect'"),
