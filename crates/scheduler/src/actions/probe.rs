@@ -207,11 +207,18 @@ pub(crate) fn is_probed_on(model: &Model<'_>, resource: ResourceId, node: NodeId
 
 /// Fence devices, guests' launchers and connections do not run on such nodes.
 fn cannot_be_behind_a_connection(model: &Model<'_>, resource: ResourceId, node: NodeId) -> bool {
-    let (it, node) = (&model.resources[resource], &model.nodes[node]);
-    node.is_pacemaker_remote()
+    let (it, host) = (&model.resources[resource], &model.nodes[node]);
+    host.is_pacemaker_remote()
         && (it.is_fence_device
             || it.is_remote_connection
-            || (node.is_guest() && contains_guest(model, resource)))
+            || (host.is_guest() && contains_guest(model, resource) && !may_nest(model, resource, node)))
+}
+
+/// A bundle's container may run in a guest, unless that guest is a container of a bundle itself.
+fn may_nest(model: &Model<'_>, launcher: ResourceId, guest: NodeId) -> bool {
+    model.applies(Difference::BundleInGuest)
+        && model.bundle_of(launcher).is_some()
+        && state::launcher_of_node(model, guest).is_some_and(|it| model.bundle_of(it).is_none())
 }
 
 fn contains_guest(model: &Model<'_>, resource: ResourceId) -> bool {

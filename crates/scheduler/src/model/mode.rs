@@ -95,4 +95,6 @@ differences! {
     BundleNode = "bundle-node",
     /// A resource that is active on several nodes does not migrate.
     MultipleActiveMigration = "multiple-active-migration",
+    /// The containers of a bundle are probed in guest nodes, where they can be placed.
+    BundleInGuest = "bundle-in-guest",
 }
