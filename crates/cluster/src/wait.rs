@@ -61,6 +61,12 @@ impl WaitKind {
         self < WaitKind::Quorum
     }
 
+    /// Whether a service stays down, or recovery is held up, until an administrator acts. A held move harms nothing.
+    #[must_use]
+    pub fn needs_administrator(self) -> bool {
+        !self.ends_by_itself() && self != WaitKind::HeldMove
+    }
+
     /// As in JSON.
     #[must_use]
     pub fn name(self) -> String {
@@ -143,7 +149,10 @@ impl Remedy {
         match self {
             Remedy::StartCluster(nodes) => format!("pcs cluster start {}", names(nodes, " ")),
             Remedy::Confirm(node) => format!("pcs stonith confirm {node}"),
-            Remedy::RestartDaemon(_) => "systemctl kill --kill-who=main --signal=KILL pacemaker".to_owned(),
+            // a new supervisor would keep the daemon, and a supervisor that hangs would start no new one
+            Remedy::RestartDaemon(_) => {
+                "kill -KILL $(cat /run/systole/daemon.pid) $(systemctl show -P MainPID pacemaker)".to_owned()
+            }
             Remedy::RepairFencing(node) | Remedy::Fence(node) => format!("pcs stonith fence {node}"),
             Remedy::RepairUnfencing(node) => format!("stonith_admin --unfence {node}"),
             Remedy::Release(resource) => format!("pcs resource cleanup {resource}"),

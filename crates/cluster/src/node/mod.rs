@@ -7,6 +7,7 @@ mod clients;
 mod commands;
 mod coordination;
 mod coordinator;
+mod dc_watch;
 mod divergence;
 mod edits;
 mod fences;
@@ -84,6 +85,7 @@ use restart::Restart;
 use serde::{Deserialize, Serialize};
 use tools::Tools;
 use waits::Waits;
+use dc_watch::DcWatch;
 use writers::Writers;
 
 /// Most commands that may wait while a join round is under way; further client requests are refused.
@@ -153,6 +155,8 @@ pub struct Node {
     restart: Restart,
     announced: problems::Announced,
     waits: Waits,
+    #[serde(default)]
+    dc_watch: DcWatch,
 }
 
 impl Node {
@@ -210,6 +214,7 @@ impl Node {
             restart: Restart::default(),
             announced: problems::Announced::default(),
             waits: Waits::default(),
+            dc_watch: DcWatch::default(),
         };
         node.restore(restored.checkpoint, restored.away, restored.jobs);
         node
@@ -349,7 +354,7 @@ impl Node {
         let dc = self.dc.as_ref().filter(|_| self.is_joined());
         [
             self.round.next_deadline(),
-            self.waits.next_deadline(),
+            self.dc_watch.next_deadline(),
             self.incompatible.next_deadline(),
             self.leaving.next_deadline(),
             self.outgoing.next_deadline(),
@@ -524,7 +529,7 @@ impl Node {
         }
         self.restart.note_delivery();
         if self.members.dc() == Some(message.from) {
-            self.waits.hear_dc(self.now.monotonic);
+            self.dc_watch.hear_dc(self.now.monotonic);
         }
         self.deliver(message.from, message.body, out);
     }

@@ -1,5 +1,4 @@
-//! The list of [`Wait`]s. Each node derives most of it; the DC publishes what follows from its plan. This part also notices a
-//! DC that does not answer (rule 4.21.7).
+//! The list of [`Wait`]s. Each node derives most of it; the DC publishes what follows from its plan.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,14 +15,8 @@ use crate::protocol::Feature;
 use crate::wait::{Published, names};
 use crate::{
     AnyNode, Body, ExecutionStatus, FenceRecord, FenceState, NodeId, NodeName, Op, Outbox, Phase, Remedy,
-    Severity, Wait, WaitKind,
+    Wait, WaitKind,
 };
-
-/// How long a DC with work may say nothing before it is queried, at least, in milliseconds.
-const PATIENCE: u64 = 10_000;
-
-/// After so many queries without an answer the silence is reported, and after one more all members join again.
-const SILENT_AFTER: u32 = 2;
 
 /// An operation is listed once it has run for so many seconds.
 const SLOW: i64 = 5;
@@ -33,19 +26,9 @@ pub(super) struct Waits {
     published: Published,
     /// The members may have refusals that the DC has dropped.
     is_outdated: bool,
-    /// When the DC was last heard or queried, or had nothing to do.
-    heard_at: u64,
-    query_at: Option<u64>,
-    unanswered: u32,
-    /// The join rounds that this has caused since the cluster was idle. Each doubles the patience: the DC may only be slow.
-    rounds: u32,
 }
 
 impl Waits {
-    pub fn begin_term(&mut self, now: u64) {
-        *self = Waits { heard_at: now, rounds: self.rounds, ..Waits::default() };
-    }
-
     /// Whether the DC's plan waits for something.
     pub fn has_any(&self) -> bool {
         !self.published.waits.is_empty()
@@ -53,14 +36,6 @@ impl Waits {
 
     pub fn outdate(&mut self) {
         self.is_outdated = true;
-    }
-
-    pub fn hear_dc(&mut self, now: u64) {
-        (self.heard_at, self.unanswered) = (now, 0);
-    }
-
-    pub fn next_deadline(&self) -> Option<u64> {
-        self.query_at
     }
 
     /// Takes the waits of a new plan. Returns them if the members have others.
@@ -119,6 +94,7 @@ impl Node {
             .add_to(&mut steps.waits);
             planned.remove(is_meant);
         }
+        self.unfence_first(planned);
         let scene = self.fencing_scene();
         for target in
             BTreeSet::from_iter(planned.graph.actions().filter_map(fencing_target).map(NodeName::from))
@@ -153,6 +129,27 @@ impl Node {
             }
         }
         steps
+    }
+
+    /// Without a majority, the other side of a split may have quorum too. If both sides fenced each other from the storage and
+    /// then unfenced themselves, both would have access. So the fencing is left to the plan after the unfencing (rule 4.56.6).
+    fn unfence_first(&self, planned: &mut Planned) {
+        if self.view.hosts.len() * 2 > self.config.peers.len() {
+            return;
+        }
+        let is_new_fencing =
+            |it: &Action| fencing_target(it).is_some_and(|target| !self.is_being_fenced_now(&target.into()));
+        let after_fencing = planned.graph.with_followers(|it| fencing_target(it).is_some());
+        let unfences_member = |it: &Action| {
+            let node = it.node.as_ref().filter(|_| it.work() == Work::Fence && !after_fencing.contains(&it.id));
+            node.is_some_and(|node| {
+                self.member_id(&node.name).is_some()
+                    && self.failed_fencing(&NodeName::from(&*node.name), false).is_none()
+            })
+        };
+        if planned.graph.actions().any(unfences_member) {
+            planned.remove(is_new_fencing);
+        }
     }
 
     fn is_being_fenced_now(&self, target: &NodeName) -> bool {
@@ -196,49 +193,6 @@ impl Node {
         }
     }
 
-    fn patience(&self) -> u64 {
-        PATIENCE.max(self.hearing.times().map_or(0, |times| times.token)) << self.waits.rounds.min(5)
-    }
-
-    /// The end of each step.
-    pub(super) fn watch_dc(&mut self, out: &mut Outbox) {
-        let now = self.now.monotonic;
-        if self.idle.is_idle() {
-            self.waits.rounds = 0;
-        }
-        if self.idle.is_idle() || !self.is_joined() || self.is_dc() || !self.has(Feature::Waits) {
-            self.waits.query_at = None;
-            return;
-        }
-        if self.waits.query_at.is_none() {
-            self.waits.hear_dc(now);
-        } else if self.waits.heard_at + self.patience() <= now {
-            self.waits.heard_at = now;
-            if !self.outgoing.on_their_way().any(|body| *body == Body::Query) {
-                self.send(Body::Query, out);
-            }
-        }
-        self.waits.query_at = Some(self.waits.heard_at + self.patience());
-    }
-
-    /// Only delivered queries count, so neither a stalled ring nor a stalled member makes the DC look silent.
-    pub(super) fn on_query(&mut self, from: NodeId, out: &mut Outbox) {
-        if self.is_dc() {
-            return self.send(Body::Answer, out);
-        }
-        if from != self.config.id {
-            return;
-        }
-        self.waits.unanswered += 1;
-        let reason = format!("the DC {} does not answer", self.dc().unwrap_or_default());
-        if self.waits.unanswered == SILENT_AFTER {
-            self.notice(Severity::Warning, reason, out);
-        } else if self.waits.unanswered > SILENT_AFTER {
-            self.waits.rounds += 1;
-            self.send(Body::Rejoin { reason }, out);
-        }
-    }
-
     /// Those that need an administrator come first.
     pub(super) fn waits(&self) -> Vec<Wait> {
         let mut all = Vec::from_iter(self.wait_for_quorum().into_iter().chain(self.wait_for_members()));
@@ -278,7 +232,7 @@ impl Node {
             };
             wait.blocking(Op::Start, &key.resource).add_to(&mut all);
         }
-        all.sort_by_key(|it| it.kind.ends_by_itself());
+        all.sort_by_key(|it| !it.kind.needs_administrator());
         all
     }
 
@@ -317,12 +271,12 @@ impl Node {
                 "the join round has no answer from",
                 self.round.deadline()?,
             )
-        } else if self.waits.unanswered >= SILENT_AFTER {
+        } else if self.dc_watch.is_silent() {
             (
                 WaitKind::SilentDc,
                 self.names_of(self.members.dc()),
                 "there is no answer from the DC",
-                self.waits.query_at?,
+                self.dc_watch.next_deadline()?,
             )
         } else {
             let is_absent = |id: &NodeId| {

@@ -170,7 +170,7 @@ fn wait(it: &cluster::Wait) -> api::Wait {
         nodes: it.nodes.iter().map(ToString::to_string).collect(),
         text: it.text.clone(),
         resources: Vec::from_iter(resources),
-        needs_administrator: !it.kind.ends_by_itself(),
+        needs_administrator: it.kind.needs_administrator(),
         since: it.since,
         deadline: it.deadline,
         remedies: it

@@ -21,7 +21,7 @@ pub fn is_at_fixed_point(world: &World) -> Result<(), String> {
     if does_only(&["monitor"]) && super::wishes::has_unmanaged(&node.cib()) {
         return Ok(());
     }
-    if node.status().waits.iter().any(|it| it.kind == WaitKind::HeldMove) {
+    if node.status().waits.iter().any(|it| it.kind == WaitKind::HeldMove) && only_moves(&planned) {
         return Ok(());
     }
     // when a failure expires depends on clocks that may have jumped
@@ -42,6 +42,16 @@ pub fn is_at_fixed_point(world: &World) -> Result<(), String> {
         return Ok(());
     }
     Err(format!("the cluster is idle, and the scheduler wants: {}", planned.summary().join(", ")))
+}
+
+/// Whether the plan fences nothing, and starts and promotes no more than it stops and demotes: nothing is down for lack of it.
+fn only_moves(planned: &Planned) -> bool {
+    let count = |operation: &str| {
+        planned.graph.actions().filter(|it| !it.is_pseudo() && &*it.operation == operation).count()
+    };
+    planned.graph.actions().all(|it| it.work() != Work::Fence)
+        && count("start") <= count("stop")
+        && count("promote") <= count("demote")
 }
 
 /// Fencing that keeps failing is given up until the next recheck (rule 4.55.1); until then, so is what waits for it.

@@ -443,7 +443,8 @@ impl Node {
         let Agreement { decision, dc, hellos, .. } = *round;
         self.phase = if self.leaving.is_wanted() { Phase::ShuttingDown } else { Phase::Joined };
         self.fresh = false;
-        self.waits.begin_term(self.now.monotonic);
+        self.waits = Default::default();
+        self.dc_watch.begin_term(self.now.monotonic);
         let all_had = round.accepted().all(|hello| hello.had_quorum);
         let last = last_quorum_round(round.accepted());
         let number = self.quorum.join(dc.quorate, self.view.quorate, all_had, last);
