@@ -7,6 +7,17 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations: { summary: "The cluster manager does not answer on {{ $labels.instance }}" }
+      # without any scrape there is no series to compare; this fires for as long as a cluster was seen within a week
+      - alert: SystoleNotScraped
+        expr: count by (job) (last_over_time(systole_up[7d])) unless count by (job) (systole_up)
+        for: 2m
+        labels: { severity: critical }
+        annotations: { summary: "No node of {{ $labels.job }} can be scraped: the cluster may be off" }
+      - alert: SystoleNeverScraped
+        expr: absent(systole_up)
+        for: 2m
+        labels: { severity: critical }
+        annotations: { summary: "There are no metrics of any Systole cluster" }
       - alert: SystoleNoQuorum
         expr: systole_quorate == 0
         for: 30s
@@ -31,6 +42,11 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.service }} cannot fail over: see systole why {{ $labels.service }}" }
+      - alert: SystoleHostCheck
+        expr: max without (instance) (systole_service_check{state=~"warning|failed"}) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations: { summary: "{{ $labels.service }} is at risk on {{ $labels.node }}: see systole verify" }
       - alert: SystoleLastVote
         expr: systole_votes{kind="present"} == ignoring (kind) systole_votes{kind="needed"}
         for: 15m

@@ -7,6 +7,7 @@
 #![warn(clippy::iter_over_hash_type)]
 
 mod change;
+mod checks;
 mod failover;
 mod legacy;
 mod secret;
@@ -17,6 +18,10 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 pub use change::{Change, ChangesQuery, Difference, DifferenceKind, Patches, Undo, encoded, plain};
+pub use checks::{
+    CheckAction, CheckOrder, CheckOrdered, Checks, ComparedItem, HostChecks, HostIssue, Impact,
+    ResourceChecks, StatusQuery,
+};
 pub use failover::{Failover, LossForecast, Recovery, Silence};
 pub use secret::{
     MASKED, STASHED, SecretValues, is_masked, mask_urls, sounds_secret, stands_for, url_passwords,
@@ -299,6 +304,9 @@ pub struct Status {
     /// The actions on all nodes that related resources wait for. Empty for users who may not read the whole CIB.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pending: Vec<PendingAction>,
+    /// The host checks, if the query asks for them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub checks: Option<Checks>,
 }
 
 /// An action that the DC has dispatched, and that has no result yet.

@@ -164,7 +164,8 @@ impl Origins {
     pub fn agent_of(&self, element: Element<'_>) -> Option<String> {
         match self.writer(crate::restore::item(element)?) {
             Writer::Agent(writer) => Some(writer),
-            _ => has_drbd_ids(element).then(|| "DRBD's fence-peer handler".to_owned()),
+            _ if has_drbd_ids(element) => Some("DRBD's fence-peer handler".to_owned()),
+            _ => is_listed(element).then(|| format!("an agent, according to {AGENT_VALUES}")),
         }
     }
 
@@ -195,6 +196,26 @@ impl Origins {
         let inherited = settings.get(&None).filter(|_| item.kind != "node");
         settings.get(&item.setting.map(str::to_owned)).or(inherited)
     }
+}
+
+/// The cluster property with which administrators extend the table.
+const AGENT_VALUES: &str = "agent-values";
+
+fn is_listed(element: Element<'_>) -> bool {
+    let name = crate::restore::item(element).and_then(|item| match item.kind {
+        "node" | "crm_config" => item.setting.filter(|name| *name != AGENT_VALUES),
+        "rsc_location" => Some(item.id),
+        _ => None,
+    });
+    let options =
+        || std::iter::successors(Some(element), |it| it.parent()).find_map(|it| it.child("crm_config"));
+    name.zip(name.and_then(|_| options())).is_some_and(|(name, options)| {
+        let lists = options
+            .descendants()
+            .filter(|it| it.attr("name") == Some(AGENT_VALUES))
+            .filter_map(|it| it.attr("value"));
+        lists.flat_map(|it| it.split([' ', ','])).any(|pattern| well_known::matches(pattern, name))
+    })
 }
 
 /// With `--id-prefix`, DRBD's handler still names its constraint `PREFIX-RESOURCE` and the rule `PREFIX-rule-RESOURCE`.

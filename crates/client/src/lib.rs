@@ -204,6 +204,16 @@ impl Client {
         self.get("/status", &[])
     }
 
+    /// The same with the host checks, which the health assessment needs.
+    pub fn status_with_checks(&mut self) -> Result<api::Status> {
+        self.get("/status", &pairs(&api::StatusQuery { checks: true }))
+    }
+
+    /// Has all hosts repeat their checks.
+    pub fn order_checks(&mut self, order: &api::CheckOrder) -> Result<api::CheckOrdered> {
+        self.post("/checks", order)
+    }
+
     /// Who changed the configuration, the oldest change first.
     pub fn changes(&mut self, query: &api::ChangesQuery) -> Result<Vec<api::Change>> {
         self.get("/changes", &pairs(query))

@@ -109,6 +109,19 @@ impl Alerts {
     }
 }
 
+/// A test for each alert that takes events of nodes: it says that this node is a member.
+#[must_use]
+pub fn test_runs(cib: &cib::Cib, node: &str, at: i64) -> Vec<AlertRun> {
+    let mut alerts = Alerts::default();
+    alerts.configure(
+        &cib.configuration.alerts,
+        &RuleInput::at(cib::iso8601::DateTime::from_timestamp(at / 1000, 0)),
+    );
+    let id =
+        cib.configuration.nodes.iter().find(|it| it.uname.as_deref() == Some(node)).map_or("", |it| &it.id);
+    alerts.runs(&Occasion::Node { name: node, id, member: true }, at)
+}
+
 /// An alert without recipients is run once, else for each of them (rule 4.11.1).
 fn calls(alert: &Alert, input: &RuleInput<'_>) -> Vec<Call> {
     let call = |id: String, recipient: &str, meta: &[Block], own: Option<&Block>| {

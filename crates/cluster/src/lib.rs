@@ -12,6 +12,7 @@ pub mod alerts;
 pub mod attributes;
 pub mod changes;
 pub mod checkpoint;
+pub mod checks;
 pub mod config;
 pub mod event;
 pub mod executor;

@@ -45,77 +45,147 @@ pub enum Body {
         changes: Option<crate::changes::Changes>,
     },
     /// A round goes on without members that stay silent.
-    Proceed { without: Vec<NodeId> },
+    Proceed {
+        without: Vec<NodeId>,
+    },
     /// All members go through a join round again.
-    Rejoin { reason: String },
+    Rejoin {
+        reason: String,
+    },
     /// A client asked the sender for this.
     Asked(Box<Asked>),
     /// A change of the CIB by the cluster itself. `at`: epoch seconds.
-    Change { operation: Edit, at: i64 },
+    Change {
+        operation: Edit,
+        at: i64,
+    },
     /// Changes of node attributes by the cluster itself.
-    Attributes { updates: Vec<AttributeUpdate> },
+    Attributes {
+        updates: Vec<AttributeUpdate>,
+    },
     /// Dampened attributes are written now.
-    FlushAttributes { names: Vec<String> },
+    FlushAttributes {
+        names: Vec<String>,
+    },
     /// The DC says what is to be done, in this order.
-    Execute { plan: Box<PlanNotice>, work: Vec<Work> },
+    Execute {
+        plan: Box<PlanNotice>,
+        work: Vec<Work>,
+    },
     /// The sender knows that this action takes a service to it, or to a remote node (rule 1.14.11).
-    MigrationExpected { transition: u64, action: u32 },
+    MigrationExpected {
+        transition: u64,
+        action: u32,
+    },
     /// Operations ended, in this order.
     Results(Vec<ResultMessage>),
     /// A recurring operation ended on request.
-    Cancelled { key: InFlightKey },
+    Cancelled {
+        key: InFlightKey,
+    },
     /// Histories of removed resources are forgotten.
-    Forget { what: Vec<Forget>, at: i64 },
+    Forget {
+        what: Vec<Forget>,
+        at: i64,
+    },
     /// Failures of a resource on a node are forgotten (rule 4.30.3).
-    ClearFailures { node: String, resource: String, operation: Option<String>, interval: u64 },
+    ClearFailures {
+        node: String,
+        resource: String,
+        operation: Option<String>,
+        interval: u64,
+    },
     /// The DC has nothing more to do; what its replica is. The digest is left out when replicas were compared
     /// by it a moment ago.
-    Idle { version: Version, digest: Option<String> },
+    Idle {
+        version: Version,
+        digest: Option<String>,
+    },
     /// The sender's replica was not what `Idle` said, at the same point of the order.
-    Differs { version: Version, digest: Option<String> },
+    Differs {
+        version: Version,
+        digest: Option<String>,
+    },
     /// A node wants to leave. `at`: epoch seconds.
-    ShutdownRequested { node: NodeId, asker: Option<Asker>, at: i64 },
+    ShutdownRequested {
+        node: NodeId,
+        asker: Option<Asker>,
+        at: i64,
+    },
     /// Somebody asks for fencing: the record says who owns the operation.
-    FenceStarted { record: FenceRecord, request: FenceRequest },
+    FenceStarted {
+        record: FenceRecord,
+        request: FenceRequest,
+    },
     /// The sender could use these devices for it; `complete`: nothing more will come from it.
-    FenceOffer { operation: String, devices: Vec<Offer>, complete: bool },
+    FenceOffer {
+        operation: String,
+        devices: Vec<Offer>,
+        complete: bool,
+    },
     /// The owner has a device used.
     FenceExecute(FenceOrder),
     /// What became of that.
-    FenceExecuted { operation: String, attempt: u32, status: ExecutionStatus, reason: String },
+    FenceExecuted {
+        operation: String,
+        attempt: u32,
+        status: ExecutionStatus,
+        reason: String,
+    },
     /// The DC's plan does not want these fencing operations any more: what no device has begun is left.
-    FenceWithdrawn { operations: Vec<String> },
+    FenceWithdrawn {
+        operations: Vec<String>,
+    },
     /// The one result of a fencing operation.
     FenceDone(FenceRecord),
     /// The sender was announced as fenced, and yet it runs.
-    FenceSurvived { operation: String },
+    FenceSurvived {
+        operation: String,
+    },
     /// The sender asked the power devices of a living host (rule 4.64.4).
     PowerChecked(crate::fencing::power::PowerCheck),
     /// The sender is as busy as this from now on (rule 4.32.3).
     Load(Load),
     /// A guest node is down: the DC's plan stops what launches it (rule 4.57.5). `at`: epoch seconds.
-    GuestFenced { name: String, at: i64 },
+    GuestFenced {
+        name: String,
+        at: i64,
+    },
     /// Something that this release does not know. Never sent.
-    Unknown { kind: String },
+    Unknown {
+        kind: String,
+    },
     /// The sender is connected to a remote node from now on.
     RemoteUp(RemoteUp),
     /// The sender has ended its connection to a remote node as it was told. `is_vacated`: the plan had stopped all
     /// that ran there.
-    RemoteDown { name: String, is_vacated: bool },
+    RemoteDown {
+        name: String,
+        is_vacated: bool,
+    },
     /// Remote nodes are in maintenance from now on, or not any more.
-    RemoteMaintenance { nodes: Vec<(String, bool)> },
+    RemoteMaintenance {
+        nodes: Vec<(String, bool)>,
+    },
     /// From level 3 on.
     Interlock(InterlockMessage),
     /// From level 3 on: a JSON list of stored events, for the nodes that were away. They change no node's state.
-    PastEvents { events: String },
+    PastEvents {
+        events: String,
+    },
     /// From level 3 on: what `fast-detection` watches of a resource.
-    Watching { node: AnyNode, resource: String, subject: String },
+    Watching {
+        node: AnyNode,
+        resource: String,
+        subject: String,
+    },
     /// What the DC's last plan waits for.
     Waits(Published),
     /// The sender has work for the DC, and has not heard from it for a while.
     Query,
     /// The DC runs.
     Answer,
+    Checks(crate::checks::CheckMessage),
 }
 
 /// None of these outlives its round.

@@ -33,6 +33,7 @@ pub struct Planned {
     pub migratable: Vec<String>,
     /// Node attributes that are set before the plan is executed.
     pub failure_records: Vec<scheduler::state::FailureRecord>,
+    pub extra_copies: Vec<scheduler::state::ExtraCopies>,
     pub dependencies: Arc<scheduler::Dependencies>,
     pub unmanaged: Unmanaged,
     /// The remote and guest nodes whose connection or launcher is unmanaged.
@@ -293,6 +294,7 @@ impl Planner for SchedulerPlanner {
             unmanaged_hosts: unmanaged_hosts(&plan.model),
             dependencies: Arc::new(scheduler::Dependencies::of(&plan.model)),
             failure_records: scheduler::state::failure_records(&plan.model),
+            extra_copies: scheduler::state::extra_copies(&plan.model),
             refused: (plan.refused())
                 .map(|(task, resource, node)| {
                     let operation =

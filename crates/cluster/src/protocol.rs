@@ -94,6 +94,8 @@ pub enum Feature {
     ProbesAroundMaintenance,
     /// [`Body::Waits`], [`Body::Query`] and [`Body::Answer`].
     Waits,
+    /// [`Body::Checks`].
+    HostChecks,
 }
 
 impl Feature {
@@ -122,7 +124,8 @@ impl Feature {
             | OutWhileFenced
             | LastingConfirmations
             | ProbesAroundMaintenance
-            | Waits => 4,
+            | Waits
+            | HostChecks => 4,
         };
         level >= first
     }

@@ -3,6 +3,7 @@
 pub use cib::RefusalCode;
 use serde::{Deserialize, Serialize};
 
+use crate::checks::{Action, CheckReply, CheckRequest};
 use crate::event::Asker;
 use crate::fencing::{FenceRecord, RegisteredDevice, RegistryChange};
 use crate::membership::{NodeId, View};
@@ -66,9 +67,15 @@ pub enum Request {
     /// applied here, at its place in the order of all (rule 4.27.8).
     UpdateAttribute(AttributeUpdate),
     /// Read transient attributes from memory, private ones included (rule 4.26.4).
-    QueryAttribute { name: Option<String>, node: Option<String> },
+    QueryAttribute {
+        name: Option<String>,
+        node: Option<String>,
+    },
     /// The same for one attribute. If it is or was in use, a node without a value has an empty one.
-    QueryWithUnset { name: String, node: Option<String> },
+    QueryWithUnset {
+        name: String,
+        node: Option<String>,
+    },
     /// Forget failures and history so that resources are probed again (rules 4.36.1 and, with
     /// `only_failed` false, 4.36.2).
     Cleanup {
@@ -79,31 +86,56 @@ pub enum Request {
         only_failed: bool,
     },
     /// Pretend that a resource failed (rule 4.36.3).
-    FailResource { resource: String, node: String },
+    FailResource {
+        resource: String,
+        node: String,
+    },
     /// Set or clear the permanent (or, `until_restart`, transient) attribute `standby` of a node.
-    Standby { node: String, on: bool, until_restart: bool },
+    Standby {
+        node: String,
+        on: bool,
+        until_restart: bool,
+    },
     /// Set or clear the attribute `maintenance` of a node; without one the property `maintenance-mode`.
-    Maintenance { node: Option<String>, on: bool },
+    Maintenance {
+        node: Option<String>,
+        on: bool,
+    },
     /// Grant, revoke or put in standby a ticket.
-    Ticket { ticket: String, granted: Option<bool>, standby: Option<bool> },
+    Ticket {
+        ticket: String,
+        granted: Option<bool>,
+        standby: Option<bool>,
+    },
     /// Fence a node (rule 4.50.1); answered when done.
     Fence(FenceRequest),
     /// A human says that the node is down (rule 4.63).
-    ConfirmFenced { target: String },
+    ConfirmFenced {
+        target: String,
+    },
     /// Forget finished fencing operations of a target (all without one).
-    ForgetFencing { target: Option<String> },
+    ForgetFencing {
+        target: Option<String>,
+    },
     /// Register a fence device or level with this node only, or forget one (rule 4.50.2).
     Register(RegistryChange),
     /// Forget a node that is down (rule 4.24.5).
-    RemoveNode { name: String },
+    RemoveNode {
+        name: String,
+    },
     /// Stop this node's resources and end its part in the cluster; `now`: at once, resources running or not.
-    Shutdown { now: bool },
+    Shutdown {
+        now: bool,
+    },
     /// What this node knows of itself and the cluster.
     Status,
     /// The history of the configuration after the change with this number.
-    Changes { after: u64 },
+    Changes {
+        after: u64,
+    },
     /// Answered when the cluster has nothing to do and nothing under way (at once if so now).
     WaitSettled,
+    Checks(CheckRequest),
 }
 
 impl Request {
@@ -129,6 +161,7 @@ impl Request {
             | Request::Shutdown { .. }
             | Request::Status
             | Request::Changes { .. }
+            | Request::Checks(_)
             | Request::WaitSettled => false,
         }
     }
@@ -146,6 +179,7 @@ impl Request {
             | Request::Status
             | Request::Changes { .. }
             | Request::WaitSettled => true,
+            Request::Checks(request) => !matches!(request, CheckRequest::Order { .. }),
             _ => false,
         }
     }
@@ -183,7 +217,20 @@ impl Request {
             Request::RemoveNode { name } => format!("removal of {name}"),
             Request::Shutdown { now: true } => "immediate shutdown of this node".to_owned(),
             Request::Shutdown { now: false } => "shutdown of this node".to_owned(),
+            Request::Checks(CheckRequest::Order { action, subjects }) => {
+                let what = match action {
+                    Action::Passive => return None,
+                    Action::Agents => "verification",
+                    Action::Clear => "clearing of the past findings",
+                    Action::Alerts => "a test of the alert",
+                };
+                format!(
+                    "{what} of {}",
+                    if subjects.is_empty() { "all".to_owned() } else { subjects.join(", ") }
+                )
+            }
             Request::Change(_)
+            | Request::Checks(_)
             | Request::UpdateAttribute(_)
             | Request::Fence(_)
             | Request::Query(_)
@@ -317,6 +364,7 @@ pub enum Reply {
     Changes(Vec<crate::changes::ConfigurationChange>),
     /// Fencing ended well; by whom.
     Fenced(FenceRecord),
+    Checks(CheckReply),
     Refused(Refusal),
 }
 

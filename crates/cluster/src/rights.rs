@@ -8,6 +8,7 @@ use std::fmt;
 use cib::acl::{Mode, Rights};
 
 use crate::NodeName;
+use crate::checks::CheckRequest;
 use crate::request::{AttributeAction, Request};
 use crate::text::{Fragment, as_id};
 
@@ -36,6 +37,11 @@ impl Request {
             | Request::QueryAttribute { .. }
             | Request::QueryWithUnset { .. } => Right::Cib,
             Request::Status | Request::WaitSettled => Right::Member,
+            // as a cleanup, which calls agents too
+            Request::Checks(CheckRequest::Order { .. }) => {
+                Right::Write(vec![Part::History { node: None, resource: None }])
+            }
+            Request::Checks(_) => Right::Member,
             // it tells of all that the configuration ever was
             Request::Changes { .. } => Right::WholeCib,
             // it never gets into the CIB

@@ -10,7 +10,7 @@ use cluster::fencing::WATCHDOG_DEVICE;
 use cluster::fencing::devices::Devices;
 use cluster::fencing::outlook::{self, NodeOutlook};
 use view::health::Health;
-use view::why::{Complaint, Facts, FenceTrouble, FencingLoop, QuorumMargin, Votes};
+use view::why::{Complaint, Facts, FenceTrouble, FencingLoop, Votes};
 
 use crate::clock;
 use crate::fencing::record;
@@ -18,8 +18,15 @@ use crate::fencing::record;
 const NEVER_RESET: &str =
     "watchdog fencing of two nodes is unsafe unless one of them loses quorum in a split";
 
+const PRETENDS: &str = "its devices only test a condition or pretend to fence, and switch nothing off";
+
 const NO_CLUSTER: &str = "this host is not in a cluster yet, and runs Corosync's example configuration: run 'systole cluster init NAME' \
     or 'systole cluster join'";
+
+/// The daemon's part of the facts. `None` for a file, or if the daemon does not answer.
+pub fn live(session: &mut crate::Session) -> Option<api::Status> {
+    session.client().ok()?.status_with_checks().ok()
+}
 
 /// The assessment of a cluster now. `live` is `None` for a file.
 pub fn assess(configuration: &Configuration, live: Option<&api::Status>) -> Health {
@@ -56,12 +63,14 @@ pub fn facts(configuration: &Configuration, cib: &Cib, live: Option<&api::Status
         let trouble = match node.ways.is_empty() {
             true if !distrusted.is_empty() => Some(FenceTrouble::Distrusted { devices: distrusted }),
             true => Some(FenceTrouble::Impossible { reason: node.missing.join("; ") }),
+            false if node.pretends => Some(FenceTrouble::Impossible { reason: PRETENDS.to_owned() }),
             false if is_never_reset() => Some(FenceTrouble::Impossible { reason: NEVER_RESET.to_owned() }),
             false => failures(history, &node.node).or_else(|| {
                 (node.ways.iter().all(|it| it.ask) && !is_tested()).then_some(FenceTrouble::Unverified)
             }),
         };
         facts.fencing.extend(trouble.map(|it| (node.node.clone(), it)));
+        facts.ways.insert(node.node.clone(), node.ways.iter().map(|it| it.devices.clone()).collect());
         facts.devices.insert(node.node, node.ways.into_iter().flat_map(|it| it.devices).collect());
     }
     facts
@@ -104,10 +113,25 @@ fn of_daemon(status: &api::Status) -> Facts {
         wait_for_all: quorum.total_votes >= quorum.needed_votes,
     });
     let problems = status.members.iter().flat_map(|it| &it.problem).chain(&status.problems);
-    let members = status.members.iter().filter(|it| it.member).count();
+    let forecasts = status.failover.iter().flat_map(|it| &it.forecasts);
+    let takes_down = || status.fencing.iter().filter(|it| it.action != "on");
+    let mut done = Vec::from_iter(takes_down().filter(|it| it.state == "done"));
+    done.sort_by_key(|it| it.at_ms);
+    let unavailable = || api::Checks {
+        unavailable: Some("the daemon is of a release before 0.4.0".to_owned()),
+        hosts: Vec::new(),
+    };
     Facts {
         votes,
-        quorum_margin: status.quorum.as_ref().map(|it| quorum_margin(it, members)),
+        // a remote node has no figures
+        quorum: (status.node_id != 0).then(|| host::votes::of_status(status)),
+        hosts: Some(status.checks.clone().unwrap_or_else(unavailable)),
+        silent: forecasts.filter(|it| it.silent_for_ms.is_some()).map(|it| it.node.clone()).collect(),
+        being_fenced: takes_down().filter(|it| it.state == "pending").map(|it| it.target.clone()).collect(),
+        fenced: done
+            .iter()
+            .filter_map(|it| Some((it.target.clone(), view::plain::plain(it.cause.as_ref()?).into_owned())))
+            .collect(),
         loops: loops(status),
         complaints: problems
             .map(|text| Complaint { node: status.node.clone(), text: text.clone() })
@@ -142,24 +166,6 @@ fn loops(status: &api::Status) -> BTreeMap<String, FencingLoop> {
     status.fencing_loops.iter().map(|it| (it.node.clone(), details(it))).collect()
 }
 
-fn quorum_margin(quorum: &api::Quorum, members: usize) -> QuorumMargin {
-    let left = quorum.total_votes.saturating_sub(1);
-    // without a quorum device, votes beyond one for each node may all belong to the lost one
-    let fewest = if quorum.device.is_some() { left as usize } else { members.saturating_sub(1) };
-    let has_tie_breaker = quorum.modes.iter().any(|it| it == "auto_tie_breaker");
-    if left < quorum.needed_votes {
-        if has_tie_breaker && left * 2 == quorum.expected_votes {
-            QuorumMargin::Unknown
-        } else {
-            QuorumMargin::Exhausted
-        }
-    } else if fewest >= quorum.needed_votes as usize {
-        QuorumMargin::Spare
-    } else {
-        QuorumMargin::Unknown
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -175,23 +181,6 @@ mod tests {
             let configuration = Configuration::new(xml::Document::parse(&text).expect("well-formed"));
             let facts = facts(&configuration, &Cib::from_document(&configuration.document).0, None);
             assert_eq!(facts.fencing.contains_key("n1"), is_impossible);
-        }
-    }
-
-    #[test]
-    fn the_margin_follows_corosyncs_votes() {
-        for (members, [total_votes, needed_votes, expected_votes], mode, margin) in [
-            (3, [3, 2, 3], "", QuorumMargin::Spare),
-            (2, [2, 2, 3], "", QuorumMargin::Exhausted),
-            (2, [2, 1, 2], "two_node", QuorumMargin::Spare),
-            (2, [2, 2, 2], "auto_tie_breaker", QuorumMargin::Unknown),
-            (2, [3, 2, 3], "device", QuorumMargin::Spare),
-            (2, [2, 2, 3], "device", QuorumMargin::Exhausted),
-            (2, [3, 2, 3], "", QuorumMargin::Unknown),
-        ] {
-            let (modes, device) = (vec![mode.to_owned()], (mode == "device").then(String::new));
-            let quorum = api::Quorum { expected_votes, total_votes, needed_votes, modes, device };
-            assert_eq!(quorum_margin(&quorum, members), margin, "{quorum:?}");
         }
     }
 }

@@ -3,6 +3,7 @@
 
 pub mod archive;
 pub mod authors;
+pub mod checkup;
 pub mod cib_file;
 pub mod clock;
 pub mod codes;

@@ -73,11 +73,12 @@ pub fn text(sources: &Sources<'_>) -> String {
     let mut page = Page::default();
     page.single("problems", sources.health.problem_count());
     services(&mut page, sources.health);
+    hosts(&mut page, sources.health);
     nodes(&mut page, sources.status);
     connections(&mut page, sources.status);
     resources(&mut page, sources.status);
     failures(&mut page, &sources.health.fail_counts);
-    operations(&mut page, sources.configuration, sources.history);
+    operations(&mut page, sources.configuration, sources.history, sources.health.facts.hosts.as_ref());
     page.metric("ticket_granted");
     for ticket in &sources.status.tickets {
         page.sample("ticket_granted", &[("ticket", &ticket.id)], u8::from(ticket.granted));
@@ -117,6 +118,25 @@ fn services(page: &mut Page, health: &Health) {
     let blocked = health.services.iter().filter(|it| matches!(it.failover, Readiness::Blocked(_)));
     page.single("failover_blocked", blocked.count());
     page.single("fencing_loops", health.facts.loops.len());
+}
+
+fn hosts(page: &mut Page, health: &Health) {
+    page.single("risks", health.risks.len());
+    let Some(table) = &health.hosts else { return };
+    page.metric("service_check");
+    for row in &table.services {
+        for (node, cell) in &row.nodes {
+            page.sample(
+                "service_check",
+                &[("service", &row.id), ("node", node), ("state", cell.state.name())],
+                1,
+            );
+        }
+    }
+    page.metric("host_checked_seconds");
+    for (host, at) in table.nodes.iter().filter_map(|it| Some((it, it.checked?))) {
+        page.sample("host_checked_seconds", &[("node", &host.name)], at);
+    }
 }
 
 fn nodes(page: &mut Page, status: &Status) {
@@ -206,7 +226,12 @@ fn failures(page: &mut Page, counts: &[FailCount]) {
 type Run<'r> = (&'r str, &'r str, &'r str, u32);
 
 /// The last run of each operation beside what it may take: a near miss is seen before it is a failure.
-fn operations(page: &mut Page, configuration: &Configuration, history: &[NodeHistory]) {
+fn operations(
+    page: &mut Page,
+    configuration: &Configuration,
+    history: &[NodeHistory],
+    checks: Option<&api::Checks>,
+) {
     // a history keeps the last failure beside the last run, and readers refuse two samples of the same name
     let mut runs: BTreeMap<Run<'_>, i64> = BTreeMap::new();
     for node in history {
@@ -216,6 +241,15 @@ fn operations(page: &mut Page, configuration: &Configuration, history: &[NodeHis
                     runs.insert((&node.name, &resource.id, &run.task, run.interval), time);
                 }
             }
+        }
+    }
+    // the history has a monitor's run only if its result has changed
+    for host in checks.iter().flat_map(|it| &it.hosts) {
+        for (resource, (interval, time)) in
+            host.resources.iter().flat_map(|it| it.monitors.iter().map(|one| (&*it.id, *one)))
+        {
+            let run = (&*host.node, resource, "monitor", u32::try_from(interval).unwrap_or(u32::MAX));
+            runs.entry(run).and_modify(|it| *it = time.cast_signed());
         }
     }
     page.metric("operation_seconds");
@@ -298,7 +332,7 @@ mod tests {
         let history = [NodeHistory { name: "node1".to_owned(), resources: vec![web] }];
         let document = xml::Document::parse("<cib><configuration/></cib>").unwrap();
         let mut page = Page::default();
-        super::operations(&mut page, &Configuration::new(document), &history);
+        super::operations(&mut page, &Configuration::new(document), &history, None);
         let samples: Vec<&str> = page.0.lines().filter(|line| !line.starts_with('#')).collect();
         let labels = r#"{resource="web",node="node1",operation="start",interval="0.000"}"#;
         assert_eq!(samples, [format!("systole_operation_seconds{labels} 0.020")]);

@@ -58,6 +58,10 @@ struct Stamp {
     quorum: Option<api::Quorum>,
     fencing: Vec<api::Fencing>,
     fencing_loops: Vec<api::FencingLoop>,
+    checks: Option<api::Checks>,
+    waiting: Vec<api::Wait>,
+    pending: Vec<api::PendingAction>,
+    silent: Vec<bool>,
 }
 
 impl Cluster {
@@ -111,7 +115,7 @@ impl Cluster {
             (true, false) => &self.common.readers,
             (true, true) => &self.common.writers,
         });
-        let live = client.status()?;
+        let live = client.status_with_checks()?;
         let picture = cache.picture(&mut client, &live)?;
         let events = cache.journal.update(|| self.client(), &live)?;
         Ok(Scene { picture, live: Some(live), rights, events })
@@ -157,6 +161,15 @@ impl Cache {
             quorum: live.quorum.clone(),
             fencing: live.fencing.clone(),
             fencing_loops: live.fencing_loops.clone(),
+            checks: live.checks.clone(),
+            waiting: live.waiting.clone(),
+            pending: live.pending.clone(),
+            silent: live
+                .failover
+                .iter()
+                .flat_map(|it| &it.forecasts)
+                .map(|it| it.silent_for_ms.is_some())
+                .collect(),
         };
         let changes = match &self.picture {
             Some((known, picture)) if *known == stamp => return Ok(picture.clone()),

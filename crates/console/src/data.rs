@@ -101,6 +101,7 @@ pub fn routes<S: Clone + Send + Sync + 'static>(certificate: Option<Pair>) -> Ro
         )
         .route("/data/nodes", page(|it| Ok(nodes::nodes(&it.scene()?))))
         .route("/data/node", page(|it| it.found("node", nodes::node(&it.scene()?, &it.asked.id))))
+        .route("/data/checks", page(|it| Ok(it.scene()?.health.hosts.clone().unwrap_or_default())))
         .route("/data/loss", page(|it| actions::loss(&it.scene()?, &it.asked.id)))
         .route("/data/constraints", page(|it| Ok(constraints::sentences(&it.scene()?.picture))))
         .route("/data/advice", page(|it| Ok(attention::advice(&it.scene()?))))

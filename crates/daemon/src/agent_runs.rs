@@ -54,6 +54,7 @@ pub(crate) struct AgentRuns {
     cancels: Arc<Mutex<BTreeMap<OperationId, oneshot::Sender<()>>>>,
     links: Links,
     watchers: Arc<Watchers>,
+    pub past: Arc<crate::checks::Record>,
 }
 
 impl AgentRuns {
@@ -72,6 +73,7 @@ impl AgentRuns {
             records: Arc::new(Records::open(directory)),
             operations: Arc::new(Operations::new(directory, checkpoint)),
             cancels: Arc::default(),
+            past: Arc::default(),
         }
     }
 
@@ -84,7 +86,9 @@ impl AgentRuns {
                 Task::FetchMetadata { id, agent } => self.fetch_metadata(id, agent),
                 Task::Cancel(id) => self.cancel(id),
                 Task::Remote { link, order } => self.links.order(link, order),
-                Task::Alert(admitted) => drop(tokio::spawn(admitted.execute(self.agents.clone()))),
+                Task::Alert(admitted) => {
+                    drop(tokio::spawn(admitted.execute(self.agents.clone(), self.past.clone())))
+                }
             }
         }
     }
@@ -129,7 +133,8 @@ impl AgentRuns {
         let cancelled = self.cancellable(operation.id);
         let (agents, results, records, cancels) =
             (self.agents.clone(), self.results.clone(), self.records.clone(), self.cancels.clone());
-        let (watchers, operations) = (self.watchers.clone(), self.operations.clone());
+        let (watchers, operations, past) =
+            (self.watchers.clone(), self.operations.clone(), self.past.clone());
         tokio::spawn(async move {
             let (id, queued, run) = (operation.id, asked.elapsed(), run_of(&operation));
             let outcome = match &run {
@@ -144,6 +149,7 @@ impl AgentRuns {
                         metadata::mask_private(&agents, &run.agent, &run.resource, &run.parameters, outcome)
                             .await;
                     log_failure(&run.resource, &run.action, &outcome);
+                    past.observe(run, &outcome);
                     outcome
                 }
                 Err(error) => broken_definition(error.to_string()),

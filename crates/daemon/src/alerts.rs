@@ -64,8 +64,8 @@ impl Drop for Admitted {
 }
 
 impl Admitted {
-    /// Runs the agent to its end; what it says is only logged.
-    pub(crate) async fn execute(self, agents: Arc<Agents>) {
+    /// Runs the agent to its end; a failure is logged, and shown with the host checks.
+    pub(crate) async fn execute(self, agents: Arc<Agents>, record: Arc<crate::checks::Record>) {
         let AlertRun { alert, path, environment, timeout, timestamp_format, at } = &self.run;
         let mut environment = environment.clone();
         let stamp = timestamp(timestamp_format, *at);
@@ -84,6 +84,7 @@ impl Admitted {
         };
         let limit = Duration::from_millis(*timeout);
         let outcome = agents.alert(PathBuf::from(path), &environment, limit, identity).await;
+        record.observe_alert(path, &outcome);
         if (outcome.status, outcome.exit_code) == (Status::Done, 0) {
             tracing::debug!(alert, path, "alert agent exited");
         } else {

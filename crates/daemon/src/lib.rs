@@ -16,6 +16,7 @@ mod api;
 mod blocking;
 mod changes;
 mod checkpoint;
+mod checks;
 mod directories;
 mod directory;
 mod disk_thread;

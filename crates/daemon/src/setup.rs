@@ -139,6 +139,7 @@ async fn serve(
         tokio::spawn(load::report(results_in.clone()));
         tokio::spawn(shutdown::watch(commands_in.clone()));
     }
+    let past = executor.past.clone();
     tokio::spawn(executor.serve(orders));
     let (saves_in, storage) = crate::saving::start_storage(paths, results_in.clone(), journal.clone())?;
     let event_log =
@@ -159,6 +160,7 @@ async fn serve(
         engine: Some(engine.clone()),
         stored: Some(saves_in.progress()),
     };
+    tokio::spawn(crate::checks::serve(context.clone(), past, is_restart));
     let handover = pulse::listen(&paths.runtime.join(handover::SOCKET)).map_err(unusable)?;
     tokio::spawn(handover::serve(handover, commands_in.clone()));
     let listener = api::listen(&paths.socket)

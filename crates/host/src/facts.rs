@@ -72,6 +72,9 @@ pub struct NodeState {
     pub votes: u32,
     /// Votes that quorum needs.
     pub needed_votes: u32,
+    /// Absent from hosts before 0.4.0.
+    #[serde(default)]
+    pub partition: Option<quorum::Votes>,
     /// All that are online.
     pub online: Vec<String>,
     /// All that are configured.
@@ -89,9 +92,18 @@ pub struct Resolved {
 impl NodeState {
     /// Whether other nodes go on after these have stopped, and then lack quorum.
     pub fn loses_quorum_without(&self, stopping: &[String]) -> bool {
-        let leaving = self.online.iter().filter(|name| stopping.contains(name)).count();
-        let left = (self.votes as usize).saturating_sub(leaving);
-        self.has_quorum && leaving < self.online.len() && left < self.needed_votes as usize
+        let counted = || {
+            let count = quorum::Count {
+                present: self.votes,
+                needed: self.needed_votes,
+                expected: u32::MAX,
+                has_device: true,
+                has_tie_breaker: false,
+            };
+            quorum::Votes::counted(self.online.iter().map(String::as_str), count, None)
+        };
+        self.has_quorum
+            && crate::votes::stop_loses_quorum(&self.partition.clone().unwrap_or_else(counted), stopping)
     }
 }
 
@@ -222,6 +234,7 @@ pub fn node_of(client: &mut client::Client) -> Option<NodeState> {
     Some(NodeState {
         is_online: online.contains(&status.node),
         has_quorum: status.quorate,
+        partition: Some(crate::votes::of_status(&status)),
         votes: status.quorum.as_ref().map_or(0, |quorum| quorum.total_votes),
         needed_votes: status.quorum.map_or(0, |quorum| quorum.needed_votes),
         online,

@@ -38,6 +38,7 @@ pub mod service;
 pub mod sites;
 mod tls;
 mod units;
+pub mod votes;
 pub mod wire;
 
 pub use files::{PRIVATE, replace as replace_file, save as save_private};

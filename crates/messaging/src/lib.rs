@@ -63,6 +63,10 @@ pub trait Engine: Send + Sync {
     fn quorum(&self) -> Option<QuorumDetails> {
         None
     }
+    /// The links to other hosts that are down while another link to the same host works. Never blocks.
+    fn dead_links(&self) -> Vec<(NodeId, u8)> {
+        Vec::new()
+    }
     /// Of the ring of these hosts some are off, and need not be waited for. Never blocks.
     fn hurry(&self, _hosts: Vec<NodeId>, _without: Vec<NodeId>) {}
     /// Leaves the membership; no event follows.

@@ -53,9 +53,10 @@ pub fn stop(session: &mut Session, options: &Options, nodes: &[&str]) -> Result<
     } else {
         nodes.iter().map(|node| (*node).to_owned()).collect()
     };
-    let remaining = members.iter().filter(|member| !names.contains(&member.name)).count();
-    let loses_quorum = remaining > 0 && remaining * 2 <= status.members.len() && status.quorate;
-    if loses_quorum && !options.force {
+    if status.quorate
+        && !options.force
+        && host::votes::stop_loses_quorum(&host::votes::of_status(&status), &names)
+    {
         return Err("Stopping the node will cause a loss of the quorum, use --force to override".into());
     }
     for name in names {

@@ -42,7 +42,7 @@ fn place_of(path: PathBuf) -> PathBuf {
 }
 
 /// The file that this process runs, also when it has no name any more.
-const RUNNING: &str = "/proc/self/exe";
+pub const RUNNING: &str = "/proc/self/exe";
 
 /// A command of the program that runs, under its own name. After an upgrade that is not the file in its place: the new
 /// one may not get on with managers of other hosts that are still to be upgraded, and comes with the next start of the

@@ -1,5 +1,6 @@
 //! `systole apply`: brings the configuration to what a file says.
 
+mod overwritten;
 mod own_state;
 
 use std::collections::BTreeSet;
@@ -130,7 +131,9 @@ fn edit(
         own_state::mark(&before.document, after);
     }
     warnings.extend(check(&before, after, !arguments.is_strict())?);
-    Ok(Outcome { changes: Some(differences(&before.document, &after.document)), kept, warnings })
+    let changes = differences(&before.document, &after.document);
+    warnings.extend(overwritten::warnings(&changes, history));
+    Ok(Outcome { changes: Some(changes), kept, warnings })
 }
 
 /// Refuses all new errors at once, and returns the new warnings.

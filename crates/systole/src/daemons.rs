@@ -18,7 +18,7 @@ pub const METADATA: [&str; 4] =
 /// Options that clients ask `pacemaker-based` for.
 const BASED: [&str; 2] = ["enable-acl", "cluster-ipc-limit"];
 /// Options that clients ask `pacemaker-controld` for.
-const CONTROLD: [&str; 20] = [
+const CONTROLD: [&str; 21] = [
     "dc-version",
     "cluster-infrastructure",
     "cluster-name",
@@ -34,6 +34,7 @@ const CONTROLD: [&str; 20] = [
     "fencing-watchdog-timeout",
     "fencing-max-attempts",
     "fencing-loop-action",
+    "agent-values",
     "early-fencing",
     "early-fencing-hurry",
     "interlock",

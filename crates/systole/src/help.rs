@@ -3,7 +3,7 @@
 use clap::Command;
 
 const GROUPS: [(&str, &[&str]); 5] = [
-    ("Everyday commands", &["status", "why", "doctor", "events", "watch", "console"]),
+    ("Everyday commands", &["status", "why", "doctor", "verify", "events", "watch", "console"]),
     ("Configuration", &["pcs", "crm", "apply", "maintenance", "history", "diff", "undo"]),
     ("Setup", &["demo", "cluster", "fence", "host", "adopt", "backup", "restore"]),
     ("Analysis", &["survive", "simulate", "replay", "metrics"]),

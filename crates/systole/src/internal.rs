@@ -21,6 +21,8 @@ pub enum Command {
     Overwrite { file: PathBuf, length: u64 },
     /// Read a user's name, a NUL byte and a password; print the user's groups if the password is correct
     CheckPassword,
+    /// Run the passive checks that standard input describes, and print the result
+    CheckHost,
     /// Write the manual pages for these command names
     ManPages { directory: PathBuf, names: Vec<String> },
     /// Write the pages of docs/reference
@@ -37,6 +39,7 @@ pub fn run(command: Command) -> ExitCode {
         }
         Command::Reference { directory } => crate::reference::write(&directory),
         Command::CheckPassword => check_password(),
+        Command::CheckHost => check_host(),
         Command::ManPages { directory, names } => crate::man_pages::write(&directory, &names),
     };
     match outcome {
@@ -46,6 +49,16 @@ pub fn run(command: Command) -> ExitCode {
             ExitCode::FAILURE
         }
     }
+}
+
+fn check_host() -> io::Result<()> {
+    // services and their recovery go first
+    let _ = rustix::process::nice(10);
+    let input = serde_json::from_str(&io::read_to_string(io::stdin())?)?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build()?;
+    let output = runtime.block_on(checks::run(input)).map_err(io::Error::other)?;
+    println!("{}", serde_json::to_string(&output)?);
+    Ok(())
 }
 
 fn check_password() -> io::Result<()> {

@@ -35,6 +35,7 @@ mod steps;
 mod survive;
 mod trial;
 mod undo;
+mod verify;
 mod watch;
 mod why;
 
@@ -102,6 +103,8 @@ enum Command {
     Events(events::Arguments),
     /// Check for problems and risks, and suggest fixes
     Doctor(doctor::Arguments),
+    /// Check whether each node could take each service
+    Verify(verify::Arguments),
     /// Print Prometheus metrics
     Metrics(metrics::Arguments),
     /// Show who changed the configuration
@@ -167,6 +170,7 @@ impl Command {
             Command::Fence(fencing::Command::Setup(_)) => Effect::ChangesHostByPlan,
             Command::Cluster(_) | Command::Restore(_) => Effect::ChangesHostByPlan,
             Command::Host(arguments) => arguments.effect(),
+            Command::Verify(arguments) => arguments.effect(),
         }
     }
 }
@@ -268,6 +272,7 @@ fn own(name: &str, rest: &[String]) -> ExitCode {
         Command::Fence(command) => fencing::run(&command),
         Command::Events(arguments) => events::run(&arguments),
         Command::Doctor(arguments) => doctor::run(&arguments),
+        Command::Verify(arguments) => verify::run(&arguments),
         Command::Metrics(arguments) => metrics::run(&arguments),
         Command::History(arguments) => history::run(&arguments),
         Command::Diff(arguments) => history::diff(&arguments),

@@ -16,7 +16,7 @@ use crate::trial;
 const MODE: &str = "maintenance-mode";
 
 /// The whole cluster's name in the list. No node or resource can have it.
-const CLUSTER: &str = "(cluster)";
+pub const CLUSTER: &str = "(cluster)";
 
 #[derive(Debug, clap::Subcommand)]
 #[command(defer = true)]
@@ -166,7 +166,8 @@ fn set_mode(configuration: &mut Configuration, on: bool) -> Result<(), Problem> 
     Ok(())
 }
 
-fn of_cluster(configuration: &Configuration) -> Option<Rest> {
+/// The property `maintenance-mode`, if it is on.
+pub fn of_cluster(configuration: &Configuration) -> Option<Rest> {
     let (cib, _) = cib::Cib::from_document(&configuration.document);
     let is_on = cib.cluster_options(&cib::rule::RuleInput::at(clock::now())).options.maintenance_mode;
     is_on.then(|| Rest {

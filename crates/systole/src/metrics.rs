@@ -29,7 +29,7 @@ pub fn run(_: &Arguments) -> ExitCode {
 fn read() -> Result<String, Problem> {
     let mut session = Session::open(None)?;
     let configuration = Configuration::new(session.cib()?);
-    let live = if session.is_live() { session.client()?.status().ok() } else { None };
+    let live = commands::health::live(&mut session);
     let health = commands::health::assess(&configuration, live.as_ref());
     let (outlook, history) = Outlook::with_history(&configuration.document);
     Ok(metrics::text(&Sources {

@@ -66,7 +66,7 @@ pub fn run(arguments: &Arguments) -> ExitCode {
 fn show(sections: &Sections, as_json: bool) -> Result<Health, Problem> {
     let mut session = Session::open(None)?;
     let configuration = Configuration::new(session.cib()?);
-    let live = if session.is_live() { session.client()?.status().ok() } else { None };
+    let live = commands::health::live(&mut session);
     let (cib, _) = cib::Cib::from_document(&configuration.document);
     let fencing = Overview::of(&configuration, &cib);
     let facts = commands::health::facts(&configuration, &cib, live.as_ref());
@@ -99,6 +99,9 @@ fn show(sections: &Sections, as_json: bool) -> Result<Health, Problem> {
     paragraphs
         .extend(Some(String::from_iter(waits)).filter(|it| !it.is_empty()).map(|it| format!("Waiting:{it}")));
     paragraphs.extend(findings("Cannot fail over", &health.failover_blocked));
+    let is_listed = |it: &Finding| health.failover_blocked.iter().any(|other| other.cause == it.cause);
+    paragraphs
+        .extend(findings("Risks", &Vec::from_iter(health.risks.iter().filter(|it| !is_listed(it)).cloned())));
     paragraphs.extend(health.facts.complaints.iter().map(|it| warning(&it.text)));
     paragraphs.extend(list("Remote and guest nodes", view::status::remote::lines(&status)));
     paragraphs.extend(list("Maintenance", crate::maintenance::lines(&configuration)));

@@ -66,7 +66,7 @@ fn print() -> Result<(), Problem> {
 
 fn print_once() -> Result<(), Problem> {
     let mut client = Client::connect(Client::default_socket())?;
-    let status = client.status().ok();
+    let status = client.status_with_checks().ok();
     let document = parse(client.cib(&api::CibQuery::default())?)?;
     let text = commands::status::text(
         &Outlook::current(&document)?,

@@ -47,7 +47,7 @@ fn answer(arguments: &Arguments) -> Result<String, Problem> {
         Some(path) => (parse(read_file(std::path::Path::new(path))?)?, None),
         None => {
             let mut session = Session::open(None)?;
-            let live = if session.is_live() { session.client()?.status().ok() } else { None };
+            let live = commands::health::live(&mut session);
             authors = history::authors(&mut session);
             (session.cib()?, live)
         }
@@ -92,8 +92,13 @@ fn answer(arguments: &Arguments) -> Result<String, Problem> {
 
 /// What is wrong with a node, and why it was last fenced.
 fn about_node(node: &str, health: &view::health::Health, fenced: Option<String>, as_json: bool) -> String {
-    let causes =
-        health.problems.iter().chain(&health.wished).map(|it| &it.cause).filter(|it| it.node() == Some(node));
+    let causes = health
+        .problems
+        .iter()
+        .chain(&health.risks)
+        .chain(&health.wished)
+        .map(|it| &it.cause)
+        .filter(|it| it.node() == Some(node));
     let waits =
         health.facts.waiting.iter().filter(|it| it.nodes.iter().any(|it| it == node)).map(|it| it.cause());
     let obstacles =
@@ -110,6 +115,13 @@ fn about_node(node: &str, health: &view::health::Health, fenced: Option<String>,
         if services.is_empty() { "no service".to_owned() } else { services.join(", ") }
     );
     text.extend(fenced.map(|line| format!("  {line}\n")));
+    let has_replica = health.services.iter().any(|it| it.promotable);
+    text.extend(
+        obstacles
+            .iter()
+            .filter_map(|it| health.facts.caution(&it.cause, has_replica))
+            .map(|it| format!("  ! {it}\n")),
+    );
     text.extend(
         obstacles.iter().map(|it| format!("  ! {}\n    -> {}\n", it.sentence(), it.cause.labelled_advice())),
     );
@@ -128,7 +140,7 @@ fn coloured((style, line): (Style, String)) -> String {
     colour::paint(colour, &line) + "\n"
 }
 
-fn unknown(configuration: &Configuration, id: &str) -> Problem {
+pub fn unknown(configuration: &Configuration, id: &str) -> Problem {
     let resources = configuration.resources();
     let ids: Vec<&str> = resources.iter().map(|resource| configuration.id(*resource)).collect();
     let hint = match cib::options::closest(ids.iter().copied(), id) {

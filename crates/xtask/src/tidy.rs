@@ -9,13 +9,14 @@ use crate::circles;
 
 /// Crates that decide: no IO, no clock, no randomness, no async. Clippy forbids the effects; these are the dependencies that
 /// each may have. `scheduler` sees typed values, so it has no `xml`.
-const PURE: [(&str, &[&str]); 13] = [
+const PURE: [(&str, &[&str]); 14] = [
     ("random", &[]),
     ("api", &["serde", "utoipa"]),
     ("xml", &["uppsala"]),
     ("cib", &["api", "xml", "md-5", "strsim", "thiserror", "serde", "regex-lite", "indexmap", "rustc-hash"]),
     ("transition", &[]),
     ("interlock", &["serde"]),
+    ("quorum", &["serde"]),
     (
         "scheduler",
         &["cib", "transition", "smallvec", "fixedbitset", "rustc-hash", "indexmap", "regex-lite", "md-5"],
@@ -26,14 +27,37 @@ const PURE: [(&str, &[&str]); 13] = [
     ),
     (
         "view",
-        &["xml", "cib", "scheduler", "transition", "cluster", "serde", "serde_json", "indexmap", "strsim"],
+        &[
+            "api",
+            "quorum",
+            "xml",
+            "cib",
+            "scheduler",
+            "transition",
+            "cluster",
+            "serde",
+            "serde_json",
+            "indexmap",
+            "strsim",
+        ],
     ),
     ("change", &["xml", "cib"]),
     ("language", &["xml", "cib", "saphyr-parser"]),
     ("wizards", &["change"]),
     (
         "simulator",
-        &["xml", "cib", "cluster", "language", "random", "scheduler", "transition", "view", "serde_json"],
+        &[
+            "xml",
+            "cib",
+            "cluster",
+            "language",
+            "quorum",
+            "random",
+            "scheduler",
+            "transition",
+            "view",
+            "serde_json",
+        ],
     ),
 ];
 

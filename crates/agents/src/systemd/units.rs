@@ -9,7 +9,7 @@ const SUFFIXES: [&str; 5] = [".service", ".socket", ".mount", ".timer", ".path"]
 const MAX_NAME: usize = 255;
 
 /// Where unit files are, the first that has a name wins.
-const DIRECTORIES: [&str; 6] = [
+pub const DIRECTORIES: [&str; 6] = [
     "/etc/systemd/system",
     "/run/systemd/system",
     "/run/systemd/generator",
@@ -20,7 +20,7 @@ const DIRECTORIES: [&str; 6] = [
 
 /// A unit by the type of a resource.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Unit {
+pub struct Unit {
     kind: String,
     name: String,
     example: String,
@@ -29,7 +29,7 @@ pub(crate) struct Unit {
 impl Unit {
     /// None if no unit can have that name. It becomes part of a path, so this is also the border that keeps a
     /// configuration from leading elsewhere.
-    pub(crate) fn of(kind: &str) -> Option<Unit> {
+    pub fn of(kind: &str) -> Option<Unit> {
         let allowed = |c: char| c.is_ascii_alphanumeric() || ":-_.\\@".contains(c);
         let suffix = SUFFIXES.into_iter().find(|suffix| kind.ends_with(suffix));
         let (stem, suffix) =
@@ -49,7 +49,7 @@ impl Unit {
     }
 
     /// With its ending.
-    pub(crate) fn name(&self) -> &str {
+    pub fn name(&self) -> &str {
         &self.name
     }
 
@@ -100,7 +100,7 @@ pub(super) fn description_in_file(unit: &Unit) -> Option<String> {
 }
 
 /// An instance's file is that of its template.
-fn file_of(unit: &Unit) -> Option<PathBuf> {
+pub fn file_of(unit: &Unit) -> Option<PathBuf> {
     let template = unit.name().split_once('@').zip(unit.name().rsplit_once('.'));
     let template = template.map(|((stem, _), (_, suffix))| format!("{stem}@.{suffix}"));
     let names = [Some(unit.name().to_owned()), template];

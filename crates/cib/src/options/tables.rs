@@ -181,6 +181,8 @@ pub static CLUSTER_OPTIONS: &[OptionInfo] = &[
         .legacy(&["stonith-watchdog-timeout"])
         .details("0 turns watchdog fencing off. A negative value means twice the watchdog timeout of the host. With a watchdog daemon running without disks, unseen nodes count as fenced after this time."),
     option("fencing-max-attempts", Positive, "10", "How many times fencing a target may fail before the cluster stops retrying immediately").legacy(&["stonith-max-attempts"]),
+    option("agent-values", Text, "", "Further node attributes, properties and location constraints that agents write")
+        .details("A list of names, each with at most one *. 'systole apply' and 'systole undo' leave their values alone.").no_default(),
     option("fencing-loop-action", SelectIgnoringCase(&["report", "keep-out"]), "report", "What to do with a node that is fenced twice in a row for the same cause right after joining")
         .details("keep-out: it may not join again until 'pcs stonith history cleanup NODE'."),
     option("early-fencing", SelectIgnoringCase(&["no", "if-off"]), "no", "Query a silent host's power state before Corosync declares it lost")
@@ -252,6 +254,8 @@ pub static RESOURCE_META_ATTRIBUTES: &[OptionInfo] = &[
         .details("If false, others are not moved to keep this resource running."),
     option("fast-detection", Boolean, "false", "Run the monitor as soon as the service appears to have failed")
         .details("Watches its main processes, systemd unit, address or mount. Needs a recurring monitor. A restart by hand is then seen as a failure."),
+    option("accepted-findings", Text, "", "Findings that are intended for this resource").no_default()
+        .details("A list of the keys that 'systole verify' and 'systole doctor' show. The cluster's decisions do not depend on it."),
     option(
         "target-role",
         SelectIgnoringCase(&["Stopped", "Started", "Unpromoted", "Promoted"]),

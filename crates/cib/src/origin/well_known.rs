@@ -48,7 +48,10 @@ const TABLE: &[WellKnown] = &[
     data(NodeAttribute, "the SAP HANA agent", &["hana_???_*", "lpa_???_lpt"]),
     data(Property, "the SAP HANA agent or hook", &["hana_???_*"]),
     data(Property, "the database's agent", &["*_REPL_INFO"]),
-    data(NodeAttribute, "the db2 agent", &["db2hadr_*"]),
+    data(NodeAttribute, "the db2 agent", &["db2hadr_*", "db2hadr-*"]),
+    data(NodeAttribute, "DRBD's fence-peer handler", &["drbd-fenced_*"]),
+    data(NodeAttribute, "IBM MQ", &["*-dr-role"]),
+    data(Property, "IBM MQ", &["*-dr-role"]),
     data(NodeAttribute, "the SQL Server agent", &["*-sequence-number"]),
     data(NodeAttribute, "the rabbitmq-cluster agent", &["rmq-node-attr-*"]),
     state(NodeAttribute, "the SAPInstance agent", &["runs_ers_*"]),
@@ -80,7 +83,7 @@ pub(super) fn find(item: Item<'_>) -> Option<&'static WellKnown> {
 }
 
 /// A pattern has at most one `*`.
-fn matches(pattern: &str, name: &str) -> bool {
+pub(super) fn matches(pattern: &str, name: &str) -> bool {
     let starts_with =
         |head: &str| head.bytes().zip(name.bytes()).all(|(wanted, it)| wanted == b'?' || wanted == it);
     match pattern.split_once('*') {

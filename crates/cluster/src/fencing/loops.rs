@@ -8,6 +8,10 @@ use crate::NodeName;
 /// For how many milliseconds after the start of its daemon a node counts as having just joined.
 pub const JOIN_WINDOW: i64 = 600_000;
 
+/// The same for a node that was lost. It has no stop timeout to run out, and one that has worked for longer has had
+/// two separate faults.
+pub const LOSS_WINDOW: i64 = 180_000;
+
 /// Why the DC had a node fenced.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FenceCause {

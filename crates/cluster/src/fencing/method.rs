@@ -44,6 +44,18 @@ impl Device {
             && !self.is_watchdog()
     }
 
+    /// Whether its success says nothing about the target: it only tests a condition, or is meant for trials.
+    #[must_use]
+    pub fn does_nothing(&self) -> bool {
+        self.agent.starts_with("fence_heuristics_") || matches!(&*self.agent, "fence_dummy" | "null")
+    }
+
+    /// Whether it is the BMC of its target, and so loses power with it.
+    #[must_use]
+    pub fn is_bmc(&self) -> bool {
+        self.bmc_address().is_some()
+    }
+
     /// Where it reaches its BMC, if it is for one: a BMC controls one host, whatever target the agent gets.
     pub(super) fn bmc_address(&self) -> Option<Vec<&str>> {
         let kind = self.agent.strip_prefix("fence_")?;

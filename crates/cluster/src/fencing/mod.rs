@@ -18,6 +18,7 @@ pub mod method;
 pub mod outlook;
 pub mod owner;
 pub mod power;
+pub mod race;
 pub mod registry;
 pub mod walk;
 pub mod watchdog;

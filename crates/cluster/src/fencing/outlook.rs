@@ -12,6 +12,8 @@ pub struct NodeOutlook {
     pub ways: Vec<Way>,
     /// What keeps it from being fenced, or a way from working: in words, with what to do.
     pub missing: Vec<String>,
+    /// Its devices report success, but none of them switches anything off.
+    pub pretends: bool,
 }
 
 /// Devices that together fence a node.
@@ -60,7 +62,8 @@ pub fn gaps(devices: &Devices, nodes: &[String], watchdog: bool, starts: bool) -
 /// How the node can be fenced by the others of `nodes`.
 #[must_use]
 pub fn of_node(devices: &Devices, node: &str, nodes: &[String], watchdog: bool) -> NodeOutlook {
-    let mut found = NodeOutlook { node: node.to_owned(), ways: Vec::new(), missing: Vec::new() };
+    let mut found =
+        NodeOutlook { node: node.to_owned(), ways: Vec::new(), missing: Vec::new(), pretends: false };
     let topology = devices.topology(node);
     let by_watchdog = watchdog && devices.watchdog_applies_to(node);
     if topology.is_empty() {
@@ -85,6 +88,10 @@ pub fn of_node(devices: &Devices, node: &str, nodes: &[String], watchdog: bool) 
             "fence_kdump only detects a kernel crash, and needs a power device as the next level".to_owned(),
         );
     }
+    let does_nothing = |way: &Way| {
+        way.devices.iter().all(|id| devices.get(id).is_some_and(super::device::Device::does_nothing))
+    };
+    found.pretends = !found.ways.is_empty() && found.ways.iter().all(does_nothing);
     if found.ways.is_empty() && found.missing.is_empty() {
         let configured: Vec<&str> = devices.devices.iter().map(|device| device.id.as_str()).collect();
         found.missing.push(match configured.is_empty() {

@@ -119,7 +119,8 @@ impl PowerLevel {
             (Some(devices), Some(true)) => return Ok(PowerLevel { devices, proof: proof.to_owned() }),
             (Some(_), Some(false)) => "not tested since its fence devices were changed",
             (Some(_), None) => "the last test did not record the devices' settings",
-            (None, _) => "not tested yet",
+            (None, _) if proof.is_empty() => "its power status has never been tested",
+            (None, _) => "the last test used other devices",
         };
         Err(format!("{problem}: systole fence test {target}"))
     }

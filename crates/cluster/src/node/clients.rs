@@ -199,6 +199,7 @@ impl Node {
             }
             Request::WaitSettled if self.idle.is_idle() => self.reply(id, Reply::Done, out),
             Request::WaitSettled => self.idle.wait(id),
+            Request::Checks(request) => self.on_check_request(id, client, request, out),
             Request::Fence(request) => self.on_fence_request(id, request, asker, out),
             Request::ConfirmFenced { target } => self.confirm_fenced(id, &target, asker, out),
             Request::Register(change) => self.on_registration(id, change, out),

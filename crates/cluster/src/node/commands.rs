@@ -104,6 +104,7 @@ impl Node {
             Body::Waits(published) => self.on_waits(published),
             Body::Query => self.on_query(from, out),
             Body::Answer => {}
+            Body::Checks(message) => self.on_check_message(message, out),
             Body::PowerChecked(check) => self.on_power_checked(check, out),
             Body::Load(load) => {
                 self.members.set_load(from, load);

@@ -123,6 +123,7 @@ impl Node {
                 return self.advance(out);
             }
         };
+        self.report_extra_copies(&planned, out);
         if self.announce_unmanaged(&planned, out) {
             return;
         }

@@ -88,7 +88,15 @@ impl Node {
                 self.losses.open.insert(host, (since, loss));
             } else if is_down {
                 let running = loss.resources.values().flatten().max().copied();
-                let text = format!("the fail-over from {} took {}", loss.node, loss.timeline(running));
+                let (node, timeline) = (&loss.node, loss.timeline(running));
+                let elsewhere = |id: &String| {
+                    self.history.nodes.values().any(|it| it.get(id).is_some_and(|it| it.is_active(id)))
+                };
+                let down = loss.resources.iter().filter(|(id, at)| at.is_none() && !elsewhere(id));
+                let text = match Vec::from_iter(down.map(|(id, _)| id.as_str())).join(", ") {
+                    down if down.is_empty() => format!("the fail-over from {node} took {timeline}"),
+                    down => format!("the fail-over from {node} has left {down} down after {timeline}"),
+                };
                 let kind = EventKind::Notice { severity: Severity::Info, text, topic: Some(Topic::Failover) };
                 self.event(kind, None, Vec::new(), out);
                 self.losses.finished.insert(host, loss);

@@ -2,6 +2,7 @@
 //! of its work are in the modules below.
 
 mod attributes;
+mod checks;
 mod cib_file;
 mod clients;
 mod commands;
@@ -63,6 +64,7 @@ use crate::time::Now;
 use attributes::NodeAttributes;
 use cib_file::CibFile;
 use coordinator::Coordinator;
+use dc_watch::DcWatch;
 use fences::Fencing;
 use hearing::Hearing;
 use host_load::HostLoad;
@@ -85,7 +87,6 @@ use restart::Restart;
 use serde::{Deserialize, Serialize};
 use tools::Tools;
 use waits::Waits;
-use dc_watch::DcWatch;
 use writers::Writers;
 
 /// Most commands that may wait while a join round is under way; further client requests are refused.
@@ -157,6 +158,8 @@ pub struct Node {
     waits: Waits,
     #[serde(default)]
     dc_watch: DcWatch,
+    #[serde(default)]
+    checks: checks::Checks,
 }
 
 impl Node {
@@ -215,6 +218,7 @@ impl Node {
             announced: problems::Announced::default(),
             waits: Waits::default(),
             dc_watch: DcWatch::default(),
+            checks: checks::Checks::default(),
         };
         node.restore(restored.checkpoint, restored.away, restored.jobs);
         node
@@ -265,6 +269,7 @@ impl Node {
         }
         self.check_fencing_configuration(outbox);
         self.check_deadlines(outbox);
+        self.wake_checkers(outbox);
         self.serve_connections(outbox);
         self.use_free_devices(outbox);
         self.watch_hosts(outbox);

@@ -141,7 +141,8 @@ impl Node {
             |it: &Action| fencing_target(it).is_some_and(|target| !self.is_being_fenced_now(&target.into()));
         let after_fencing = planned.graph.with_followers(|it| fencing_target(it).is_some());
         let unfences_member = |it: &Action| {
-            let node = it.node.as_ref().filter(|_| it.work() == Work::Fence && !after_fencing.contains(&it.id));
+            let node =
+                it.node.as_ref().filter(|_| it.work() == Work::Fence && !after_fencing.contains(&it.id));
             node.is_some_and(|node| {
                 self.member_id(&node.name).is_some()
                     && self.failed_fencing(&NodeName::from(&*node.name), false).is_none()

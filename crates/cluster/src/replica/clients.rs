@@ -179,6 +179,10 @@ impl Replica {
         }
     }
 
+    pub fn reads_all(&self, client: &Client) -> bool {
+        self.partial_reader(client).is_none()
+    }
+
     /// The client's user, if access control hides any part of the CIB from it.
     fn partial_reader(&self, client: &Client) -> Option<cib::acl::User> {
         self.restriction(client)

@@ -15,6 +15,13 @@ pub const METRICS: &[(&str, &[&str], &str)] = &[
         &[],
         "Number of running services that cannot fail over. A standby raises this, but not the number of problems.",
     ),
+    (
+        "service_check",
+        &["service", "node", "state"],
+        "1 for the state of a service on a node, as in systole verify: active, ready, unknown, warning, failed or offline.",
+    ),
+    ("host_checked_seconds", &["node"], "Unix time of a host's last checks."),
+    ("risks", &[], "Number of risks, as in systole status: mostly what the host checks have found."),
     ("interlock_refusals", &[], "Number of operations that the interlock refuses."),
     (
         "waits",
@@ -49,7 +56,7 @@ pub const METRICS: &[(&str, &[&str], &str)] = &[
     (
         "operation_seconds",
         &["resource", "node", "operation", "interval"],
-        "Duration of an operation's last recorded run.",
+        "Duration of an operation's last recorded run. For recurring monitors it is updated every five minutes, and when they become slow.",
     ),
     ("operation_limit_seconds", &["resource", "node", "operation", "interval"], "Timeout of an operation."),
     ("fencing_enabled", &[], "1 if fencing is enabled."),

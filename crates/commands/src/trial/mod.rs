@@ -14,7 +14,7 @@ use view::preview::{Preview, Trial};
 
 use crate::{Problem, clock, copies, exit, files};
 
-pub use live::{inform, quorum_device_timeout, spare};
+pub use live::{inform, measure};
 pub use stand_in::Copy;
 
 /// What a trial came to.
@@ -63,6 +63,8 @@ fn live_copy() -> Result<Option<Copy>, Problem> {
     let document = files::parse(client.cib(&api::CibQuery::default())?)?;
     let mut trial = Trial::new(document, clock::now().into());
     inform(&mut trial, &client.status()?);
+    // refused for users who may not read everything
+    measure(&mut trial, client.stored_events().unwrap_or_default().iter());
     Ok(Some(Copy::new(trial)))
 }
 

@@ -14,7 +14,6 @@ use view::simulation::Injections;
 
 use super::{Wish, command, configure, edit, moves, obstacle, operate, refusal};
 use crate::cluster::Cluster;
-use crate::journal::Fields;
 use crate::pages::effects::Effects;
 use crate::pages::{graph, versions};
 use crate::picture::Scene;
@@ -157,12 +156,7 @@ pub fn loss(scene: &Scene, node: &str) -> Result<Effects, Problem> {
 fn trial(scene: &Scene) -> Trial {
     let mut trial = Trial::new(scene.configuration.document.clone(), scene.clock());
     scene.live.iter().for_each(|status| commands::trial::inform(&mut trial, status));
-    let done = scene
-        .events
-        .iter()
-        .rev()
-        .filter(|it| it.what() == "operation_done" && !it.has_failed() && !it.is_routine());
-    done.for_each(|it| trial.add_measured(it.resource(), it.field("action"), it.number("executed")));
+    commands::trial::measure(&mut trial, scene.events.iter().map(|it| &**it));
     trial
 }
 

@@ -1,6 +1,6 @@
 //! What needs an administrator, each with the change that fixes it: problems, risks, and leftovers of earlier work.
 
-use change::checkup::{self, Advice, Topic};
+use change::checkup::{self, Advice, Fix, Topic};
 use serde::Serialize;
 use view::health::Finding;
 use view::why::{Cause, FenceTrouble, NodeTrouble, Remedy, Risk};
@@ -119,7 +119,14 @@ fn failover(scene: &Scene) -> impl Iterator<Item = Attention> {
     let blocked =
         health.failover_blocked.iter().filter(is_new).map(|it| finding(it, scene).titled(CANNOT_FAIL_OVER));
     let unknown = health.failover_unknown.iter().filter(|it| !matches!(it.cause, Cause::Fencing { .. }));
-    blocked.chain(unknown.map(|it| finding(it, scene).titled(NOT_VERIFIED)))
+    let is_among = |it: &Finding, all: &[Finding]| all.iter().any(|other| other.cause == it.cause);
+    let unknown = unknown.filter(move |it| !is_among(it, &health.risks));
+    let risks = health
+        .risks
+        .iter()
+        .filter(move |it| !is_among(it, &health.failover_blocked))
+        .map(|it| finding(it, scene));
+    blocked.chain(risks).chain(unknown.map(|it| finding(it, scene).titled(NOT_VERIFIED)))
 }
 
 fn fencing(scene: &Scene) -> Vec<Attention> {
@@ -202,13 +209,19 @@ pub fn leftovers(scene: &Scene) -> Vec<Attention> {
 
 /// What `systole doctor` says about constraints.
 pub fn advice(scene: &Scene) -> Vec<Attention> {
-    let all = checkup::advice(&scene.shown, |_| false).into_iter();
-    let about_placement = all.filter(|it| matches!(it.topic, Topic::ApartThoughOrdered | Topic::MovesBack));
-    about_placement.map(|it| advised(&it)).collect()
+    let about_placement = |topic| matches!(topic, Topic::ApartThoughOrdered | Topic::MovesBack);
+    commands::checkup::tried(&scene.configuration, scene.now, about_placement)
+        .iter()
+        .map(|(it, risk)| advised(it, *risk))
+        .collect()
 }
 
-fn advised(advice: &Advice) -> Attention {
-    let pair = advice.colocation.as_ref().map(|(then, first)| (then.as_str(), first.as_str()));
+fn advised(advice: &Advice, risk: Risk) -> Attention {
+    let pair = if let Fix::Colocate(then, first) = &advice.fix {
+        Some((then.as_str(), first.as_str()))
+    } else {
+        None
+    };
     let offer = pair.map(|(then, first)| Offer {
         label: "Colocate",
         title: format!("Colocate {then} with {first}"),
@@ -220,8 +233,8 @@ fn advised(advice: &Advice) -> Attention {
     });
     Attention {
         resources: pair.into_iter().flat_map(|(then, first)| [first, then]).map(str::to_owned).collect(),
-        risk: if offer.is_some() { Risk::Interrupts } else { Risk::Safe },
-        command: offer.is_none().then(|| advice.command.clone()),
+        risk,
+        command: offer.is_none().then(|| advice.fix.command()),
         offer,
         ..Attention::new(format!("{}: {}", advice.what, advice.topic.why()))
     }

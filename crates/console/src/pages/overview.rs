@@ -152,6 +152,15 @@ fn verdict(scene: &Scene, rows: &[Row]) -> (Tone, String) {
         _ if rows.iter().any(|row| row.tone == Tone::Notable) => {
             (Tone::Notable, "No problems; some resources are disabled, unmanaged or pending.")
         }
+        _ if !health.risks.is_empty() => {
+            (Tone::Notable, "All services are running, but a failover is at risk.")
+        }
+        Level::Ok if health.services.iter().any(|it| it.bound_to.is_some()) => {
+            (Tone::Good, "All services are running; those that are not bound to one host can fail over.")
+        }
+        Level::Ok if health.hosts.is_none() => {
+            (Tone::Good, "All services are running and can fail over (hosts were not checked).")
+        }
         Level::Ok => (Tone::Good, "All services are running and can fail over."),
         _ => (Tone::Notable, "All services are running; failover is not verified."),
     };

@@ -68,7 +68,7 @@ pub(crate) async fn private_names(
 }
 
 /// Masks the values of private parameters in an agent's messages. While its metadata is overdue, all are private.
-pub(super) async fn mask_private(
+pub(crate) async fn mask_private(
     agents: &Arc<Agents>,
     agent: &Agent,
     resource: &str,

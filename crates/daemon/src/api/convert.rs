@@ -124,6 +124,7 @@ pub(super) fn status(status: NodeStatus, frame: Frame) -> api::Status {
         Phase::Ended => "offline",
     };
     api::Status {
+        checks: None,
         node: status.name,
         node_id: status.id.0,
         software: env!("CARGO_PKG_VERSION").to_owned(),

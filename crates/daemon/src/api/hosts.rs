@@ -48,7 +48,7 @@ pub(super) struct ReportRequest {
 pub(super) async fn node_services(caller: Caller, Sent(asked): Sent<NodeServices>) -> Answer<Json<Done>> {
     permit(&caller, !caller.client.restricted, "only root and hacluster may start or stop a node")?;
     let NodeServices { node, running } = asked;
-    let Json(status) = routes::status(caller.clone()).await?;
+    let Json(status) = routes::status(caller.clone(), routes::Asked(Default::default())).await?;
     if node == status.node || node.starts_with('-') || status.members.iter().all(|it| it.name != node) {
         return Err(Problem::new("invalid", 64, format!("'{node}' is not another cluster node")).into());
     }

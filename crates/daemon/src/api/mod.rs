@@ -5,6 +5,7 @@
 
 mod caller;
 mod changes;
+mod checks;
 mod convert;
 mod events;
 mod failover;
@@ -73,7 +74,7 @@ pub(crate) struct Context {
 
 impl Context {
     /// Asks the node.
-    async fn ask(
+    pub(crate) async fn ask(
         &self,
         client: cluster::Client,
         request: cluster::Request,
@@ -110,7 +111,7 @@ impl Context {
 }
 
 /// An answer outside 2xx.
-struct Failure(Problem);
+pub(crate) struct Failure(Problem);
 
 impl From<Problem> for Failure {
     fn from(problem: Problem) -> Self {
@@ -180,6 +181,7 @@ interface! {
     get "/v1/cib" => routes::cib,
     post "/v1/cib" => routes::change_cib,
     get "/v1/status" => routes::status,
+    post "/v1/checks" => checks::order,
     get "/v1/changes" => changes::changes,
     post "/v1/changes/undo" => changes::undo,
     get "/v1/events" => events::events,

@@ -132,8 +132,8 @@ pub(super) async fn change_cib(
 }
 
 /// The status of this node and its cluster.
-#[utoipa::path(get, path = "/v1/status", responses((status = 200, body = Status)))]
-pub(super) async fn status(caller: Caller) -> Answer<Json<Status>> {
+#[utoipa::path(get, path = "/v1/status", params(api::StatusQuery), responses((status = 200, body = Status)))]
+pub(super) async fn status(caller: Caller, Asked(query): Asked<api::StatusQuery>) -> Answer<Json<Status>> {
     let context = &caller.context;
     let problems = context.problems.iter().cloned().chain(context.evicted.problems());
     let frame = convert::Frame {
@@ -158,6 +158,9 @@ pub(super) async fn status(caller: Caller) -> Answer<Json<Status>> {
         for device in &mut status.registered {
             device.parameters.retain(|name, _| name.starts_with("pcmk_"));
         }
+    }
+    if query.checks {
+        status.checks = Some(super::checks::list(&caller).await);
     }
     Ok(Json(status))
 }

@@ -70,6 +70,7 @@ impl Keys {
 
     /// A text or a whole number, as text.
     pub fn text(&self, key: &str) -> Option<String> {
+        const UNSIGNED_8: c_int = 2;
         const UNSIGNED_32: c_int = 6;
         const UNSIGNED_64: c_int = 8;
         const TEXT: c_int = 11;
@@ -84,6 +85,7 @@ impl Keys {
                 let bytes = buffer.iter().copied().take_while(|byte| *byte != 0).collect::<Vec<u8>>();
                 String::from_utf8(bytes).ok()
             }
+            UNSIGNED_8 => Some(buffer[0].to_string()),
             UNSIGNED_32 => Some(u32::from_ne_bytes(buffer[..4].try_into().ok()?).to_string()),
             UNSIGNED_64 => Some(u64::from_ne_bytes(buffer[..8].try_into().ok()?).to_string()),
             _ => None,

@@ -162,6 +162,8 @@ struct Shared {
     hurry: OnceLock<blocking::Sender<ring::Order>>,
     /// The token timeout in milliseconds; 0 until it is known.
     token: AtomicU64,
+    /// See [`Engine::dead_links`].
+    dead_links: Mutex<Vec<(NodeId, u8)>>,
     /// The end was told; nothing may follow it.
     ended: Arc<AtomicBool>,
 }
@@ -177,6 +179,7 @@ impl Shared {
             peers: Mutex::default(),
             hurry: OnceLock::new(),
             token: AtomicU64::new(0),
+            dead_links: Mutex::default(),
             ended: Arc::default(),
         })
     }
@@ -473,6 +476,10 @@ impl Engine for Corosync {
 
     fn quorum(&self) -> Option<QuorumDetails> {
         self.shared.board.details()
+    }
+
+    fn dead_links(&self) -> Vec<(NodeId, u8)> {
+        self.shared.dead_links.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Waits for the last messages to be handed over, but not for a Corosync that does not take them.

@@ -1,6 +1,7 @@
 //! The thread that reads Corosync's counters for [`super::pings`] and [`super::hurry`]. Times are milliseconds.
 
 use std::collections::BTreeMap;
+use std::sync::PoisonError;
 use std::sync::atomic::Ordering;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::thread::sleep;
@@ -76,6 +77,8 @@ impl RingWatch {
                 if settings.has_dlm != known.is_some_and(|known| known.has_dlm) {
                     tell(RingEvent::Dlm { runs: settings.has_dlm });
                 }
+                *shared.dead_links.lock().unwrap_or_else(PoisonError::into_inner) =
+                    self.dead_links(&settings.links);
                 known = Some(settings);
             }
             let Some(settings) = known.as_ref().filter(|known| !known.links.is_empty()) else {
@@ -124,6 +127,23 @@ impl RingWatch {
             has_dlm,
             read_at: Instant::now(),
         })
+    }
+
+    fn dead_links(&self, links: &[u8]) -> Vec<(NodeId, u8)> {
+        let Some(statistics) = self.statistics.as_ref().filter(|_| links.len() > 1) else {
+            return Vec::new();
+        };
+        let mut found = Vec::new();
+        for host in self.hosts.keys() {
+            let is_dead = |link: &&u8| {
+                statistics.number(&format!("stats.knet.node{host}.link{link}.connected")) == Some(0)
+            };
+            let dead = Vec::from_iter(links.iter().filter(is_dead).map(|link| (*host, *link)));
+            if dead.len() < links.len() {
+                found.extend(dead);
+            }
+        }
+        found
     }
 
     fn look(&mut self, waited: u64, settings: &Settings, shared: &Shared, tell: &impl Fn(RingEvent)) {

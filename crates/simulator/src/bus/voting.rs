@@ -33,11 +33,9 @@ impl Bus {
         let of_device = device.as_ref().map_or(0, |it| it.votes);
         let expected = expected.unwrap_or_else(|| self.parts.keys().map(of).sum::<u32>() + of_device);
         let present: u32 = hosts.iter().map(of).sum();
-        match device {
-            Some(device) if device.works && self.is_chosen(hosts) => (present + of_device) * 2 > expected,
-            None if tie_breaker.is_some_and(|id| hosts.contains(&id)) => present * 2 >= expected,
-            _ => present * 2 > expected,
-        }
+        let has_device = device.as_ref().is_some_and(|it| it.works && self.is_chosen(hosts));
+        let breaks_tie = device.is_none() && tie_breaker.is_some_and(|id| hosts.contains(&id));
+        quorum::is_enough(present + if has_device { of_device } else { 0 }, expected, breaks_tie)
     }
 
     fn is_chosen(&self, hosts: &[NodeId]) -> bool {

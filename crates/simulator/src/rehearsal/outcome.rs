@@ -92,7 +92,7 @@ impl Rehearsal {
             outcome.fencings.push(Fencing { target: it.target.to_string(), by });
         }
         outcome.fencings.dedup();
-        if watch.is_anything_down() {
+        if self.is_anything_lost(watch) {
             outcome.verdict = Verdict::Fails;
             if let Some(attributes) = self.attributes_that_would_help(watch) {
                 outcome.make_unknown(format!(
@@ -117,7 +117,28 @@ impl Rehearsal {
                 "{id} is left without a standby: if replication is synchronous, commits are blocked"
             ));
         }
+        for (id, part) in &self.base.catalog.parts {
+            let has_fewer = watch.places.get(id).is_some_and(|it| it.active.len() < part.place.active.len());
+            if let Some(reason) = part.needs_peers.filter(|_| has_fewer) {
+                outcome.doubt(format!("{id} is left with fewer instances: {reason}"));
+            }
+        }
         outcome
+    }
+
+    /// Whether a service stays down, other than one that is bound to a host which is gone.
+    fn is_anything_lost(&self, watch: &Watch) -> bool {
+        let catalog = &self.base.catalog;
+        let is_gone = |host: &String| {
+            let machine = self.world.machine_of(host);
+            self.lost.contains_key(host)
+                || self.lost.contains_key(machine)
+                || self.fencings(watch.begun).any(|it| it.target == *host)
+        };
+        let is_expected =
+            |id: &String| catalog.parts[id].is_bound && catalog.parts[id].place.active.iter().all(is_gone);
+        let down = watch.down.iter().filter(|(_, (_, since))| since.is_some());
+        down.flat_map(|(service, _)| catalog.missing(*service, &watch.places)).any(|id| !is_expected(id))
     }
 
     fn lone_primary(&self, watch: &Watch) -> Option<&String> {
@@ -178,6 +199,7 @@ impl Rehearsal {
             self.fencings(0).max_by_key(|it| it.at).filter(|it| it.state == FenceState::Failed);
         match (last_attempt, known.get(id), self.unfenced()) {
             (Some(attempt), ..) => format!("fencing of {} fails: {}", attempt.target, attempt.reason),
+            _ if part.is_bound && known.contains_key(id) => format!("{id} is bound to its host on purpose"),
             _ if !part.is_managed => format!("{id} is unmanaged or in maintenance"),
             (_, Some(reason), _) => reason.clone(),
             (_, _, Some(host)) => format!("{host} is not fenced"),

@@ -1,14 +1,13 @@
 //! Network failures. If both sides may fence, each of them wins once, and the delays decide which results are possible.
 
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use cib::options::NoQuorumPolicy;
 use cluster::fencing::method::Method;
+use cluster::fencing::race::Race;
 
 use super::{Failure, Outcome, Rehearsal};
-
-/// The head start that wins a fence race, in milliseconds.
-const HEAD_START: u64 = 2_000;
 
 /// The cluster after a failure, and the verdict.
 type End = (Rehearsal, Outcome);
@@ -54,23 +53,26 @@ impl Rehearsal {
             let muted = self.world.hosts.keys().copied().filter(|id| (*id == lone) == is_lone_muted);
             self.variant(failure, |it| it.world.wiring.muted = muted.collect())
         });
-        match (one.0.first_shot(), other.0.first_shot()) {
-            (Some(first), Some(second)) if first.end() + HEAD_START <= *second.start() => one,
-            (Some(first), Some(second)) if second.end() + HEAD_START <= *first.start() => other,
-            (Some(first), Some(second)) => {
-                let is_random = [first, second].iter().any(|it| it.start() + HEAD_START <= *it.end());
-                open_race(one, other, is_random)
-            }
-            _ => self.variant(failure, |_| {}),
+        match one.0.first_shot().zip(other.0.first_shot()).map(|(first, second)| Race::of(&first, &second)) {
+            Some(Race::FirstWins) => one,
+            Some(Race::SecondWins) => other,
+            Some(race) => open_race(one, other, race == Race::Random),
+            None => self.variant(failure, |_| {}),
         }
     }
 
     /// The earliest and the latest moment of the first fencing. The simulation has used the longest delay.
     fn first_shot(&self) -> Option<RangeInclusive<u64>> {
         let wiring = &self.world.wiring;
-        let shot = wiring.shots.iter().find(|it| self.world.id(&it.target) != it.by)?;
-        let (shortest, longest) = wiring.devices[&shot.device].delays(&shot.target);
-        Some(shot.at.saturating_sub(longest - shortest)..=shot.at)
+        let first = wiring.shots.iter().find(|it| self.world.id(&it.target) != it.by)?;
+        // the devices of a level act in turn, and the host is down after the last
+        let mut used = BTreeSet::new();
+        let same = wiring.shots.iter().filter(|it| it.by == first.by && it.target == first.target);
+        let (at, spread) = same.take_while(|it| used.insert(&it.device)).fold((0, 0), |(_, spread), shot| {
+            let (shortest, longest) = wiring.devices[&shot.device].delays(&shot.target);
+            (shot.at, spread + longest - shortest)
+        });
+        Some(at.saturating_sub(spread)..=at)
     }
 }
 

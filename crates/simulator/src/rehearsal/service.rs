@@ -36,6 +36,10 @@ pub(super) struct Part {
     pub promoted_max: usize,
     /// See [`view::health::waits_for_standby`].
     pub waits_for_standby: bool,
+    /// See [`view::health::needs_peers`].
+    pub needs_peers: Option<&'static str>,
+    /// Permanent constraints allow it only where it runs, so it is meant to go down with that host.
+    pub is_bound: bool,
     /// Its crash raises an alarm of `fast-detection`.
     pub is_watched: bool,
     /// That is only assumed.
@@ -106,6 +110,11 @@ impl Part {
     }
 
     fn of(model: &mut Model<'_>, id: ResourceId, service: usize) -> Part {
+        let instances = model.resources[model.top_of(id)].children.len();
+        let needs_peers = model.resources[model.top_of(id)]
+            .is_clone()
+            .then(|| view::health::needs_peers(model, id, instances))
+            .flatten();
         let (it, top) = (&model.resources[id], &model.resources[model.top_of(id)]);
         let monitors = state::operations(model, id).iter().filter_map(Monitor::of);
         Part {
@@ -116,18 +125,13 @@ impl Part {
             is_managed: it.managed,
             promoted_max: top.clone_settings().map_or(0, |it| it.promoted_max.unsigned_abs() as usize),
             waits_for_standby: view::health::waits_for_standby(it),
+            needs_peers,
+            is_bound: false,
             is_watched: it.fast_detection && it.managed,
             is_watch_unreported: false,
             monitors: monitors.collect(),
         }
     }
-}
-
-fn uses_locks(model: &mut Model<'_>, id: ResourceId) -> bool {
-    model.resources[id].agent().is_some_and(|agent| &*agent.kind == "controld")
-        || state::parameters(model, id, None)
-            .get("fstype")
-            .is_some_and(|it| matches!(&**it, "gfs2" | "ocfs2"))
 }
 
 impl Monitor {
@@ -179,7 +183,7 @@ impl Catalog {
     fn add(&mut self, model: &mut Model<'_>, id: ResourceId) {
         let (name, service) = (self.part_of(&model.resources[id].id).to_owned(), self.services.len() - 1);
         let part = self.parts.entry(name.clone()).or_insert_with(|| {
-            self.locking.extend(uses_locks(model, id).then(|| name.clone()));
+            self.locking.extend(view::health::uses_locks(model, id).then(|| name.clone()));
             self.services[service].1.push(name);
             Part::of(model, id, service)
         });

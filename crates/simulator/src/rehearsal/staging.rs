@@ -108,7 +108,7 @@ fn equip(world: &mut World, model: &Model<'_>, conditions: &Conditions) {
     world.watchdog_bound =
         model.options.have_watchdog.then(|| wait.map_or(WATCHDOG_TIMEOUT, |wait| wait / 2));
     if let Some(quorum) = &conditions.quorum {
-        quorum.apply(world);
+        super::conditions::apply_quorum(quorum, world);
     }
 }
 

@@ -52,7 +52,16 @@ impl Start {
 
     fn note_services(&mut self, present: Option<&Cib>, settled: &Cib, now: Clock) {
         let services = |cib| health::services(cib, now, &Facts::default());
-        for it in services(settled) {
+        let all = services(settled);
+        let is_in_maintenance =
+            |it: &health::Service| it.obstacles.iter().any(|it| it.cause.is_maintenance());
+        if all.iter().all(|it| !it.is_up()) && all.iter().any(is_in_maintenance) {
+            self.doubts.push(
+                "no service is running, and none starts during the maintenance, so nothing was tested"
+                    .to_owned(),
+            );
+        }
+        for it in all {
             if it.is_up() {
                 self.running.insert(it.top);
             } else if it.should_run() && !waits_for_ticket(&it) && self.down.insert(it.top.clone()) {
@@ -176,7 +185,10 @@ fn settle(mut document: Document, cib: &Cib, has_status: bool, now: Clock) -> Re
 
 impl Base {
     fn of(model: &mut Model<'_>, configuration: &Document, conditions: Conditions) -> Base {
-        let catalog = Catalog::of(model);
+        let mut catalog = Catalog::of(model);
+        for id in health::bound(model.cib, conditions.now.into()) {
+            catalog.parts.entry(id).and_modify(|it| it.is_bound = true);
+        }
         let long_monitors = LongMonitors::of(configuration);
         let connections = model.nodes.values().filter_map(|node| node.connection);
         let monitors = connections.flat_map(|id| scheduler::state::operations(model, id).iter());

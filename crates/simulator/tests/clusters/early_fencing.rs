@@ -149,7 +149,10 @@ fn a_switch_that_was_wrong_is_not_believed_until_it_is_proven_again() {
         forecast(world)
     };
     for devices in ["other", "fence+other"] {
-        assert_eq!(prove(&mut world, devices), (3630, "not tested yet: systole fence test node1".to_owned()));
+        assert_eq!(
+            prove(&mut world, devices),
+            (3630, "the last test used other devices: systole fence test node1".to_owned())
+        );
     }
     assert_eq!(prove(&mut world, "fence").0, 1000);
 }

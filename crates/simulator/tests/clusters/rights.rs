@@ -103,6 +103,13 @@ fn requests() -> Vec<(Request, &'static str)> {
         (Request::RemoveNode { name: node() }, "writer"),
         (Request::Status, MEMBERS),
         (Request::WaitSettled, MEMBERS),
+        (
+            Request::Checks(cluster::checks::CheckRequest::Order {
+                action: cluster::checks::Action::Agents,
+                subjects: Vec::new(),
+            }),
+            "status writer",
+        ),
         (Request::Shutdown { now: false }, ""),
     ]
 }
@@ -172,7 +179,7 @@ fn every_node_knows_who_asked() {
             Request::UpdateAttribute(update) => {
                 !matches!(update.action, AttributeAction::Set(_)) || update.pattern
             }
-            Request::Register(_) => true,
+            Request::Register(_) | Request::Checks(_) => true,
             _ => false,
         };
         let mut world = configured(9200 + number as u64, &configuration(true));

@@ -49,7 +49,7 @@ fn state(cib: &Document) -> impl Iterator<Item = Element<'_>> {
         .filter(|it| is_state(*it))
 }
 
-fn is_apply(change: &api::Change) -> bool {
+pub fn is_apply(change: &api::Change) -> bool {
     change.program == "systole"
         && change.command.as_deref().is_some_and(|it| it.split(' ').nth(1) == Some("apply"))
 }

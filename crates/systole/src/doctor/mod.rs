@@ -7,10 +7,10 @@ mod shutdown;
 
 use std::process::ExitCode;
 
-use change::checkup::{Advice, Topic, advice};
+use change::checkup::Advice;
 use change::{Configuration, findings};
 use commands::colour::{self, Colour};
-use commands::{Problem, Session, clock, lifetime};
+use commands::{Problem, Session, clock};
 use serde_json::{Value, json};
 use view::why::Risk;
 
@@ -99,46 +99,41 @@ fn verdict(found: &[Finding]) -> String {
 fn examine() -> Result<Vec<Finding>, Problem> {
     let mut session = Session::open(None)?;
     let configuration = Configuration::new(session.cib()?);
-    let live = if session.is_live() { Some(session.client()?.status()?) } else { None };
+    let live = if session.is_live() { Some(session.client()?.status_with_checks()?) } else { None };
     let (cib, _) = cib::Cib::from_document(&configuration.document);
     let mut facts = commands::health::facts(&configuration, &cib, live.as_ref());
     if live.is_some() {
         fencing::check_host_lists(&cib, &mut facts);
     }
     let health = view::health::assess(&cib, clock::now().into(), &facts);
-    let mut found = services::findings(&health);
+    let mut found = services::findings(&health, &cib);
     found.extend(fencing::findings(&configuration, &cib, &health, live.as_ref()));
     found.extend(live.iter().flat_map(mixed_versions));
     found.extend(live.iter().flat_map(|status| timing_findings(status, &cib)));
-    found.extend(maintenance::present(&configuration).iter().map(in_maintenance));
-    let is_over = |constraint| lifetime::is_over(configuration.document.element(constraint));
-    found.extend(advice(&configuration, is_over).into_iter().map(advised));
+    let whole = maintenance::of_cluster(&configuration);
+    found.extend(whole.iter().chain(&maintenance::present(&configuration)).map(in_maintenance));
+    found.extend(
+        commands::checkup::tried(&configuration, clock::now().into(), |_| true).into_iter().map(advised),
+    );
     found.extend(live.as_ref().and_then(|_| sbd_finding()));
     found.extend(live.iter().filter(|it| it.quorum.is_some()).filter_map(|_| shutdown::finding()));
     found.extend(mistakes(&configuration));
     Ok(found)
 }
 
-fn advised(it: Advice) -> Finding {
+fn advised((it, risk): (Advice, Risk)) -> Finding {
+    let severity = match it.topic {
+        topic if topic.is_grave() => Severity::Critical,
+        topic if topic.is_note() => Severity::Note,
+        _ => Severity::Warning,
+    };
     Finding {
         number: it.topic.number(),
-        severity: if it.topic.is_grave() { Severity::Critical } else { Severity::Warning },
+        severity,
         what: it.what,
         why: it.topic.why().to_owned(),
-        command: it.command,
-        risk: match it.topic {
-            Topic::LeftPromotionBan => Risk::DataLoss,
-            Topic::SplitBrain
-            | Topic::WatchdogWithoutQuorum
-            | Topic::LeftByMove
-            | Topic::ApartThoughOrdered => Risk::Interrupts,
-            Topic::FenceRace
-            | Topic::UnusedPriorityDelay
-            | Topic::Unwatched
-            | Topic::PromotedUnwatched
-            | Topic::ShortTimeout
-            | Topic::MovesBack => Risk::Safe,
-        },
+        command: it.fix.command(),
+        risk,
     }
 }
 
@@ -148,7 +143,10 @@ fn in_maintenance(it: &change::maintenance::Rest) -> Finding {
         severity: Severity::Note,
         what: format!("in maintenance: {}", maintenance::line(it)),
         why: "the cluster neither monitors nor recovers it".to_owned(),
-        command: format!("systole maintenance off {} --dry-run", it.of),
+        command: match it.of.as_str() {
+            maintenance::CLUSTER => "pcs property set maintenance-mode=false --dry-run".to_owned(),
+            name => format!("systole maintenance off {name} --dry-run"),
+        },
         risk: Risk::Safe,
     }
 }

@@ -2,19 +2,41 @@
 
 use view::health::{self, Health};
 use view::status::monitor::FailCount;
-use view::why::{Cause, ClusterWait, Complaint, Risk};
+use view::why::{Cause, ClusterWait, Complaint, Remedy, Risk};
 
 use super::{Finding, Severity};
 
-pub(super) fn findings(health: &Health) -> Vec<Finding> {
+/// So many remedies that remove a constraint are tried on a copy.
+const TRIALS: usize = 20;
+
+pub(super) fn findings(health: &Health, cib: &cib::Cib) -> Vec<Finding> {
     let blocked = |cause: &Cause| health.failover_blocked.iter().find(|it| it.cause == *cause);
-    let mut found: Vec<Finding> = health.problems.iter().map(|it| problem(it, blocked(&it.cause))).collect();
+    let mut trials = 0..TRIALS;
+    let mut tried = |it: &health::Finding, found: Finding| {
+        let is_command = it.cause.explanation().is_none()
+            && matches!(it.cause.remedy(), Remedy::RemoveConstraint { .. } | Remedy::Allow { .. });
+        let stopped = match is_command.then(|| trials.next()) {
+            None => return found,
+            Some(None) => return Finding { command: format!("{} --dry-run", found.command), ..found },
+            Some(Some(_)) => health::stopped_by_remedy(cib, commands::clock::now().into(), &it.cause),
+        };
+        let command = format!(
+            "changing that constraint would stop {}: preview your own fix with --dry-run",
+            stopped.join(", ")
+        );
+        if stopped.is_empty() { found } else { Finding { command, risk: Risk::Safe, ..found } }
+    };
+    let mut found: Vec<Finding> =
+        health.problems.iter().map(|it| tried(it, problem(it, blocked(&it.cause)))).collect();
     // maintenance has a finding of its own
     let is_new = |it: &&health::Finding| {
         !it.cause.is_maintenance() && health.problems.iter().all(|other| other.cause != it.cause)
     };
-    found.extend(health.failover_blocked.iter().filter(is_new).map(no_failover));
-    found.extend(health.failover_unknown.iter().map(|it| {
+    found.extend(health.failover_blocked.iter().filter(is_new).map(|it| tried(it, no_failover(it))));
+    found.extend(health.risks.iter().filter(|it| blocked(&it.cause).is_none()).map(risk));
+    let unknown =
+        health.failover_unknown.iter().filter(|it| health.risks.iter().all(|other| other.cause != it.cause));
+    found.extend(unknown.map(|it| {
         finding(5, Severity::Note, &it.cause, format!("it is unknown whether {} can fail over", it.names()))
     }));
     let is_down = |id: &String| health.services.iter().any(|it| it.is_down() && it.id == *id);
@@ -22,10 +44,39 @@ pub(super) fn findings(health: &Health) -> Vec<Finding> {
     found.extend(
         planned.map(|it| finding(6, Severity::Warning, &it.cause, format!("this keeps {} down", it.names()))),
     );
+    let has_replica = health.services.iter().any(|it| it.promotable);
+    for it in &health.problems {
+        let Some(caution) = health.facts.caution(&it.cause, has_replica) else { continue };
+        let advised = found.iter_mut().filter(|other| other.command == it.cause.advice());
+        advised.for_each(|other| other.why = format!("{}. {caution}", other.why));
+    }
     found.extend(health.fail_counts.iter().map(failures));
     found.extend(health.facts.complaints.iter().map(complaint));
     found.extend(health.other_waits().map(wait));
     found
+}
+
+fn risk(it: &health::Finding) -> Finding {
+    let kind = if let Cause::Host { issue, .. } = &it.cause { &*issue.kind } else { "" };
+    let (number, why) = match (kind, it.cause.impact()) {
+        ("boot", _) => (53, "it runs twice after the next boot"),
+        ("slow-monitor", _) => (33, "one timeout restarts the service"),
+        ("failed-start" | "failed-promote" | "failed-migration", _) => {
+            (54, "nothing shows that the cause was repaired")
+        }
+        ("second-copy", _) => (54, "two copies can damage the data, and the cause can recur"),
+        ("alert" | "failed-alert", _) => (56, "events from that node are not reported"),
+        (_, Some(api::Impact::Failed)) => (51, "it would not start there"),
+        (_, Some(api::Impact::Doubt)) => (52, "it may not start there, or may behave differently"),
+        _ => (55, "the cluster has less redundancy, or less reliable information"),
+    };
+    let why = match it.resources.first().zip(it.cause.key()) {
+        Some((id, key)) => {
+            format!("{}: {why}. If that is intended: systole verify {id} --accept {key}", it.names())
+        }
+        None => why.to_owned(),
+    };
+    finding(number, Severity::Warning, &it.cause, why)
 }
 
 fn wait(it: &ClusterWait) -> Finding {
@@ -65,7 +116,9 @@ fn problem(it: &health::Finding, blocked: Option<&health::Finding>) -> Finding {
 
 fn no_failover(it: &health::Finding) -> Finding {
     let severity = if it.cause.is_fault() { Severity::Critical } else { Severity::Warning };
-    finding(4, severity, &it.cause, format!("{} cannot fail over", it.names()))
+    let accept = it.resources.first().filter(|_| matches!(it.cause, Cause::Bound { .. }));
+    let accept = accept.map(|id| format!(". If that is intended: systole verify {id} --accept bound"));
+    finding(4, severity, &it.cause, format!("{} cannot fail over{}", it.names(), accept.unwrap_or_default()))
 }
 
 fn failures(it: &FailCount) -> Finding {

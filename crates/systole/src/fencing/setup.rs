@@ -106,6 +106,8 @@ fn device(agent: &str, parameters: &[&str], is_dry_run: bool, own: Run) -> Resul
             format!("{agent} cannot reach {node} with these parameters: {why}"),
         ));
     }
+    // its monitor should check the path that a fencing takes
+    own(&format!("pcs constraint location {id} rule score=1000 #uname ne {node}"), &[])?;
     own("pcs property set stonith-enabled=true", &[])?;
     println!(
         "{id} reports that {node} is on. To test that it can reset it, on another node: systole fence test {node}"

@@ -60,15 +60,15 @@ pub(super) fn run(arguments: &Arguments) -> Result<ExitCode, Problem> {
 /// Says what this test risks besides the node itself.
 fn warn(status: &api::Status, fences: &Fences, node: &str) {
     let is_member = status.members.iter().any(|one| one.member && one.name.eq_ignore_ascii_case(node));
-    let spare = commands::trial::spare(status);
-    if is_member && status.quorate && (spare.nodes == 0 || spare.uncertain_from == Some(1)) {
+    let outlook = host::votes::of_status(status).after_losing([node]);
+    if is_member && status.quorate && outlook != quorum::Outlook::Kept {
         let offline: Vec<&str> =
             status.members.iter().filter(|one| !one.member).map(|one| &*one.name).collect();
         let advice = match offline.is_empty() {
             true => String::new(),
             false => format!(" Wait until {} has joined again.", offline.join(" and ")),
         };
-        let verb = if spare.uncertain_from == Some(1) { "may lose" } else { "loses" };
+        let verb = if outlook == quorum::Outlook::Lost { "loses" } else { "may lose" };
         eprintln!(
             "WARNING: without {node} the cluster {verb} quorum, which by default stops all services.{advice}"
         );

@@ -140,7 +140,7 @@ fn picture(source: &Source) -> Result<Picture, Problem> {
     let clock = |seconds: i64| {
         commands::clock::time_of_day(u64::try_from(seconds).unwrap_or(0) * 1000)[..8].to_owned()
     };
-    let status = client.status()?;
+    let status = client.status_with_checks()?;
     let health = commands::health::assess(&change::Configuration::new(document), Some(&status));
     Ok(Picture {
         verdict: Some((health.level().into(), health.verdict())),

@@ -5,16 +5,14 @@ use std::path::Path;
 
 use change::corosync::{Item, Section};
 use commands::{Problem, exit};
-use simulator::rehearsal::Quorum;
 
 /// Corosync's defaults, in milliseconds.
 const TOKEN: u64 = 3000;
 const TOKEN_OF_COROSYNC_2: &str = "1000";
 const TOKEN_COEFFICIENT: u64 = 650;
 
-/// Larger values count as these.
+/// Larger values count as this.
 const LONGEST_TIMEOUT: u64 = 600_000;
-const MOST_VOTES: u64 = 65_535;
 
 /// The given file, or else this host's if it is of the same cluster.
 pub fn read(file: Option<&Path>, nodes: &BTreeSet<String>, cib: &str) -> Result<Option<Section>, Problem> {
@@ -99,44 +97,6 @@ pub fn timeouts(conf: Option<&Section>, nodes: usize, given_token: Option<u64>) 
     (token, in_force + totem("consensus").filter(|_| given_token.is_none()).unwrap_or(in_force * 6 / 5))
 }
 
-pub fn quorum(conf: &Section) -> Quorum {
-    let votes = |section: &Section, name| number(section, name).map(|it| it.min(MOST_VOTES) as u32);
-    let is_on = |name| conf.section("quorum").and_then(|it| number(it, name)).is_some_and(|it| it > 0);
-    let (members, device) = (conf.members(), conf.quorum_device());
-    let net = |name| device?.section("net")?.get(name);
-    let favoured = match device {
-        Some(_) => Some(net("tie_breaker")),
-        None => is_on("auto_tie_breaker").then(|| conf.section("quorum")?.get("auto_tie_breaker_node")),
-    };
-    let tie_breaker = favoured.and_then(|choice| match choice.and_then(|it| it.split_whitespace().next()) {
-        None | Some("lowest") => members.iter().min_by_key(|it| it.id),
-        Some("highest") => members.iter().max_by_key(|it| it.id),
-        Some(id) => members.iter().find(|it| id.parse() == Ok(it.id)),
-    });
-    let nodes = conf.section("nodelist").into_iter().flat_map(Section::sections).zip(&members);
-    let usual_votes =
-        if net("algorithm") == Some("lms") { members.len().saturating_sub(1) as u32 } else { 1 };
-    let unsupported = [
-        ("last_man_standing", is_on("last_man_standing")),
-        (
-            "the quorum device's heuristics",
-            conf.values("quorum.device.heuristics.mode").iter().any(|it| *it != "off"),
-        ),
-    ];
-    Quorum {
-        votes: nodes.filter_map(|(node, it)| Some((it.name.clone(), votes(node, "quorum_votes")?))).collect(),
-        two_node: is_on("two_node") && members.len() == 2 && favoured.is_none(),
-        tie_breaker: tie_breaker.map(|it| it.name.clone()),
-        device_votes: device.map(|it| votes(it, "votes").unwrap_or(usual_votes)),
-        device_timeout: device.map_or(0, |_| commands::trial::quorum_device_timeout(conf)),
-        unsupported: unsupported
-            .into_iter()
-            .filter(|(_, is_set)| *is_set)
-            .map(|(name, _)| name.to_owned())
-            .collect(),
-    }
-}
-
 fn number(section: &Section, name: &str) -> Option<u64> {
     section.get(name)?.parse().ok()
 }
@@ -181,22 +141,5 @@ mod tests {
             with_names(conf.clone(), &["a".to_owned()].into(), &cib).is_ok()
         };
         assert_eq!(["c", "other"].map(fits), [true, false]);
-    }
-
-    #[test]
-    fn a_device_or_tie_breaker_replaces_two_node() {
-        let plain = quorum(&conf("quorum {;two_node: 1;}"));
-        assert_eq!(
-            plain,
-            Quorum { votes: [("b".to_owned(), 2)].into(), two_node: true, ..Quorum::default() }
-        );
-        let tied = quorum(&conf("quorum {;two_node: 1;auto_tie_breaker: 1;}"));
-        assert_eq!((tied.two_node, tied.tie_breaker.as_deref()), (false, Some("b")));
-        let device =
-            quorum(&conf("quorum {;device {;model: net;net {;tie_breaker: 7;};heuristics {;mode: on;};};}"));
-        assert_eq!(
-            (device.device_votes, device.tie_breaker.as_deref(), device.unsupported.len()),
-            (Some(1), Some("a"), 1)
-        );
     }
 }

@@ -48,7 +48,7 @@ pub fn begin(cib: &str, hosts: &Hosts) -> Result<(Rehearsal, Start), Problem> {
     let nodes = BTreeSet::from_iter(cluster_nodes(cib).map_err(invalid)?);
     let conf = corosync::read(hosts.corosync_conf.as_deref(), &nodes, cib)?;
     let (token, noticed_after) = corosync::timeouts(conf.as_ref(), nodes.len(), hosts.token);
-    let quorum = conf.as_ref().map(corosync::quorum);
+    let quorum = conf.as_ref().map(host::votes::settings);
     let conditions = Conditions { now: clock::now(), noticed_after, fence_time: hosts.fence_time, quorum };
     let (cluster, mut start) = Rehearsal::begin(cib, conditions).map_err(invalid)?;
     start.assumptions.push(format!(

@@ -5,22 +5,33 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Cib;
 use cib::options::NoQuorumPolicy;
+use quorum::{Outlook, Votes};
 use scheduler::model::{Id, NodeId, ResourceId};
 use scheduler::state::{find_node, find_resource, launcher_of_node};
 
+use super::evidence::Evidence;
 use super::service::{self, Service};
-use crate::why::run::Run;
+use super::subjects::accepts;
+use crate::why::run::{Run, planned};
 use crate::why::search::{here, unmanaged};
-use crate::why::{Cause, Obstacle, QuorumMargin, Readiness, mark_fenced};
+use crate::why::{Cause, Obstacle, Readiness, mark_fenced};
 
 /// The limit on hosts × nodes × resources, which the cost of an assessment is proportional to.
 pub(super) const WORK_LIMIT: usize = 400_000;
 
 /// Fills in [`Service::failover`]. It is unknown for the hosts that exceed `work_limit`.
-pub(super) fn assess(run: &Run<'_>, services: &mut [Service], work_limit: usize) {
+pub(super) fn assess(run: &Run<'_>, evidence: &Evidence, services: &mut [Service], work_limit: usize) {
+    let subjects =
+        BTreeMap::from_iter(evidence.subjects.all.iter().zip(0..).map(|(it, index)| (&*it.id, index)));
+    let bound =
+        |id: &str| Some(run.model.nodes[evidence.subjects.bound_to(*subjects.get(id)?)?].name.to_string());
     let mut by_host: BTreeMap<NodeId, BTreeSet<usize>> = BTreeMap::new();
-    for (index, service) in services.iter().enumerate() {
-        for host in service.instances.iter().filter_map(|it| service::serves_on(run, *it)) {
+    for (index, service) in services.iter_mut().enumerate() {
+        let is_intended =
+            || service.hosts.first().filter(|_| accepts(&run.model, service.instances[0], "bound")).cloned();
+        service.bound_to = bound(&service.id).or_else(is_intended);
+        let instances = service.instances.iter().filter(|_| service.is_up() && service.bound_to.is_none());
+        for host in instances.filter_map(|it| service::serves_on(run, *it)) {
             by_host.entry(host).or_default().insert(index);
         }
     }
@@ -30,20 +41,43 @@ pub(super) fn assess(run: &Run<'_>, services: &mut [Service], work_limit: usize)
         let hosted: Vec<&Service> = indexes.iter().map(|index| &services[*index]).collect();
         let own = match number < affordable {
             true => placement(run, host, &hosted),
-            false => vec![vec![here(Cause::NotAssessed)]; hosted.len()],
+            false => vec![(vec![here(Cause::NotAssessed)], BTreeSet::new()); hosted.len()],
         };
         let common: Vec<Obstacle> =
             quorum(run, host).into_iter().chain(fencing(run, host)).map(here).collect();
-        for (index, own) in indexes.into_iter().zip(own) {
-            found.entry(index).or_default().extend(own.into_iter().chain(common.iter().cloned()));
+        for (index, (own, targets)) in indexes.into_iter().zip(own) {
+            let of_hosts = evidence.obstacles(run, subjects[&*services[index].id], host, &targets);
+            let own = own.into_iter().map(|it| as_forecast(run, it, &bound));
+            found.entry(index).or_default().extend(own.chain(of_hosts).chain(common.iter().cloned()));
         }
     }
     for (index, obstacles) in found {
         let service = &mut services[index];
         let standby =
             super::standby::missing(run, &service.instances).filter(|_| service.obstacles.is_empty());
-        service.failover = Readiness::of(obstacles.into_iter().chain(standby.map(here)));
+        let stale = super::storage::stale_copies(run, &service.instances);
+        service.failover =
+            Readiness::of(obstacles.into_iter().chain(standby.into_iter().chain(stale).map(here)));
     }
+}
+
+/// An obstacle of the simulated failover, as it has to be put for the cluster as it is.
+fn as_forecast(run: &Run<'_>, obstacle: Obstacle, bound: &dyn Fn(&str) -> Option<String>) -> Obstacle {
+    let cause = match obstacle.cause {
+        Cause::Starting { resource } => {
+            Cause::PromotedLater { resource: cib::base_name(&resource).to_owned() }
+        }
+        Cause::Banned { ref resource, .. } | Cause::NotAllowed { ref resource, .. } => {
+            let first = find_resource(&run.model, resource)
+                .and_then(|it| crate::why::run::leaves(&run.model, it).pop());
+            match first.and_then(|it| bound(&run.model.resources[it].configured_id)) {
+                Some(node) => Cause::Bound { resource: resource.clone(), node },
+                None => obstacle.cause,
+            }
+        }
+        other => other,
+    };
+    Obstacle { cause, ..obstacle }
 }
 
 fn quorum(run: &Run<'_>, host: NodeId) -> Option<Cause> {
@@ -56,14 +90,15 @@ fn quorum(run: &Run<'_>, host: NodeId) -> Option<Cause> {
     }
     let members = || model.nodes.values().filter(|node| !node.is_pacemaker_remote());
     let missing: Vec<String> = members().filter(|it| !it.online).map(|it| it.name.to_string()).collect();
-    let (all, online) = (members().count(), members().count() - missing.len());
-    if model.nodes[host].is_pacemaker_remote() || online < 2 {
+    let online = || members().filter(|it| it.online).map(|it| &*it.name);
+    if model.nodes[host].is_pacemaker_remote() || online().count() < 2 {
         return None;
     }
-    match run.facts.quorum_margin.unwrap_or_else(|| QuorumMargin::of_majority(online, all)) {
-        QuorumMargin::Spare => None,
-        QuorumMargin::Exhausted => Some(Cause::LastVote { missing }),
-        QuorumMargin::Unknown => Some(Cause::QuorumUnknown),
+    let votes = run.facts.quorum.clone().unwrap_or_else(|| Votes::assumed(online(), members().count()));
+    match votes.after_losing([&*model.nodes[host].name]) {
+        Outlook::Kept => None,
+        Outlook::Lost => Some(Cause::LastVote { missing }),
+        Outlook::Unknown { .. } => Some(Cause::QuorumUnknown),
     }
 }
 
@@ -76,16 +111,16 @@ fn fencing(run: &Run<'_>, host: NodeId) -> Vec<Cause> {
         let obstacles = find_resource(model, device).map(|it| run.obstacles(it)).unwrap_or_default();
         obstacles.into_iter().map(|it| it.cause).filter(Cause::is_failure).collect()
     };
-    let mut devices: Vec<Vec<Cause>> =
-        run.facts.devices.get(name).into_iter().flatten().map(failures).collect();
-    if devices.iter().any(Vec::is_empty) {
-        devices.clear();
+    let of_way = |way: &Vec<String>| Vec::from_iter(way.iter().flat_map(failures));
+    let mut ways: Vec<Vec<Cause>> = run.facts.ways.get(name).into_iter().flatten().map(of_way).collect();
+    if ways.iter().any(Vec::is_empty) {
+        ways.clear();
     }
-    run.facts.fencing_cause(name, false).into_iter().chain(devices.concat()).collect()
+    run.facts.fencing_cause(name, false).into_iter().chain(ways.concat()).collect()
 }
 
-/// For each service, what keeps it down once the host has been fenced.
-fn placement(run: &Run<'_>, host: NodeId, services: &[&Service]) -> Vec<Vec<Obstacle>> {
+/// For each service, what keeps it down once the host has been fenced, and the nodes that would take it over.
+fn placement(run: &Run<'_>, host: NodeId, services: &[&Service]) -> Vec<(Vec<Obstacle>, BTreeSet<String>)> {
     let cib = without(run, host);
     let mut model = Run::state(&cib, run.now);
     let lost = find_node(&model, &run.model.nodes[host].name);
@@ -98,16 +133,26 @@ fn placement(run: &Run<'_>, host: NodeId, services: &[&Service]) -> Vec<Vec<Obst
     let instances = service::instances(&after.model);
     let of_service = |service: &&Service| {
         let mut hosted = service.instances.iter().filter(|it| service::serves_on(run, **it) == Some(host));
-        match hosted.find_map(|it| unmanaged(run, *it)) {
+        let own = instances.get(&*service.id).map_or(&[][..], Vec::as_slice);
+        let obstacles = match hosted.find_map(|it| unmanaged(run, *it)) {
             Some(cause) => vec![here(cause)],
-            None => remaining(
-                &after,
-                instances.get(&*service.id).map_or(&[], Vec::as_slice),
-                needed(run, service),
-            ),
-        }
+            None => remaining(&after, own, needed(run, service)),
+        };
+        let serving = own.iter().filter(|it| service::will_serve(&after.model, **it));
+        let hosts = serving
+            .filter_map(|it| target(&after.model, *it))
+            .map(|it| after.model.nodes[it].name.to_string());
+        (obstacles, hosts.filter(|it| !service.hosts.contains(it)).collect())
     };
     services.iter().map(of_service).collect()
+}
+
+/// Where the instance will run; for one in a bundle, where its container will.
+fn target(model: &scheduler::model::Model, instance: ResourceId) -> Option<NodeId> {
+    let node = planned(model, instance)?;
+    launcher_of_node(model, node)
+        .filter(|it| model.bundle_of(*it).is_some())
+        .map_or(Some(node), |it| planned(model, it))
 }
 
 /// How many instances have to be up afterwards. Those of a unique clone cannot replace each other.

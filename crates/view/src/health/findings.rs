@@ -25,8 +25,9 @@ pub(super) fn present(run: &Run<'_>, shortcomings: &[Shortcoming], services: &[S
     });
     let of_services = services
         .iter()
-        .filter(|it| it.should_run())
-        .flat_map(|service| service.obstacles.iter().map(|it| (it.cause.clone(), Some(service.id.as_str()))));
+        .flat_map(|service| service.obstacles.iter().map(move |it| (service, &it.cause)))
+        .filter(|(service, cause)| service.should_run() || matches!(cause, Cause::RunsTwice { .. }))
+        .map(|(service, cause)| (cause.clone(), Some(service.id.as_str())));
     let general = of_nodes(run).into_iter().chain(of_cluster(run)).map(|cause| (cause, None));
     grouped(of_instances.chain(of_services).chain(general))
 }
@@ -35,6 +36,11 @@ pub(super) fn of_failover(services: &[Service], is_wanted: fn(&Readiness) -> boo
     grouped(services.iter().filter(|it| is_wanted(&it.failover)).flat_map(|service| {
         service.failover.obstacles().iter().map(|it| (it.cause.clone(), Some(service.id.as_str())))
     }))
+}
+
+/// The problems among what the hosts have found, and the risks.
+pub(super) fn of_hosts(all: Vec<(Cause, Option<&str>)>) -> (Vec<Finding>, Vec<Finding>) {
+    grouped(all.into_iter()).into_iter().partition(|it| it.cause.impact() == Some(api::Impact::Outage))
 }
 
 fn grouped<'n>(all: impl Iterator<Item = (Cause, Option<&'n str>)>) -> Vec<Finding> {

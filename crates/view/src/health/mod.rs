@@ -3,16 +3,21 @@
 //! It answers two questions for each [`Service`]: is it up, and could it fail over now? The first takes one run of the
 //! scheduler, the second one more for each host that runs a service.
 
+mod evidence;
 mod failover;
 mod findings;
+pub mod hosts;
 mod pending;
 mod service;
 mod standby;
+pub(crate) mod storage;
+pub mod subjects;
 mod verdict;
 
 pub use findings::Finding;
 pub use service::{Service, State};
-pub use standby::waits_for_standby;
+pub use standby::{needs_peers, waits_for_standby};
+pub use storage::uses_locks;
 pub use verdict::Level;
 
 use std::collections::BTreeMap;
@@ -20,6 +25,7 @@ use std::collections::BTreeMap;
 use cib::Cib;
 use cib::iso8601::Clock;
 
+use self::evidence::Evidence;
 use crate::status::Status;
 use crate::status::monitor::FailCount;
 use crate::why::run::Run;
@@ -41,6 +47,10 @@ pub struct Health {
     pub failover_blocked: Vec<Finding>,
     /// Why it is unknown whether they could.
     pub failover_unknown: Vec<Finding>,
+    /// What the hosts have found that interrupts nothing yet, a silent host, and a pending fencing.
+    pub risks: Vec<Finding>,
+    /// `None` for a saved CIB.
+    pub hosts: Option<hosts::Table>,
     /// By resource id, with instance number.
     pub shortcomings: BTreeMap<String, Shortcoming>,
     pub fail_counts: Vec<FailCount>,
@@ -75,15 +85,45 @@ pub fn services(cib: &Cib, now: Clock, facts: &Facts) -> Vec<Service> {
     service::all(&Run::new(cib, now, facts))
 }
 
+/// The services that belong to one host on purpose.
+pub fn bound(cib: &Cib, now: Clock) -> Vec<String> {
+    if cib.configuration.constraints.iter().all(|it| !matches!(it, cib::config::Constraint::Location(_))) {
+        return Vec::new();
+    }
+    let facts = Facts::default();
+    let run = Run::new(cib, now, &facts);
+    let subjects = subjects::Subjects::of(&run.model);
+    let is_bound = |(index, it): &(usize, &subjects::Subject)| {
+        subjects.bound_to(*index).is_some() || subjects::accepts(&run.model, it.instances[0], "bound")
+    };
+    subjects.all.iter().enumerate().filter(is_bound).map(|(_, it)| it.id.clone()).collect()
+}
+
+/// The services that are up, and would be stopped for good by the remedy for a cause.
+pub fn stopped_by_remedy(cib: &Cib, now: Clock, cause: &Cause) -> Vec<String> {
+    let (facts, mut changed) = (Facts::default(), cib.clone());
+    cause.remedy().apply(&mut changed);
+    let staying = |cib| {
+        let run = Run::new(cib, now, &facts);
+        let all = service::instances(&run.model).into_iter();
+        let staying =
+            all.filter(|(_, instances)| instances.iter().any(|it| service::will_serve(&run.model, *it)));
+        std::collections::BTreeSet::from_iter(staying.map(|(id, _)| id.to_owned()))
+    };
+    Vec::from_iter(&staying(cib) - &staying(&changed))
+}
+
 /// [`why::why_live`], with the failures that are being recovered and the readiness to fail over.
 pub fn explain(cib: &Cib, now: Clock, id: &str, node: Option<&str>, facts: &Facts) -> Option<Why> {
     let mut run = Run::new(cib, now, facts);
     let mut why = why::answer(&mut run, id, node)?;
+    let evidence = Evidence::of(&mut run);
     let has =
         |service: &Service, id: &str| service.instances.iter().any(|it| *run.model.resources[*it].id == *id);
     let mut services = service::all(&run);
     services.retain(|service| why.parts.iter().any(|part| has(service, &part.id)));
-    failover::assess(&run, &mut services, usize::MAX);
+    let found = evidence.findings(&run, &service::all(&run));
+    failover::assess(&run, &evidence, &mut services, usize::MAX);
     for service in services {
         let parts = why.parts.iter_mut().filter(|part| has(&service, &part.id));
         let Some(part) = parts.min_by_key(|part| std::cmp::Reverse((part.role, part.next_role))) else {
@@ -94,6 +134,27 @@ pub fn explain(cib: &Cib, now: Clock, id: &str, node: Option<&str>, facts: &Fact
             .iter()
             .filter(|it| matches!(it.cause, Cause::Recovering { .. } | Cause::NoStandby { .. }));
         part.remarks.extend(failures.map(why::Obstacle::sentence));
+        let is_news = |cause: &Cause| service.failover.obstacles().iter().all(|it| it.cause != *cause);
+        let of_hosts = found.iter().filter(|(cause, id)| *id == Some(&service.id) && is_news(cause));
+        let doubled =
+            service.obstacles.iter().map(|it| &it.cause).filter(|it| matches!(it, Cause::RunsTwice { .. }));
+        part.remarks.extend(
+            of_hosts
+                .map(|it| &it.0)
+                .chain(doubled)
+                .map(|it| format!("{}. Fix: {}", it.sentence(), it.advice())),
+        );
+        part.remarks.extend(
+            service
+                .bound_to
+                .iter()
+                .map(|node| format!("it is bound to {node}, and is not meant to fail over")),
+        );
+        part.remarks.extend(
+            service
+                .is_locked
+                .then(|| format!("it is blocked until the lost node is fenced: {}", service.reason())),
+        );
         // the outlook is about scores, and knows nothing of fencing, quorum or promotion
         if service.promotable || matches!(service.failover, Readiness::Blocked(_)) {
             part.outlook.clear();
@@ -107,10 +168,13 @@ fn of_run(mut run: Run<'_>) -> Health {
     let mut shortcomings = why::all_shortcomings(&run);
     shortcomings.iter_mut().for_each(|it| run.facts.correct_for_waits(&it.id, &mut it.obstacles));
     let mut services = service::all(&run);
-    failover::assess(&run, &mut services, failover::WORK_LIMIT);
+    let evidence = Evidence::of(&mut run);
+    failover::assess(&run, &evidence, &mut services, failover::WORK_LIMIT);
+    let (outages, risks) = findings::of_hosts(evidence.findings(&run, &services));
     let found = findings::present(&run, &shortcomings, &services);
     let (wished, mut problems) = found.into_iter().partition(|it| it.cause.is_requested());
     let pending = pending::take(&mut run.model, &mut problems);
+    problems.extend(outages);
     let hosts = || run.model.nodes.values().filter(|node| !node.is_guest());
     // a refusal that a problem explains is not a second problem
     let mut facts = run.facts.clone();
@@ -125,6 +189,8 @@ fn of_run(mut run: Run<'_>) -> Health {
         problems,
         wished,
         pending,
+        risks,
+        hosts: evidence.table,
         waits: why::waits::all(&run),
         failover_blocked: findings::of_failover(&services, |it| matches!(it, Readiness::Blocked(_))),
         failover_unknown: findings::of_failover(&services, |it| matches!(it, Readiness::Unknown(_))),

@@ -5,6 +5,7 @@ use std::mem::discriminant;
 
 use cib::value::Role;
 use scheduler::model::{Id, Model, NodeId, ResourceId};
+use scheduler::state::{ExtraCopies, extra_copies};
 
 use crate::why::run::{Run, planned};
 use crate::why::search::{Search, here, promotable_around, shortfall};
@@ -24,6 +25,10 @@ pub struct Service {
     /// Why its state is not [`State::Up`].
     pub obstacles: Vec<Obstacle>,
     pub failover: Readiness,
+    /// The host to which it belongs on purpose.
+    pub bound_to: Option<String>,
+    /// It runs, but waits for the locks of a lost node.
+    pub is_locked: bool,
     pub(super) instances: Vec<ResourceId>,
 }
 
@@ -73,7 +78,18 @@ impl Service {
 }
 
 pub(super) fn all(run: &Run<'_>) -> Vec<Service> {
-    instances(&run.model).into_iter().map(|(id, instances)| assess(run, id, instances)).collect()
+    let mut all =
+        Vec::from_iter(instances(&run.model).into_iter().map(|(id, instances)| assess(run, id, instances)));
+    for ExtraCopies { resource, nodes, promoted } in extra_copies(&run.model) {
+        let Ok(at) = all.binary_search_by(|it| it.id.cmp(&resource)) else { continue };
+        let it = &mut all[at];
+        it.state = if it.state == State::Up { State::Degraded } else { it.state };
+        // with `multiple-active=block` that is said already
+        if !it.obstacles.iter().any(|it| matches!(it.cause, Cause::SeveralTimes { .. })) {
+            it.obstacles.push(here(Cause::RunsTwice { resource, nodes, promoted }));
+        }
+    }
+    all
 }
 
 /// The primitives of each service.
@@ -99,8 +115,13 @@ pub(super) fn instances<'m>(model: &'m Model) -> BTreeMap<&'m str, Vec<ResourceI
 fn assess(run: &Run<'_>, id: &str, instances: Vec<ResourceId>) -> Service {
     let (model, first) = (&run.model, instances[0]);
     let hosts: BTreeSet<NodeId> = instances.iter().filter_map(|it| serves_on(run, *it)).collect();
-    let (state, mut obstacles) =
-        if hosts.is_empty() { when_down(run, &instances) } else { when_up(run, &instances) };
+    let locks = if hosts.is_empty() { Vec::new() } else { super::storage::lock_holders(run, &instances) };
+    let is_locked = !locks.is_empty();
+    let (state, mut obstacles) = match hosts.is_empty() {
+        true => when_down(run, &instances),
+        false if is_locked => (State::Down, locks.into_iter().map(here).collect()),
+        false => when_up(run, &instances),
+    };
     run.facts.correct_for_waits(id, &mut obstacles);
     obstacles.sort();
     obstacles.dedup();
@@ -115,6 +136,8 @@ fn assess(run: &Run<'_>, id: &str, instances: Vec<ResourceId>) -> Service {
         hosts: hosts.into_iter().map(|node| model.nodes[node].name.to_string()).collect(),
         obstacles,
         failover: Readiness::NotApplicable,
+        bound_to: None,
+        is_locked,
         instances,
     }
 }

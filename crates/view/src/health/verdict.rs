@@ -15,7 +15,7 @@ pub enum Level {
     Ok,
     /// They are up, but it is unknown whether all could fail over.
     Unknown,
-    /// A service cannot fail over, is starting, or is down because its nodes were taken out of service.
+    /// A host has found a risk; or a service cannot fail over, is starting, or is down because its nodes were taken out of service.
     Warning,
     Problem,
 }
@@ -39,7 +39,7 @@ impl Health {
     pub fn level(&self) -> Level {
         match self.can_fail_over() {
             _ if self.problem_count() > 0 => Level::Problem,
-            _ if self.services.iter().any(Service::is_down) => Level::Warning,
+            _ if self.services.iter().any(Service::is_down) || !self.risks.is_empty() => Level::Warning,
             Some(false) => Level::Warning,
             None => Level::Unknown,
             Some(true) => Level::Ok,
@@ -78,6 +78,9 @@ impl Health {
                 format!("Maintenance is on: {wished}{}", clause(". Down: ", &down))
             }
             Level::Warning if !down.is_empty() => format!("Warning: {wished}. Down: {down}"),
+            Level::Warning if blocked.is_empty() => {
+                format!("Warning: {}", abridged(self.risks.iter().map(|it| self.with_resources(it)), "; "))
+            }
             Level::Warning => {
                 format!("Warning: {blocked} cannot fail over: {}", causes(&self.failover_blocked))
             }
@@ -89,16 +92,21 @@ impl Health {
                 )
             }
             Level::Ok => {
-                let services = if self.services.iter().any(Service::is_up) {
-                    ", services are up and can fail over"
-                } else {
-                    ""
+                let services = match self.services.iter().any(|it| it.failover == Readiness::Ready) {
+                    true if self.hosts.is_none() => {
+                        ", services are up and can fail over (hosts were not checked)"
+                    }
+                    true => ", services are up and can fail over",
+                    false if self.services.iter().any(Service::is_up) => ", services are up",
+                    false => "",
                 };
+                let bound = self.names(|it| it.is_up() && it.bound_to.is_some());
                 format!(
-                    "OK: {} of {} nodes online{services}{fencing}{}",
+                    "OK: {} of {} nodes online{services}{fencing}{}{}",
                     self.nodes.0,
                     self.nodes.1,
-                    clause("; ", &wished)
+                    clause("; ", &wished),
+                    clause("; bound to one host: ", &bound)
                 )
             }
         };

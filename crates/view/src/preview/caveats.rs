@@ -100,7 +100,15 @@ impl Comparison<'_, '_> {
         let resumed = names(resumed.into_iter().filter(|id| after.contains_key(id)));
         let offline = self.after.nodes.values().filter(|it| !it.online && !it.is_guest()).map(|it| &*it.name);
         let offline = names(offline).filter(|_| resumed.is_some() && self.after.options.interlock_enforced);
+        let promoted = self
+            .course
+            .steps
+            .iter()
+            .filter(|it| it.task == Task::Promote)
+            .filter_map(|it| it.resource.as_deref());
         let all = [
+            names(BTreeSet::from_iter(promoted).into_iter())
+                .map(|it| format!("how long {it} itself needs to catch up and to accept clients; the estimates count only its agent")),
             names(new.map(|(id, _)| *id))
                 .map(|it| format!("whether {it} can start: no node has confirmed yet that the agent is installed and works")),
             names(promotable.map(|(id, _)| *id))

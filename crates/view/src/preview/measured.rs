@@ -23,7 +23,10 @@ impl Measured {
             let id = document.attribute(history, "id").map(cib::base_name).unwrap_or_default();
             for entry in document.children(history) {
                 let value = |name| document.attribute(entry, name);
-                let counts = value("rc-code") == Some("0") && value("interval") == Some("0");
+                let counts = match value("operation") {
+                    Some("monitor") => matches!(value("rc-code"), Some("0" | "8")),
+                    _ => value("rc-code") == Some("0") && value("interval") == Some("0"),
+                };
                 let time = value("exec-time").and_then(|text| text.parse::<u64>().ok());
                 let Some((operation, time)) = value("operation").zip(time).filter(|_| counts) else {
                     continue;
@@ -51,7 +54,9 @@ impl Measured {
     pub fn time_of(&self, action: &Action, resource: &str) -> Moment {
         let (delay, timeout) =
             (u64::from(action.start_delay()), action.timeout().map_or(USUAL_TIMEOUT, u64::from));
-        let measured = self.0.get(&(resource.to_owned(), action.operation.to_string()));
+        let of = |operation: &str| self.0.get(&(resource.to_owned(), operation.to_owned()));
+        // the status keeps no notification, and only the later of two actions; none is quicker than a monitor
+        let measured = of(&action.operation).or_else(|| of("monitor"));
         Moment { measured: delay + measured.map_or(0, |time| timeout.min(*time)), at_most: delay + timeout }
     }
 }

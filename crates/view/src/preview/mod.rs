@@ -22,7 +22,6 @@ pub use caveats::NO_WATCHDOG;
 pub use course::{Moment, Step, Task};
 pub use fencing::{Equipment, Fencing, Request as FenceRequest};
 pub use json::json;
-pub use quorum::Spare;
 pub use text::{change, duration, text, upper_bound};
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -126,8 +125,8 @@ impl Trial {
     }
 
     /// Adds what only the running cluster knows.
-    pub fn set_live(&mut self, spare: Spare, equipment: Equipment) {
-        (self.course.quorum.spare, self.course.equipment) = (spare, equipment);
+    pub fn set_live(&mut self, votes: ::quorum::Votes, equipment: Equipment) {
+        (self.course.quorum.votes, self.course.equipment) = (votes, equipment);
     }
 
     /// Adds to [`Preview::unknown`].

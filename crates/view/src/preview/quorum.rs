@@ -2,28 +2,20 @@
 
 use std::collections::BTreeSet;
 
+use quorum::{Outlook, Votes};
 use serde::{Deserialize, Serialize};
 use xml::Document;
 
-/// How many of the present members the cluster can lose.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Spare {
-    /// What the preview goes by.
-    pub nodes: usize,
-    /// From this number of lost nodes on, the preview may be wrong about quorum.
-    pub uncertain_from: Option<usize>,
-}
-
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Quorum {
-    /// Ids of the cluster nodes that were members at the beginning; none without quorum.
+    /// The cluster nodes that were members at the beginning; none without quorum.
     members: BTreeSet<String>,
-    pub spare: Spare,
-    lost: usize,
+    pub votes: Votes,
+    lost: BTreeSet<String>,
 }
 
 impl Quorum {
-    /// A CIB does not have Corosync's settings, so this assumes the usual ones: a majority, or one of two nodes.
+    /// A CIB does not have Corosync's settings, so this assumes the usual ones.
     pub fn of(document: &Document) -> Quorum {
         let has_quorum = cib::value::is_true(document.attribute(document.root(), "have-quorum"));
         let members = if has_quorum { members(document) } else { BTreeSet::new() };
@@ -31,26 +23,36 @@ impl Quorum {
             document.child(document.root(), "configuration").and_then(|it| document.child(it, "nodes"));
         let nodes = nodes.into_iter().flat_map(|it| document.children(it));
         let all = nodes.filter(|it| document.attribute(*it, "type") != Some("remote")).count();
-        let certain = members.len().saturating_sub(all / 2 + 1);
-        let nodes = if all == 2 { members.len().saturating_sub(1) } else { certain };
-        Quorum { members, spare: Spare { nodes, uncertain_from: Some(certain + 1) }, lost: 0 }
+        Quorum {
+            votes: Votes::assumed(members.iter().map(String::as_str), all),
+            members,
+            lost: BTreeSet::new(),
+        }
     }
 
     /// Counts the members again, and writes a loss of quorum into the CIB.
     pub fn update(&mut self, document: &mut Document) {
-        self.lost = self.members.difference(&members(document)).count();
+        self.lost = &self.members - &members(document);
         if self.is_lost() {
             document.set_attribute(document.root(), "have-quorum", "0");
             document.set_attribute(document.root(), "no-quorum-panic", "1");
         }
     }
 
+    fn outlook(&self) -> Outlook {
+        if self.lost.is_empty() {
+            Outlook::Kept
+        } else {
+            self.votes.after_losing(self.lost.iter().map(String::as_str))
+        }
+    }
+
     pub fn is_lost(&self) -> bool {
-        self.lost > self.spare.nodes
+        !self.outlook().is_kept()
     }
 
     pub fn is_uncertain(&self) -> bool {
-        self.lost < self.members.len() && self.spare.uncertain_from.is_some_and(|from| self.lost >= from)
+        self.lost.len() < self.members.len() && matches!(self.outlook(), Outlook::Unknown { .. })
     }
 }
 
@@ -60,7 +62,10 @@ fn members(document: &Document) -> BTreeSet<String> {
         let it = |name| document.attribute(state, name);
         // `in_ccm` is a boolean or a time
         let is_member = cib::value::parse_boolean(it("in_ccm")?) != Some(false);
-        it("id").filter(|_| is_member && !cib::value::is_true(it("remote_node"))).map(str::to_owned)
+        it("uname")
+            .or(it("id"))
+            .filter(|_| is_member && !cib::value::is_true(it("remote_node")))
+            .map(str::to_owned)
     };
     states.filter_map(member).collect()
 }

@@ -211,7 +211,8 @@ fn fencing_the_last_spare_vote_stops_everything() {
     for spare in [Some(0), Some(1), None] {
         let mut trial = fenced_by("n1");
         if let Some(nodes) = spare {
-            trial.set_live(Spare { nodes, uncertain_from: None }, Equipment::default());
+            let count = ::quorum::Count { present: 2, needed: 2 - nodes, expected: 2, ..Default::default() };
+            trial.set_live(::quorum::Votes::counted(["n1", "n2"], count, None), Equipment::default());
         }
         trial.fence(request("n1"), false).unwrap();
         let preview = trial.finish();

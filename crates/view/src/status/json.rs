@@ -22,6 +22,8 @@ pub fn json(status: &Status, health: &Health) -> Value {
         "services": health.services.iter().map(service).collect::<Vec<Value>>(),
         "problems": problems,
         "wished": findings(&health.wished),
+        "risks": findings(&health.risks),
+        "hosts_checked": health.hosts.is_some(),
         "waits": health.waits,
         "waiting": health.facts.waiting,
         "quorate": status.quorate,
@@ -48,6 +50,7 @@ fn service(it: &Service) -> Value {
         "hosts": it.hosts,
         "obstacles": obstacles_as_json(&it.obstacles),
         "failover": readiness_as_json(&it.failover),
+        "bound_to": it.bound_to,
     })
 }
 

@@ -48,6 +48,7 @@ impl Cause {
                     trouble: FenceTrouble::Failed { .. } | FenceTrouble::Distrusted { .. }, ..
                 }
                 | Cause::FencingLoop { .. }
+                | Cause::Host { issue: api::HostIssue { impact: api::Impact::Outage, .. }, .. }
                 | Cause::Waiting { .. },
                 _,
             ) => Risk::Interrupts,
@@ -91,6 +92,18 @@ impl Cause {
             ),
             Cause::QuorumUnknown => "run 'systole survive' to check this with corosync.conf".to_owned(),
             Cause::Waiting { advice, .. } => advice.clone(),
+            Cause::Host { node, issue } => format!("on {node}: {}", crate::plain::plain(&issue.fix)),
+            Cause::Bound { resource, .. } => format!(
+                "nothing to do if {resource} belongs to that host. Otherwise prepare another host first, and then change the constraints"
+            ),
+            Cause::Unchecked { .. } | Cause::Detour { .. } => "run 'systole verify'".to_owned(),
+            Cause::Silent { node } => format!("check the power and the network of {node}"),
+            Cause::PromotedLater { .. } => "test the failover with a standby of the active node".to_owned(),
+            Cause::StaleCopy { node, .. } => {
+                format!(
+                    "check the disk and the resync with 'drbdadm status' on {node} (docs/guides/drbd-nfs.md)"
+                )
+            }
             Cause::NoOtherNode => "add a node that can run it".to_owned(),
             Cause::NotAssessed => "run 'systole why RESOURCE' to assess a single service".to_owned(),
             Cause::Unsupported { .. } => "upgrade Systole on this host".to_owned(),
@@ -107,7 +120,8 @@ impl Cause {
         Some(match self {
             Cause::Banned { guard: Some(Guard::Drbd { current }), node, .. } => format!(
                 "promoting this copy can lose data, so leave the constraint in place. DRBD lifts it by itself after the \
-                 resync, which needs {}, {node} and the replication link to be up",
+                 resync, which needs {}, {node} and the replication link to be up. If 'drbdadm cstate all' says StandAlone, \
+                 no resync will come before the split brain is repaired (docs/guides/drbd-nfs.md)",
                 list(current)
             ),
             Cause::Banned { promoted: true, guard: Some(Guard::Attributes { .. }), .. } => {
@@ -131,6 +145,10 @@ impl Cause {
             Cause::NoPromotionScore { score: Some(..0), resource, .. } => format!(
                 "the agent refuses on purpose, and promoting this replica may lose committed data. Bring back the last \
                  primary or repair the replication of {resource}; the agent then raises the score"
+            ),
+            Cause::RunsTwice { resource, .. } => format!(
+                "find out which copy of {resource} has the current data, and what has started the other. Stop that one by hand, \
+                 and check the data"
             ),
             Cause::NoStandby { resource } => format!(
                 "bring back a standby of {resource} or repair its replication. Turning off synchronous replication also \

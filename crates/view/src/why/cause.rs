@@ -64,7 +64,13 @@ pub enum Cause {
         votes: Option<Votes>,
     },
     /// A ticket is not granted, or rests.
-    Ticket { ticket: String, standby: bool },
+    Ticket {
+        ticket: String,
+        standby: bool,
+        /// Booth says that another site holds it.
+        #[serde(skip_serializing_if = "std::ops::Not::not")]
+        elsewhere: bool,
+    },
     /// `target-role` of `on`, which is the resource or something around it.
     TargetRole { on: String, role: String },
     /// `is-managed` or `maintenance` of `on`.
@@ -101,7 +107,14 @@ pub enum Cause {
         ends: Option<Moment>,
     },
     /// The agent, or what it controls, is not installed on the node.
-    AgentMissing { resource: String, node: String, agent: String },
+    AgentMissing {
+        resource: String,
+        node: String,
+        agent: String,
+        /// The agent's exit reason.
+        #[serde(skip_serializing_if = "String::is_empty")]
+        result: String,
+    },
     /// The node has too little of something.
     Capacity { resource: String, node: String, attribute: String, need: i32, offer: i32 },
     /// A location constraint keeps the resource (`promoted`: its promoted role) off the node.
@@ -162,6 +175,30 @@ pub enum Cause {
     Unexplained { resource: String },
     /// The running cluster has no further step of its own.
     Waiting { text: String, advice: String },
+    /// Something else has started or promoted a further copy.
+    RunsTwice { resource: String, nodes: Vec<String>, promoted: bool },
+    /// Permanent constraints allow the resource on this node only.
+    Bound { resource: String, node: String },
+    /// The host's own checks have found something.
+    Host {
+        node: String,
+        #[serde(flatten)]
+        issue: api::HostIssue,
+    },
+    /// There are no current checks of the host.
+    Unchecked { node: String, reason: String },
+    /// The scheduler would choose this node, whose checks fail. Another one passes them.
+    Detour { node: String },
+    /// The node has yet to answer probes.
+    Probing { node: String },
+    /// No packet comes from a member.
+    Silent { node: String },
+    /// A fencing of a node that counts as healthy is pending.
+    BeingFenced { node: String },
+    /// A DRBD replica has no disk, or no current data.
+    StaleCopy { resource: String, node: String },
+    /// After a failover the resource would be started first, and only then does its agent choose one to promote.
+    PromotedLater { resource: String },
 }
 
 /// A moment as people see it on this host's clock; programs get the seconds since the epoch.
@@ -238,7 +275,7 @@ impl Cause {
             Cause::NoQuorum { missing, votes } => {
                 Remedy::Quorum { missing, unblock: votes.is_some_and(|votes| votes.wait_for_all) }
             }
-            Cause::Ticket { ticket, standby } => Remedy::Ticket { ticket, standby },
+            Cause::Ticket { ticket, standby, .. } => Remedy::Ticket { ticket, standby },
             Cause::TargetRole { on, role } => Remedy::Enable { resource: on, promote: role != "Stopped" },
             Cause::Unmanaged { on, setting } => Remedy::Manage { resource: on, setting },
             Cause::Node { node, state } => Remedy::Node { node, state },
@@ -271,7 +308,11 @@ impl Cause {
             }
             Cause::LastVote { missing } => Remedy::Quorum { missing, unblock: false },
             Cause::Recovering { unlimited_failures: Some(_), .. } => Remedy::Manual,
-            Cause::Starting { .. } | Cause::Recovering { .. } | Cause::Pending { .. } => Remedy::Wait,
+            Cause::Starting { .. }
+            | Cause::Recovering { .. }
+            | Cause::Pending { .. }
+            | Cause::Probing { .. }
+            | Cause::BeingFenced { .. } => Remedy::Wait,
             Cause::Fencing { .. }
             | Cause::FencingLoop { .. }
             | Cause::QuorumUnknown
@@ -280,6 +321,14 @@ impl Cause {
             | Cause::NotAssessed
             | Cause::Unsupported { .. }
             | Cause::Waiting { .. }
+            | Cause::RunsTwice { .. }
+            | Cause::Bound { .. }
+            | Cause::Host { .. }
+            | Cause::Unchecked { .. }
+            | Cause::Detour { .. }
+            | Cause::Silent { .. }
+            | Cause::StaleCopy { .. }
+            | Cause::PromotedLater { .. }
             | Cause::Unexplained { .. } => Remedy::Manual,
         }
     }

@@ -1,6 +1,5 @@
 //! What the scheduler does not know: votes, fence devices and their history, and what the daemons report.
 
-use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
 use serde::Serialize;
@@ -16,7 +15,16 @@ pub struct Facts {
     /// Only while quorum is missing.
     pub votes: Option<Votes>,
     /// `None` without Corosync's figures.
-    pub quorum_margin: Option<QuorumMargin>,
+    pub quorum: Option<quorum::Votes>,
+    /// The reports of the hosts; `None` for a saved CIB.
+    pub hosts: Option<api::Checks>,
+    /// Members from which no packet comes.
+    pub silent: Vec<String>,
+    pub being_fenced: Vec<String>,
+    /// By node: why the cluster has last fenced it.
+    pub fenced: BTreeMap<String, String>,
+    /// By node: the sets of devices of which one has to work as a whole.
+    pub ways: BTreeMap<String, Vec<Vec<String>>>,
     /// Fence devices by the node that they can fence.
     pub devices: BTreeMap<String, Vec<String>>,
     /// By node.
@@ -67,14 +75,6 @@ impl ClusterWait {
         let details = Vec::from_iter(blocked.into_iter().chain(left)).join("; ");
         if details.is_empty() { self.text.clone() } else { format!("{} ({details})", self.text) }
     }
-}
-
-/// Whether quorum survives the loss of one more node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum QuorumMargin {
-    Spare,
-    Exhausted,
-    Unknown,
 }
 
 /// Why fencing of a node cannot be relied on.
@@ -134,21 +134,25 @@ impl Complaint {
     }
 }
 
-impl QuorumMargin {
-    /// With one vote for each node. A tie is decided by `two_node`, a tie-breaker or a quorum device.
-    pub fn of_majority(online: usize, all: usize) -> QuorumMargin {
-        match (online.saturating_sub(1) * 2).cmp(&all) {
-            Ordering::Greater => QuorumMargin::Spare,
-            Ordering::Equal => QuorumMargin::Unknown,
-            Ordering::Less => QuorumMargin::Exhausted,
-        }
-    }
-}
-
 impl Facts {
     /// `alice, Tue 14:02`: whose wish the cause is.
     pub fn author(&self, cause: &Cause) -> Option<&str> {
         self.authors.get(&cause.set_by()?).map(String::as_str)
+    }
+
+    /// The warning for the start of an offline node that was fenced. `has_replica`: it runs a part of a promotable clone.
+    pub fn caution(&self, cause: &Cause, has_replica: bool) -> Option<String> {
+        let Cause::Node { node, state: NodeTrouble::Offline } = cause else { return None };
+        let reason = self.fenced.get(node)?;
+        if reason.starts_with("stop of ") {
+            Some(format!(
+                "{node} was fenced because the {reason}. Repair that before you start the cluster there, or it is fenced again"
+            ))
+        } else {
+            has_replica.then(|| {
+                format!("{node} was fenced. If it was the primary, its replica may need a repair before you start the cluster there")
+            })
+        }
     }
 
     /// A resource that waits for an administrator is not "starting", although the scheduler's plan says so.

@@ -68,6 +68,19 @@ pub(crate) fn outdated_copies(model: &Model) -> Vec<Cause> {
     found
 }
 
+/// Whether a location holds until somebody changes the constraint: it is no move or ban, and reads no attribute or date.
+pub(crate) fn is_permanent(model: &Model, location: &Location) -> bool {
+    fn is_fixed(rule: &Rule) -> bool {
+        rule.conditions.iter().all(|condition| match condition {
+            Condition::Rule(inner) => is_fixed(inner),
+            Condition::Attribute(it) => IDENTITY.contains(&&*it.attribute),
+            _ => false,
+        })
+    }
+    let Some(Constraint::Location(it)) = source(model, location) else { return false };
+    !it.id.starts_with("cli-") && drbd(it).is_none() && it.rule.as_deref().is_none_or(is_fixed)
+}
+
 fn source<'c>(model: &Model<'c>, location: &Location) -> Option<&'c Constraint> {
     model.cib.configuration.constraints.get(location.source? as usize)
 }

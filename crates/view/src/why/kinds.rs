@@ -19,7 +19,11 @@ impl Cause {
     pub(crate) fn disables(&self) -> bool {
         matches!(
             self,
-            Cause::TargetRole { .. } | Cause::Unmanaged { .. } | Cause::ClusterMaintenance | Cause::StopAll
+            Cause::TargetRole { .. }
+                | Cause::Unmanaged { .. }
+                | Cause::ClusterMaintenance
+                | Cause::StopAll
+                | Cause::Ticket { elsewhere: true, .. }
         )
     }
 
@@ -42,13 +46,17 @@ impl Cause {
     /// Something is broken, as opposed to configured that way or shut down.
     pub fn is_fault(&self) -> bool {
         match self {
-            Cause::Fencing { .. } | Cause::NoPromotionScore { .. } => !self.is_uncertain(),
+            Cause::Fencing { .. } | Cause::NoPromotionScore { .. } | Cause::Host { .. } => {
+                !self.is_uncertain()
+            }
             Cause::Banned {
                 guard: Some(Guard::Drbd { .. } | Guard::Attributes { reported: true, .. }),
                 ..
             }
             | Cause::Node { state: NodeTrouble::Unclean | NodeTrouble::StandbyOnFail, .. }
             | Cause::FencingLoop { .. }
+            | Cause::RunsTwice { .. }
+            | Cause::StaleCopy { .. }
             | Cause::NoFenceDevice { .. }
             | Cause::NoQuorum { .. }
             | Cause::Health { .. } => true,
@@ -65,7 +73,27 @@ impl Cause {
                 | Cause::Starting { .. }
                 | Cause::QuorumUnknown
                 | Cause::NotAssessed
-        )
+                | Cause::Unchecked { .. }
+                | Cause::Detour { .. }
+                | Cause::Probing { .. }
+                | Cause::Silent { .. }
+                | Cause::BeingFenced { .. }
+                | Cause::PromotedLater { .. }
+        ) || self.impact().is_some_and(|it| it < api::Impact::Failed)
+    }
+
+    /// Of an issue that a host has found.
+    pub fn impact(&self) -> Option<api::Impact> {
+        if let Cause::Host { issue, .. } = self { Some(issue.impact) } else { None }
+    }
+
+    /// The word with which `accepted-findings` accepts it.
+    pub fn key(&self) -> Option<String> {
+        match self {
+            Cause::Host { issue, .. } => Some(issue.key()),
+            Cause::Bound { .. } => Some("bound".to_owned()),
+            _ => None,
+        }
     }
 
     /// The node that it is about.
@@ -75,6 +103,9 @@ impl Cause {
             | Cause::FencingAwaited { node, .. }
             | Cause::Fencing { node, .. }
             | Cause::FencingLoop { node, .. }
+            | Cause::Host { node, .. }
+            | Cause::Silent { node }
+            | Cause::BeingFenced { node }
             | Cause::Health { node, .. } => Some(node),
             _ => None,
         }

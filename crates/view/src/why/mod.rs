@@ -26,7 +26,7 @@ mod words;
 pub use advice::Risk;
 pub use cause::{Cause, Link, Moment, NodeTrouble, Obstacle, Relation, Votes};
 pub(crate) use change::mark_fenced;
-pub use facts::{ClusterWait, Complaint, Facts, FenceTrouble, FencingLoop, QuorumMargin};
+pub use facts::{ClusterWait, Complaint, Facts, FenceTrouble, FencingLoop};
 pub use guard::Guard;
 pub use json::{
     json, obstacles as obstacles_as_json, readiness as readiness_as_json, shortfall as shortfall_word,
@@ -160,7 +160,12 @@ pub(crate) fn answer(run: &mut Run<'_>, id: &str, node: Option<&str>) -> Option<
             .extend(awaited.iter().map(|it| format!("waits: {}. To end that, {}", it.text, it.advice)));
         let wait = waits.get(&part.name).filter(|_| !part.actions.is_empty());
         part.remarks.extend(wait.map(|it| format!("waits for {it}, which is still running")));
-        part.prospect = tried.of(run, part);
+        let is_replica = scheduler::state::resource_by_id(&run.model, &part.id)
+            .is_some_and(|it| search::promotable_around(&run.model, it).is_some());
+        let cautions =
+            Vec::from_iter(part.obstacles.iter().filter_map(|it| facts.caution(&it.cause, is_replica)));
+        part.prospect = if cautions.is_empty() { tried.of(run, part) } else { None };
+        part.remarks.extend(cautions);
         let authors =
             part.obstacles.iter().filter_map(|it| Some((it.cause.short(), facts.author(&it.cause)?)));
         part.remarks.extend(authors.map(|(what, author)| format!("{what}: {author}")).collect::<Vec<_>>());

@@ -5,7 +5,7 @@ use super::Obstacle;
 /// What would happen if a host of the service were lost now.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Readiness {
-    /// It is not up, or was not assessed.
+    /// It is not up, is bound to its host, or was not assessed.
     NotApplicable,
     Ready,
     Unknown(Vec<Obstacle>),

@@ -13,6 +13,7 @@ use scheduler::model::{
 
 use super::search::{Search, shortfall};
 use super::{Cause, Facts, Obstacle};
+use crate::health::storage::Storage;
 use crate::status::monitor::FailCount;
 
 /// A finished run of the scheduler with its reasons.
@@ -36,6 +37,7 @@ pub(crate) struct Run<'c> {
     contributions: BTreeMap<ResourceId, Vec<usize>>,
     pub causes: BTreeMap<ActionId, Vec<Reason>>,
     pub without: Without<'c>,
+    pub storage: Storage,
 }
 
 impl<'c> Run<'c> {
@@ -54,6 +56,7 @@ impl<'c> Run<'c> {
         let before = model.resources.values().map(state).collect();
         let working = model.resources.values().map(|it| working(&model, it)).collect();
         let fail_counts = crate::status::monitor::fail_counts(&mut model);
+        let storage = Storage::of(&mut model);
         let graph = scheduler::schedule(&mut model);
         let mut contributions: BTreeMap<ResourceId, Vec<usize>> = BTreeMap::new();
         for (position, part) in model.reasons.contributions.iter().enumerate() {
@@ -78,6 +81,7 @@ impl<'c> Run<'c> {
             contributions,
             causes,
             without,
+            storage,
         }
     }
 

@@ -60,8 +60,9 @@ fn cause(it: &Cause) -> String {
         Cause::ClusterMaintenance => "maintenance-mode is on: resources are not managed".to_owned(),
         Cause::StopAll => "stop-all-resources is on".to_owned(),
         Cause::NoQuorum { missing, votes } => no_quorum(missing, *votes),
-        Cause::Ticket { ticket, standby: false } => format!("ticket {ticket} is not granted"),
-        Cause::Ticket { ticket, standby: true } => format!("ticket {ticket} is in standby"),
+        Cause::Ticket { ticket, elsewhere: true, .. } => format!("ticket {ticket} is held by another site"),
+        Cause::Ticket { ticket, standby: false, .. } => format!("ticket {ticket} is not granted"),
+        Cause::Ticket { ticket, standby: true, .. } => format!("ticket {ticket} is in standby"),
         Cause::TargetRole { on, role } if role == "Stopped" => {
             format!("{on} is disabled (target-role=Stopped)")
         }
@@ -81,7 +82,32 @@ fn cause(it: &Cause) -> String {
         | Cause::NoOtherNode
         | Cause::NotAssessed
         | Cause::Waiting { .. }
+        | Cause::Host { .. }
+        | Cause::Probing { .. }
+        | Cause::BeingFenced { .. }
         | Cause::Unexplained { .. } => short(it),
+        Cause::RunsTwice { resource, nodes, promoted } => {
+            let state = if *promoted { "promoted" } else { "running" };
+            format!("{resource} is {state} on {} at the same time", list(nodes))
+        }
+        Cause::Bound { resource, node } => format!("permanent constraints allow {resource} only on {node}"),
+        Cause::Unchecked { node, reason } => format!("{node} has not been checked: {reason}"),
+        Cause::Detour { node } => {
+            format!(
+                "it would be started on {node}, whose checks fail; it can move on only if its stop succeeds there"
+            )
+        }
+        Cause::Silent { node } => format!("{node} is silent: no packet comes from it, and it may be lost"),
+        Cause::StaleCopy { resource, node } => {
+            format!(
+                "{resource} has no disk or no current data on {node}, says its promotion score: one copy fewer is left"
+            )
+        }
+        Cause::PromotedLater { resource } => {
+            format!(
+                "{resource} would have to start on another node first; only then does its agent say whether it can be promoted"
+            )
+        }
         Cause::Unmanaged { on, setting } => {
             let value = if setting == "is-managed" { "false" } else { "true" };
             format!("{setting} of {on} is {value}: the cluster does not manage it")
@@ -201,9 +227,10 @@ fn failure(it: &Cause) -> String {
             let ends = ends.map_or_else(|| "it is cleaned up".to_owned(), local);
             format!("{failed} on {node}{}: it cannot run there until {ends}{allowed}", in_parentheses(result))
         }
-        Cause::AgentMissing { resource, node, agent } => {
+        Cause::AgentMissing { resource, node, agent, result } => {
+            let result = in_parentheses(result);
             format!(
-                "{agent} of {resource} is not installed on {node}, or lacks a dependency there: install it"
+                "{agent} of {resource} is not installed on {node}, or lacks a dependency there{result}: install it"
             )
         }
         _ => String::new(),
@@ -281,7 +308,19 @@ fn short(it: &Cause) -> String {
         Cause::ClusterMaintenance => "maintenance-mode".to_owned(),
         Cause::StopAll => "stop-all-resources".to_owned(),
         Cause::NoQuorum { .. } => "no quorum".to_owned(),
+        Cause::Ticket { ticket, elsewhere: true, .. } => format!("ticket {ticket} at another site"),
         Cause::Ticket { ticket, .. } => format!("ticket {ticket} not granted"),
+        Cause::RunsTwice { nodes, promoted: true, .. } => format!("promoted on {}", list(nodes)),
+        Cause::RunsTwice { nodes, .. } => format!("running on {}", list(nodes)),
+        Cause::Bound { resource, node } => format!("{resource} is bound to {node}"),
+        Cause::Host { node, issue } => format!("on {node}, {}", crate::plain::plain(&issue.text)),
+        Cause::Unchecked { node, .. } => format!("{node} has not been checked"),
+        Cause::Detour { node } => format!("the checks of {node} fail"),
+        Cause::Probing { node } => format!("probes are pending on {node}"),
+        Cause::Silent { node } => format!("{node} is silent"),
+        Cause::BeingFenced { node } => format!("a fencing of {node} is pending"),
+        Cause::StaleCopy { node, .. } => format!("no current DRBD data on {node}"),
+        Cause::PromotedLater { resource } => format!("the promotion of {resource} depends on its agent"),
         Cause::TargetRole { role, .. } if role == "Stopped" => "disabled".to_owned(),
         Cause::TargetRole { role, .. } => format!("target-role {role}"),
         Cause::Unmanaged { on, setting } if setting == "maintenance" => format!("{on} in maintenance"),
@@ -317,7 +356,7 @@ fn short(it: &Cause) -> String {
         Cause::NoPromotionScore { .. } => "no promotion score".to_owned(),
         Cause::Locked { node, .. } => format!("locked to {node}"),
         Cause::Full { setting, value, .. } => format!("{setting}={value}"),
-        Cause::Starting { .. } => "starting".to_owned(),
+        Cause::Starting { resource } => format!("{resource} is starting"),
         Cause::Fencing { node, trouble, .. } => match trouble {
             FenceTrouble::Impossible { .. } | FenceTrouble::Distrusted { .. } => {
                 format!("{node} cannot be fenced")

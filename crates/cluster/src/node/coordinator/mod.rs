@@ -269,6 +269,7 @@ impl Coordinator {
             | Body::Idle { .. }
             | Body::Load(_)
             | Body::Waits(_)
+            | Body::Checks(_)
             | Body::Answer
             | Body::MigrationExpected { .. }
             | Body::FenceStarted { .. }

@@ -1,6 +1,6 @@
 //! The node's part in detecting fencing loops: see [`crate::fencing::loops`].
 
-use crate::fencing::loops::{self, FenceCause, FencingLoop, JOIN_WINDOW};
+use crate::fencing::loops::{self, FenceCause, FencingLoop, JOIN_WINDOW, LOSS_WINDOW};
 use crate::node::Node;
 use crate::protocol::Feature;
 use crate::request::FenceRequest;
@@ -10,9 +10,9 @@ use crate::{AnyNode, FenceState, NodeName, Op};
 const REPEAT_WINDOW: u64 = 2000;
 
 impl Node {
-    fn has_just_joined(&self, node: &NodeName) -> bool {
+    fn has_joined_within(&self, node: &NodeName, window: i64) -> bool {
         let AnyNode::Cluster(id) = self.fencing_scene().node(node) else { return false };
-        self.hosts.started(id).is_some_and(|at| self.now.epoch_ms.saturating_sub(at) < JOIN_WINDOW)
+        self.hosts.started(id).is_some_and(|at| self.now.epoch_ms.saturating_sub(at) < window)
     }
 
     /// The cause of a planned fencing. It has to be recorded, because fencing erases the node's operation history.
@@ -29,8 +29,10 @@ impl Node {
                 history.entries.values().filter(|it| it.operation == Op::Stop).max_by_key(|it| it.call_id)?;
             last.is_failure().then(|| (format!("stop of {resource} failed there"), last.exit_reason.clone()))
         });
+        let is_lost = !self.fencing_scene().is_online(&request.target);
+        let window = if is_lost && failed_stop.is_none() { LOSS_WINDOW } else { JOIN_WINDOW };
         let (reason, exit_reason) = failed_stop.unwrap_or_else(|| (planned_for.to_owned(), String::new()));
-        Some(FenceCause { reason, exit_reason, after_join: self.has_just_joined(&request.target) })
+        Some(FenceCause { reason, exit_reason, after_join: self.has_joined_within(&request.target, window) })
     }
 
     /// Milliseconds by which a planned fencing is delayed. A fencing is repeated if its target joined while the device was
@@ -56,7 +58,7 @@ impl Node {
             let is_out = self.fencing_scene().is_about_latest_run(latest);
             let kept_out = is_out && self.has(Feature::FencingLoops) && self.options().fencing_loop_keeps_out;
             let found = FencingLoop { node: node.clone(), times, cause: latest.cause.clone()?, kept_out };
-            (is_out || self.has_just_joined(node)).then_some(found)
+            (is_out || self.has_joined_within(node, JOIN_WINDOW)).then_some(found)
         };
         self.replica.cluster_nodes().iter().filter_map(|(_, name)| of_node(name)).collect()
     }

@@ -445,6 +445,8 @@ impl Node {
         self.fresh = false;
         self.waits = Default::default();
         self.dc_watch.begin_term(self.now.monotonic);
+        let run = |id| Some((self.members.name(id).into(), self.members.run(id)?.clone()));
+        self.checks.begin_term(self.members.ids().filter_map(run).collect());
         let all_had = round.accepted().all(|hello| hello.had_quorum);
         let last = last_quorum_round(round.accepted());
         let number = self.quorum.join(dc.quorate, self.view.quorate, all_had, last);

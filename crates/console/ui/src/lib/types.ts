@@ -309,3 +309,17 @@ export interface Settings {
   alerts: Definition[];
   access: { enabled: boolean; roles: Pair[]; holders: { name: string; group: boolean; roles: string[] }[] };
 }
+
+export interface HostIssue { text: string; fix: string; impact: string }
+
+export interface HostCell {
+  state: 'active' | 'ready' | 'unknown' | 'warning' | 'failed' | 'offline';
+  issues: HostIssue[];
+  accepted: HostIssue[];
+  last_ran: number | null;
+}
+
+export interface HostChecks {
+  nodes: { name: string; checked: number | null }[];
+  services: { id: string; nodes: Record<string, HostCell> }[];
+}

@@ -6,11 +6,12 @@
   import { linkTo } from '../lib/address.svelte';
   import { oneAtATime, route, type Refusal } from '../lib/server';
   import { nodeNames, read, shared } from '../lib/state.svelte';
-  import type { Effects, NodeRow } from '../lib/types';
+  import type { Effects, HostChecks as Table, NodeRow } from '../lib/types';
   import { count } from '../lib/words';
   import Act from '../parts/Act.svelte';
   import Data from '../parts/Data.svelte';
   import Fencing from '../parts/Fencing.svelte';
+  import HostChecks from '../parts/HostChecks.svelte';
   import Names from '../parts/Names.svelte';
 
   type Loss = { tone: string; badge: string; lines: string[] };
@@ -81,5 +82,10 @@
       </table>
       <p><small>Times count from when the loss is detected, and assume that fencing works. <code>systole survive</code> also simulates network, device and double failures.</small></p>
     </div>
+  {/snippet}
+</Data>
+<Data path={route('checks')}>
+  {#snippet children(table: Table)}
+    {#if table.services.length}<HostChecks {table} />{/if}
   {/snippet}
 </Data>

@@ -110,7 +110,12 @@ impl Search<'_, '_> {
 
     pub(super) fn ticket(&self, id: scheduler::model::TicketId) -> Cause {
         let ticket = &self.model.tickets[id];
-        Cause::Ticket { ticket: ticket.id.to_string(), standby: ticket.granted && ticket.standby }
+        let state = self.model.cib.status.tickets.iter().find(|it| *it.id == *ticket.id);
+        // booth writes the id of the site that leads; 0 and -1 stand for none
+        let owner = state.and_then(|it| it.attributes.iter().find(|(name, _)| &**name == "owner"));
+        let elsewhere =
+            !ticket.granted && owner.is_some_and(|(_, id)| !matches!(&**id, "" | "0" | "-1" | "4294967295"));
+        Cause::Ticket { ticket: ticket.id.to_string(), standby: ticket.granted && ticket.standby, elsewhere }
     }
 
     fn is_of(&self, failed: &FailedEntry<'_>, leaf: ResourceId) -> bool {
@@ -126,7 +131,8 @@ impl Search<'_, '_> {
         let entry = entries.find(|failed| failed.node == node && self.is_of(failed, leaf)).map(|it| it.entry);
         if entry.is_some_and(is_not_installed) && !blocked {
             let agent = it.agent().map(agent_name).unwrap_or_default();
-            return Cause::AgentMissing { resource, node: name, agent };
+            let result = entry.and_then(HistoryEntry::exit_reason).unwrap_or_default().to_owned();
+            return Cause::AgentMissing { resource, node: name, agent, result };
         }
         let operation = entry.and_then(HistoryEntry::operation).unwrap_or("an operation").to_owned();
         Cause::Failed {

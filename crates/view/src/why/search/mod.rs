@@ -147,7 +147,21 @@ impl<'r, 'c> Search<'r, 'c> {
             (Shortfall::Waiting, _) => self.fencing(leaf),
             (Shortfall::Unpromoted, _) => self.promotion(leaf),
             (_, Some(node)) => self.start(leaf, node),
-            (_, None) => self.places(leaf),
+            (_, None) => self.without_place(leaf),
+        }
+    }
+
+    /// An instance on a lost node finds the other nodes full, but the cause is the loss.
+    fn without_place(&mut self, leaf: ResourceId) -> Vec<Obstacle> {
+        let found = self.places(leaf);
+        let lost = self.model.resources[leaf]
+            .active_on
+            .iter()
+            .map(|it| &self.model.nodes[*it])
+            .find(|it| it.unclean && !it.online);
+        match lost.filter(|_| found.iter().any(Obstacle::is_surplus)) {
+            Some(node) => vec![here(self.run.facts.node_cause(&node.name, super::NodeTrouble::Unclean))],
+            None => found,
         }
     }
 

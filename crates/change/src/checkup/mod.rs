@@ -1,13 +1,16 @@
-//! What experience says about a configuration that is valid and yet will hurt: each with why, and what mends it.
+//! Configurations that are valid and yet will hurt, each with the reason and a fix. `commands::checkup` tries the fixes.
+
+mod fix;
+mod storage;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cib::fencing::delay_for;
 use cib::value::parse_interval;
 use xml::NodeId;
 
 use crate::configuration::RESOURCE_TAGS;
 use crate::{Configuration, properties};
+pub use fix::Fix;
 
 /// One thing that is better changed.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -15,15 +18,18 @@ pub struct Advice {
     pub topic: Topic,
     /// What was found.
     pub what: String,
-    /// What mends it.
-    pub command: String,
-    /// If the fix is a colocation: the dependent resource and its primary.
-    pub colocation: Option<(String, String)>,
+    pub fix: Fix,
+    /// The resource for which it can be accepted.
+    pub resource: Option<String>,
 }
 
 impl Advice {
-    fn new(topic: Topic, what: impl Into<String>, command: impl Into<String>) -> Advice {
-        Advice { topic, what: what.into(), command: command.into(), colocation: None }
+    pub fn new(topic: Topic, what: impl Into<String>, fix: Fix) -> Advice {
+        Advice { topic, what: what.into(), fix, resource: None }
+    }
+
+    pub fn of(self, resource: &str) -> Advice {
+        Advice { resource: Some(resource.to_owned()), ..self }
     }
 }
 
@@ -42,6 +48,12 @@ pub enum Topic {
     ShortTimeout,
     MovesBack,
     ApartThoughOrdered,
+    OnlyBmc,
+    OutweighedColocation,
+    DrbdWithoutNotify,
+    MountBeforePromotion,
+    WithoutDlm,
+    LoneAddress,
 }
 
 impl Topic {
@@ -57,6 +69,12 @@ impl Topic {
             Topic::ShortTimeout => 33,
             Topic::MovesBack => 34,
             Topic::ApartThoughOrdered => 35,
+            Topic::OnlyBmc => 27,
+            Topic::OutweighedColocation => 37,
+            Topic::DrbdWithoutNotify => 38,
+            Topic::MountBeforePromotion => 39,
+            Topic::WithoutDlm => 40,
+            Topic::LoneAddress => 42,
         }
     }
 
@@ -82,7 +100,26 @@ impl Topic {
             Topic::ApartThoughOrdered => {
                 "an order constraint does not affect placement: they may run on different nodes"
             }
+            Topic::OnlyBmc => {
+                "a BMC loses power with its host; there is then no failover until you confirm the fencing by hand"
+            }
+            Topic::OutweighedColocation => "clients that come through it reach a replica",
+            Topic::DrbdWithoutNotify => {
+                "the agent refuses to run, or does not update its promotion score in time"
+            }
+            Topic::MountBeforePromotion => {
+                "the mount fails if DRBD is still secondary, and the demotion if it is still mounted"
+            }
+            Topic::WithoutDlm => "GFS2 cannot be mounted without the lock manager",
+            Topic::LoneAddress => {
+                "if the service is meant to answer on that address, clients do not reach it"
+            }
         }
+    }
+
+    /// Whether it may well be intended.
+    pub fn is_note(self) -> bool {
+        matches!(self, Topic::OnlyBmc | Topic::LoneAddress)
     }
 
     /// Whether a service is in danger, and not only somebody's time.
@@ -94,7 +131,6 @@ impl Topic {
 /// Looks at everything; `is_over` says of a constraint that it has ended by itself.
 pub fn advice(configuration: &Configuration, is_over: impl Fn(NodeId) -> bool) -> Vec<Advice> {
     let mut found = Vec::new();
-    found.extend(fence_race(configuration));
     found.extend(split_brain(configuration));
     found.extend(watchdog_without_quorum(configuration));
     found.extend(unused_priority_delay(configuration));
@@ -104,6 +140,7 @@ pub fn advice(configuration: &Configuration, is_over: impl Fn(NodeId) -> bool) -
     found.extend(short_timeouts(configuration));
     found.extend(moves_back(configuration));
     found.extend(apart_though_ordered(configuration));
+    found.extend(storage::advice(configuration));
     found
 }
 
@@ -116,46 +153,11 @@ fn primitives(configuration: &Configuration) -> impl Iterator<Item = NodeId> {
     configuration.resources().into_iter().filter(|it| configuration.name(*it) == "primitive")
 }
 
-fn fence_race(configuration: &Configuration) -> Option<Advice> {
-    let nodes: [String; 2] = configuration.node_names().try_into().ok()?;
-    if has_priority_delay(configuration) && has_priorities(configuration) {
-        return None;
-    }
-    let devices: Vec<NodeId> =
-        primitives(configuration).filter(|it| configuration.is_fence_device(*it)).collect();
-    let (mut longest, mut of_single_nodes) = (0, BTreeSet::new());
-    for device in &devices {
-        let text = |name| configuration.parameter(*device, name).unwrap_or_default();
-        let time = |name| parse_interval(&text(name)).unwrap_or(0);
-        let hosts = format!("{} {}", text("pcmk_host_list"), text("pcmk_host_map"));
-        let [one, other] = nodes.each_ref().map(|node| delay_for(&text("pcmk_delay_base"), node));
-        if one != other || time("pcmk_delay_max") > one {
-            return None;
-        }
-        longest = longest.max(one);
-        // a device for both nodes delays both alike
-        if !nodes.iter().all(|node| hosts.split([' ', ',', ';', ':', '=']).any(|it| it == node)) {
-            of_single_nodes.insert(one + time("delay"));
-        }
-    }
-    let first = configuration.id(*devices.first().filter(|_| of_single_nodes.len() < 2)?);
-    Some(Advice {
-        topic: Topic::FenceRace,
-        colocation: None,
-        what: "two nodes can fence each other at the same moment: neither is delayed more than the other"
-            .to_owned(),
-        command: format!("pcs stonith update {first} pcmk_delay_max={}s", longest / 1000 + 15),
-    })
-}
-
 fn split_brain(configuration: &Configuration) -> Option<Advice> {
     let ignores = option(configuration, &["no-quorum-policy"]).as_deref() == Some("ignore");
-    (ignores && configuration.node_names().len() > 2).then(|| Advice {
-        topic: Topic::SplitBrain,
-        colocation: None,
-        what: "no-quorum-policy is 'ignore' in a cluster of more than two nodes".to_owned(),
-        command: "pcs property set no-quorum-policy=stop".to_owned(),
-    })
+    let what = "no-quorum-policy is 'ignore' in a cluster of more than two nodes";
+    (ignores && configuration.node_names().len() > 2)
+        .then(|| Advice::new(Topic::SplitBrain, what, Fix::Property("no-quorum-policy", "stop".to_owned())))
 }
 
 fn watchdog_without_quorum(configuration: &Configuration) -> Option<Advice> {
@@ -170,16 +172,19 @@ fn watchdog_without_quorum(configuration: &Configuration) -> Option<Advice> {
         Advice::new(
             Topic::WatchdogWithoutQuorum,
             "two nodes have only watchdog fencing, and no-quorum-policy is 'ignore'",
-            "add a fence device, or a quorum device with no-quorum-policy=stop (docs/two-nodes.md)",
+            Fix::Manual(
+                "add a fence device, or a quorum device with no-quorum-policy=stop (docs/two-nodes.md)"
+                    .to_owned(),
+            ),
         )
     })
 }
 
-fn has_priority_delay(configuration: &Configuration) -> bool {
+pub fn has_priority_delay(configuration: &Configuration) -> bool {
     option(configuration, &["priority-fencing-delay"]).and_then(|it| parse_interval(&it)) > Some(0)
 }
 
-fn has_priorities(configuration: &Configuration) -> bool {
+pub fn has_priorities(configuration: &Configuration) -> bool {
     let sections = ["resources", "rsc_defaults"].into_iter().filter_map(|name| configuration.section(name));
     let sets = sections
         .flat_map(|it| configuration.descendants(it))
@@ -192,7 +197,7 @@ fn unused_priority_delay(configuration: &Configuration) -> Option<Advice> {
         Advice::new(
             Topic::UnusedPriorityDelay,
             "priority-fencing-delay is set, but no resource has a priority",
-            "pcs resource defaults update priority=1",
+            Fix::ResourceDefault("priority", "1".to_owned()),
         )
     })
 }
@@ -201,15 +206,29 @@ fn is_promoted(configuration: &Configuration, element: NodeId) -> bool {
     cib::value::Role::parse(configuration.attribute(element, "role")) == Some(cib::value::Role::Promoted)
 }
 
+fn is_promotable(configuration: &Configuration, primitive: NodeId) -> bool {
+    let promotes = |it: NodeId| match configuration.name(it) {
+        "master" => true,
+        "bundle" => configuration.children(it).into_iter().any(|it| {
+            ["promoted-max", "masters"]
+                .iter()
+                .any(|name| !["", "0"].contains(&configuration.attribute(it, name)))
+        }),
+        _ => cib::value::is_true(configuration.meta(it, "promotable").as_deref()),
+    };
+    std::iter::successors(configuration.container(primitive), |it| configuration.container(*it)).any(promotes)
+}
+
+fn add_monitor(id: &str, seconds: u64, role: Option<&str>) -> Fix {
+    let values =
+        [("interval", format!("{seconds}s"))].into_iter().chain(role.map(|it| ("role", it.to_owned())));
+    Fix::AddOperation(id.to_owned(), "monitor".to_owned(), values.collect())
+}
+
 /// A monitor without a role covers only unpromoted instances.
 fn promoted_unwatched(configuration: &Configuration) -> Vec<Advice> {
-    let is_promotable = |it: NodeId| {
-        configuration.name(it) == "master"
-            || cib::value::is_true(configuration.meta(it, "promotable").as_deref())
-    };
     let advice = |it: NodeId| {
-        std::iter::successors(configuration.container(it), |it| configuration.container(*it))
-            .find(|it| is_promotable(*it))?;
+        is_promotable(configuration, it).then_some(())?;
         let mut monitors = operations(configuration, it);
         monitors.retain(|it| configuration.attribute(*it, "name") == "monitor");
         // two monitors cannot have the same interval
@@ -222,8 +241,9 @@ fn promoted_unwatched(configuration: &Configuration) -> Vec<Advice> {
             Advice::new(
                 Topic::PromotedUnwatched,
                 format!("{id} has no monitor for the promoted role"),
-                format!("pcs resource op add {id} monitor interval={}s role=Promoted", longest / 1000 + 1),
+                add_monitor(id, longest / 1000 + 1, Some("Promoted")),
             )
+            .of(id)
         })
     };
     primitives(configuration).filter_map(advice).collect()
@@ -261,9 +281,10 @@ fn left_by_moves(configuration: &Configuration, is_over: impl Fn(NodeId) -> bool
         let (id, resource) = (configuration.id(it), configuration.attribute(it, "rsc"));
         let what = format!("the constraint {id} is left over from a move or ban of {resource}");
         match bans_promotion(configuration, it) && !is_over(it) {
-            true => Advice::new(Topic::LeftPromotionBan, what, CHECK_REPLICATION),
-            false => Advice::new(Topic::LeftByMove, what, format!("pcs constraint delete {id}")),
+            true => Advice::new(Topic::LeftPromotionBan, what, Fix::Manual(CHECK_REPLICATION.to_owned())),
+            false => Advice::new(Topic::LeftByMove, what, Fix::RemoveConstraint(id.to_owned())),
         }
+        .of(resource)
     };
     constraints(configuration, "rsc_location").into_iter().filter(is_left).map(advice).collect()
 }
@@ -276,28 +297,58 @@ fn operations(configuration: &Configuration, primitive: NodeId) -> Vec<NodeId> {
 const WITHOUT_MONITOR: [&str; 1] = ["SAPStartSrv"];
 
 fn unwatched(configuration: &Configuration) -> Vec<Advice> {
-    let watches = |operation: &NodeId| {
-        configuration.attribute(*operation, "name") == "monitor"
-            && parse_interval(configuration.attribute(*operation, "interval")).is_some_and(|it| it > 0)
+    let interval = |it: &NodeId| parse_interval(configuration.attribute(*it, "interval")).unwrap_or(0);
+    let is_enabled =
+        |it: &NodeId| cib::value::parse_boolean(configuration.attribute(*it, "enabled")) != Some(false);
+    let advice = |it: NodeId| {
+        let id = configuration.id(it);
+        let mut monitors = operations(configuration, it);
+        monitors.retain(|it| configuration.attribute(*it, "name") == "monitor" && interval(it) > 0);
+        let can_run = |monitor: &&NodeId| {
+            configuration.attribute(**monitor, "role") != "Stopped"
+                && (!is_promoted(configuration, **monitor) || is_promotable(configuration, it))
+        };
+        let (what, fix) = match monitors.iter().filter(can_run).max_by_key(|it| is_enabled(it)) {
+            Some(monitor) if is_enabled(monitor) => return None,
+            // `pcs resource unmanage --monitor` has done that
+            Some(_)
+                if std::iter::successors(Some(it), |it| configuration.container(*it)).any(|it| {
+                    configuration.meta(it, "is-managed").is_some_and(|it| !cib::value::is_true(Some(&it)))
+                }) =>
+            {
+                return None;
+            }
+            Some(monitor) => {
+                let fix = Fix::Attribute {
+                    tag: "op",
+                    id: configuration.id(*monitor).to_owned(),
+                    name: "enabled",
+                    value: "true".to_owned(),
+                };
+                (format!("the monitor of {id} is disabled (enabled=false)"), fix)
+            }
+            None if monitors.is_empty() => {
+                (format!("{id} has no recurring monitor"), add_monitor(id, 30, None))
+            }
+            // two monitors cannot have the same interval
+            None => {
+                let seconds =
+                    (30..).find(|seconds| monitors.iter().all(|it| interval(it) != seconds * 1000))?;
+                (
+                    format!("{id} has no recurring monitor for the role in which it runs"),
+                    add_monitor(id, seconds, None),
+                )
+            }
+        };
+        Some(Advice::new(Topic::Unwatched, what, fix).of(id))
     };
-    let is_unwatched = |it: &NodeId| {
+    let needs_monitor = |it: &NodeId| {
         // templates bring operations of their own
         configuration.attribute(*it, "template").is_empty()
             && !configuration.is_fence_device(*it)
             && !WITHOUT_MONITOR.contains(&configuration.attribute(*it, "type"))
-            && !operations(configuration, *it).iter().any(watches)
     };
-    let advice = |it: NodeId| {
-        let id = configuration.id(it);
-        let command = format!("pcs resource op add {id} monitor interval=30s");
-        Advice {
-            topic: Topic::Unwatched,
-            colocation: None,
-            what: format!("{id} has no recurring monitor"),
-            command,
-        }
-    };
-    primitives(configuration).filter(is_unwatched).map(advice).collect()
+    primitives(configuration).filter(needs_monitor).filter_map(advice).collect()
 }
 
 /// Milliseconds of the longest start and stop on record, by resource and operation.
@@ -344,16 +395,24 @@ impl<'c> Timeouts<'c> {
 
     /// In milliseconds; `None` if there is no such resource.
     pub fn get(&self, resource: &str, operation: &str, interval: u64) -> Option<u64> {
+        self.resources.get(resource)?;
+        let own = self.element(resource, operation, interval);
+        Some(
+            own.and_then(|it| parse_interval(self.configuration.attribute(it, "timeout")))
+                .unwrap_or(self.default),
+        )
+    }
+
+    /// The `op` of the resource, or of its template.
+    fn element(&self, resource: &str, operation: &str, interval: u64) -> Option<NodeId> {
         let (configuration, primitive) = (self.configuration, self.resources.get(resource)?);
-        let time = |it: NodeId, name| parse_interval(configuration.attribute(it, name));
         let template = self.resources.get(configuration.attribute(*primitive, "template"));
         let mut all =
             std::iter::once(primitive).chain(template).flat_map(|it| operations(configuration, *it));
-        let own = all.find(|it| {
+        all.find(|it| {
             configuration.attribute(*it, "name") == operation
-                && time(*it, "interval").unwrap_or(0) == interval
-        });
-        Some(own.and_then(|it| time(it, "timeout")).unwrap_or(self.default))
+                && parse_interval(configuration.attribute(*it, "interval")).unwrap_or(0) == interval
+        })
     }
 }
 
@@ -369,48 +428,75 @@ fn short_timeouts(configuration: &Configuration) -> Vec<Advice> {
     let advice = |((id, operation), time): ((String, String), u64)| {
         let limit = timeouts.get(&id, &operation, 0)?;
         // half of it taken once is too much for a bad day
-        (time * 2 > limit).then(|| Advice {
-            topic: Topic::ShortTimeout,
-            colocation: None,
-            what: format!(
-                "{operation} of {id} has taken {} s, and its timeout is {} s",
-                time.div_ceil(1000),
-                limit / 1000
+        (time * 2 > limit).then_some(())?;
+        let what = format!(
+            "{operation} of {id} has taken {} s, and its timeout is {} s",
+            time.div_ceil(1000),
+            limit / 1000
+        );
+        let value = format!("{}s", (time * 4).div_ceil(1000));
+        let fix = match timeouts.element(&id, &operation, 0) {
+            Some(it) => {
+                Fix::Attribute { tag: "op", id: configuration.id(it).to_owned(), name: "timeout", value }
+            }
+            None => Fix::AddOperation(
+                id.clone(),
+                operation,
+                vec![("interval", "0s".to_owned()), ("timeout", value)],
             ),
-            command: format!(
-                "pcs resource update {id} op {operation} timeout={}s",
-                (time * 4).div_ceil(1000)
-            ),
-        })
+        };
+        Some(Advice::new(Topic::ShortTimeout, what, fix).of(&id))
     };
     measured.filter_map(advice).collect()
 }
 
-fn moves_back(configuration: &Configuration) -> Option<Advice> {
+/// The stickiness that is recommended as a default.
+const STICKINESS: i32 = 100;
+
+fn moves_back(configuration: &Configuration) -> Vec<Advice> {
+    const NAME: &str = "resource-stickiness";
     let defaults = configuration.section("rsc_defaults").map(|section| configuration.descendants(section));
-    let is_sticky = |it: &NodeId| configuration.attribute(*it, "name") == "resource-stickiness";
-    let own = configuration
-        .resources()
-        .into_iter()
-        .any(|it| configuration.meta(it, "resource-stickiness").is_some());
-    if own
-        || defaults.unwrap_or_default().iter().any(is_sticky)
+    let is_sticky = |it: &NodeId| configuration.attribute(*it, "name") == NAME;
+    if defaults.unwrap_or_default().iter().any(is_sticky)
         || option(configuration, &["default-resource-stickiness"]).is_some()
     {
-        return None;
+        return Vec::new();
     }
-    let prefers = |it: &&NodeId| {
-        let score = configuration.attribute(**it, "score");
-        score == "INFINITY" || score.parse::<i64>().is_ok_and(|score| score > 0)
+    let (resources, mut scores) = (by_id(configuration), BTreeMap::new());
+    for location in constraints(configuration, "rsc_location")
+        .into_iter()
+        .filter(|it| crate::moves::Way::of(configuration.id(*it)).is_none())
+    {
+        let (id, score) =
+            (configuration.attribute(location, "rsc"), configuration.attribute(location, "score"));
+        let score =
+            if score.trim_start_matches('+') == "INFINITY" { i32::MAX } else { score.parse().unwrap_or(0) };
+        let Some(resource) =
+            resources.get(id).copied().filter(|it| score > 0 && !configuration.is_fence_device(*it))
+        else {
+            continue;
+        };
+        let top = std::iter::successors(Some(resource), |it| configuration.container(*it))
+            .last()
+            .unwrap_or(resource);
+        if !configuration.descendants(top).iter().any(is_sticky) {
+            scores.entry(id).and_modify(|sum: &mut i32| *sum = sum.saturating_add(score)).or_insert(score);
+        }
+    }
+    let advice = |id: &str, fix| {
+        Advice::new(Topic::MovesBack, format!("{id} prefers a node and has no resource-stickiness"), fix)
+            .of(id)
     };
-    let all = constraints(configuration, "rsc_location");
-    let resource = configuration.attribute(*all.iter().find(prefers)?, "rsc");
-    Some(Advice {
-        topic: Topic::MovesBack,
-        colocation: None,
-        what: format!("{resource} prefers a node and has no resource-stickiness"),
-        command: "pcs resource defaults update resource-stickiness=100".to_owned(),
-    })
+    if scores.values().all(|it| *it < STICKINESS) {
+        return Vec::from_iter(
+            scores.keys().next().map(|id| advice(id, Fix::ResourceDefault(NAME, STICKINESS.to_string()))),
+        );
+    }
+    let stickiness = |score: i32| cib::Score::new(i64::from(score.max(STICKINESS - 1)) + 1).to_string();
+    scores
+        .into_iter()
+        .map(|(id, score)| advice(id, Fix::Meta(id.to_owned(), NAME, stickiness(score))))
+        .collect()
 }
 
 fn apart_though_ordered(configuration: &Configuration) -> Vec<Advice> {
@@ -441,11 +527,10 @@ fn apart_though_ordered(configuration: &Configuration) -> Vec<Advice> {
             && !together.contains(&[first, then])
             && !together.contains(&[then, first]);
         let (first, then) = (configuration.id(first?), configuration.id(then?));
-        is_apart.then(|| Advice {
-            topic: Topic::ApartThoughOrdered,
-            colocation: Some((then.to_owned(), first.to_owned())),
-            what: format!("{then} starts after {first}, but is not colocated with it"),
-            command: format!("pcs constraint colocation add {then} with {first}"),
+        let what = format!("{then} starts after {first}, but is not colocated with it");
+        is_apart.then(|| {
+            Advice::new(Topic::ApartThoughOrdered, what, Fix::Colocate(then.to_owned(), first.to_owned()))
+                .of(then)
         })
     };
     constraints(configuration, "rsc_order").into_iter().filter_map(advice).collect()
@@ -460,7 +545,7 @@ mod tests {
             "<cib><configuration>{rest}<nodes>{nodes}</nodes><resources>{resources}</resources></configuration></cib>"
         );
         let configuration = Configuration::new(xml::Document::parse(&text).expect("well-formed"));
-        advice(&configuration, |_| false).into_iter().map(|it| (it.topic, it.command)).collect()
+        advice(&configuration, |_| false).into_iter().map(|it| (it.topic, it.fix.command())).collect()
     }
 
     const TWO: &str = "<node id='1' uname='a'/><node id='2' uname='b'/>";
@@ -475,24 +560,6 @@ mod tests {
     #[test]
     fn a_sound_configuration_gets_no_advice() {
         assert_eq!(found(TWO, &db(""), ""), []);
-    }
-
-    #[test]
-    fn two_nodes_need_a_delay() {
-        let device = |more: &str| {
-            format!(
-                "<primitive id='f' class='stonith'><instance_attributes id='i'>{more}</instance_attributes></primitive>"
-            )
-        };
-        assert_eq!(found(TWO, &device(""), "")[0].0, Topic::FenceRace);
-        let with =
-            |name: &str, value: &str| device(&format!("<nvpair id='d' name='{name}' value='{value}'/>"));
-        let equal = with("pcmk_delay_base", "5s");
-        assert_eq!(found(TWO, &equal, "")[0].1, "pcs stonith update f pcmk_delay_max=20s");
-        assert_eq!(found(TWO, &equal.repeat(2), "").len(), 1);
-        for settled in [with("pcmk_delay_base", "a:5s"), with("pcmk_delay_max", "15s"), equal + &device("")] {
-            assert_eq!(found(TWO, &settled, ""), []);
-        }
     }
 
     #[test]
@@ -518,7 +585,7 @@ mod tests {
             )
         };
         let (device, delay) = ("<primitive id='f' class='stonith'/>", [("priority-fencing-delay", "15")]);
-        assert_eq!(topics(device, &delay), [Topic::FenceRace, Topic::UnusedPriorityDelay]);
+        assert_eq!(topics(device, &delay), [Topic::UnusedPriorityDelay]);
         let priority = db("<meta_attributes><nvpair name='priority' value='1'/></meta_attributes>");
         assert_eq!(topics(&(priority + device), &delay), []);
         let watchdog = [("stonith-watchdog-timeout", "10"), ("no-quorum-policy", "ignore")];

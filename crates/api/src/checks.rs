@@ -1,0 +1,184 @@
+//! What each host says about its readiness to run the resources.
+
+use serde::{Deserialize, Serialize};
+
+/// Query of `GET /v1/status`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
+pub struct StatusQuery {
+    /// Include the host checks.
+    #[serde(default)]
+    pub checks: bool,
+}
+
+/// The latest reports of all hosts.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Checks {
+    /// Why there are none, such as a missing permission.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unavailable: Option<String>,
+    /// A host that has not reported in the last minutes is missing.
+    pub hosts: Vec<HostChecks>,
+}
+
+/// The report of one host.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(default)]
+pub struct HostChecks {
+    /// Its node.
+    pub node: String,
+    /// When it was checked, in seconds since the epoch on its own clock.
+    pub at: i64,
+    /// The latest requests of `POST /v1/checks` that it has finished.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub done: Vec<u64>,
+    /// About the host as a whole.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub issues: Vec<HostIssue>,
+    /// One for each service and fence device.
+    pub resources: Vec<ResourceChecks>,
+}
+
+/// One resource on one host.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(default)]
+pub struct ResourceChecks {
+    /// The id of the primitive, without an instance number.
+    pub id: String,
+    /// Changes with the agent and the parameters that were checked.
+    pub definition: String,
+    /// What the host has found by itself.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub issues: Vec<HostIssue>,
+    /// What has to be as on the active node.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub items: Vec<ComparedItem>,
+    /// When it last started or stopped cleanly here, in seconds since the epoch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_ran: Option<i64>,
+    /// When its agent was last called by `systole verify`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub verified: Option<i64>,
+    /// The interval of each recurring monitor, and the duration of its last run, in milliseconds.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub monitors: Vec<(u64, u64)>,
+}
+
+/// A file, program or the like that is compared between hosts.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(default)]
+pub struct ComparedItem {
+    /// As in [`HostIssue`].
+    pub kind: String,
+    /// Its path or name.
+    pub subject: String,
+    /// It does not exist.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub missing: bool,
+    /// Arbitrary numbers for its content: as it is, and without comments and lines about single hosts. Two copies are the same if
+    /// either number is. Empty if the content is not compared.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub versions: Vec<u32>,
+}
+
+/// Something that is wrong on a host, or that could not be checked.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct HostIssue {
+    /// Such as `program`, `config` or `boot`. Later releases may add kinds.
+    pub kind: String,
+    /// A path or name; may be empty.
+    pub subject: String,
+    /// What it means for the resource.
+    pub impact: Impact,
+    /// What was found, without the name of the node.
+    pub text: String,
+    /// What to do on that host.
+    pub fix: String,
+}
+
+/// What an issue means, from least to worst.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum Impact {
+    /// It is on storage that moves with the service, so it cannot be checked in advance.
+    Elsewhere,
+    /// A check did not finish.
+    Unknown,
+    /// It can cause an outage, but does not keep the resource from starting.
+    Risk,
+    /// The resource may not start.
+    Doubt,
+    /// The resource would not start.
+    Failed,
+    /// The service is being interrupted now.
+    Outage,
+}
+
+impl HostIssue {
+    /// With all its fields.
+    pub fn new(
+        kind: &str,
+        subject: &str,
+        impact: Impact,
+        text: impl Into<String>,
+        fix: impl Into<String>,
+    ) -> HostIssue {
+        HostIssue {
+            kind: kind.to_owned(),
+            subject: subject.to_owned(),
+            impact,
+            text: text.into(),
+            fix: fix.into(),
+        }
+    }
+
+    /// Its name in the meta attribute `accepted-findings`, which is a list of words.
+    pub fn key(&self) -> String {
+        let key = if self.subject.is_empty() {
+            self.kind.clone()
+        } else {
+            format!("{}:{}", self.kind, self.subject)
+        };
+        key.replace(|it: char| !it.is_alphanumeric() && !"/:.@_-".contains(it), "_")
+    }
+}
+
+/// `POST /v1/checks`: all hosts repeat their checks now.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct CheckOrder {
+    /// What they do in addition.
+    pub action: CheckAction,
+    /// Ids of primitives, or of alerts; none: all.
+    #[serde(default)]
+    pub subjects: Vec<String>,
+}
+
+/// What a [`CheckOrder`] asks for besides the passive checks.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "kebab-case")]
+pub enum CheckAction {
+    /// Nothing.
+    Passive,
+    /// Call `validate-all`, and a probe where the resource is not active.
+    Agents,
+    /// Forget failed starts, migrations and second copies.
+    Clear,
+    /// Send a test event to the alerts.
+    Alerts,
+}
+
+/// The answer to a [`CheckOrder`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct CheckOrdered {
+    /// Each host lists it in `done` when it has finished.
+    pub id: u64,
+}

@@ -1,0 +1,461 @@
+//! Looks for one thing on this host.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::ffi::{CString, OsString};
+use std::fs::{self, Metadata};
+use std::io::ErrorKind;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+
+use agents::{Agent, Class, SearchPath};
+use api::{ComparedItem, HostIssue, Impact};
+use platform::users::{CLUSTER_USER, Users};
+
+use crate::config::{self, Filter, MAX_BYTES};
+use crate::needs::{Need, Wanted};
+use crate::network::Network;
+use crate::table::Kind;
+use crate::{Found, Input, units};
+
+/// The kernel's limit.
+const MAX_LINKS: usize = 40;
+
+pub(crate) struct Host {
+    search: SearchPath,
+    programs: Vec<PathBuf>,
+    storage: BTreeSet<PathBuf>,
+    provided: BTreeSet<String>,
+    network: Option<Network>,
+    pub filter: Filter,
+}
+
+/// Where a path leads.
+enum Place {
+    Here(PathBuf, Metadata),
+    Missing,
+    /// Into the cluster's storage. It is never touched: an open file would keep it from being unmounted.
+    Storage,
+    Unreadable(std::io::Error),
+}
+
+impl Host {
+    pub fn new(input: &Input, wanted: &Wanted) -> Host {
+        let mut network = Network::of_host();
+        network
+            .iter_mut()
+            .for_each(|it| it.addresses.retain(|(own, _)| !wanted.floating.contains(&own.to_string())));
+        let addresses = network.iter().flat_map(|it| &it.addresses).map(|it| it.0.to_string());
+        let names = wanted
+            .nodes
+            .iter()
+            .filter_map(|it| it.split('.').next())
+            .filter(|it| !it.is_empty())
+            .map(str::to_owned);
+        let path = format!("{}:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", input.path);
+        Host {
+            search: SearchPath {
+                ocf: input.ocf.clone(),
+                fence: input.fence.clone(),
+                ..SearchPath::default()
+            },
+            programs: std::env::split_paths(&path).filter(|it| it.is_absolute()).collect(),
+            storage: wanted.storage.clone(),
+            provided: wanted.provided.clone(),
+            filter: Filter { host_words: names.chain(addresses).collect() },
+            network,
+        }
+    }
+
+    pub fn check(&self, need: &Need) -> Found {
+        let subject = &*need.subject;
+        let exists = |is_there: bool| if is_there { present(need, Vec::new()) } else { missing(need) };
+        match need.kind {
+            Kind::Agent => self.agent(need),
+            Kind::Alert => self.alert(subject),
+            Kind::Program => self.program(need),
+            Kind::User | Kind::Group => {
+                exists(subject.parse::<u32>().is_ok() || has_account(need.kind, subject))
+            }
+            Kind::Interface => match self
+                .network
+                .as_ref()
+                .is_none_or(|it| it.interfaces.contains(subject.split(':').next().unwrap_or(subject)))
+            {
+                false if self.provided.contains("interfaces") => {
+                    elsewhere(need, "may be created by another resource")
+                }
+                is_there => exists(is_there),
+            },
+            Kind::Network => match self.network.as_ref().zip(subject.parse().ok()) {
+                Some((network, address)) if !self.provided.contains("interfaces") => {
+                    exists(network.has_network_of(address))
+                }
+                _ => Found::default(),
+            },
+            Kind::Device => self.device(need),
+            Kind::Directory | Kind::File => self.path(need, Path::new(subject), |_, _| exists(true)),
+            Kind::Config => self.config(need),
+            Kind::MountPoint => self.mount_point(need),
+            Kind::Boot => units::at_boot(subject),
+            Kind::Link | Kind::Provides => Found::default(),
+        }
+    }
+
+    /// Follows links by hand, so as to stop before the cluster's storage.
+    fn find(&self, path: &Path) -> Place {
+        let parts = |path: &Path| VecDeque::from_iter(path.iter().map(OsString::from));
+        let (mut rest, mut reached, mut links) = (parts(path), PathBuf::new(), 0);
+        while let Some(part) = rest.pop_front() {
+            if part == ".." {
+                reached.pop();
+                continue;
+            }
+            reached.push(part);
+            if self.storage.contains(&reached) || self.storage.iter().any(|it| path.starts_with(it)) {
+                return Place::Storage;
+            }
+            if let Ok(target) = fs::read_link(&reached) {
+                links += 1;
+                if links > MAX_LINKS {
+                    return Place::Missing;
+                }
+                reached.pop();
+                parts(&target).into_iter().rev().for_each(|it| rest.push_front(it));
+            }
+        }
+        match fs::metadata(&reached) {
+            Ok(data) => Place::Here(reached, data),
+            Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => {
+                Place::Missing
+            }
+            Err(error) => Place::Unreadable(error),
+        }
+    }
+
+    /// A relative path is not checked: only the agent knows its base.
+    fn path(&self, need: &Need, path: &Path, then: impl FnOnce(&Path, &Metadata) -> Found) -> Found {
+        match path.is_absolute().then(|| self.find(path)) {
+            None => Found::default(),
+            Some(Place::Here(path, data)) => then(&path, &data),
+            Some(Place::Missing) => missing(need),
+            Some(Place::Storage) => elsewhere(need, "is on storage that the cluster mounts"),
+            Some(Place::Unreadable(error)) => unreadable(need, &error),
+        }
+    }
+
+    fn program(&self, need: &Need) -> Found {
+        let name = need.subject.split_whitespace().next().unwrap_or_default();
+        let is_executable = |data: &Metadata| data.is_file() && data.mode() & 0o111 != 0;
+        if name.contains('/') {
+            return self.path(need, Path::new(name), |_, data| match is_executable(data) {
+                true => present(need, Vec::new()),
+                false if need.optional => missing(need),
+                false => {
+                    failed(need, format!("the program {name} is not executable"), format!("chmod +x {name}"))
+                }
+            });
+        }
+        let has = |directory: &PathBuf| matches!(self.find(&directory.join(name)), Place::Here(_, data) if is_executable(&data));
+        if self.programs.iter().any(has) { present(need, Vec::new()) } else { missing(need) }
+    }
+
+    fn agent(&self, need: &Need) -> Found {
+        let Ok(agent) = need.subject.parse::<Agent>() else { return missing(need) };
+        let file = |path: Option<PathBuf>| match path {
+            Some(path) if fs::metadata(&path).is_ok_and(|it| it.mode() & 0o111 != 0) => Found::default(),
+            Some(path) if path.exists() => failed(
+                need,
+                format!("the agent {} is not executable", need.subject),
+                format!("chmod +x {}", path.display()),
+            ),
+            _ => missing(need),
+        };
+        let script = || {
+            let mut found = file(Some(self.search.init_script(&agent.kind)));
+            let pattern = format!("S*{}", agent.kind);
+            let is_link = |it: &PathBuf| it.file_name().is_some_and(|it| it.len() == agent.kind.len() + 3);
+            if (2..=5).any(|level| {
+                config::matching(Path::new(&format!("/etc/rc{level}.d")), &pattern).iter().any(is_link)
+            }) {
+                let text = format!("the init script {} also starts at boot", agent.kind);
+                found.issues.push(HostIssue::new(
+                    "boot",
+                    &agent.kind,
+                    Impact::Risk,
+                    text,
+                    format!("systemctl disable {}", agent.kind),
+                ));
+            }
+            found
+        };
+        match agent.class {
+            Class::Ocf => {
+                file(self.search.ocf_agent(agent.provider.as_deref().unwrap_or_default(), &agent.kind))
+            }
+            Class::Stonith if agent.kind == agents::watchdog::AGENT => Found::default(),
+            Class::Stonith => {
+                self.search.fence_agent(&agent.kind).map_or_else(|| missing(need), |_| Found::default())
+            }
+            Class::Nagios => file(Some(self.search.nagios.join(&agent.kind))),
+            Class::Lsb => script(),
+            Class::Service => units::check(self, &agent.kind).unwrap_or_else(script),
+            Class::Systemd => units::check(self, &agent.kind).unwrap_or_else(|| {
+                failed(
+                    need,
+                    format!("the unit {} is not installed", agent.kind),
+                    "install it, and run 'systemctl daemon-reload'",
+                )
+            }),
+        }
+    }
+
+    /// Alert agents run as the cluster's user.
+    fn alert(&self, path: &str) -> Found {
+        let issue = |state: &str, fix: String| {
+            Found::issue(HostIssue::new(
+                "alert",
+                path,
+                Impact::Risk,
+                format!("the alert agent {path} {state}"),
+                fix,
+            ))
+        };
+        // SAFETY: the call has no arguments, and cannot fail
+        let user = Users::now().ids(CLUSTER_USER).filter(|_| unsafe { libc::geteuid() } == 0);
+        let may_run = |data: &Metadata| {
+            let bit = match user {
+                Some((id, _)) if id == data.uid() => 0o100,
+                Some((_, group)) if group == data.gid() => 0o010,
+                Some(_) => 0o001,
+                None => 0o111,
+            };
+            data.is_file() && data.mode() & bit != 0
+        };
+        match self.find(Path::new(path)) {
+            Place::Missing => issue("is missing", "install it".to_owned()),
+            Place::Here(_, data) if !may_run(&data) => {
+                issue(&format!("is not executable for {CLUSTER_USER}"), format!("chmod a+rx {path}"))
+            }
+            _ => Found::default(),
+        }
+    }
+
+    /// Also the source of a bind mount. Network file systems have none.
+    fn device(&self, need: &Need) -> Found {
+        let tags = [("UUID=", "uuid"), ("-U", "uuid"), ("LABEL=", "label"), ("-L", "label")];
+        let tagged = |(tag, by): &(&str, &str)| {
+            Some(format!("/dev/disk/by-{by}/{}", need.subject.strip_prefix(tag)?.trim().trim_matches('"')))
+        };
+        let path = tags.iter().find_map(tagged).unwrap_or_else(|| need.subject.clone());
+        match self.find(Path::new(&path)) {
+            _ if path.starts_with("//") || !path.starts_with('/') => Found::default(),
+            Place::Missing if path.starts_with("/dev/") && self.provided.contains("devices") => {
+                elsewhere(need, "may be created by another resource")
+            }
+            _ => self.path(need, Path::new(&path), |_, _| present(need, Vec::new())),
+        }
+    }
+
+    fn config(&self, need: &Need) -> Found {
+        let path = Path::new(&need.subject);
+        let of_files = |files: Vec<PathBuf>| match files
+            .iter()
+            .map(|it| config::read(it, MAX_BYTES))
+            .collect::<Result<Vec<_>, _>>()
+        {
+            Ok(contents) => present(need, self.filter.digests(&contents, &need.ignored)),
+            Err(error) => unreadable(need, &error),
+        };
+        let Some((directory, pattern)) =
+            path.parent().zip(path.file_name().and_then(|it| it.to_str()).filter(|it| it.contains('*')))
+        else {
+            return self.path(need, path, |path, data| {
+                if data.is_file() { of_files(vec![path.to_owned()]) } else { present(need, Vec::new()) }
+            });
+        };
+        self.path(need, directory, |directory, _| {
+            let is_file = |it: &PathBuf| matches!(self.find(it), Place::Here(_, data) if data.is_file());
+            match Vec::from_iter(config::matching(directory, pattern).into_iter().filter(is_file)) {
+                files if files.is_empty() => missing(need),
+                files => of_files(files),
+            }
+        })
+    }
+
+    /// The directory itself is only listed in its parent: a file system may be mounted on it.
+    fn mount_point(&self, need: &Need) -> Found {
+        let path = Path::new(&need.subject);
+        let Some((parent, name)) = path.parent().zip(path.file_name()).filter(|_| path.is_absolute()) else {
+            return Found::default();
+        };
+        let is_missing = match self.find(parent) {
+            Place::Here(parent, _) => {
+                fs::read_dir(parent).is_ok_and(|all| all.flatten().all(|it| it.file_name() != name))
+            }
+            place => matches!(place, Place::Missing),
+        };
+        let (subject, mut found) = (&need.subject, Found::default());
+        if is_missing {
+            // some versions of the agent create it
+            let text = format!("the mount point {subject} is missing");
+            found.issues.push(HostIssue::new(
+                need.kind.name(),
+                subject,
+                Impact::Doubt,
+                text,
+                format!("mkdir -p {subject}"),
+            ));
+        }
+        let mounts_at_boot = |line: &str| match Vec::from_iter(line.split_whitespace())[..] {
+            [source, target, _, options, ..] => {
+                !source.starts_with('#')
+                    && Path::new(target) == path
+                    && options.split(',').all(|it| it != "noauto")
+            }
+            _ => false,
+        };
+        if String::from_utf8_lossy(&config::read(Path::new("/etc/fstab"), MAX_BYTES).unwrap_or_default())
+            .lines()
+            .any(mounts_at_boot)
+        {
+            let text = format!("/etc/fstab also mounts {subject} at boot");
+            found.issues.push(HostIssue::new(
+                "boot",
+                subject,
+                Impact::Risk,
+                text,
+                "remove that line, or add the option noauto",
+            ));
+        }
+        found
+    }
+}
+
+fn has_account(kind: Kind, name: &str) -> bool {
+    let Ok(name) = CString::new(name) else { return false };
+    let mut buffer = vec![0; 1 << 20];
+    // SAFETY: the calls fill the entry and the buffer, whose length they are given
+    unsafe {
+        if kind == Kind::User {
+            let (mut entry, mut found) = (std::mem::zeroed(), std::ptr::null_mut());
+            libc::getpwnam_r(name.as_ptr(), &mut entry, buffer.as_mut_ptr(), buffer.len(), &mut found);
+            !found.is_null()
+        } else {
+            let (mut entry, mut found) = (std::mem::zeroed(), std::ptr::null_mut());
+            libc::getgrnam_r(name.as_ptr(), &mut entry, buffer.as_mut_ptr(), buffer.len(), &mut found)
+                == libc::ERANGE
+                || !found.is_null()
+        }
+    }
+}
+
+fn item(need: &Need, missing: bool) -> ComparedItem {
+    ComparedItem {
+        kind: need.kind.name().to_owned(),
+        subject: need.subject.clone(),
+        missing,
+        versions: Vec::new(),
+    }
+}
+
+fn present(need: &Need, digests: Vec<Vec<u8>>) -> Found {
+    let is_compared = need.optional || !digests.is_empty();
+    Found { issues: Vec::new(), items: Vec::from_iter(is_compared.then(|| (item(need, false), digests))) }
+}
+
+fn missing(need: &Need) -> Found {
+    match need.optional {
+        true => Found { issues: Vec::new(), items: vec![(item(need, true), Vec::new())] },
+        false => Found::issue(view::health::hosts::missing(need.kind.name(), &need.subject, Impact::Failed)),
+    }
+}
+
+fn failed(need: &Need, text: String, fix: impl Into<String>) -> Found {
+    Found::issue(HostIssue::new(need.kind.name(), &need.subject, Impact::Failed, text, fix))
+}
+
+fn elsewhere(need: &Need, reason: &str) -> Found {
+    let text = format!("{} {reason}", need.subject);
+    Found::issue(HostIssue::new(
+        need.kind.name(),
+        &need.subject,
+        Impact::Elsewhere,
+        text,
+        "nothing to do: it is checked by the start",
+    ))
+}
+
+fn unreadable(need: &Need, error: &std::io::Error) -> Found {
+    let text = format!("{} cannot be read ({error})", need.subject);
+    Found::issue(HostIssue::new(
+        need.kind.name(),
+        &need.subject,
+        Impact::Unknown,
+        text,
+        "check its permissions and its disk",
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::symlink;
+
+    use super::*;
+
+    fn impacts(host: &Host, kind: Kind, subject: &Path) -> Vec<Impact> {
+        host.check(&Need::new(kind, subject.to_str().unwrap(), false))
+            .issues
+            .iter()
+            .map(|it| it.impact)
+            .collect()
+    }
+
+    #[test]
+    fn the_clusters_storage_is_never_entered() {
+        let root = tempfile::tempdir().unwrap();
+        let [data, link, relative, circle] =
+            ["data", "link", "relative", "circle"].map(|it| root.path().join(it));
+        for (target, link) in
+            [(data.join("etc"), &link), ("data/../data/etc".into(), &relative), (circle.clone(), &circle)]
+        {
+            symlink(target, link).unwrap();
+        }
+        let host =
+            Host::new(&Input::default(), &Wanted { storage: [data.clone()].into(), ..Wanted::default() });
+        for path in [data.join("a.conf"), link.join("a.conf"), relative.join("*.conf")] {
+            assert_eq!(impacts(&host, Kind::Config, &path), [Impact::Elsewhere], "{path:?}");
+        }
+        assert_eq!(impacts(&host, Kind::Config, &circle), [Impact::Failed]);
+        assert_eq!(impacts(&host, Kind::MountPoint, &data), [Impact::Doubt]);
+        assert_eq!(impacts(&host, Kind::MountPoint, &data.join("inner")), []);
+        fs::create_dir(&data).unwrap();
+        assert_eq!(impacts(&host, Kind::MountPoint, &data), []);
+    }
+
+    #[test]
+    fn what_is_missing_fails_unless_a_resource_may_create_it() {
+        let plain = Host::new(&Input::default(), &Wanted::default());
+        for (kind, there, absent) in [
+            (Kind::User, "root", "no-such-user"),
+            (Kind::Group, "root", "no-such-group"),
+            (Kind::Interface, "lo", "no-such-nic"),
+            (Kind::Program, "sh -c x", "/etc/passwd"),
+            (Kind::Device, "filer:/data", "/dev/no-such/volume"),
+            (Kind::Directory, "/etc", "/etc/passwd/x"),
+        ] {
+            assert_eq!(
+                [there, absent].map(|it| impacts(&plain, kind, Path::new(it))),
+                [vec![], vec![Impact::Failed]],
+                "{kind:?}"
+            );
+        }
+        let with_volumes = Host::new(
+            &Input::default(),
+            &Wanted { provided: ["devices".to_owned()].into(), ..Wanted::default() },
+        );
+        assert_eq!(
+            impacts(&with_volumes, Kind::Device, Path::new("/dev/no-such/volume")),
+            [Impact::Elsewhere]
+        );
+    }
+}

@@ -1,0 +1,173 @@
+//! From the configuration and the table to what a host must have.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+
+use cib::Cib;
+use cib::iso8601::Zone;
+use scheduler::model::{Model, NodeId, PlanOptions, ResourceId};
+use scheduler::state;
+use serde::{Deserialize, Serialize};
+use view::health::subjects::{self, Subjects};
+
+use crate::Input;
+use crate::table::{Kind, Table};
+
+/// One thing to look for.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Need {
+    pub kind: Kind,
+    pub subject: String,
+    /// Its absence counts only in comparison with the active node.
+    pub optional: bool,
+    pub ignored: Vec<String>,
+}
+
+impl Need {
+    pub fn new(kind: Kind, subject: impl Into<String>, optional: bool) -> Need {
+        Need { kind, subject: subject.into(), optional, ignored: Vec::new() }
+    }
+}
+
+/// How `systole verify` calls a resource's agent on this host.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Call {
+    pub agent: String,
+    pub instance: String,
+    pub parameters: BTreeMap<String, String>,
+    pub timeout_ms: u64,
+    /// The cluster does not know of a copy here.
+    pub probe: bool,
+    /// It needs storage or an interface that the cluster provides on another node, so a failure says nothing.
+    pub lacks_storage: bool,
+}
+
+pub(crate) struct Resource {
+    pub id: String,
+    pub definition: String,
+    pub needs: Vec<Need>,
+    /// An anonymous clone without promotion, which a start at boot cannot double.
+    pub runs_everywhere: bool,
+    pub call: Option<Call>,
+}
+
+#[derive(Default)]
+pub(crate) struct Wanted {
+    pub resources: Vec<Resource>,
+    pub alerts: Vec<Need>,
+    /// Directories in which the cluster mounts or links storage.
+    pub storage: BTreeSet<PathBuf>,
+    /// `devices` and `interfaces`, if resources create any.
+    pub provided: BTreeSet<String>,
+    pub floating: BTreeSet<String>,
+    pub nodes: Vec<String>,
+}
+
+pub(crate) fn all(cib: &Cib, table: &Table, input: &Input) -> Wanted {
+    let mut model = state::build(cib, Zone::UTC.at(input.now).into(), PlanOptions::default());
+    let node = state::find_node(&model, &input.node);
+    let mut wanted =
+        Wanted { nodes: model.nodes.values().map(|it| it.name.to_string()).collect(), ..Wanted::default() };
+    let (mut rows, mut providers) = (BTreeMap::new(), BTreeSet::new());
+    let is_remote = node.is_some_and(|it| model.nodes[it].is_pacemaker_remote());
+    let all = subjects::list(&model);
+    for (index, subject) in all.iter().enumerate() {
+        let (id, agent) = (subject.instances[0], subjects::agent_name(&model, subject.checked));
+        let mut values = parameters(&mut model, subject.checked, node);
+        let kind = model.resources[subject.checked]
+            .agent()
+            .map(|it| it.kind.trim_end_matches(".service").to_owned());
+        values.insert("@type".to_owned(), kind.unwrap_or_default());
+        let mut needs = vec![Need::new(Kind::Agent, &agent, false)];
+        for row in rows.entry(agent.clone()).or_insert_with(|| table.rows(&agent)).iter() {
+            let Some((text, has_default)) = row.expand(&values) else { continue };
+            if matches!(row.kind, Kind::MountPoint | Kind::Link | Kind::Provides) {
+                providers.insert(index);
+            }
+            match row.kind {
+                Kind::MountPoint | Kind::Link if text.starts_with('/') && text != "/" => {
+                    _ = wanted.storage.insert(text.clone().into())
+                }
+                Kind::Provides => _ = wanted.provided.insert(text.clone()),
+                Kind::Network => _ = wanted.floating.insert(text.clone()),
+                _ => {}
+            }
+            // defaults differ between distributions
+            needs.push(Need {
+                ignored: row.ignored.clone(),
+                ..Need::new(row.kind, text, row.optional || has_default)
+            });
+        }
+        let top = &model.resources[model.top_of(id)];
+        wanted.resources.push(Resource {
+            id: subject.id.clone(),
+            runs_everywhere: top.is_clone() && !top.promotable && !top.unique,
+            definition: subjects::definition(&mut model, subject.checked),
+            needs,
+            call: None,
+        });
+    }
+    if !is_remote {
+        wanted.alerts =
+            cib.configuration.alerts.iter().map(|it| Need::new(Kind::Alert, &*it.path, false)).collect();
+    }
+    if let Some(node) = node.filter(|_| input.with_calls) {
+        let active = Vec::from_iter(
+            all.iter().map(|it| it.instances.iter().any(|it| model.resources[*it].active_on.contains(&node))),
+        );
+        scheduler::schedule(&mut model);
+        let subjects = Subjects::of(&model);
+        let without_storage = subjects.with_dependents(providers.into_iter().filter(|it| !active[*it]));
+        for (index, subject) in
+            all.iter().enumerate().filter(|(index, _)| subjects.hosts(*index).contains(&node))
+        {
+            let call = call(&mut model, subject.checked, node);
+            wanted.resources[index].call = call.map(|it| Call {
+                probe: !active[index],
+                lacks_storage: without_storage.contains(&index),
+                ..it
+            });
+        }
+    }
+    wanted
+}
+
+fn parameters(model: &mut Model<'_>, id: ResourceId, node: Option<NodeId>) -> BTreeMap<String, String> {
+    state::parameters(model, id, node)
+        .iter()
+        .map(|(name, value)| (name.to_string(), value.to_string()))
+        .collect()
+}
+
+/// None for fence devices, bundles, and what is being changed or must be left alone.
+fn call(model: &mut Model<'_>, id: ResourceId, node: NodeId) -> Option<Call> {
+    let it = &model.resources[id];
+    if it.is_fence_device
+        || it.internal
+        || it.pending_task.is_some()
+        || it.maintenance
+        || model.nodes[node].maintenance
+    {
+        return None;
+    }
+    let instance = if it.unique { it.id.to_string() } else { it.configured_id.to_string() };
+    let meta = |(name, value): (&scheduler::model::Name, &scheduler::model::Name)| {
+        (format!("CRM_meta_{name}").replace('-', "_"), value.to_string())
+    };
+    let mut all: BTreeMap<String, String> = it.meta.iter().map(meta).collect();
+    all.extend(parameters(model, id, Some(node)));
+    let monitor = state::operations(model, id).iter().position(|it| &*it.name == "monitor");
+    let timeout = state::operation_meta(model, id, monitor, "monitor", 0).get("timeout").cloned();
+    let timeout_ms = u64::from(cib::value::operation_timeout(timeout.as_deref()));
+    all.insert("CRM_meta_timeout".to_owned(), timeout_ms.to_string());
+    all.insert("CRM_meta_on_node".to_owned(), model.nodes[node].name.to_string());
+    all.insert("CRM_meta_on_node_uuid".to_owned(), model.nodes[node].id.to_string());
+    Some(Call {
+        agent: subjects::agent_name(model, id),
+        instance,
+        parameters: all,
+        timeout_ms,
+        probe: false,
+        lacks_storage: false,
+    })
+}

@@ -1,0 +1,208 @@
+//! Keeps the hosts' reports, and wakes their checkers: see [`crate::checks`].
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::Node;
+use super::commands::refused;
+use crate::checks::{
+    CheckMessage, CheckReply, CheckRequest, Due, LIFETIME, Listed, MAX_REPORT, Order, Report, SecondCopy,
+    Stamp,
+};
+use crate::planner::Planned;
+use crate::protocol::Feature;
+use crate::{Body, Client, Incarnation, NodeName, Outbox, Output, RefusalCode, Reply, RequestId, Severity};
+
+/// So many orders, and so many second copies, are kept for checkers that are busy.
+const KEPT: usize = 32;
+
+const OLD_RELEASE: &str = "some nodes run a release before 0.4.0";
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Checks {
+    reports: BTreeMap<NodeName, Received>,
+    key: Option<String>,
+    orders: Vec<Order>,
+    copies: Vec<SecondCopy>,
+    /// The resources with too many copies in the DC's last plan.
+    doubled: BTreeSet<String>,
+    /// The members of the last round.
+    members: BTreeMap<NodeName, Incarnation>,
+    /// Its `configuration` is that of the last time that the checkers were woken.
+    stamp: Stamp,
+    has_news: bool,
+    /// One request for each host.
+    waiting: BTreeMap<NodeName, (RequestId, Option<Stamp>)>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Received {
+    report: Report,
+    at: u64,
+    clock_offset: i64,
+}
+
+fn push_recent<T>(all: &mut Vec<T>, new: T) {
+    all.push(new);
+    all.drain(..all.len().saturating_sub(KEPT));
+}
+
+impl Checks {
+    /// A host that has left or restarted may have changed meanwhile, so its report is dropped.
+    pub fn begin_term(&mut self, members: BTreeMap<NodeName, Incarnation>) {
+        let before = std::mem::replace(&mut self.members, members);
+        self.reports.retain(|node, _| before.get(node) == self.members.get(node));
+        if self.members.iter().any(|(node, run)| before.get(node) != Some(run)) {
+            self.stamp.joins += 1;
+        }
+        self.has_news = true;
+    }
+
+    fn note_news(&mut self) {
+        self.stamp.messages += 1;
+        self.has_news = true;
+    }
+
+    fn store(&mut self, node: NodeName, received: Received) {
+        let is_older = self.key.as_ref().is_none_or(|key| received.report.key < *key);
+        if is_older && self.members.contains_key(&node) {
+            self.key = Some(received.report.key.clone());
+            self.note_news();
+        }
+        self.reports.retain(|_, it| received.at.saturating_sub(it.at) < LIFETIME);
+        self.reports.insert(node, received);
+    }
+
+    fn list(&self, now: u64) -> Vec<Listed> {
+        let mut numbers = BTreeMap::new();
+        let current = self.reports.iter().filter(|(_, it)| now.saturating_sub(it.at) < LIFETIME);
+        let listed = current.map(|(node, Received { report, clock_offset, .. })| {
+            let digests = report.digests.iter().filter(|_| self.key.as_ref() == Some(&report.key));
+            let versions = digests.map(|digest| {
+                let next = u32::try_from(numbers.len()).unwrap_or(u32::MAX);
+                *numbers.entry(digest).or_insert(next)
+            });
+            let (node, text, clock_offset) = (node.clone(), report.text.clone(), *clock_offset);
+            Listed { node, text, versions: versions.collect(), clock_offset }
+        });
+        listed.collect()
+    }
+
+    /// Answers the checkers that have not seen the present state.
+    fn wake(&mut self, configuration: (u32, u32), out: &mut Outbox) {
+        if !std::mem::take(&mut self.has_news) && self.stamp.configuration == configuration {
+            return;
+        }
+        self.stamp.configuration = configuration;
+        for (node, (id, seen)) in std::mem::take(&mut self.waiting) {
+            if seen == Some(self.stamp) {
+                self.waiting.insert(node, (id, seen));
+                continue;
+            }
+            let copies =
+                self.copies.iter().filter(|it| it.nodes.iter().any(|name| node == *name)).cloned().collect();
+            let due =
+                Due { stamp: self.stamp, node, key: self.key.clone(), orders: self.orders.clone(), copies };
+            out.push(Output::Reply { id, reply: Reply::Checks(CheckReply::Due(due)) });
+        }
+    }
+}
+
+impl Node {
+    pub(super) fn on_check_request(
+        &mut self,
+        id: RequestId,
+        client: &Client,
+        request: CheckRequest,
+        out: &mut Outbox,
+    ) {
+        // only daemons wait and report, and a remote one asks as the user of its node's name
+        let host = client
+            .user
+            .as_deref()
+            .filter(|_| client.restricted)
+            .map_or_else(|| self.config.name.clone(), NodeName::from);
+        let unavailable = |reason: &str| Reply::Checks(CheckReply::Unavailable(reason.to_owned()));
+        let reply = match request {
+            CheckRequest::Await { seen } => {
+                self.checks.has_news = true;
+                let replaced = self.checks.waiting.insert(host, (id, seen));
+                return out.extend(replaced.map(|(id, _)| Output::Reply { id, reply: Reply::Done }));
+            }
+            _ if !self.is_joined() => unavailable("this node has not joined the cluster"),
+            _ if !self.has(Feature::HostChecks) => unavailable(OLD_RELEASE),
+            CheckRequest::List if !self.replica.reads_all(client) => {
+                unavailable("reading them needs permission to read all of /cib")
+            }
+            CheckRequest::List => Reply::Checks(CheckReply::Reports(self.checks.list(self.now.monotonic))),
+            CheckRequest::Report(report)
+                if report.text.len() + report.digests.iter().map(String::len).sum::<usize>() > MAX_REPORT =>
+            {
+                refused(RefusalCode::Invalid, format!("the report is longer than {MAX_REPORT} bytes"))
+            }
+            CheckRequest::Report(report) => {
+                self.send(
+                    Body::Checks(CheckMessage::Report { node: host, at: self.now.epoch(), report }),
+                    out,
+                );
+                Reply::Done
+            }
+            CheckRequest::Order { action, subjects } => {
+                // unique also if two nodes are asked at once
+                let number = self.now.epoch_ms.unsigned_abs() * 1000
+                    + (u64::from(self.config.id.0) + id.0 * 37) % 1000;
+                self.send(Body::Checks(CheckMessage::Order(Order { id: number, action, subjects })), out);
+                Reply::Checks(CheckReply::Ordered(number))
+            }
+        };
+        self.reply(id, reply, out);
+    }
+
+    pub(super) fn on_check_message(&mut self, message: CheckMessage, out: &mut Outbox) {
+        match message {
+            CheckMessage::Report { node, at, report } => {
+                // the time of a remote node's report is that of the member that has forwarded it
+                let clock_offset =
+                    if self.checks.members.contains_key(&node) { at - self.now.epoch() } else { 0 };
+                self.checks.store(node, Received { report, at: self.now.monotonic, clock_offset });
+            }
+            CheckMessage::Order(order) => {
+                push_recent(&mut self.checks.orders, order);
+                self.checks.note_news();
+            }
+            CheckMessage::SecondCopy(copy) => {
+                self.notice(Severity::Error, format!("{copy}: check its data, and what has started it"), out);
+                push_recent(&mut self.checks.copies, copy);
+                self.checks.note_news();
+            }
+        }
+    }
+
+    /// Reports the copies that the DC's previous plan did not have.
+    pub(super) fn report_extra_copies(&mut self, planned: &Planned, out: &mut Outbox) {
+        let doubled = planned.extra_copies.iter().map(|it| it.resource.clone()).collect();
+        let known = std::mem::replace(&mut self.checks.doubled, doubled);
+        for it in planned.extra_copies.iter().filter(|it| !known.contains(&it.resource)) {
+            let (resource, nodes) = (it.resource.clone(), it.nodes.clone());
+            let message = CheckMessage::SecondCopy(SecondCopy {
+                resource,
+                nodes,
+                promoted: it.promoted,
+                at: self.now.epoch(),
+            });
+            match self.has(Feature::HostChecks) {
+                true => self.send(Body::Checks(message), out),
+                false => self.on_check_message(message, out),
+            }
+        }
+    }
+
+    /// The end of each step.
+    pub(super) fn wake_checkers(&mut self, out: &mut Outbox) {
+        if !self.checks.waiting.is_empty() && self.is_joined() && self.has(Feature::HostChecks) {
+            let version = self.replica.version();
+            self.checks.wake((version.admin_epoch, version.epoch), out);
+        }
+    }
+}

@@ -1,0 +1,51 @@
+//! Advice about fence devices, from the model that the cluster fences by.
+
+use change::Configuration;
+use change::checkup::{Advice, Fix, Topic, has_priorities, has_priority_delay};
+use cib::Cib;
+use cib::iso8601::Clock;
+use cluster::fencing::devices::Devices;
+use cluster::fencing::outlook;
+use cluster::fencing::race::Race;
+
+pub(super) fn advice(configuration: &Configuration, cib: &Cib, now: Clock) -> Vec<Advice> {
+    let input = cib::rule::RuleInput::at(now.now);
+    let (devices, options) = (Devices::read(cib, &input), cib.cluster_options(&input).options);
+    let has_watchdog = options.fencing_watchdog_timeout != 0;
+    let only_bmc =
+        only_bmc(&devices, &configuration.node_names(), has_watchdog).filter(|_| options.fencing_enabled);
+    race(configuration, &devices).into_iter().chain(only_bmc).collect()
+}
+
+fn race(configuration: &Configuration, devices: &Devices) -> Option<Advice> {
+    let nodes: [String; 2] = configuration.node_names().try_into().ok()?;
+    let (race, device) = devices.race(&nodes)?;
+    if race != Race::Tie || has_priority_delay(configuration) && has_priorities(configuration) {
+        return None;
+    }
+    let longest = nodes.iter().map(|node| device.delays(node).1).max()?;
+    Some(Advice::new(
+        Topic::FenceRace,
+        "two nodes can fence each other at the same moment: neither is delayed enough more than the other",
+        Fix::Device(device.id.clone(), "pcmk_delay_max", format!("{}s", longest / 1000 + 15)),
+    ))
+}
+
+fn only_bmc(devices: &Devices, nodes: &[String], has_watchdog: bool) -> Option<Advice> {
+    let needs_bmc = |node: &&String| {
+        let ways = outlook::of_node(devices, node, nodes, has_watchdog).ways;
+        let has_bmc = |way: &outlook::Way| {
+            way.devices.iter().filter_map(|id| devices.get(id)).any(|it| it.is_bmc() || it.only_listens())
+        };
+        !ways.is_empty() && ways.iter().all(has_bmc)
+    };
+    let exposed = Vec::from_iter(nodes.iter().filter(needs_bmc).map(String::as_str));
+    let fix = "add a second fencing level with a switched power strip or sbd (docs/fencing.md)";
+    (!exposed.is_empty()).then(|| {
+        Advice::new(
+            Topic::OnlyBmc,
+            format!("only a BMC can fence {}", exposed.join(", ")),
+            Fix::Manual(fix.to_owned()),
+        )
+    })
+}

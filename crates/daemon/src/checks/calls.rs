@@ -1,0 +1,77 @@
+//! The calls of agents that `systole verify` asks for.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use agents::{Agents, Class, Control, Outcome, Run, Status, exit_code};
+use api::{HostIssue, Impact};
+use checks::Call;
+
+use super::record::{is_running, now, reason};
+use crate::agent_runs::metadata::mask_private;
+
+/// `validate-all`, and a probe.
+pub(super) async fn verify(agents: &Arc<Agents>, id: &str, call: &Call) -> Vec<HostIssue> {
+    let mut found = Vec::new();
+    let issue = |kind: &str, outcome: &Outcome| {
+        let (impact, note) = match outcome.status {
+            Status::TimedOut => (Impact::Unknown, ""),
+            _ if call.lacks_storage => {
+                (Impact::Elsewhere, ", perhaps because its storage is active elsewhere")
+            }
+            _ => (Impact::Failed, ""),
+        };
+        let text = format!("the agent's {kind} of {id} fails ({}){note}", reason(outcome));
+        HostIssue::new(kind, "", impact, text, format!("fix that, then run 'systole verify {id}'"))
+    };
+    let validated = run(agents, call, "validate-all").await;
+    let is_valid = |it: &Outcome| {
+        it.status == Status::Done && [exit_code::OK, exit_code::UNIMPLEMENTED].contains(&it.exit_code)
+    };
+    found.extend(validated.filter(|it| !is_valid(it)).map(|it| issue("validation", &it)));
+    if let Some(probe) = if call.probe { run(agents, call, "monitor").await } else { None } {
+        if is_running(&probe) {
+            let text = format!("{id} is running, but the cluster has not started it");
+            let fix = format!("check the data, stop it by hand, and run 'systole verify {id}'");
+            found.push(HostIssue::new("running", "", Impact::Outage, text, fix));
+        } else if (probe.status, probe.exit_code) != (Status::Done, exit_code::NOT_RUNNING)
+            && found.is_empty()
+        {
+            found.push(issue("probe", &probe));
+        }
+    }
+    found
+}
+
+/// `None` if the agent has no such action.
+async fn run(agents: &Arc<Agents>, call: &Call, action: &str) -> Option<Outcome> {
+    let agent: agents::Agent = call.agent.parse().ok()?;
+    let mut parameters = call.parameters.clone();
+    parameters.insert("crm_feature_set".to_owned(), cluster::join::FEATURE_SET.to_owned());
+    if action == "validate-all" {
+        (agent.class == Class::Ocf).then_some(())?;
+        // OCF 1.1: also check this host
+        parameters.insert("OCF_CHECK_LEVEL".to_owned(), "10".to_owned());
+    }
+    let run = Run {
+        agent,
+        action: action.to_owned(),
+        resource: call.instance.clone(),
+        parameters,
+        timeout: Duration::from_millis(call.timeout_ms),
+        interval: Duration::ZERO,
+        spare_group: false,
+    };
+    let outcome = agents.run(&run, Control::default()).await;
+    Some(mask_private(agents, &run.agent, &run.resource, &run.parameters, outcome).await)
+}
+
+/// A test event for each recipient of these alerts, or of all.
+pub(super) fn test_alerts(cib: &str, node: &str, ids: &[String]) -> Vec<cluster::AlertRun> {
+    let Ok(document) = xml::Document::parse(cib) else { return Vec::new() };
+    let (mut cib, _) = cib::Cib::from_document(&document);
+    let alerts = &mut Arc::make_mut(&mut cib.configuration).alerts;
+    alerts.retain(|it| ids.is_empty() || ids.iter().any(|id| **id == *it.id));
+    alerts.iter_mut().for_each(|it| it.select = None);
+    cluster::alerts::test_runs(&cib, node, now() * 1000)
+}

@@ -1,0 +1,321 @@
+//! This host's checker (`docs/internals/checks.md`): runs the checks when they are due, and sends the report to all nodes.
+
+mod calls;
+mod child;
+mod record;
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use api::{HostChecks, HostIssue, Impact, ResourceChecks};
+use cluster::checks::{Action, CheckReply, CheckRequest, Due, Order, Report, Stamp};
+use cluster::{CibQuery, Client, Reply, Request};
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep, sleep_until, timeout};
+
+use crate::alerts::Alerts;
+use crate::api::Context;
+use child::Child;
+use record::Past;
+pub(crate) use record::Record;
+
+/// Between two rounds of passive checks.
+const PERIOD: Duration = Duration::from_secs(300);
+
+/// The first pause after a round that did not finish. It doubles up to [`PERIOD`].
+const RETRY: Duration = Duration::from_secs(15);
+
+/// How often the report is updated for what changes with time, such as a link or the end of a restart loop.
+const TICK: Duration = Duration::from_secs(30);
+
+/// After work that nobody has asked for, the checker rests so many times as long.
+const REST: u32 = 10;
+
+/// How long it waits for the node, or for the disk.
+const PATIENCE: Duration = Duration::from_secs(30);
+
+/// Agents that `systole verify` runs at a time.
+const CALLS: usize = 4;
+
+struct Checker {
+    context: Context,
+    record: Arc<Record>,
+    child: Child,
+    /// Until the cluster has one.
+    own_key: String,
+    /// The last round: its key, the resources and alerts as XML, and its result.
+    key: String,
+    configuration: String,
+    output: checks::Output,
+    checked_at: i64,
+    next_round: Instant,
+    retry: Duration,
+    seen: Option<Stamp>,
+    done: Vec<u64>,
+    /// The last report, without what changes all the time.
+    sent: Option<HostChecks>,
+    stored: String,
+}
+
+/// Runs until the daemon ends. `is_restart`: it has taken over from another one.
+pub(crate) async fn serve(context: Context, record: Arc<Record>, is_restart: bool) {
+    let state = context.paths.state.clone();
+    let stored = on_disk(move || Past::read(&state)).await.unwrap_or_default();
+    record.with(|past| past.inherit(stored));
+    let stored = record.with(Past::text);
+    if is_restart {
+        record.with(Past::note_restart);
+    }
+    let (news, mut dues) = watch::channel(None);
+    tokio::spawn(follow(context.clone(), news));
+    let mut checker = Checker {
+        context,
+        record: record.clone(),
+        child: Child::default(),
+        own_key: format!("{:020}-{}", record::now(), crate::setup::uuid()),
+        key: String::new(),
+        configuration: String::new(),
+        output: checks::Output::default(),
+        checked_at: 0,
+        next_round: Instant::now(),
+        retry: RETRY,
+        seen: None,
+        done: Vec::new(),
+        sent: None,
+        stored,
+    };
+    loop {
+        tokio::select! {
+            changed = dues.changed() => if changed.is_err() { return },
+            // a recovery goes first
+            () = record.changed.notified() => drop(timeout(Duration::from_secs(2), ask(&checker.context, Request::WaitSettled)).await),
+            () = sleep_until(checker.next_round.clamp(Instant::now() + Duration::from_secs(1), Instant::now() + TICK)) => {}
+        }
+        let Some(due) = dues.borrow_and_update().clone() else { continue };
+        let began = Instant::now();
+        checker.work(&due).await;
+        // hundreds of remote nodes would all fetch each new configuration
+        let least = Duration::from_secs(if checker.context.engine.is_some() { 0 } else { 5 });
+        let has_order =
+            |it: &Option<Due>| it.as_ref().is_some_and(|it| it.orders != due.orders || it.key != due.key);
+        let mut orders = dues.clone();
+        let _ = timeout((began.elapsed() * REST).clamp(least, TICK), orders.wait_for(has_order)).await;
+    }
+}
+
+async fn ask(context: &Context, request: Request) -> Option<Reply> {
+    context.ask(Client::of_cluster(), request, None).await.ok()
+}
+
+async fn on_disk<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Option<T> {
+    tokio::task::spawn_blocking(|| crate::disk_thread::run(PATIENCE, work)).await.ok()?
+}
+
+/// Passes on the node's news. A remote host has none while it is not connected, or under another cluster manager.
+async fn follow(context: Context, news: watch::Sender<Option<Due>>) {
+    let mut seen = None;
+    loop {
+        match ask(&context, Request::Checks(CheckRequest::Await { seen })).await {
+            Some(Reply::Checks(CheckReply::Due(due))) => {
+                seen = Some(due.stamp);
+                news.send_replace(Some(due));
+            }
+            _ => {
+                seen = None;
+                news.send_if_modified(|due| due.take().is_some());
+                sleep(Duration::from_secs(2)).await;
+            }
+        }
+    }
+}
+
+impl Checker {
+    async fn work(&mut self, due: &Due) {
+        let before = self.seen.replace(due.stamp);
+        // orders from before this daemon's start are not carried out again
+        let orders =
+            Vec::from_iter(due.orders.iter().filter(|it| before.is_some() && !self.done.contains(&it.id)));
+        let key = due.key.clone().unwrap_or_else(|| self.own_key.clone());
+        self.record.with(|past| due.copies.iter().for_each(|it| past.note_copy(it)));
+        let mut is_due = key != self.key
+            || !orders.is_empty()
+            || self.next_round <= Instant::now()
+            || self.record.with(|it| it.has_new_failure());
+        if !is_due && before.map(|it| it.configuration) != Some(due.stamp.configuration) {
+            is_due = self.watched_sections().await != self.configuration;
+        }
+        self.key = key;
+        if is_due {
+            self.round(due, false).await;
+        }
+        for order in orders {
+            self.obey(due, order).await;
+        }
+        self.done = due.orders.iter().map(|it| it.id).collect();
+        self.send(due, is_due || before.map(|it| it.joins) != Some(due.stamp.joins)).await;
+        self.store();
+    }
+
+    async fn query(&self, scope: Option<&str>) -> Option<String> {
+        let query = CibQuery { scope: scope.map(str::to_owned), ..CibQuery::default() };
+        match timeout(PATIENCE, ask(&self.context, Request::Query(query))).await {
+            Ok(Some(Reply::Xml(text))) => Some(text),
+            _ => None,
+        }
+    }
+
+    /// Agents change other sections all the time. Rules that read those are evaluated in the next periodic round.
+    async fn watched_sections(&self) -> String {
+        let (resources, alerts) = (self.query(Some("resources")).await, self.query(Some("alerts")).await);
+        cib::digest::md5(&(resources.unwrap_or_default() + &alerts.unwrap_or_default()))
+    }
+
+    async fn round(&mut self, due: &Due, with_calls: bool) {
+        self.configuration = self.watched_sections().await;
+        let cib = match with_calls {
+            true => self.query(None).await,
+            false => self.query(Some("configuration")).await.map(|it| format!("<cib>{it}</cib>")),
+        };
+        self.checked_at = record::now();
+        let input = |cib| checks::Input {
+            node: due.node.to_string(),
+            cib,
+            now: self.checked_at,
+            key: self.key.clone(),
+            with_calls,
+            ..Default::default()
+        };
+        let output = match cib.map(input) {
+            Some(input) => self.child.run(&self.context.agents, input).await,
+            None => Err("the configuration cannot be read".to_owned()),
+        };
+        let is_complete = output.as_ref().is_ok_and(|it| it.hanging.is_empty());
+        self.next_round = Instant::now() + if is_complete { PERIOD } else { self.retry };
+        self.retry = if is_complete { RETRY } else { (self.retry * 2).min(PERIOD) };
+        // a check that hangs is no repair
+        self.record
+            .with(|past| output.iter().filter(|_| is_complete).for_each(|it| past.compare(&it.resources)));
+        self.output = output.unwrap_or_else(|reason| {
+            let issue = HostIssue::new(
+                "checks",
+                "",
+                Impact::Unknown,
+                format!("the checks could not run ({reason})"),
+                "run 'systole verify' again",
+            );
+            checks::Output { issues: vec![issue], ..Default::default() }
+        });
+    }
+
+    async fn obey(&mut self, due: &Due, order: &Order) {
+        let is_meant = |id: &str| order.subjects.is_empty() || order.subjects.iter().any(|it| it == id);
+        match order.action {
+            Action::Passive => {}
+            Action::Clear => self.record.with(|past| past.clear(is_meant)),
+            Action::Agents => {
+                self.round(due, true).await;
+                let mut running = tokio::task::JoinSet::new();
+                for checked in self.output.resources.iter_mut() {
+                    let Some(call) = checked.call.take().filter(|_| is_meant(&checked.id)) else { continue };
+                    if running.len() >= CALLS {
+                        running.join_next().await;
+                    }
+                    let (agents, record, checked) =
+                        (self.context.agents.clone(), self.record.clone(), checked.clone());
+                    running.spawn(async move {
+                        let issues = calls::verify(&agents, &checked.id, &call).await;
+                        record.with(|past| past.note_verified(&checked, issues));
+                    });
+                }
+                while running.join_next().await.is_some() {}
+            }
+            Action::Alerts if self.context.engine.is_some() => {
+                let (cib, alerts) = (self.query(None).await.unwrap_or_default(), Alerts::new());
+                for admitted in calls::test_alerts(&cib, &due.node, &order.subjects)
+                    .into_iter()
+                    .filter_map(|it| alerts.admit(it))
+                {
+                    admitted.execute(self.context.agents.clone(), self.record.clone()).await;
+                }
+            }
+            Action::Alerts => {}
+        }
+    }
+
+    fn dead_links(&self) -> Vec<HostIssue> {
+        let Some(engine) = &self.context.engine else { return Vec::new() };
+        let peers = engine.peers();
+        let issue = |(id, link): (cluster::NodeId, u8)| {
+            let peer = &peers.iter().find(|it| it.id == id)?.name;
+            let text = format!("Corosync's link {link} to {peer} is down");
+            Some(HostIssue::new(
+                "link",
+                &format!("{link}:{peer}"),
+                Impact::Risk,
+                text,
+                "repair that network; 'corosync-cfgtool -s' shows the links",
+            ))
+        };
+        engine.dead_links().into_iter().filter_map(issue).collect()
+    }
+
+    /// Without `always`, only a report with news is sent.
+    async fn send(&mut self, due: &Due, always: bool) {
+        let (mut resources, mut digests) = (Vec::new(), Vec::new());
+        for checked in &self.output.resources {
+            let mut it = ResourceChecks {
+                id: checked.id.clone(),
+                definition: checked.definition.clone(),
+                issues: checked.issues.clone(),
+                ..Default::default()
+            };
+            for (item, own) in &checked.items {
+                // positions in `digests`, until the API replaces them
+                let versions =
+                    (digests.len()..).take(own.len()).filter_map(|it| u32::try_from(it).ok()).collect();
+                it.items.push(api::ComparedItem { versions, ..item.clone() });
+                digests.extend(own.iter().cloned());
+            }
+            self.record.with(|past| past.add_to(&mut it));
+            resources.push(it);
+        }
+        let mut issues = [self.output.issues.clone(), self.dead_links()].concat();
+        let reported = BTreeSet::from_iter(issues.iter().map(|it| it.subject.clone()));
+        let is_news = |it: &HostIssue| {
+            it.kind != "failed-alert"
+                || self.output.alerts.contains(&it.subject) && !reported.contains(&it.subject)
+        };
+        issues.extend(self.record.with(|past| past.host_issues()).into_iter().filter(is_news));
+        let mut report = HostChecks {
+            node: due.node.to_string(),
+            at: self.checked_at,
+            done: self.done.clone(),
+            issues,
+            resources,
+        };
+        let text = serde_json::to_string(&report).unwrap_or_default();
+        report.resources.iter_mut().for_each(|it| it.monitors.clear());
+        if always || self.sent.as_ref() != Some(&report) {
+            let request =
+                Request::Checks(CheckRequest::Report(Report { key: self.key.clone(), text, digests }));
+            let reply = timeout(PATIENCE, ask(&self.context, request)).await;
+            self.sent = matches!(reply, Ok(Some(Reply::Done))).then_some(report);
+        }
+    }
+
+    /// Never waits for the disk.
+    fn store(&mut self) {
+        static WRITER: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
+        let text = self.record.with(Past::text);
+        if let Some(turn) = WRITER.try_lock().ok().filter(|_| text != self.stored) {
+            self.stored.clone_from(&text);
+            let state = self.context.paths.state.clone();
+            let _ = crate::disk_thread::spawn("record", move || {
+                let _turn = turn;
+                Past::write(&state, &text)
+                    .unwrap_or_else(|error| tracing::debug!(%error, "cannot store the record of resources"));
+            });
+        }
+    }
+}

@@ -1,0 +1,418 @@
+//! What has happened to each resource on this host. A cleanup erases the CIB's history, but repairs nothing, so this outlives it.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::path::Path;
+use std::sync::Mutex;
+
+use agents::{Outcome, Run, Status, exit_code};
+use api::{HostIssue, Impact, ResourceChecks};
+use cluster::checks::SecondCopy;
+use serde::{Deserialize, Serialize};
+use tokio::sync::Notify;
+
+use crate::agent_runs::{lock, milliseconds};
+
+const FILE: &str = "resource-record.json";
+const FORMAT: u32 = 1;
+
+/// So many failures of a service, or restarts of the daemon, within so many seconds are a loop.
+const LOOP: usize = 3;
+const LOOP_WINDOW: i64 = 900;
+
+/// A monitor is slow if it has taken more than half of its timeout in so many of its last runs.
+const SLOW_RUNS: usize = 3;
+const KEPT_RUNS: usize = 5;
+
+/// Shared by the agent runner and the checker.
+#[derive(Debug, Default)]
+pub(crate) struct Record {
+    past: Mutex<Past>,
+    pub(super) changed: Notify,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Past {
+    format: u32,
+    resources: BTreeMap<String, Resource>,
+    /// When the daemon was restarted.
+    restarts: Vec<i64>,
+    /// By program: how its last run has failed.
+    #[serde(skip)]
+    alerts: BTreeMap<String, String>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+struct Resource {
+    last_ran: Option<i64>,
+    /// By operation: `start`, `promote` or `migration`.
+    failures: BTreeMap<String, Failure>,
+    crashes: Vec<i64>,
+    second_copy: Option<SecondCopy>,
+    /// Second copies up to this time are known.
+    copies_until: i64,
+    #[serde(skip)]
+    is_up: bool,
+    /// By interval: the timeout, and the latest durations.
+    #[serde(skip)]
+    monitors: BTreeMap<u64, (u64, VecDeque<u64>)>,
+    /// When `systole verify` has called the agent, the fingerprint of the checks then, and what it found.
+    #[serde(skip)]
+    verified: Option<(i64, String, Vec<HostIssue>)>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+struct Failure {
+    at: i64,
+    reason: String,
+    /// Of the passive checks after it. Another one means that something was repaired.
+    fingerprint: Option<String>,
+}
+
+pub(super) fn now() -> i64 {
+    jiff::Timestamp::now().as_second()
+}
+
+fn local_time(at: i64) -> String {
+    cib::iso8601::DateTime::from_timestamp(at, platform::zone::offset_at(at)).to_string()
+}
+
+/// The agent's words, or else ours.
+pub(super) fn reason(outcome: &Outcome) -> String {
+    let last_error = outcome.stderr.lines().rfind(|it| !it.trim().is_empty()).unwrap_or_default();
+    let said = if outcome.exit_reason.is_empty() { last_error } else { &outcome.exit_reason };
+    match String::from_iter(said.trim().chars().take(200)) {
+        text if text.is_empty() => format!("exit code {}", outcome.exit_code),
+        text => text,
+    }
+}
+
+pub(super) fn is_running(outcome: &Outcome) -> bool {
+    outcome.status == Status::Done && cluster::ExitCode(outcome.exit_code).is_active()
+}
+
+/// The number of events of a loop that has not ended. It ends after three times its longest gap, or a minute.
+fn looping(times: &[i64], now: i64) -> Option<usize> {
+    let gap = times.windows(2).map(|it| it[1] - it[0]).max()?;
+    (times.len() >= LOOP && now - times.last()? <= (3 * gap).clamp(60, LOOP_WINDOW)).then_some(times.len())
+}
+
+fn note_time(times: &mut Vec<i64>, now: i64) {
+    times.retain(|at| (0..LOOP_WINDOW).contains(&(now - at)));
+    times.push(now);
+}
+
+impl Resource {
+    /// Returns whether the report may change.
+    fn observe(&mut self, run: &Run, outcome: &Outcome, now: i64) -> bool {
+        let is_success = (outcome.status, outcome.exit_code) == (Status::Done, exit_code::OK);
+        let (was_up, was_slow) = (self.is_up, self.slow().count());
+        let operation = match &*run.action {
+            "monitor" => {
+                self.is_up = is_running(outcome);
+                if run.interval.is_zero() {
+                    return false;
+                }
+                let (timeout, runs) = self.monitors.entry(milliseconds(run.interval)).or_default();
+                *timeout = milliseconds(run.timeout);
+                runs.push_front(milliseconds(outcome.executed));
+                runs.truncate(KEPT_RUNS);
+                let has_crashed = was_up && !self.is_up;
+                if has_crashed {
+                    note_time(&mut self.crashes, now);
+                }
+                return has_crashed || was_slow != self.slow().count();
+            }
+            "stop" | "demote" => {
+                self.is_up &= run.action == "demote";
+                self.last_ran = if was_up && is_success { Some(now) } else { self.last_ran };
+                self.monitors.clear();
+                self.verified.take_if(|_| was_up);
+                return true;
+            }
+            "start" | "promote" => &*run.action,
+            "migrate_to" | "migrate_from" => "migration",
+            _ => return false,
+        };
+        self.monitors.clear();
+        self.is_up = is_success && run.action != "migrate_to";
+        if is_success {
+            (self.last_ran, self.verified) = (Some(now), None);
+            self.failures.remove(operation);
+        } else {
+            self.failures.insert(
+                operation.to_owned(),
+                Failure { at: now, reason: reason(outcome), fingerprint: None },
+            );
+            if operation == "start" {
+                note_time(&mut self.crashes, now);
+            }
+        }
+        true
+    }
+
+    /// Interval, timeout and longest duration.
+    fn slow(&self) -> impl Iterator<Item = (u64, u64, u64)> {
+        self.monitors.iter().filter_map(|(interval, (timeout, runs))| {
+            let is_slow = runs.iter().filter(|it| **it * 2 > *timeout).count() >= SLOW_RUNS;
+            runs.iter().max().filter(|_| is_slow).map(|longest| (*interval, *timeout, *longest))
+        })
+    }
+
+    fn issues(&self, id: &str, now: i64) -> Vec<HostIssue> {
+        let clear = format!("'systole verify --clear {id}'");
+        let mut all = Vec::from_iter(self.verified.iter().flat_map(|it| it.2.clone()));
+        for (operation, Failure { at, reason, .. }) in &self.failures {
+            let impact = if operation == "migration" { Impact::Risk } else { Impact::Doubt };
+            let text = format!("the last {operation} of {id} failed ({reason}, {})", local_time(*at));
+            all.push(HostIssue::new(
+                &format!("failed-{operation}"),
+                "",
+                impact,
+                text,
+                format!("fix the cause, then run {clear}"),
+            ));
+        }
+        all.extend(looping(&self.crashes, now).map(|count| {
+            let fix = format!(
+                "fix the cause, then run 'pcs resource cleanup {id}'; or move it away with 'pcs resource ban'"
+            );
+            HostIssue::new(
+                "restart-loop",
+                "",
+                Impact::Outage,
+                format!("{id} is in a restart loop ({count} recent failures)"),
+                fix,
+            )
+        }));
+        all.extend(self.second_copy.iter().map(|it| {
+            let fix =
+                format!("check the data, and what has started it outside the cluster; then run {clear}");
+            HostIssue::new("second-copy", "", Impact::Risk, format!("{it} ({})", local_time(it.at)), fix)
+        }));
+        all.extend(self.slow().map(|(interval, timeout, longest)| {
+            let [took, limit] = [longest, timeout].map(|it| it.div_ceil(1000));
+            let text = format!("the monitor of {id} takes up to {took} s of its timeout of {limit} s");
+            let fix = format!("find out why it is slow, or raise its timeout to {} s", took * 3);
+            HostIssue::new("slow-monitor", &format!("{}s", interval / 1000), Impact::Risk, text, fix)
+        }));
+        all
+    }
+}
+
+impl Record {
+    pub fn observe(&self, run: &Run, outcome: &Outcome) {
+        if matches!(outcome.status, Status::Cancelled | Status::Unknown) {
+            return;
+        }
+        let mut past = lock(&self.past);
+        if past.resources.entry(cib::base_name(&run.resource).to_owned()).or_default().observe(
+            run,
+            outcome,
+            now(),
+        ) {
+            self.changed.notify_one();
+        }
+    }
+
+    pub fn observe_alert(&self, program: &str, outcome: &Outcome) {
+        let failure = ((outcome.status, outcome.exit_code) != (Status::Done, 0)).then(|| reason(outcome));
+        let alerts = &mut lock(&self.past).alerts;
+        let before = match &failure {
+            Some(reason) => alerts.insert(program.to_owned(), reason.clone()),
+            None => alerts.remove(program),
+        };
+        if before != failure {
+            self.changed.notify_one();
+        }
+    }
+
+    pub(super) fn with<T>(&self, work: impl FnOnce(&mut Past) -> T) -> T {
+        work(&mut lock(&self.past))
+    }
+}
+
+impl Past {
+    /// A damaged file, or one of another format, counts as empty.
+    pub fn read(state: &Path) -> Past {
+        let stored =
+            std::fs::read(state.join(FILE)).ok().and_then(|it| serde_json::from_slice::<Past>(&it).ok());
+        stored.filter(|it| it.format == FORMAT).unwrap_or_default()
+    }
+
+    pub fn text(&mut self) -> String {
+        self.format = FORMAT;
+        serde_json::to_string(self).unwrap_or_default()
+    }
+
+    /// It is only advice, so it is not synced.
+    pub fn write(state: &Path, text: &str) -> std::io::Result<()> {
+        use std::io::Write;
+        let mut file = tempfile::NamedTempFile::new_in(state)?;
+        file.write_all(text.as_bytes())?;
+        file.persist(state.join(FILE)).map(drop).map_err(|it| it.error)
+    }
+
+    /// Adds what an earlier daemon has stored. What was observed meanwhile is newer.
+    pub fn inherit(&mut self, stored: Past) {
+        self.restarts = stored.restarts;
+        for (id, old) in stored.resources {
+            let new = self.resources.entry(id).or_default();
+            if new.last_ran.is_none() && new.failures.is_empty() {
+                (new.last_ran, new.failures, new.crashes) = (old.last_ran, old.failures, old.crashes);
+            }
+            (new.second_copy, new.copies_until) = (old.second_copy, old.copies_until);
+        }
+    }
+
+    pub fn note_restart(&mut self) {
+        note_time(&mut self.restarts, now());
+    }
+
+    pub fn note_copy(&mut self, copy: &SecondCopy) {
+        let it = self.resources.entry(copy.resource.clone()).or_default();
+        if copy.at > it.copies_until {
+            (it.second_copy, it.copies_until) = (Some(copy.clone()), copy.at);
+        }
+    }
+
+    pub fn note_verified(&mut self, checked: &checks::Checked, issues: Vec<HostIssue>) {
+        self.resources.entry(checked.id.clone()).or_default().verified =
+            Some((now(), checked.fingerprint.clone(), issues));
+    }
+
+    pub fn clear(&mut self, is_meant: impl Fn(&str) -> bool) {
+        for (_, it) in self.resources.iter_mut().filter(|(id, _)| is_meant(id)) {
+            (it.failures, it.crashes, it.second_copy, it.verified) = Default::default();
+        }
+    }
+
+    /// Forgets removed resources, and the failures of those whose host or definition has changed since.
+    pub fn compare(&mut self, checked: &[checks::Checked]) {
+        let fingerprints = BTreeMap::from_iter(checked.iter().map(|it| (&it.id, &it.fingerprint)));
+        // one that runs may be newer than these checks
+        self.resources.retain(|id, it| {
+            let Some(present) = fingerprints.get(id) else { return it.is_up };
+            it.failures.retain(|_, it| it.fingerprint.get_or_insert_with(|| (*present).clone()) == *present);
+            it.verified.take_if(|(_, then, _)| then != *present);
+            true
+        });
+    }
+
+    /// Whether a failure has yet to be compared with the state of the host.
+    pub fn has_new_failure(&self) -> bool {
+        self.resources.values().flat_map(|it| it.failures.values()).any(|it| it.fingerprint.is_none())
+    }
+
+    pub fn add_to(&self, report: &mut ResourceChecks) {
+        let Some(it) = self.resources.get(&report.id) else { return };
+        report.issues.extend(it.issues(&report.id, now()));
+        (report.last_ran, report.verified) = (it.last_ran, it.verified.as_ref().map(|it| it.0));
+        report.monitors = it
+            .monitors
+            .iter()
+            .filter_map(|(interval, (_, runs))| Some((*interval, *runs.front()?)))
+            .collect();
+    }
+
+    pub fn host_issues(&self) -> Vec<HostIssue> {
+        let alerts = self.alerts.iter().map(|(path, reason)| {
+            let text = format!("the last run of the alert agent {path} failed ({reason})");
+            HostIssue::new(
+                "failed-alert",
+                path,
+                Impact::Risk,
+                text,
+                "fix the agent, which runs as hacluster; then run 'systole verify --alerts'",
+            )
+        });
+        let restarts = looping(&self.restarts, now()).map(|count| {
+            let text = format!("the daemon keeps restarting ({count} recent restarts)");
+            HostIssue::new(
+                "daemon",
+                "",
+                Impact::Risk,
+                text,
+                "look for the cause in 'journalctl -u pacemaker -u systole'",
+            )
+        });
+        alerts.chain(restarts).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    /// `steps`: time, action, exit code and duration in seconds. Monitors recur.
+    fn after(steps: &[(i64, &str, i32, u64)]) -> Resource {
+        let mut it = Resource::default();
+        for &(at, action, code, took) in steps {
+            let run = Run {
+                agent: "ocf:a:b".parse().unwrap(),
+                action: action.to_owned(),
+                resource: "r".to_owned(),
+                parameters: BTreeMap::new(),
+                timeout: Duration::from_secs(10),
+                interval: Duration::from_secs(if action == "monitor" { 5 } else { 0 }),
+                spare_group: false,
+            };
+            it.observe(
+                &run,
+                &Outcome { executed: Duration::from_secs(took), ..Outcome::plain(Status::Done, code, "") },
+                at,
+            );
+        }
+        it
+    }
+
+    fn kinds(it: &Resource, now: i64) -> Vec<String> {
+        it.issues("r", now).into_iter().map(|it| it.kind).collect()
+    }
+
+    #[test]
+    fn three_crashes_are_a_loop_until_the_service_stays_up() {
+        let crash =
+            |at| [(at, "start", 0, 0), (at, "monitor", 7, 0), (at, "monitor", 7, 0), (at, "stop", 0, 0)];
+        let it = after(&[crash(0), crash(60), crash(120)].concat());
+        assert_eq!([kinds(&it, 300), kinds(&it, 301)], [vec!["restart-loop"], vec![]]);
+        assert!(kinds(&after(&[crash(0), crash(60)].concat()), 60).is_empty());
+        assert!(kinds(&after(&[crash(0), crash(1000), crash(1001)].concat()), 1001).is_empty());
+    }
+
+    #[test]
+    fn a_failed_start_stays_until_a_start_or_a_repair() {
+        let failed = [(0, "start", 1, 0), (1, "stop", 0, 0)];
+        assert!(kinds(&after(&[&failed[..], &[(2, "start", 0, 0)]].concat()), 2).is_empty());
+        let mut past = Past { resources: [("r".to_owned(), after(&failed))].into(), ..Past::default() };
+        let state = tempfile::tempdir().unwrap();
+        for (fingerprint, left) in [("a", 1), ("a", 1), ("b", 0)] {
+            past.compare(&[checks::Checked {
+                id: "r".to_owned(),
+                fingerprint: fingerprint.to_owned(),
+                ..Default::default()
+            }]);
+            Past::write(state.path(), &past.text()).unwrap();
+            past = Past::read(state.path());
+            assert_eq!(kinds(&past.resources["r"], 9).len(), left);
+        }
+    }
+
+    #[test]
+    fn one_slow_monitor_is_no_finding() {
+        let runs = |times: &[u64]| after(&Vec::from_iter(times.iter().map(|took| (0, "monitor", 0, *took))));
+        assert!(kinds(&runs(&[1, 9, 1, 9, 1]), 0).is_empty());
+        assert_eq!(kinds(&runs(&[8, 8, 1, 8]), 0), ["slow-monitor"]);
+    }
+
+    #[test]
+    fn format_1_is_read() {
+        let state = tempfile::tempdir().unwrap();
+        let text = r#"{"format":1,"resources":{"r":{"last_ran":5,"failures":{"start":{"at":9,"reason":"x","fingerprint":null}}}}}"#;
+        std::fs::write(state.path().join(FILE), text).unwrap();
+        assert_eq!(kinds(&Past::read(state.path()).resources["r"], 9), ["failed-start"]);
+    }
+}

@@ -1,0 +1,98 @@
+//! The table of `systole verify` as text.
+
+use api::{HostIssue, Impact};
+use commands::colour::{self, Colour};
+use view::health::hosts::{Cell, CellState, Table, UNCHECKED};
+use view::plain::plain;
+
+pub(super) fn table(table: &Table) -> String {
+    if table.services.is_empty() {
+        return format!("There are no services to check.\n{}", details(table));
+    }
+    let now = commands::clock::now().timestamp();
+    let header = std::iter::once("SERVICE".to_owned()).chain(table.nodes.iter().map(|it| it.name.clone()));
+    let mut rows = vec![Vec::from_iter(header.map(|it| (it, None)))];
+    for row in &table.services {
+        let cells = table
+            .nodes
+            .iter()
+            .map(|node| row.nodes.get(&node.name).map_or(("-".to_owned(), None), |it| cell(it, now)));
+        rows.push(std::iter::once((row.id.clone(), None)).chain(cells).collect());
+    }
+    let widths = Vec::from_iter(
+        (0..rows[0].len()).map(|at| rows.iter().map(|it| it[at].0.chars().count()).max().unwrap_or(0)),
+    );
+    let mut text = String::new();
+    for row in rows {
+        let padded = row.into_iter().zip(&widths).map(|((word, paint), width)| {
+            let gap = " ".repeat(width + 2 - word.chars().count());
+            paint.filter(|_| colour::wanted()).map_or(word.clone(), |it| colour::paint(it, &word)) + &gap
+        });
+        text += String::from_iter(padded).trim_end();
+        text.push('\n');
+    }
+    text + &details(table)
+}
+
+fn cell(cell: &Cell, now: i64) -> (String, Option<Colour>) {
+    let past = match cell.last_ran.map(|at| (now - at).max(0)) {
+        None => "no start on record".to_owned(),
+        Some(age @ ..7200) => format!("ran {} min ago", age / 60),
+        Some(age @ ..172_800) => format!("ran {} h ago", age / 3600),
+        Some(age) => format!("ran {} days ago", age / 86_400),
+    };
+    match cell.state {
+        CellState::Ready => (format!("ready ({past})"), Some(Colour::Green)),
+        CellState::Active => ("active".to_owned(), Some(Colour::Green)),
+        CellState::Failed => ("FAILED".to_owned(), Some(Colour::Red)),
+        other => (other.name().to_owned(), Some(Colour::Yellow)),
+    }
+}
+
+fn lines(title: &str, node: &str, issue: &HostIssue) -> String {
+    let fix = (issue.impact != Impact::Elsewhere).then(|| format!("  -> on {node}: {}\n", plain(&issue.fix)));
+    format!("{title}: {}\n{}", plain(&issue.text), fix.unwrap_or_default())
+}
+
+fn details(table: &Table) -> String {
+    let mut all = Vec::new();
+    for host in &table.nodes {
+        all.extend(host.issues.iter().map(|it| lines(&host.name, &host.name, it)));
+        let mut issues =
+            table.services.iter().filter_map(|row| row.nodes.get(&host.name)).flat_map(|it| &it.issues);
+        all.extend(
+            issues
+                .find(|it| it.kind == UNCHECKED)
+                .map(|it| format!("{} has not been checked: {}\n", host.name, it.text)),
+        );
+    }
+    for (id, node, cell) in
+        table.services.iter().flat_map(|row| row.nodes.iter().map(|(node, cell)| (&row.id, node, cell)))
+    {
+        let title = format!("{id} on {node}");
+        for issue in cell.issues.iter().filter(|it| it.kind != UNCHECKED) {
+            let accept = (issue.impact >= Impact::Risk)
+                .then(|| format!("     if it is intended: systole verify {id} --accept {}\n", issue.key()));
+            all.push(lines(&title, node, issue) + &accept.unwrap_or_default());
+        }
+        all.extend(cell.accepted.iter().map(|it| format!("{title}: {} (accepted)\n", plain(&it.text))));
+    }
+    if all.is_empty() { String::new() } else { format!("\n{}", all.concat()) }
+}
+
+pub(super) fn alerts(table: &Table) -> String {
+    let of_host = |host: &view::health::hosts::Host| {
+        let issues = String::from_iter(
+            host.issues
+                .iter()
+                .filter(|it| it.kind.ends_with("alert"))
+                .map(|it| lines(&host.name, &host.name, it)),
+        );
+        match host.checked {
+            None => format!("{}: not tested\n", host.name),
+            Some(_) if issues.is_empty() => format!("{}: no alert agent has failed\n", host.name),
+            Some(_) => issues,
+        }
+    };
+    table.nodes.iter().map(of_host).collect()
+}

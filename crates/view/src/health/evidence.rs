@@ -1,0 +1,168 @@
+//! What the hosts' reports and the present moment mean for the verdict.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use api::{HostIssue, Impact};
+use scheduler::model::{Id, NodeId};
+use scheduler::state::find_node;
+
+use super::hosts::{Table, UNCHECKED, has_failures};
+use super::service::Service;
+use super::subjects::Subjects;
+use crate::why::run::{Run, planned};
+use crate::why::{Cause, Link, Obstacle, Relation};
+
+/// Indexes are those of [`Subjects`], which begins with the services.
+pub(super) struct Evidence {
+    pub subjects: Subjects,
+    /// `None` for a saved CIB.
+    pub table: Option<Table>,
+    /// By service and node: the issues of its own, and of what it has to run with, that may keep it from starting there.
+    against: BTreeMap<usize, BTreeMap<String, Vec<Obstacle>>>,
+    /// What leaves every failover open for the moment.
+    transient: Vec<Cause>,
+}
+
+fn cause(node: &str, issue: &HostIssue) -> Cause {
+    match &*issue.kind {
+        UNCHECKED => Cause::Unchecked { node: node.to_owned(), reason: issue.text.clone() },
+        _ => Cause::Host { node: node.to_owned(), issue: issue.clone() },
+    }
+}
+
+/// A node that was taken out of service raises no alarm: it may be in the middle of an update.
+fn is_in_service(run: &Run<'_>, node: &str) -> bool {
+    find_node(&run.model, node).is_some_and(|it| run.model.nodes[it].is_available())
+}
+
+impl Evidence {
+    pub fn of(run: &mut Run<'_>) -> Evidence {
+        let (subjects, facts) = (Subjects::of(&run.model), run.facts);
+        let table = facts.hosts.as_ref().map(|checks| Table::of(run, &subjects, checks));
+        let mut against: BTreeMap<usize, BTreeMap<String, Vec<Obstacle>>> = BTreeMap::new();
+        for (index, row) in table.iter().flat_map(|it| it.services.iter().enumerate()) {
+            for (node, cell) in
+                row.nodes.iter().filter(|(node, it)| !it.issues.is_empty() && is_in_service(run, node))
+            {
+                for issue in cell
+                    .issues
+                    .iter()
+                    .filter(|it| matches!(it.impact, Impact::Unknown | Impact::Doubt | Impact::Failed))
+                {
+                    let affected = if issue.kind == UNCHECKED {
+                        [index].into()
+                    } else {
+                        subjects.with_dependents([index])
+                    };
+                    for other in affected {
+                        let resource = subjects.all[other].id.clone();
+                        let link = Link {
+                            resource,
+                            relation: Relation::With,
+                            needs: row.id.clone(),
+                            constraint: None,
+                        };
+                        let obstacle = Obstacle {
+                            through: Vec::from_iter((other != index).then_some(link)),
+                            cause: cause(node, issue),
+                        };
+                        against.entry(other).or_default().entry(node.clone()).or_default().push(obstacle);
+                    }
+                }
+            }
+        }
+        let transient = if table.is_some() { transient(run) } else { Vec::new() };
+        Evidence { subjects, table, against, transient }
+    }
+
+    /// What speaks against a failover from `lost`, where the scheduler would choose `targets`.
+    pub fn obstacles(
+        &self,
+        run: &Run<'_>,
+        index: usize,
+        lost: NodeId,
+        targets: &BTreeSet<String>,
+    ) -> Vec<Obstacle> {
+        let Some(table) = &self.table else { return Vec::new() };
+        let subject = &self.subjects.all[index];
+        let is_starting =
+            |it: &_| planned(&run.model, *it).is_some() && run.working[Id::index(*it)].is_none();
+        let starting = subject
+            .instances
+            .iter()
+            .any(is_starting)
+            .then(|| Cause::Starting { resource: subject.id.clone() });
+        let mut found =
+            Vec::from_iter(self.transient.iter().cloned().chain(starting).map(crate::why::search::here));
+        let (lost, Some(by_node)) = (&*run.model.nodes[lost].name, self.against.get(&index)) else {
+            return found;
+        };
+        let fails = |node: &String| {
+            by_node.get(node).is_some_and(|all| all.iter().any(|it| !it.cause.is_uncertain()))
+        };
+        let has_alternative =
+            table.services[index].nodes.keys().any(|it| it != lost && is_in_service(run, it) && !fails(it));
+        for (node, all) in by_node.iter().filter(|(node, _)| *node != lost) {
+            match targets.contains(node) {
+                true if fails(node) && has_alternative => {
+                    found.push(crate::why::search::here(Cause::Detour { node: node.clone() }))
+                }
+                true => found.extend(all.iter().cloned()),
+                false => found.extend(
+                    all.iter().filter(|it| it.cause.impact().is_none_or(|it| it == Impact::Unknown)).cloned(),
+                ),
+            }
+        }
+        found
+    }
+
+    /// All that the hosts have found, each with its resource.
+    pub fn findings<'e>(&'e self, run: &Run<'_>, services: &[Service]) -> Vec<(Cause, Option<&'e str>)> {
+        let Some(table) = &self.table else { return Vec::new() };
+        let mut found = Vec::new();
+        for (index, row) in table.services.iter().enumerate() {
+            let is_enabled = services.get(index).is_none_or(Service::should_run);
+            let mut has_copy = false;
+            for (node, issue) in
+                row.nodes.iter().flat_map(|(node, it)| it.issues.iter().map(move |it| (node, it)))
+            {
+                let counts = match &*issue.kind {
+                    // each of its nodes reports it
+                    "second-copy" => !std::mem::replace(&mut has_copy, true),
+                    // the fail count is a finding already
+                    "failed-start" | "failed-promote" if has_failures(run, &row.id, node) => false,
+                    _ => {
+                        issue.impact == Impact::Outage
+                            || issue.impact >= Impact::Risk && is_enabled && is_in_service(run, node)
+                    }
+                };
+                found.extend(counts.then(|| (cause(node, issue), Some(&*row.id))));
+            }
+        }
+        let of_hosts =
+            table.nodes.iter().flat_map(|host| host.issues.iter().map(|it| (cause(&host.name, it), None)));
+        let momentary = self
+            .transient
+            .iter()
+            .filter(|it| !matches!(it, Cause::Probing { .. }))
+            .map(|it| (it.clone(), None));
+        found.into_iter().chain(of_hosts).chain(momentary).collect()
+    }
+}
+
+fn transient(run: &Run<'_>) -> Vec<Cause> {
+    let probes =
+        run.graph.actions().filter(|it| !it.is_pseudo() && &*it.operation == "monitor" && it.interval() == 0);
+    let running = run.facts.pending.iter().filter(|it| it.action == "probe").map(|it| it.node.clone());
+    let probed =
+        BTreeSet::from_iter(probes.filter_map(|it| Some(it.node.as_ref()?.name.to_string())).chain(running));
+    let fenced = run
+        .facts
+        .being_fenced
+        .iter()
+        .filter(|node| find_node(&run.model, node).is_none_or(|it| !run.model.nodes[it].unclean));
+    let is_member = |node: &&String| find_node(&run.model, node).is_some_and(|it| run.model.nodes[it].online);
+    let silent = run.facts.silent.iter().filter(is_member).map(|node| Cause::Silent { node: node.clone() });
+    let fenced = fenced.map(|node| Cause::BeingFenced { node: node.clone() });
+    probed.into_iter().map(|node| Cause::Probing { node }).chain(silent).chain(fenced).collect()
+}

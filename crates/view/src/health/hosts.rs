@@ -1,0 +1,245 @@
+//! The table of services and nodes, from the reports of the hosts (`docs/verify.md`).
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use api::{ComparedItem, HostIssue, Impact, ResourceChecks};
+use scheduler::model::{Id, NodeId};
+use serde::Serialize;
+
+use super::service::serves_on;
+use super::subjects::{self, Subjects};
+use crate::why::run::Run;
+
+/// The issue of a host whose report is missing or out of date.
+pub const UNCHECKED: &str = "unchecked";
+
+/// What `systole verify`, the console and the metrics show.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub struct Table {
+    pub nodes: Vec<Host>,
+    /// In the order of [`subjects::list`].
+    pub services: Vec<Row>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Host {
+    pub name: String,
+    /// Epoch seconds.
+    pub checked: Option<i64>,
+    /// About the host as a whole.
+    pub issues: Vec<HostIssue>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Row {
+    pub id: String,
+    pub fence_device: bool,
+    /// Only for the nodes where it is allowed or active.
+    pub nodes: BTreeMap<String, Cell>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Cell {
+    pub state: CellState,
+    pub issues: Vec<HostIssue>,
+    /// Those that `accepted-findings` lists. They do not count.
+    pub accepted: Vec<HostIssue>,
+    /// Epoch seconds.
+    pub last_ran: Option<i64>,
+    pub verified: Option<i64>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum CellState {
+    /// It runs there, and the checks pass.
+    Active,
+    Ready,
+    Unknown,
+    Warning,
+    Failed,
+    Offline,
+}
+
+impl CellState {
+    pub fn name(self) -> &'static str {
+        match self {
+            CellState::Active => "active",
+            CellState::Ready => "ready",
+            CellState::Unknown => "unknown",
+            CellState::Warning => "warning",
+            CellState::Failed => "failed",
+            CellState::Offline => "offline",
+        }
+    }
+}
+
+/// The issue for something that a host lacks.
+pub fn missing(kind: &str, subject: &str, impact: Impact) -> HostIssue {
+    let (text, fix) = match kind {
+        "agent" => (format!("the agent {subject} is not installed"), "install it"),
+        "program" => (format!("the program {subject} is missing"), "install its package"),
+        "user" | "group" => {
+            (format!("the {kind} {subject} does not exist"), "create it, or install the package that does")
+        }
+        "interface" => (
+            format!("the interface {subject} does not exist"),
+            "create it, or correct the resource's parameter",
+        ),
+        "network" => (
+            format!("no interface is in the network of {subject}"),
+            "give the host an address in that network",
+        ),
+        "device" => (format!("the device or source {subject} is missing"), "attach or create it"),
+        "directory" => (format!("the directory {subject} is missing"), "create or restore it"),
+        _ => (format!("the file {subject} is missing"), "copy it from the active node"),
+    };
+    HostIssue::new(kind, subject, impact, text, fix)
+}
+
+/// What differs from the active node.
+fn differences(own: &[ComparedItem], active: &[ComparedItem], active_node: &str) -> Vec<HostIssue> {
+    let compare = |it: &ComparedItem| {
+        let other = active.iter().find(|other| (&other.kind, &other.subject) == (&it.kind, &it.subject))?;
+        let differs = !it.versions.is_empty()
+            && !other.versions.is_empty()
+            && it.versions.iter().zip(&other.versions).all(|(a, b)| a != b);
+        let text = match (it.missing, other.missing) {
+            (true, false) => return Some(missing(&it.kind, &it.subject, Impact::Doubt)),
+            (false, true) if !it.versions.is_empty() => {
+                format!("{} exists, but not on {active_node}", it.subject)
+            }
+            _ if differs => format!("{} is different from that on {active_node}", it.subject),
+            _ => return None,
+        };
+        Some(HostIssue::new(
+            &it.kind,
+            &it.subject,
+            Impact::Doubt,
+            text,
+            format!("compare it with {active_node}, and correct the wrong copy"),
+        ))
+    };
+    own.iter().filter_map(compare).collect()
+}
+
+fn unchecked(reason: &str) -> HostIssue {
+    HostIssue::new(UNCHECKED, "", Impact::Unknown, reason, "run 'systole verify'")
+}
+
+impl Table {
+    pub(super) fn of(run: &mut Run<'_>, subjects: &Subjects, checks: &api::Checks) -> Table {
+        let definitions =
+            Vec::from_iter(subjects.all.iter().map(|it| subjects::definition(&mut run.model, it.checked)));
+        let model = &run.model;
+        let host = |node: NodeId| {
+            checks.hosts.iter().find(|it| it.node.eq_ignore_ascii_case(&model.nodes[node].name))
+        };
+        let mut reports: BTreeMap<NodeId, BTreeMap<&str, &ResourceChecks>> = BTreeMap::new();
+        for (node, report) in
+            model.nodes.iter().filter(|(_, it)| it.online).filter_map(|(id, _)| Some((id, host(id)?)))
+        {
+            reports.insert(node, report.resources.iter().map(|it| (&*it.id, it)).collect());
+        }
+        let (mut services, mut used) = (Vec::new(), BTreeSet::new());
+        for (index, subject) in subjects.all.iter().enumerate() {
+            let report = |node: NodeId| match reports.get(&node).map(|it| it.get(&*subject.id)) {
+                Some(Some(it)) if it.definition == definitions[index] => Ok(*it),
+                Some(_) => Err(unchecked("its checks are pending")),
+                None => Err(unchecked(checks.unavailable.as_deref().unwrap_or(
+                    match model.nodes[node].is_pacemaker_remote() {
+                        true => "it has sent no report, which needs systole-remote of the cluster's release",
+                        false => "it has sent no report",
+                    },
+                ))),
+            };
+            let serving =
+                BTreeSet::from_iter(subject.instances.iter().filter_map(|it| place(run, *it, true)));
+            let active =
+                BTreeSet::from_iter(subject.instances.iter().filter_map(|it| place(run, *it, false)));
+            let reference =
+                serving.first().and_then(|node| Some((&*model.nodes[*node].name, report(*node).ok()?)));
+            let cell = |node: NodeId| {
+                let own = report(node);
+                let mut issues = own.as_ref().map_or_else(|it| vec![it.clone()], |it| it.issues.clone());
+                if let Some((own, (name, other))) =
+                    own.as_ref().ok().zip(reference).filter(|_| !serving.contains(&node))
+                {
+                    issues.extend(differences(&own.items, &other.items, name));
+                }
+                let name = &*model.nodes[node].name;
+                issues.retain(|it| match &*it.kind {
+                    // a cleanup says that it was repaired
+                    "restart-loop" => has_failures(run, &subject.id, name),
+                    "running" => {
+                        subject.instances.iter().all(|it| !model.resources[*it].active_on.contains(&node))
+                    }
+                    _ => {
+                        model.nodes[node].online
+                            && !(active.contains(&node) && it.impact == Impact::Elsewhere)
+                    }
+                });
+                let (accepted, issues): (Vec<_>, Vec<_>) = issues
+                    .into_iter()
+                    .partition(|it| subjects::accepts(model, subject.instances[0], &it.key()));
+                let state = match issues.iter().map(|it| it.impact).max() {
+                    _ if !model.nodes[node].online => CellState::Offline,
+                    None if active.contains(&node) => CellState::Active,
+                    None => CellState::Ready,
+                    Some(Impact::Elsewhere | Impact::Unknown) => CellState::Unknown,
+                    Some(Impact::Risk | Impact::Doubt) => CellState::Warning,
+                    Some(Impact::Failed | Impact::Outage) => CellState::Failed,
+                };
+                let (last_ran, verified) = own.map(|it| (it.last_ran, it.verified)).unwrap_or_default();
+                (name.to_owned(), Cell { state, issues, accepted, last_ran, verified })
+            };
+            // a resource that is banned from a node may still start there at boot, or have failed there
+            let is_notable = |node: &NodeId| {
+                let counts = |it: &HostIssue| matches!(&*it.kind, "boot" | "second-copy");
+                report(*node).is_ok_and(|it| it.issues.iter().any(counts))
+            };
+            let mut nodes = subjects.hosts(index) | &active;
+            let banned =
+                Vec::from_iter(reports.keys().copied().filter(|it| !nodes.contains(it) && is_notable(it)));
+            let mut cells = BTreeMap::from_iter(nodes.iter().copied().map(cell));
+            for (name, mut it) in banned.iter().copied().map(cell) {
+                it.issues.retain(|it| matches!(&*it.kind, "boot" | "second-copy"));
+                cells.extend(
+                    (!it.issues.is_empty()).then_some((name, Cell { state: CellState::Warning, ..it })),
+                );
+            }
+            nodes.extend(banned);
+            used.append(&mut nodes);
+            services.push(Row {
+                id: subject.id.clone(),
+                fence_device: model.resources[subject.checked].is_fence_device,
+                nodes: cells,
+            });
+        }
+        let shown = model
+            .node_order
+            .iter()
+            .filter(|node| used.contains(node) || !model.nodes[**node].is_pacemaker_remote());
+        let nodes = shown.map(|node| {
+            let report = host(*node).filter(|_| model.nodes[*node].online);
+            let issues = report.map(|it| it.issues.clone()).unwrap_or_default();
+            Host { name: model.nodes[*node].name.to_string(), checked: report.map(|it| it.at), issues }
+        });
+        Table { nodes: nodes.collect(), services }
+    }
+}
+
+/// The node whose checks are about this instance: for one in a bundle, the container's host.
+fn place(run: &Run<'_>, instance: scheduler::model::ResourceId, only_serving: bool) -> Option<NodeId> {
+    let (node, _) =
+        run.working[instance.index()].filter(|_| !only_serving || serves_on(run, instance).is_some())?;
+    match scheduler::state::launcher_of_node(&run.model, node).filter(|it| run.model.bundle_of(*it).is_some())
+    {
+        Some(container) => run.working[container.index()].map(|(host, _)| host),
+        None => Some(node),
+    }
+}
+
+pub(super) fn has_failures(run: &Run<'_>, id: &str, node: &str) -> bool {
+    run.fail_counts.iter().any(|it| cib::base_name(&it.resource) == id && it.node == node && it.count > 0)
+}
