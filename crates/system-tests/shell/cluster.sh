@@ -114,6 +114,17 @@ no_failures() {
 # Prints the findings of doctor about a running cluster, however serious they are.
 findings() { cibadmin -Q >/dev/null && { systole doctor || [ $? -le 2 ]; }; }
 
+# Both repeat the passive checks first. is_named TEXT FIX: one finding of 'doctor' has both. is_quiet: there is none about a host or
+# a service, and the verdict is OK.
+is_named() {
+    systole verify --passive >/dev/null || [ $? = 1 ]
+    local found
+    found=$(findings | grep -F -A2 -- "$1") && grep -F -- "$2" <<<"$found" || { findings; return 1; }
+}
+is_quiet() {
+    systole verify --passive && lacks '^\[( [145]|5[0-9]|33)\]' findings && systole status | grep ^OK
+}
+
 # follow_remedies RESOURCE...: runs every command that status, why and doctor offer. It does not matter whether they succeed.
 follow_remedies() {
     local resource remedy

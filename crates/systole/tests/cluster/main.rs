@@ -18,6 +18,7 @@ mod maintenance;
 mod masks;
 mod mistakes;
 mod own_agents;
+mod remedies;
 mod replay;
 mod restore;
 mod secrets;

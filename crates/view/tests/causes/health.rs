@@ -1,14 +1,16 @@
 //! The health assessment of small clusters.
 
 use view::health::{Level, State};
-use view::why::{Complaint, Facts, FenceTrouble, QuorumMargin, Risk};
+use view::why::{Complaint, Facts, FenceTrouble, Risk};
 
 use crate::cases;
 use crate::cluster::{A, Case, LOST, attributes, dummy, history, meta, transient};
 
 /// `A` runs on node1 of a cluster with `two_node`.
-fn running() -> Case {
-    let facts = Facts { quorum_margin: Some(QuorumMargin::Spare), ..Facts::default() };
+pub fn running() -> Case {
+    let count = quorum::Count { present: 2, needed: 1, expected: 2, ..Default::default() };
+    let facts =
+        Facts { quorum: Some(quorum::Votes::counted(["node1", "node2"], count, None)), ..Facts::default() };
     Case { states: [history(1, "A", &[("start", 0)]), String::new()], facts, ..Case::default() }
 }
 

@@ -8,6 +8,7 @@
 mod cases;
 mod cluster;
 mod health;
+mod hosts;
 
 use std::path::Path;
 

@@ -1,0 +1,165 @@
+//! `systole doctor` on saved CIBs: each printed command cures its finding and nothing else, and all commands agree on quorum and
+//! fencing.
+
+use serde_json::Value;
+
+use crate::changes::{CONFIGURATION, run, says};
+use crate::host::{Answer, Host, Tools, answer};
+
+const BASE: &str =
+    "node 1: node1\nnode 2: node2\nprimitive pdu stonith:fence_x params pcmk_host_list=\"node1 node2\"";
+
+/// A saved cluster of two nodes that has started what this text in the crm language defines.
+struct Saved(Tools);
+
+impl Saved {
+    fn new(delay: &str, text: &str) -> Saved {
+        let saved = Saved(Tools::new());
+        let text = text.replace("DUMMY", "ocf:pacemaker:Dummy op monitor interval=10").replace("; ", "\n");
+        saved.0.write("text", &format!("{BASE} {delay}\n{text}\n"));
+        let start = "CIB_file= cibadmin --empty >cib.xml && systole apply text --force && \
+            crm_simulate -x cib.xml -S -q true -u node1 -u node2 -O new.xml && mv new.xml cib.xml";
+        says(&saved.run(start), 0, "");
+        saved
+    }
+
+    fn run(&self, line: &str) -> Answer {
+        let program = concat!(env!("CARGO_BIN_EXE_systole"), " ");
+        answer(self.0.command(&format!("export CIB_file=cib.xml; {}", line.replace("systole ", program))))
+    }
+
+    /// Number and command, without the notes and the untested fencing.
+    fn findings(&self) -> Vec<(u64, String)> {
+        let all: Vec<Value> =
+            serde_json::from_str(&self.run("systole doctor --json --except 12 --except 5").out).unwrap();
+        all.iter()
+            .map(|it| (it["number"].as_u64().unwrap(), it["command"].as_str().unwrap().to_owned()))
+            .collect()
+    }
+}
+
+const DELAY: &str = "pcmk_delay_max=15s";
+
+const DRBD: &str =
+    "primitive disk ocf:linbit:drbd op monitor interval=10 op monitor interval=11 role=Promoted";
+
+#[test]
+fn each_printed_command_cures_its_finding() {
+    let mount =
+        "primitive fs Filesystem params device=/dev/drbd0 directory=/d fstype=xfs op monitor interval=10";
+    for (number, text) in [
+        (32, "primitive a ocf:pacemaker:Dummy".to_owned()),
+        (32, "primitive a DUMMY enabled=false on-fail=block".to_owned()),
+        (32, "primitive a ocf:pacemaker:Dummy op monitor interval=30 role=Promoted".to_owned()),
+        (34, "primitive a DUMMY; location l a 50: node1".to_owned()),
+        (34, "primitive a DUMMY; location l a inf: node1".to_owned()),
+        (35, "primitive a DUMMY; primitive b DUMMY; order o a b".to_owned()),
+        (38, format!("{DRBD}; clone disks disk meta promotable=true")),
+        (
+            39,
+            format!(
+                "{DRBD}; clone disks disk meta promotable=true notify=true target-role=Stopped; {mount} meta target-role=Stopped"
+            ),
+        ),
+        (42, "primitive a DUMMY; primitive ip IPaddr2 params ip=192.0.2.1 op monitor interval=10".to_owned()),
+    ] {
+        let saved = Saved::new(DELAY, &text);
+        let before = saved.findings();
+        let (_, command) =
+            before.iter().find(|it| it.0 == number).unwrap_or_else(|| panic!("{text}: {before:?}"));
+        says(&saved.run(command), 0, "");
+        let others = Vec::from_iter(before.iter().filter(|it| it.0 != number).cloned());
+        // a move that the fix has caused is pending
+        assert_eq!(
+            Vec::from_iter(saved.findings().into_iter().filter(|it| it.0 != 6)),
+            others,
+            "{text}: {command}"
+        );
+        assert_eq!(saved.run("grep -c on-fail cib.xml").out != "0\n", text.contains("on-fail"), "{command}");
+    }
+}
+
+#[test]
+fn a_stickiness_outweighs_the_preference_that_it_is_advised_for() {
+    let saved = Saved::new(DELAY, "primitive a DUMMY; location l a inf: node1");
+    says(&saved.run(&saved.findings()[0].1), 0, "");
+    let away = "pcs node standby node1 && crm_simulate -x cib.xml -S -O new.xml && mv new.xml cib.xml && pcs node unstandby node1";
+    says(
+        &saved.run(&format!(
+            "{away} && crm_simulate -x cib.xml -S -O new.xml && CIB_file=new.xml crm_resource -W -r a"
+        )),
+        0,
+        "running on: node2",
+    );
+}
+
+#[test]
+fn what_belongs_to_one_host_raises_no_alarm() {
+    let saved = Saved::new(
+        DELAY,
+        "primitive a DUMMY; primitive b DUMMY; location x a -inf: node1; location y b -inf: node2; order o a b symmetrical=false",
+    );
+    assert_eq!(saved.findings(), []);
+    let alone = Saved::new("pcmk_delay_base=node1:15s", "primitive a DUMMY; location x a -inf: node1");
+    says(&alone.run("systole survive"), 0, "a is bound to its host on purpose");
+}
+
+#[test]
+fn a_finding_is_accepted_for_one_resource() {
+    let saved = Saved::new(DELAY, "primitive a ocf:pacemaker:Dummy; primitive b ocf:pacemaker:Dummy");
+    says(&saved.run("systole verify a --accept 32"), 0, "accepted");
+    assert_eq!(saved.findings(), [(32, "pcs resource op add b monitor interval=30s".to_owned())]);
+    says(&saved.run("systole verify c --accept 32"), 105, "there is no resource 'c'");
+}
+
+#[test]
+fn doctor_and_survive_agree_on_the_fence_race() {
+    for (delay, is_race) in [
+        ("", true),
+        ("pcmk_delay_max=1s", true),
+        ("pcmk_delay_base=5s", true),
+        ("pcmk_delay_base=\"node1:1s;node2:0s\"", true),
+        ("pcmk_delay_base=node1:5s", false),
+        (DELAY, false),
+    ] {
+        let saved = Saved::new(delay, "primitive a DUMMY");
+        let verdicts = || {
+            (
+                saved.findings().iter().any(|it| it.0 == 21),
+                saved.run("systole survive").out.contains("both may go down"),
+            )
+        };
+        assert_eq!(verdicts(), (is_race, is_race), "{delay}");
+        if let Some((_, command)) = saved.findings().iter().find(|it| it.0 == 21) {
+            says(&saved.run(&format!("{command} --force")), 0, "");
+            assert_eq!(verdicts(), (false, false), "{delay}: {command}");
+        }
+    }
+}
+
+#[test]
+fn a_device_that_switches_nothing_off_is_no_fencing() {
+    let saved = Saved::new(DELAY, "primitive a DUMMY");
+    says(
+        &saved.run("sed -i s/fence_x/fence_heuristics_ping/ cib.xml; systole status"),
+        0,
+        "node1 cannot be fenced",
+    );
+}
+
+#[test]
+fn apply_warns_of_a_value_that_was_changed_since() {
+    let host = Host::start(CONFIGURATION);
+    let apply = |text: &str| run(&host, &format!("echo 'node 1: node1 attributes {text}' | systole apply -"));
+    assert_eq!(apply("site=a own-guard=0").err, "");
+    assert_eq!(apply("site=b own-guard=0").err, "");
+    says(&run(&host, "crm_attribute -N node1 -n site -v c"), 0, "");
+    says(&apply("site=b own-guard=0"), 0, "this overwrites change");
+    says(
+        &run(&host, "pcs property set 'agent-values=x own-*'; crm_attribute -N node1 -n own-guard -v 1"),
+        0,
+        "",
+    );
+    says(&apply("site=b own-guard=0"), 0, "own-guard is left unchanged");
+    says(&apply("site=b drbd-fenced_r0=0"), 0, "written by DRBD's fence-peer handler");
+}

@@ -1,0 +1,152 @@
+//! The health assessment with the reports of the hosts, and with resources that belong to one host.
+
+use api::{Checks, ComparedItem, HostChecks, HostIssue, Impact, ResourceChecks};
+use view::health::{Level, State};
+
+use crate::cluster::{A, Case, dummy, history, meta};
+use crate::health::running;
+
+/// `A` runs on node1 and was probed on node2, which reports this. Node1 has version 1 of `/etc/a`.
+fn checked(issues: &[HostIssue], version: u32) -> Case {
+    let definition = cib::digest::parameters([("", "ocf:pacemaker:Dummy")])[..6].to_owned();
+    let host = |node: &str, issues: &[HostIssue], version| {
+        let item = ComparedItem {
+            kind: "config".into(),
+            subject: "/etc/a".into(),
+            missing: false,
+            versions: vec![version; 2],
+        };
+        let it = ResourceChecks {
+            id: "A".into(),
+            definition: definition.clone(),
+            issues: issues.to_vec(),
+            items: vec![item],
+            ..Default::default()
+        };
+        HostChecks { node: node.to_owned(), resources: vec![it], ..Default::default() }
+    };
+    let mut case = running();
+    case.states[1] = history(2, "A", &[("stop", 0)]);
+    case.facts.hosts = Some(Checks {
+        unavailable: None,
+        hosts: vec![host("node1", &[], 1), host("node2", issues, version)],
+    });
+    case
+}
+
+fn issue(impact: Impact) -> HostIssue {
+    HostIssue::new("program", "/bin/a", impact, "it is odd", "fix it")
+}
+
+#[test]
+fn the_verdict_follows_the_impact_of_what_the_standby_reports() {
+    for (impact, level, can_fail_over) in [
+        (Impact::Elsewhere, Level::Ok, Some(true)),
+        (Impact::Unknown, Level::Unknown, None),
+        (Impact::Risk, Level::Warning, Some(true)),
+        (Impact::Doubt, Level::Warning, None),
+        (Impact::Failed, Level::Warning, Some(false)),
+        (Impact::Outage, Level::Problem, Some(true)),
+    ] {
+        let health = checked(&[issue(impact)], 1).health();
+        assert_eq!(
+            (health.level(), health.can_fail_over()),
+            (level, can_fail_over),
+            "{impact:?}: {}",
+            health.verdict()
+        );
+    }
+}
+
+#[test]
+fn only_a_live_cluster_needs_current_checks() {
+    assert!(running().health().verdict().contains("can fail over (hosts were not checked)"));
+    assert!(checked(&[], 1).health().verdict().contains("can fail over, but fencing"));
+    let (mut silent, mut outdated, mut unprobed) = (checked(&[], 1), checked(&[], 1), checked(&[], 1));
+    silent.facts.hosts.as_mut().unwrap().hosts.pop();
+    outdated.facts.hosts.as_mut().unwrap().hosts[1].resources[0].definition.clear();
+    unprobed.states[1].clear();
+    for (case, text) in [
+        (silent, "node2 has not been checked"),
+        (outdated, "node2 has not been checked"),
+        (unprobed, "probes are pending on node2"),
+    ] {
+        let health = case.health();
+        assert_eq!((health.level(), health.problem_count()), (Level::Unknown, 0));
+        assert!(health.verdict().ends_with(text), "{}", health.verdict());
+    }
+}
+
+#[test]
+fn a_silent_host_and_a_pending_fencing_are_never_ok() {
+    let (mut silent, mut fenced) = (checked(&[], 1), checked(&[], 1));
+    silent.facts.silent.push("node1".into());
+    fenced.facts.being_fenced.push("node2".into());
+    assert_eq!(
+        [silent, fenced].map(|it| it.health().verdict()),
+        ["Warning: node1 is silent", "Warning: a fencing of node2 is pending"]
+    );
+}
+
+#[test]
+fn a_file_that_differs_is_a_warning_until_it_is_accepted() {
+    assert_eq!(
+        checked(&[], 2).health().verdict(),
+        "Warning: on node2, /etc/a is different from that on node1 (A)"
+    );
+    let accepting =
+        |key| Case { resources: dummy("A", &meta("m", &[("accepted-findings", key)])), ..checked(&[], 2) };
+    assert_eq!(
+        ["boot config:/etc/a", "config:/etc/b"].map(|it| accepting(it).health().level()),
+        [Level::Ok, Level::Warning]
+    );
+}
+
+#[test]
+fn a_permanent_constraint_binds_a_resource_but_not_what_depends_on_it() {
+    let banned = |id: &str| format!(r#"<rsc_location id="{id}" rsc="A" node="node2" score="-INFINITY"/>"#);
+    let bound = Case { constraints: banned("only"), ..running() };
+    assert!(
+        bound.health().verdict().starts_with("OK")
+            && bound.health().verdict().ends_with("bound to one host: A")
+    );
+    assert_eq!(
+        Case { constraints: banned("cli-ban-A-on-node2"), ..running() }.health().can_fail_over(),
+        Some(false)
+    );
+    let both = history(1, "A", &[("start", 0)]) + &history(1, "B", &[("start", 0)]);
+    let dependent = Case {
+        resources: A.to_owned() + &dummy("B", ""),
+        constraints: banned("only") + r#"<rsc_colocation id="c" rsc="B" with-rsc="A" score="INFINITY"/>"#,
+        states: [both.replace("</lrm_resources></lrm><lrm id=\"1\"><lrm_resources>", ""), String::new()],
+        ..running()
+    };
+    let health = dependent.health();
+    assert!(health.verdict().ends_with("B cannot fail over: A is bound to node1"), "{}", health.verdict());
+    assert!(!health.failover_blocked[0].cause.advice().contains("pcs"));
+}
+
+#[test]
+fn a_copy_that_a_probe_has_found_is_a_problem_also_in_maintenance() {
+    for resources in [A.to_owned(), dummy("A", &meta("m", &[("maintenance", "true")]))] {
+        let states = [history(1, "A", &[("start", 0)]), history(2, "A", &[("probe", 0)])];
+        let health = Case { resources, states, ..running() }.health();
+        assert!(
+            health.verdict().contains("running on node1 and node2 (A)") && health.level() == Level::Problem,
+            "{}",
+            health.verdict()
+        );
+    }
+}
+
+#[test]
+fn a_ticket_that_another_site_holds_is_no_problem() {
+    let passive = |owner: &str| Case {
+        constraints: r#"<rsc_ticket id="t" rsc="A" ticket="T"/>"#.to_owned(),
+        tickets: format!(r#"<ticket_state id="T" granted="false" owner="{owner}"/>"#),
+        ..Case::default()
+    };
+    let states = ["123456", "0"]
+        .map(|it| (passive(it).health().services[0].state, passive(it).health().problem_count()));
+    assert_eq!(states, [(State::Disabled, 0), (State::Down, 1)]);
+}
