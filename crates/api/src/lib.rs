@@ -12,6 +12,7 @@ mod failover;
 mod legacy;
 mod secret;
 mod session;
+mod units;
 
 use std::collections::BTreeMap;
 
@@ -27,6 +28,7 @@ pub use secret::{
     MASKED, STASHED, SecretValues, is_masked, mask_urls, sounds_secret, stands_for, url_passwords,
 };
 pub use session::{Rights, SESSION_HEADER, Session, SignIn};
+pub use units::{UnitAction, UnitOnHost, UnitReport, UnitRequest};
 
 /// Path prefix of this version of the interface.
 pub const PREFIX: &str = "/v1";

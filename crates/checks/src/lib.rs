@@ -89,6 +89,11 @@ impl Found {
     }
 }
 
+/// The addresses of this host's interfaces, but for loopback.
+pub fn own_addresses() -> Vec<std::net::IpAddr> {
+    network::Network::of_host().into_iter().flat_map(|it| it.addresses).map(|it| it.0).collect()
+}
+
 /// Runs all checks. Threads that hang are left behind, so the process should exit afterwards.
 ///
 /// # Errors

@@ -156,6 +156,15 @@ impl Client {
         self.post("/nodes/services", &serde_json::json!({ "node": node, "running": running }))
     }
 
+    /// Inspects or changes a systemd unit on the hosts.
+    pub fn ask_units(&mut self, request: &api::UnitRequest) -> Result<api::UnitReport> {
+        // a unit may take long to stop
+        let usual = std::mem::replace(&mut self.timeout, Duration::from_secs(300));
+        let report = self.post("/units", request);
+        self.timeout = usual;
+        report
+    }
+
     /// The archive of `crm_report` for a period in epoch seconds. `masks` are patterns of further secret names.
     pub fn report(&mut self, from: i64, to: i64, masks: &[String]) -> Result<Vec<u8>> {
         let body = serde_json::json!({ "from": from, "to": to, "masks": masks });

@@ -33,11 +33,14 @@ pub mod picture;
 pub mod place;
 mod problem;
 mod replace;
+pub mod roll;
+pub mod service;
 pub mod session;
 pub mod status;
 pub mod text_file;
 pub mod trial;
 pub mod version;
+pub mod watch;
 
 pub use effect::Effect;
 pub use frame::{tool, usage};

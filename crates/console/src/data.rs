@@ -201,7 +201,9 @@ fn all_versions(request: &Request<'_>) -> Answer<Vec<versions::Version>> {
             "The change history needs write permission for the whole configuration.",
         ));
     }
-    let is_wanted = |it: &&api::Change| request.period().contains(&(it.at.unsigned_abs() * 1000));
+    let is_wanted = |it: &&api::Change| {
+        request.period().contains(&(it.at.unsigned_abs() * 1000)) && !commands::roll::is_progress(it)
+    };
     Ok(scene.changes.iter().rev().filter(is_wanted).map(|it| versions::version(it, &scene.mask)).collect())
 }
 

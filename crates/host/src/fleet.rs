@@ -100,6 +100,11 @@ impl Fleet {
         &self.identity
     }
 
+    /// The known host that is this node.
+    pub fn host_of(&self, node: &str) -> Option<String> {
+        self.identity.hosts().find(node).map(str::to_owned)
+    }
+
     pub fn ask(&self, host: &str, request: &Request) -> Result<Answer, Trouble> {
         self.ask_all(&[host.to_owned()], request).remove(host).unwrap_or(Err(Trouble::Unknown))
     }

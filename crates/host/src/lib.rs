@@ -30,6 +30,7 @@ pub mod places;
 pub mod plan;
 pub mod power;
 mod program;
+pub mod roll;
 pub mod saved_nodes;
 mod secret;
 pub mod secrets;
@@ -38,6 +39,7 @@ pub mod service;
 pub mod sites;
 mod tls;
 mod units;
+pub mod user_units;
 pub mod votes;
 pub mod wire;
 

@@ -1,5 +1,6 @@
 //! What this host does when it is asked, by another host or by a command of its own.
 
+mod address;
 mod firewall;
 mod leave;
 mod loaded;
@@ -7,6 +8,7 @@ mod nodes;
 pub mod qdevice;
 pub mod trust;
 mod turn;
+pub(crate) mod unit;
 
 use std::io;
 use std::os::unix::fs::MetadataExt;
@@ -67,6 +69,12 @@ pub fn perform(places: &Places, request: Request) -> Reply {
         Request::RestoreNode { node } => nodes::restore(places, &node),
         Request::TakeTurn { holder, seconds } => turn::take(places, &holder, seconds),
         Request::EndTurn { holder } => turn::end(places, &holder),
+        Request::Unit { unit, action, address } => {
+            let mut state = unit::perform(&unit, action)?;
+            address.map(|it| address::look_for(it, &mut state)).transpose()?;
+            Ok(Answer::Unit(state))
+        }
+        Request::Roll(job) => crate::roll::perform(places, job),
     }
 }
 

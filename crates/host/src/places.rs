@@ -27,8 +27,8 @@ impl Places {
         Places { root: root.to_owned(), corosync_conf: root.join("etc/corosync/corosync.conf") }
     }
 
-    fn at(&self, path: &str) -> PathBuf {
-        self.root.join(path)
+    pub(crate) fn at(&self, path: &str) -> PathBuf {
+        self.root.join(path.trim_start_matches('/'))
     }
 
     /// The cluster's configuration and keys, apart from the CIB.
@@ -74,6 +74,11 @@ impl Places {
     /// Who is changing the membership at present.
     pub fn turn(&self) -> PathBuf {
         self.state().join("turn.json")
+    }
+
+    /// It does not survive a reboot.
+    pub(crate) fn boot_mark(&self) -> PathBuf {
+        self.at("run/systole-roll-reboot")
     }
 
     /// What was the configuration of the cluster that this host left last.

@@ -46,6 +46,9 @@ pub fn log_to_stderr() {
 /// The port is taken, or the host's keys cannot be read or made.
 pub fn run(places: &Places, port: u16) -> io::Result<()> {
     Identity::load(places)?;
+    if let Err(error) = crate::roll::continue_after_boot(places) {
+        tracing::warn!(%error, "cannot continue the roll that this host was leading");
+    }
     let runtime =
         tokio::runtime::Builder::new_current_thread().enable_all().max_blocking_threads(16).build()?;
     runtime.block_on(async {
@@ -149,6 +152,9 @@ impl Service {
         let request: Request = timeout(GREETING, wire::receive(&mut stream, most)).await??;
         let summary = request.summary();
         let reply = match (caller, request) {
+            (Some(caller), request) if request.is_for_nodes() && !self.is_node(&identity, caller) => {
+                Err(Refusal::new(Reason::Denied, format!("{caller} is not a node of this host's cluster")))
+            }
             (Some(_), request) => self.perform(request).await,
             (None, request @ (Request::Enter { .. } | Request::Adopt { .. })) => {
                 self.stranger(request, peer.ip()).await
@@ -164,6 +170,13 @@ impl Service {
         // the other side may have gone already
         let _ = tokio::io::AsyncWriteExt::shutdown(&mut stream).await;
         Ok(())
+    }
+
+    /// A remote node has no list of nodes, and takes every known host for one.
+    fn is_node(&self, identity: &Identity, caller: &str) -> bool {
+        let nodes = facts::nodes(&self.places);
+        nodes.iter().any(|node| identity.hosts().find(node) == Some(caller))
+            || nodes.is_empty() && units::active(&[units::REMOTE])[0]
     }
 
     async fn perform(&self, request: Request) -> Reply {

@@ -132,6 +132,13 @@ pub enum Request {
     EndTurn {
         holder: String,
     },
+    /// Inspect or change a user's systemd unit, and look for an address in the host's networks.
+    Unit {
+        unit: String,
+        action: api::UnitAction,
+        address: Option<std::net::IpAddr>,
+    },
+    Roll(crate::roll::Job),
 }
 
 /// A host that logs in, and what it calls the host that it logs in to.
@@ -224,6 +231,7 @@ pub enum Answer {
     Secrets(Secrets),
     Content(Secret),
     Booth(Booth),
+    Unit(api::UnitOnHost),
 }
 
 /// A host's reason for not doing something.
@@ -280,6 +288,8 @@ impl Request {
             | Request::Status { .. }
             | Request::Report { .. }
             | Request::AwaitOnline { .. }
+            | Request::Unit { action: api::UnitAction::Inspect, .. }
+            | Request::Roll(crate::roll::Job::Check(_))
             | Request::Certificate(CertificateJob::ServerAuthority | CertificateJob::ExportAuthority) => true,
             Request::SelfFencing { words } => {
                 matches!(words.first().map(String::as_str), None | Some("config" | "status"))
@@ -290,6 +300,11 @@ impl Request {
         if only_reads { Ok(()) } else { Ok(crate::guard::check(self)?) }
     }
 
+    /// Whether only a node of the host's own cluster may ask for it. Known hosts may belong to other clusters.
+    pub(crate) fn is_for_nodes(&self) -> bool {
+        matches!(self, Request::Unit { .. } | Request::Roll(_))
+    }
+
     /// How long the answer may take. Stopping the manager waits for its resources.
     pub(crate) fn patience(&self) -> Duration {
         Duration::from_secs(match self {
@@ -298,6 +313,7 @@ impl Request {
             Request::Run(Job::Start) => 15 * 60,
             Request::Run(_) | Request::Forget { .. } | Request::SelfFencing { .. } => 150,
             Request::Report { .. } | Request::Certificate(_) => 300,
+            Request::Unit { action: api::UnitAction::Stop, .. } => 240,
             Request::AwaitOnline { seconds, .. } => seconds.saturating_add(30),
             _ => 60,
         })
@@ -368,6 +384,15 @@ impl fmt::Display for Request {
             Request::Forget { node, .. } => return write!(f, "remove node {node}"),
             Request::TakeTurn { .. } => "lock the membership",
             Request::EndTurn { .. } => "unlock the membership",
+            Request::Unit { unit, action, .. } => {
+                return write!(
+                    f,
+                    "{} the unit {}",
+                    format!("{action:?}").to_lowercase(),
+                    unit.escape_default()
+                );
+            }
+            Request::Roll(job) => return job.fmt(f),
         })
     }
 }

@@ -126,8 +126,9 @@ fn network(listen: SocketAddr, given: Option<Pair>, hsts: bool) -> Result<(), Pr
 fn own_names(listen: IpAddr) -> Vec<String> {
     let name = host::identity::host_name();
     let resolved = (name.as_str(), 0).to_socket_addrs().into_iter().flatten().map(|address| address.ip());
+    // Debian gives the host's own name a loopback address
     let addresses: std::collections::BTreeSet<IpAddr> =
-        resolved.chain([listen]).filter(|it| !it.is_unspecified()).collect();
+        resolved.chain(checks::own_addresses()).chain([listen]).filter(|it| !it.is_unspecified()).collect();
     [name, "localhost".to_owned()].into_iter().chain(addresses.iter().map(IpAddr::to_string)).collect()
 }
 

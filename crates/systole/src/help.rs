@@ -2,12 +2,13 @@
 
 use clap::Command;
 
-const GROUPS: [(&str, &[&str]); 5] = [
+const GROUPS: [(&str, &[&str]); 6] = [
     ("Everyday commands", &["status", "why", "doctor", "verify", "events", "watch", "console"]),
-    ("Configuration", &["pcs", "crm", "apply", "maintenance", "history", "diff", "undo"]),
+    ("Services and nodes", &["service", "resource", "node", "maintenance", "roll", "drain", "undrain"]),
+    ("Configuration", &["pcs", "crm", "apply", "history", "diff", "undo"]),
     ("Setup", &["demo", "cluster", "fence", "host", "adopt", "backup", "restore"]),
     ("Analysis", &["survive", "simulate", "replay", "metrics"]),
-    ("Services", &["daemon", "remote", "bus"]),
+    ("Daemons", &["daemon", "remote", "bus"]),
 ];
 
 /// These parse their own arguments, so clap does not know them.
@@ -16,12 +17,37 @@ const SHELLS: [(&str, &str); 2] = [
     ("crm", "Configure and control the cluster with the crm shell"),
 ];
 
+/// Short for the commands of `pcs` with these names.
+pub const OF_PCS: [(&str, &str); 2] = [
+    ("resource", "Create, stop, move and clean up resources: the same as 'pcs resource'"),
+    ("node", "Put nodes into standby, and set their attributes: the same as 'pcs node'"),
+];
+
+/// The command that does what other programs call by this word.
+pub fn usual_word(word: &str) -> Option<&'static str> {
+    Some(match word {
+        "add" | "create" => "service add",
+        "start" | "enable" => "resource enable",
+        "stop" | "disable" => "resource disable",
+        "restart" => "resource restart",
+        "move" | "migrate" | "switchover" => "resource move",
+        "cleanup" => "resource cleanup",
+        "delete" | "remove" => "resource delete",
+        "standby" => "node standby",
+        "unstandby" => "node unstandby",
+        "log" | "logs" => "events",
+        "patch" | "reboot" | "update" => "roll",
+        _ => return None,
+    })
+}
+
 /// Headings, each with the names and summaries of its commands. A command in no group is listed last.
 pub fn groups(program: &Command) -> Vec<(&'static str, Vec<(String, String)>)> {
     let own = program.get_subcommands().filter(|it| !it.is_hide_set());
     let own = own.map(|it| (it.get_name().to_owned(), it.get_about().unwrap_or_default().to_string()));
-    let mut rest: Vec<_> =
-        own.chain(SHELLS.map(|(name, about)| (name.to_owned(), about.to_owned()))).collect();
+    let mut rest: Vec<_> = own
+        .chain(SHELLS.into_iter().chain(OF_PCS).map(|(name, about)| (name.to_owned(), about.to_owned())))
+        .collect();
     let mut take = |name: &&str| rest.iter().position(|it| it.0 == *name).map(|at| rest.remove(at));
     let mut groups =
         GROUPS.map(|(title, names)| (title, names.iter().filter_map(&mut take).collect())).to_vec();

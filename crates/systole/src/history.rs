@@ -80,6 +80,7 @@ fn show(arguments: &Arguments) -> Result<(), Problem> {
             .retain(|change| names(change, about) || change.differences.iter().any(|it| is_about(it, about)));
     }
     let shows_agents = arguments.all || arguments.about.is_some() || arguments.format.is_json();
+    found.retain(|it| shows_agents || !commands::roll::is_progress(it));
     let hidden = found.extract_if(.., |it| !shows_agents && it.agent.is_some()).count();
     let first = found.len().saturating_sub(arguments.last.unwrap_or(usize::MAX));
     let found = &found[first..];

@@ -23,6 +23,10 @@ pub enum Command {
     CheckPassword,
     /// Run the passive checks that standard input describes, and print the result
     CheckHost,
+    /// Carry a request about a systemd unit, given as JSON, to the hosts, and print their answers
+    Unit { request: String },
+    /// Lead the roll whose order is in this directory
+    Roll { directory: PathBuf },
     /// Write the manual pages for these command names
     ManPages { directory: PathBuf, names: Vec<String> },
     /// Write the pages of docs/reference
@@ -40,6 +44,8 @@ pub fn run(command: Command) -> ExitCode {
         Command::Reference { directory } => crate::reference::write(&directory),
         Command::CheckPassword => check_password(),
         Command::CheckHost => check_host(),
+        Command::Unit { request } => ask_units(&request),
+        Command::Roll { directory } => crate::roll::leader::run(&directory),
         Command::ManPages { directory, names } => crate::man_pages::write(&directory, &names),
     };
     match outcome {
@@ -58,6 +64,12 @@ fn check_host() -> io::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build()?;
     let output = runtime.block_on(checks::run(input)).map_err(io::Error::other)?;
     println!("{}", serde_json::to_string(&output)?);
+    Ok(())
+}
+
+fn ask_units(request: &str) -> io::Result<()> {
+    let report = host::user_units::ask(&host::Places::system(), &serde_json::from_str(request)?)?;
+    println!("{}", serde_json::to_string(&report)?);
     Ok(())
 }
 

@@ -10,6 +10,7 @@ mod console;
 mod daemons;
 mod demo;
 mod doctor;
+mod drain;
 mod events;
 mod failover;
 mod fencing;
@@ -28,7 +29,9 @@ mod reference;
 mod rehearsal;
 mod remote;
 mod replay;
+mod roll;
 mod schemas;
+mod service;
 mod simulate;
 mod status;
 mod steps;
@@ -114,6 +117,22 @@ enum Command {
     /// Put a resource, a node or the cluster in maintenance
     #[command(subcommand)]
     Maintenance(maintenance::Command),
+    /// Add a systemd unit as a service, with a floating address
+    #[command(subcommand)]
+    #[command(after_help = "Examples:\n  systole service add apache2 --ip 192.168.0.120")]
+    Service(service::Command),
+    /// Update and reboot all nodes in turn, or run a failover drill
+    Roll(roll::Arguments),
+    /// Move all services off a node, if that is safe
+    #[command(
+        after_help = "Examples:\n  systole drain node2 --dry-run\n  systole drain       this node\n\nExits with 0 when the other nodes have taken over, 107 if it would not be safe, and 1 if a service has failed."
+    )]
+    Drain(drain::Arguments),
+    /// Put a drained node back, and wait for redundancy
+    #[command(
+        after_help = "Examples:\n  systole undrain node2\n\nExits with 0 when redundancy is back, 107 if the node is not fit, and 124 after a timeout."
+    )]
+    Undrain(drain::Arguments),
     /// Apply a configuration file
     Apply(apply::Arguments),
     /// Undo one configuration change
@@ -168,7 +187,8 @@ impl Command {
             | Command::Internal(_)
             | Command::Classic(_) => Effect::Local,
             Command::Fence(fencing::Command::Setup(_)) => Effect::ChangesHostByPlan,
-            Command::Cluster(_) | Command::Restore(_) => Effect::ChangesHostByPlan,
+            Command::Cluster(_) | Command::Restore(_) | Command::Service(_) => Effect::ChangesHostByPlan,
+            Command::Roll(_) | Command::Drain(_) | Command::Undrain(_) => Effect::StartsOrStopsNodes,
             Command::Host(arguments) => arguments.effect(),
             Command::Verify(arguments) => arguments.effect(),
         }
@@ -221,6 +241,10 @@ fn main() -> ExitCode {
         // shipped agents call the running file, whatever its name
         second if remote::NAMES.contains(&name) && second.is_none_or(|word| word != "internal") => {
             ("remote", words.get(1..).unwrap_or_default())
+        }
+        Some(second) if help::OF_PCS.iter().any(|it| it.0 == second) => ("pcs", &words[1..]),
+        Some(second) if second == "cluster" && words.get(2).is_some_and(|it| it == "status") => {
+            ("status", &words[3..])
         }
         Some(second) => (second.as_str(), &words[2..]),
         None => ("", &[][..]),
@@ -277,6 +301,10 @@ fn own(name: &str, rest: &[String]) -> ExitCode {
         Command::History(arguments) => history::run(&arguments),
         Command::Diff(arguments) => history::diff(&arguments),
         Command::Maintenance(command) => maintenance::run(&command),
+        Command::Service(command) => service::run(&command),
+        Command::Roll(arguments) => roll::run(&arguments),
+        Command::Drain(arguments) => drain::drain(&arguments),
+        Command::Undrain(arguments) => drain::undrain(&arguments),
         Command::Apply(arguments) => apply::run(&arguments),
         Command::Undo(arguments) => undo::run(&arguments),
         Command::Simulate(arguments) => simulate::run(&arguments),
@@ -290,7 +318,8 @@ fn own(name: &str, rest: &[String]) -> ExitCode {
             let name = words.first().map(String::as_str).unwrap_or_default();
             let own = Arguments::command();
             let known = own.get_subcommands().map(clap::Command::get_name).chain(linked_names());
-            match cib::options::closest(known, name) {
+            let known = known.chain(help::OF_PCS.map(|it| it.0));
+            match help::usual_word(name).or_else(|| cib::options::closest(known, name)) {
                 Some(near) => {
                     eprintln!("systole: there is no command {name:?}; did you mean 'systole {near}'?")
                 }

@@ -56,10 +56,20 @@ pub fn run(arguments: &Arguments) -> ExitCode {
                 eprintln!(
                     "This host was removed from its cluster, and stays down until 'systole cluster join --force'."
                 );
+            } else if problem.cause == commands::Cause::NotRunning && is_outside_any_cluster() {
+                eprintln!("This host is not in a cluster yet: 'systole cluster init NAME' makes one.");
             }
             ExitCode::from(problem.code)
         }
     }
+}
+
+fn is_outside_any_cluster() -> bool {
+    let places = host::Places::system();
+    std::env::var_os(client::SOCKET_VARIABLE).is_none()
+        && !places.pacemaker_key().exists()
+        && host::facts::nodes(&places).is_empty()
+        && commands::place::Place::unused().is_none()
 }
 
 /// The whole status: one connection, one reading of the CIB, one interpretation of it.
@@ -84,6 +94,9 @@ fn show(sections: &Sections, as_json: bool) -> Result<Health, Problem> {
         if let Some(failover) = failover {
             json["failover"] = serde_json::json!(failover);
         }
+        if let Ok(Some(roll)) = commands::roll::Roll::of(&configuration) {
+            json["roll"] = serde_json::json!(roll);
+        }
         println!("{json:#}");
         return Ok(health);
     }
@@ -91,6 +104,7 @@ fn show(sections: &Sections, as_json: bool) -> Result<Health, Problem> {
     let about = commands::status::facts(&configuration, live.as_ref().map(|status| status.node.clone()));
     let screen = monitor::screen(&status, &about, &health.fail_counts, &[], sections, &clock::ctime);
     let mut paragraphs = Vec::from_iter(quorum(live.as_ref(), &health).map(|line| format!("Quorum: {line}")));
+    paragraphs.extend(commands::roll::summary(&configuration, &status).map(|it| it.0));
     paragraphs.extend(findings("Problems", &health.problems));
     let now = clock::now().timestamp();
     let waits = health

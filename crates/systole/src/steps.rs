@@ -19,6 +19,15 @@ pub fn with(
     Ok(plan)
 }
 
+/// The exit code of a command, with its error printed.
+pub fn finish(command: &str, outcome: Result<(), commands::Problem>) -> std::process::ExitCode {
+    let code = outcome
+        .inspect_err(|problem| eprintln!("systole {command}: {problem}"))
+        .err()
+        .map_or(0, |it| it.code);
+    code.into()
+}
+
 /// Tells each step when it begins.
 struct Steps;
 

@@ -131,11 +131,18 @@ fn is_wanted(name: &str, words: &[String]) -> bool {
     for line in preview["summary"].as_array().into_iter().flatten().filter_map(|line| line.as_str()) {
         eprintln!("{line}");
     }
-    eprint!("Continue? [y/N] ");
+    copies::expect(preview["version"].as_str().unwrap_or_default());
+    agrees("Continue?")
+}
+
+/// Asks on the terminal. No answer means no.
+pub fn agrees(question: &str) -> bool {
+    eprint!("{question} [y/N] ");
     let _ = std::io::stderr().flush();
     let mut answer = String::new();
-    let _ = std::io::stdin().read_line(&mut answer);
-    copies::expect(preview["version"].as_str().unwrap_or_default());
+    if !std::io::stdin().read_line(&mut answer).is_ok_and(|length| length > 0) {
+        eprintln!();
+    }
     matches!(answer.trim(), "y" | "Y" | "yes")
 }
 

@@ -1,12 +1,13 @@
 //! `systole verify`: whether each node could take each service.
 
-mod text;
+pub mod text;
 
 use std::process::ExitCode;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use api::{CheckAction, CheckOrder};
+use api::CheckAction;
 use change::Configuration;
+use commands::watch::Watch;
 use commands::{Problem, Session, exit};
 use view::health::hosts::{CellState, Table};
 use view::health::subjects::ACCEPTED;
@@ -15,11 +16,6 @@ use crate::format::Format;
 
 /// How long the agents' calls wait for an idle cluster.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
-
-/// How long a host that has never reported is waited for.
-const FIRST_REPORT: Duration = Duration::from_secs(3);
-
-const POLL: Duration = Duration::from_millis(100);
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -122,13 +118,20 @@ fn verify(arguments: &Arguments) -> Result<bool, Problem> {
         Arguments { alerts: true, .. } => CheckAction::Alerts,
         _ => CheckAction::Agents,
     };
+    let mut watch = Watch {
+        session: &mut session,
+        timeout: IDLE_TIMEOUT,
+        say: &|line| eprintln!("{line}"),
+        guard: &|_| Ok(()),
+    };
+    // a probe beside a start or stop would be wrong, and could disturb it
     if action == CheckAction::Agents {
-        await_idle(session.client()?)?;
+        watch
+            .idle()
+            .map_err(|it| it.followed_by("No agent was called: try again later, or use --passive."))?;
     }
-    let id = session.client()?.order_checks(&CheckOrder { action, subjects: subjects.clone() })?.id;
-    let live = await_hosts(session.client()?, id, Duration::from_secs(arguments.timeout.into()))?;
-    let mut table =
-        commands::health::assess(&Configuration::new(session.cib()?), Some(&live)).hosts.unwrap_or_default();
+    watch.timeout = Duration::from_secs(arguments.timeout.into());
+    let mut table = watch.check_hosts(action, subjects.clone())?;
     table.services.retain(|row| !arguments.alerts && (subjects.is_empty() || subjects.contains(&row.id)));
     match arguments.format.is_json() {
         true => println!("{:#}", serde_json::json!(table)),
@@ -138,66 +141,8 @@ fn verify(arguments: &Arguments) -> Result<bool, Problem> {
     Ok(has_passed(&table))
 }
 
-fn has_passed(table: &Table) -> bool {
+pub fn has_passed(table: &Table) -> bool {
     let mut cells = table.services.iter().flat_map(|row| row.nodes.values());
     !cells.any(|it| matches!(it.state, CellState::Warning | CellState::Failed))
         && table.nodes.iter().flat_map(|it| &it.issues).all(|it| it.impact < api::Impact::Risk)
-}
-
-/// A probe beside a start or stop would be wrong, and could disturb it.
-fn await_idle(client: &mut client::Client) -> Result<(), Problem> {
-    let (began, mut has_said) = (Instant::now(), false);
-    while !client.status()?.settled {
-        if began.elapsed() > IDLE_TIMEOUT {
-            let text = "the cluster is busy, so no agent was called: try again later, or use --passive";
-            return Err(Problem::new(124, text));
-        }
-        if began.elapsed() > Duration::from_secs(1) && !std::mem::replace(&mut has_said, true) {
-            eprintln!("Waiting for the cluster to become idle...");
-        }
-        std::thread::sleep(POLL);
-    }
-    Ok(())
-}
-
-/// The status when all hosts have answered. Those that have not count as unchecked.
-fn await_hosts(client: &mut client::Client, id: u64, timeout: Duration) -> Result<api::Status, Problem> {
-    let (began, mut shown) = (Instant::now(), Vec::new());
-    loop {
-        let mut status = client.status_with_checks()?;
-        let mut checks = status.checks.take().unwrap_or_default();
-        let is_new = |it: &&api::Member| {
-            it.joined
-                && began.elapsed() < FIRST_REPORT
-                && checks.hosts.iter().all(|host| host.node != it.name)
-        };
-        let new = status.members.iter().filter(is_new).map(|it| it.name.clone());
-        // a remote node that has gone leaves its last report behind
-        let online = online_nodes(client)?;
-        let late = checks
-            .hosts
-            .iter()
-            .filter(|it| !it.done.contains(&id) && online.contains(&it.node))
-            .map(|it| it.node.clone());
-        let awaited = Vec::from_iter(late.chain(new));
-        if awaited.is_empty() || checks.unavailable.is_some() || began.elapsed() > timeout {
-            checks.hosts.retain(|it| it.done.contains(&id));
-            return Ok(api::Status { checks: Some(checks), ..status });
-        }
-        if began.elapsed() > Duration::from_secs(1) && awaited != shown {
-            eprintln!("Waiting for the checks of {}...", awaited.join(", "));
-            shown = awaited;
-        }
-        std::thread::sleep(POLL.max(began.elapsed() / 20));
-    }
-}
-
-fn online_nodes(client: &mut client::Client) -> Result<Vec<String>, Problem> {
-    let query =
-        api::CibQuery { xpath: Some("//node_state".to_owned()), no_children: true, ..Default::default() };
-    let document = commands::files::well_formed(client.cib(&query)?)?;
-    let states = document.root_element().descendants().filter(|it| it.name() == "node_state");
-    let members =
-        states.filter(|it| it.attr("in_ccm").is_some_and(|it| cib::value::parse_boolean(it) != Some(false)));
-    Ok(members.filter_map(|it| it.attr("uname")).map(str::to_owned).collect())
 }

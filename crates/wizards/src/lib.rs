@@ -9,7 +9,7 @@ mod catalog;
 mod parts;
 
 pub use answers::{Answers, Mistake};
-pub use catalog::ALL;
+pub use catalog::{ALL, SERVICE, service_parts};
 
 use change::{Change, Pair};
 
@@ -93,11 +93,17 @@ impl Wizard {
         self.parameters.iter().find(|parameter| parameter.name == name)
     }
 
+    /// # Errors
+    /// All that is wrong with the answers.
+    pub fn answers(&self, given: &[Pair]) -> Result<Answers, Vec<Mistake>> {
+        Answers::new(self, given)
+    }
+
     /// What the answers come to.
     ///
     /// # Errors
     /// All that is wrong with the answers.
     pub fn changes(&self, given: &[Pair]) -> Result<Vec<Change>, Vec<Mistake>> {
-        Ok((self.make)(&Answers::new(self, given)?))
+        Ok((self.make)(&self.answers(given)?))
     }
 }

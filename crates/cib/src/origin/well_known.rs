@@ -67,6 +67,8 @@ const TABLE: &[WellKnown] = &[
         "a health agent",
         &["#health-cpu", "#health-iowait", "#health-smart", "#health_disk"],
     ),
+    state(Property, "a roll", &["systole-roll*"]),
+    state(NodeAttribute, "a drain", &["systole-drained"]),
     state(NodeAttribute, "the ping agent", &["pingd"]),
     state(NodeAttribute, "the ethmonitor agent", &["ethmonitor-*"]),
 ];

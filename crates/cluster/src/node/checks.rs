@@ -151,7 +151,7 @@ impl Node {
             CheckRequest::Order { action, subjects } => {
                 // unique also if two nodes are asked at once
                 let number = self.now.epoch_ms.unsigned_abs() * 1000
-                    + (u64::from(self.config.id.0) + id.0 * 37) % 1000;
+                    + (u64::from(self.config.id.0) + id.0 % 1000 * 37) % 1000;
                 self.send(Body::Checks(CheckMessage::Order(Order { id: number, action, subjects })), out);
                 Reply::Checks(CheckReply::Ordered(number))
             }

@@ -61,11 +61,16 @@ pub fn run(command: impl FnOnce() -> ExitCode) -> Result<Tried, Problem> {
 fn live_copy() -> Result<Option<Copy>, Problem> {
     let Ok(mut client) = Client::connect(Client::default_socket()) else { return Ok(None) };
     let document = files::parse(client.cib(&api::CibQuery::default())?)?;
+    Ok(Some(Copy::new(of_cluster(&mut client, document)?)))
+}
+
+/// A trial that begins with this CIB, and knows the votes and durations of the running cluster.
+pub fn of_cluster(client: &mut Client, document: xml::Document) -> Result<Trial, Problem> {
     let mut trial = Trial::new(document, clock::now().into());
     inform(&mut trial, &client.status()?);
     // refused for users who may not read everything
     measure(&mut trial, client.stored_events().unwrap_or_default().iter());
-    Ok(Some(Copy::new(trial)))
+    Ok(trial)
 }
 
 /// Lets the copy stand in for the cluster.

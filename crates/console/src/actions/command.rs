@@ -81,6 +81,7 @@ fn command(wish: &Wish, mask: &Mask) -> Option<String> {
         Wish::Delete { resource } => format!("pcs resource delete {resource}"),
         Wish::Remove { id } => format!("crm configure delete {id}"),
         Wish::Set { of, id, values } => format!("pcs {} {}", setter(*of, &shell_word(id)), pairs(values)),
+        Wish::Wizard { name, answers } if name == wizards::SERVICE.name => add_service(answers),
         Wish::Wizard { name, answers } => format!("crm script run {name} {}", pairs(answers)),
         Wish::Ticket { ticket, granted } => {
             format!(
@@ -117,6 +118,17 @@ fn command(wish: &Wish, mask: &Mask) -> Option<String> {
         | Wish::SetMembers { .. }
         | Wish::SetLevels { .. } => return None,
     })
+}
+
+fn add_service(answers: &[Pair]) -> String {
+    let value = |name| change::value_of(answers, name).unwrap_or_default().to_owned();
+    let address = [value("ip"), value("cidr_netmask")].join("/").trim_end_matches('/').to_owned();
+    let options = [("name", value("id")), ("ip", address), ("node", value("node"))];
+    let options = options
+        .iter()
+        .filter(|it| !it.1.is_empty())
+        .map(|(name, value)| format!(" --{name} {}", shell_word(value)));
+    format!("systole service add {}{}", shell_word(&value("unit")), String::from_iter(options))
 }
 
 fn setter(of: Owner, id: &str) -> String {

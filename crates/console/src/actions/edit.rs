@@ -62,6 +62,9 @@ pub fn edit(configuration: &mut Configuration, wish: &Wish, cluster: &Cluster) -
             return apply(configuration, &Change::AddGroup { id: id.clone(), members: members.clone() });
         }
         Wish::Set { of, id, values } => return set(configuration, *of, id, values),
+        Wish::Wizard { name, answers } if name == wizards::SERVICE.name => {
+            return add_service(configuration, answers, cluster);
+        }
         Wish::Wizard { name, answers } => return run_wizard(configuration, name, answers),
         Wish::Add(new) => return resources::add(configuration, new),
         Wish::Location { id, resource, node, score } => {
@@ -183,6 +186,23 @@ pub fn append(
         configuration.document.set_attribute(element, name, value);
     }
     element
+}
+
+fn add_service(configuration: &mut Configuration, answers: &[Pair], cluster: &Cluster) -> Notes {
+    let plan = commands::service::plan(cluster.client().ok().as_mut(), configuration, answers)?;
+    plan.edit(configuration)?;
+    let unchecked = plan
+        .unchecked
+        .iter()
+        .map(|it| format!("The hosts are not checked, because {it}. Disable the unit on each of them"));
+    let existing =
+        (!plan.changes_configuration()).then(|| format!("{} is a service of the cluster already", plan.id));
+    Ok(unchecked
+        .chain(existing)
+        .chain(plan.host_steps())
+        .chain(plan.warnings.clone())
+        .map(|it| it + ".")
+        .collect())
 }
 
 fn run_wizard(configuration: &mut Configuration, name: &str, answers: &[Pair]) -> Notes {

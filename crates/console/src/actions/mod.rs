@@ -22,6 +22,8 @@ use std::time::Duration;
 
 use api::Operation;
 use commands::fencing::observer::{Observer, VANISHES_WITHIN};
+use commands::service::Plan;
+use commands::watch::Watch;
 use commands::{Problem, Session};
 
 pub use definition::Definition;
@@ -42,6 +44,9 @@ pub const OUTDATED: u8 = 103;
 
 /// Longest wait for a move or for fencing.
 pub const LONGEST_JOB: Duration = Duration::from_secs(3600);
+
+/// Longest wait for the address of a service that is running already.
+const ADDRESS_START: Duration = Duration::from_secs(60);
 
 fn refusal(text: impl Into<String>) -> Problem {
     Problem::new(1, text)
@@ -85,6 +90,15 @@ pub fn apply(
     let command = format!("{} # console at {from}, preview accepted", preview.commands.join("; "));
     tracing::info!(user = account.user, command, "a change is requested");
     client.set_command(&command);
+    if let Some(plan) = work_on_hosts(&scene, wishes, &mut client)? {
+        let mut watch = Watch {
+            session: &mut Session::of(client),
+            timeout: ADDRESS_START,
+            say: &|_| {},
+            guard: &|_| Ok(()),
+        };
+        return plan.carry_out(&mut watch, CLIENT).map(|()| None);
+    }
     configure(cluster, &scene, wishes, &mut client)?;
     let warning = client.not_stored().map(str::to_owned);
     client.set_timeout(LONGEST_JOB);
@@ -99,6 +113,30 @@ pub fn apply(
         });
     }
     operated.map(|()| warning)
+}
+
+/// The plan of a new service, if it needs more than a change of the configuration.
+fn work_on_hosts(
+    scene: &Scene,
+    wishes: &[Wish],
+    client: &mut client::Client,
+) -> Result<Option<Plan>, Problem> {
+    for wish in wishes {
+        let Wish::Wizard { name, answers } = wish else { continue };
+        let plan = (name == wizards::SERVICE.name)
+            .then(|| commands::service::plan(Some(client), &scene.configuration, answers));
+        match plan.transpose()?.filter(|it| !it.host_steps().is_empty()) {
+            Some(plan) if wishes.len() == 1 => return Ok(Some(plan)),
+            Some(plan) => {
+                return Err(refusal(format!(
+                    "Adding {} changes the hosts, so it cannot be part of a change set.",
+                    plan.id
+                )));
+            }
+            None => {}
+        }
+    }
+    Ok(None)
 }
 
 fn client_for(cluster: &Cluster, wishes: &[Wish]) -> Result<client::Client, Problem> {

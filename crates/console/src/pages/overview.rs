@@ -50,6 +50,8 @@ pub struct Overview {
     /// Id, and whether it is granted.
     tickets: Vec<(String, bool)>,
     progress: Option<Progress>,
+    /// How far a roll is, and whether it needs an administrator.
+    roll: Option<(String, bool)>,
     last_lines: Vec<Line>,
 }
 
@@ -98,6 +100,7 @@ pub fn overview(scene: &Scene, user: Option<String>, time_ms: u64) -> Overview {
         objects: objects(scene),
         tickets: scene.status.tickets.iter().map(|it| (it.id.clone(), it.granted)).collect(),
         progress: progress(&scene.events, &scene.shown),
+        roll: commands::roll::summary(&scene.shown, &scene.status),
         last_lines: notices::lines(scene, |_| true).take(LAST_LINES).collect(),
     }
 }

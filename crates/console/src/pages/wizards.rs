@@ -1,7 +1,7 @@
 //! The wizards as forms.
 
 use serde::Serialize;
-use wizards::{ALL, Kind, Need, Parameter};
+use wizards::{ALL, Kind, Need, Parameter, SERVICE};
 
 use super::form::Field;
 
@@ -24,7 +24,7 @@ pub fn all() -> Vec<Wizard> {
         fields: it.parameters.iter().map(field).collect(),
         example: it.example,
     };
-    ALL.iter().map(wizard).collect()
+    ALL.iter().map(|it| if it.name == SERVICE.name { &SERVICE } else { it }).map(wizard).collect()
 }
 
 fn field(parameter: &Parameter) -> Field {

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use agents::process::{self, Control, End, Environment, Spec};
-use api::{Done, Problem, Severity};
+use api::{Done, Problem, Severity, UnitAction, UnitReport, UnitRequest};
 use axum::Json;
 use serde::Deserialize;
 use tokio::sync::Semaphore;
@@ -59,6 +59,38 @@ pub(super) async fn node_services(caller: Caller, Sent(asked): Sent<NodeServices
     // a client that disconnects must not leave the node half stopped
     tokio::spawn(command).await.map_err(failed)??;
     Ok(Json(Done::default()))
+}
+
+/// Inspects a systemd unit on the hosts of these nodes, or prepares it for the cluster, as `systole service add` does.
+#[utoipa::path(post, path = "/v1/units", request_body = UnitRequest,
+    responses((status = 200, body = UnitReport), (status = 403, body = Problem), (status = 502, body = Problem)))]
+pub(super) async fn units(caller: Caller, Sent(asked): Sent<UnitRequest>) -> Answer<Json<UnitReport>> {
+    let Json(rights) = rights::rights(caller.clone()).await?;
+    let obstacles = [
+        (!rights.write_all, "that needs write permission for all of /cib"),
+        (caller.context.engine.is_none(), "that is not possible on a remote node"),
+        (caller.context.paths.socket != platform::Paths::system().socket, "these nodes share one machine"),
+    ];
+    if let Some((_, reason)) = obstacles.into_iter().find(|it| it.0) {
+        return match asked.action {
+            UnitAction::Inspect => {
+                Ok(Json(UnitReport { unavailable: Some(reason.to_owned()), hosts: Vec::new() }))
+            }
+            _ => Err(Problem::new("permission-denied", 4, reason).into()),
+        };
+    }
+    if asked.action != UnitAction::Inspect {
+        let (user, unit) =
+            (caller.client.user.as_deref().unwrap_or("an unknown user"), asked.unit.escape_default());
+        let action = format!("{:?}", asked.action).to_lowercase();
+        caller
+            .context
+            .journal
+            .daemon(Severity::Notice, format!("{action} of the unit {unit} requested by {user}"));
+    }
+    let request = serde_json::to_string(&asked).map_err(failed)?;
+    let report = run(caller, vec!["internal".to_owned(), "unit".to_owned(), request]).await?;
+    Ok(Json(serde_json::from_slice(&report).map_err(failed)?))
 }
 
 /// Collects the logs, events and configuration of all nodes, as `crm_report` does.
@@ -118,7 +150,8 @@ fn local_time(seconds: i64) -> Result<String, Problem> {
     Ok(at.to_zoned(jiff::tz::TimeZone::system()).strftime("%Y-%m-%d %H:%M:%S").to_string())
 }
 
-async fn run(caller: Caller, arguments: Vec<String>) -> Result<(), Problem> {
+/// Gives the standard output.
+async fn run(caller: Caller, arguments: Vec<String>) -> Result<Vec<u8>, Problem> {
     let busy =
         |_| Problem::new("busy", 75, "too many reports, starts or stops are in progress: try again later");
     let _turn = COMMANDS.try_acquire().map_err(busy)?;
@@ -142,7 +175,7 @@ async fn run(caller: Caller, arguments: Vec<String>) -> Result<(), Problem> {
     };
     let ended = process::execute(&spec, Control::default()).await;
     match ended.end {
-        End::Exited(0) => Ok(()),
+        End::Exited(0) => Ok(ended.stdout),
         End::Exited(_) => Err(failed(String::from_utf8_lossy(&ended.stderr).trim())),
         other => Err(failed(format!("the command did not finish: {other:?}"))),
     }

@@ -9,7 +9,8 @@ use random::Random;
 use super::cluster::{Cluster, Kind, Resource, pairs};
 
 /// Options that no seed sets, with the reason. Those that the cluster writes itself are exempt too.
-const EXEMPT: [(&[&str], &str); 6] = [
+const EXEMPT: [(&[&str], &str); 7] = [
+    (&["agent-values", "accepted-findings"], "only commands read them"),
     (&["interlock"], "warn gives up the guarantee that the seeds check"),
     (&["name", "id", "description"], "they only label an operation"),
     (&["fencing-loop-action"], "every node has to return at the end; tests/clusters/health.rs has it"),

@@ -5,6 +5,7 @@
 //! | `off`, `on`, `reboot`, `freeze`, `thaw`, `cut` or `heal`, with a host | see [`test_support::hosts::Hosts`] |
 //! | `cut` or `heal`, with a VM and a network | the same for one of its networks |
 //! | `boot all`, `wait HOST` | waits until hosts are up. VMs begin off, and run earlier commands in a chroot |
+//! | `goes-off HOST` | waits until a container has shut itself down. One that reboots stays off too, until `on` |
 //! | `is-off HOST` | checks that it is off |
 //! | `fenced HOST`, `fenced none` | checks that the power switch has fenced only this host, once, since the last check |
 //! | `writes ...` | see [`crate::reference`] |
@@ -17,7 +18,7 @@ use std::process::{ExitStatus, Output};
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 
-use test_support::hosts::at_once;
+use test_support::hosts::{Containers, at_once};
 use test_support::report::Report;
 use test_support::vms::Vms;
 use test_support::{packages, program, workspace_root};
@@ -28,9 +29,9 @@ use crate::live::{adopt, documents};
 use crate::reference::Writes;
 
 /// The first word of each directive.
-pub const DIRECTIVES: [&str; 15] = [
+pub const DIRECTIVES: [&str; 16] = [
     "off", "on", "reboot", "freeze", "thaw", "cut", "heal", "boot", "wait", "is-off", "fenced", "writes",
-    "page", "other", "release",
+    "page", "other", "release", "goes-off",
 ];
 
 /// Boots the hosts of a test and runs its steps, up to the first that fails.
@@ -112,6 +113,10 @@ impl<'a> Player<'a> {
                 at_once(&hosts.names(), |host| hosts.power_on(host).and_then(|()| hosts.wait_until_up(host)))
             }
             ["wait", _] => hosts.wait_until_up(host),
+            ["goes-off", _] => {
+                cluster.hosts_as::<Containers>()?.machine(host)?.wait_until_off()?;
+                hosts.power_off(host)
+            }
             ["is-off", _] if hosts.is_on(host) => Err(io::Error::other(format!("{host} is still on"))),
             ["is-off", _] if hosts.names().contains(host) => Ok(()),
             ["fenced", _] => match &cluster.take_fenced()[..] {

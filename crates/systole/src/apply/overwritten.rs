@@ -20,13 +20,20 @@ pub fn warnings(changes: &[Difference], history: &[Change]) -> Vec<String> {
             .filter_map(|(at, change)| Some((at, change, change.differences.iter().find(is_same)?)));
         let foreign = Vec::from_iter(writes.rev().take_while(|(_, change, _)| !is_apply(change)));
         let (at, change, _) = *foreign.first()?;
+        // changes since the last `apply` that cancel each other
+        let first = foreign.iter().rev().find(|(at, ..)| last_apply.is_some_and(|apply| *at > apply));
+        let is_as_applied = first.is_some_and(|(.., old)| match &new.what {
+            What::Setting { before, .. } => old.before == *before,
+            What::Added => old.what == DifferenceKind::Added,
+            What::Removed => old.what == DifferenceKind::Removed,
+        });
         let reverts = foreign.iter().any(|(.., old)| match &new.what {
             What::Setting { after, .. } => old.before == *after,
             What::Added => old.what == DifferenceKind::Removed,
             What::Removed => false,
         });
         let who = change.agent.as_deref().or(change.user.as_deref()).unwrap_or("somebody");
-        (reverts || last_apply.is_some_and(|apply| at > apply)).then(|| {
+        (!is_as_applied && (reverts || last_apply.is_some_and(|apply| at > apply))).then(|| {
             let text = format!(
                 "{new}: this overwrites change {} by {who} with {} on {}",
                 change.number, change.program, change.node

@@ -1,5 +1,6 @@
 //! `systole fence`: how each node can be fenced, and the proof that it can.
 
+mod early;
 mod outlook;
 mod setup;
 mod test;

@@ -54,7 +54,8 @@ pub(super) fn run(arguments: &Arguments) -> Result<ExitCode, Problem> {
     if !arguments.yes && !asked(&node, &arguments.action)? {
         return Err(Problem::new(1, "not confirmed: nothing was done"));
     }
-    prove(&mut session, &node, &arguments.action)
+    prove(&mut session, &node, &arguments.action)?;
+    super::early::offer(&mut session, !arguments.yes).map(|()| ExitCode::SUCCESS)
 }
 
 /// Says what this test risks besides the node itself.
@@ -154,7 +155,7 @@ fn check_device(fences: &Fences, id: &str, node: &str) -> Result<bool, Problem> 
 }
 
 /// Fences the node and watches it vanish.
-fn prove(session: &mut Session, node: &str, action: &str) -> Result<ExitCode, Problem> {
+fn prove(session: &mut Session, node: &str, action: &str) -> Result<(), Problem> {
     let observer = Observer::begin(session, node)?;
     let client = session.client()?;
     let begun = Instant::now();
@@ -166,7 +167,7 @@ fn prove(session: &mut Session, node: &str, action: &str) -> Result<ExitCode, Pr
     let proof = observer.keep_proof(session, VANISHES_WITHIN)?;
     println!("Test passed: {node} was fenced ({}).", proof.how);
     println!("Wait until {node} has joined again before you test another node.");
-    Ok(ExitCode::SUCCESS)
+    Ok(())
 }
 
 fn now() -> i64 {

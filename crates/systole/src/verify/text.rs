@@ -5,7 +5,7 @@ use commands::colour::{self, Colour};
 use view::health::hosts::{Cell, CellState, Table, UNCHECKED};
 use view::plain::plain;
 
-pub(super) fn table(table: &Table) -> String {
+pub fn table(table: &Table) -> String {
     if table.services.is_empty() {
         return format!("There are no services to check.\n{}", details(table));
     }

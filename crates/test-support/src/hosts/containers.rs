@@ -40,6 +40,9 @@ impl Containers {
         let shared = folder.join("shared");
         let guard = Guard::new(END, [prefix.as_ref(), folder.as_os_str()])?;
         fs::create_dir_all(shared.join("dist"))?;
+        // what the power switch reports
+        fs::create_dir_all(shared.join("on"))?;
+        (1..=count).try_for_each(|number| fs::write(shared.join(format!("on/node{number}")), ""))?;
         let lan = format!("{prefix}-lan");
         run("ip", &["netns", "add", &lan])?;
         run("ip", &["-n", &lan, "link", "add", "br0", "type", "bridge", "forward_delay", "0"])?;
@@ -105,6 +108,7 @@ impl Hosts for Containers {
 
     fn power_on(&self, name: &str) -> io::Result<()> {
         self.heal(name)?;
+        fs::write(self.shared.join("on").join(name), "")?;
         if self.is_on(name) { Ok(()) } else { self.machine(name)?.power_on() }
     }
 
@@ -113,6 +117,8 @@ impl Hosts for Containers {
         // first, or the kernel would tell its peers that their connections are closed
         self.cut(name)?;
         self.machine(name)?.cut();
+        // it may be off already
+        let _ = fs::remove_file(self.shared.join("on").join(name));
         self.forget_addresses(name)
     }
 

@@ -3,6 +3,7 @@
 //! It answers two questions for each [`Service`]: is it up, and could it fail over now? The first takes one run of the
 //! scheduler, the second one more for each host that runs a service.
 
+pub mod copies;
 mod evidence;
 mod failover;
 mod findings;

@@ -23,7 +23,7 @@ pub(crate) struct Storage {
 pub fn uses_locks(model: &mut Model<'_>, id: ResourceId) -> bool {
     match model.resources[id].agent().map(|it| &*it.kind) {
         Some("controld") => true,
-        Some("Filesystem") => {
+        _ if model.resources[model.top_of(id)].is_clone() => {
             parameters(model, id, None).get("fstype").is_some_and(|it| matches!(&**it, "gfs2" | "ocfs2"))
         }
         _ => false,

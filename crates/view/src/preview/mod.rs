@@ -22,7 +22,7 @@ pub use caveats::NO_WATCHDOG;
 pub use course::{Moment, Step, Task};
 pub use fencing::{Equipment, Fencing, Request as FenceRequest};
 pub use json::json;
-pub use text::{change, duration, text, upper_bound};
+pub use text::{change, duration, service, text, upper_bound};
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -56,7 +56,7 @@ fn rest(preview: &Preview) -> String {
     }
 }
 
-fn service(it: &Service, preview: &Preview) -> String {
+pub fn service(it: &Service, preview: &Preview) -> String {
     let mut line = change(it, preview);
     match it.interruption {
         _ if it.live => line.push_str(" (live migration)"),

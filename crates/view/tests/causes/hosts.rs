@@ -143,7 +143,7 @@ fn a_copy_that_a_probe_has_found_is_a_problem_also_in_maintenance() {
 fn a_ticket_that_another_site_holds_is_no_problem() {
     let passive = |owner: &str| Case {
         constraints: r#"<rsc_ticket id="t" rsc="A" ticket="T"/>"#.to_owned(),
-        tickets: format!(r#"<ticket_state id="T" granted="false" owner="{owner}"/>"#),
+        tickets: format!(r#"<tickets><ticket_state id="T" granted="false" owner="{owner}"/></tickets>"#),
         ..Case::default()
     };
     let states = ["123456", "0"]

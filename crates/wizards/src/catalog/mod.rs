@@ -4,7 +4,10 @@ mod basic;
 mod crmsh_names;
 mod databases;
 mod servers;
+mod service;
 mod storage;
+
+pub use service::{SERVICE, service_parts};
 
 use crate::Wizard;
 

@@ -90,6 +90,7 @@ export interface Overview {
   problems: Attention[];
   risks: Attention[];
   leftovers: Attention[];
+  roll: [text: string, needsAdministrator: boolean] | null;
   notices: { time_ms: number; text: string }[];
   nodes: Node[];
   rows: Row[];

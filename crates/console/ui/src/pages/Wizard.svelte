@@ -21,7 +21,7 @@
       <div><small class="crumbs"><a href="#/add">Add</a></small><h1>{it.title}</h1><p class="quiet">{it.about}</p></div>
       <form class="card" onsubmit={submit}>
         <Fields fields={it.fields} examples={it.example} bind:edits />
-        <div class="bar buttons"><button class="main">Preview</button><small>Only the cluster's configuration changes. Nothing is installed on the nodes.</small></div>
+        <div class="bar buttons"><button class="main">Preview</button><small>The preview shows what changes. Nothing is installed on the nodes.</small></div>
       </form>
     {:else}
       <p class="callout notable">There is no such wizard. <a href="#/add">See all.</a></p>

@@ -42,6 +42,9 @@
     {#if !cluster.quorate}{@render others()}{/if}
   </div>
 {/if}
+{#if cluster?.roll && !shared.trouble}
+  <div class="banner {cluster.roll[1] ? 'bad' : 'notable'}"><p>{cluster.roll[0]}</p></div>
+{/if}
 {#if cluster && shared.changeSet.length}
   <div class="banner pinned {shared.refusal ? 'bad' : 'notable'}">
     <p>

@@ -51,6 +51,10 @@ pub const INVITATION: &str = "4f1c...@192.168.0.11:2225";
 const SERVED: (&str, &str) =
     ("lan", "curl -sSf --retry 120 --retry-all-errors --retry-delay 1 http://192.168.0.120/ >/dev/null");
 
+/// The other pages expect the website on node1.
+const BACK: (&str, &str) =
+    ("node1", "crm_resource --locate -r Website | grep -q node1 || pcs resource move Website-group node1");
+
 const SETTLED: (&str, &str) = ("node1", "crm_resource --wait --timeout=180s");
 
 /// All that a release changes that is newer than the installed one.
@@ -83,6 +87,13 @@ const MANNERS: &[Manner] = &[
     Manner { page: "README.md", begins: ". /tmp/systole-demo", beside: true, ..PLAIN },
     Manner { page: "README.md", begins: "systole cluster join", hosts: &["node2", "node3"], ..PLAIN },
     Manner { page: "README.md", begins: "systole fence setup none", after: &[SETTLED, SERVED], ..PLAIN },
+    Manner { page: "README.md", begins: "systole roll", answers: "y\n", after: &[SERVED, BACK], ..PLAIN },
+    Manner { page: "docs/start.md", begins: "systole roll", answers: "y\n", after: &[SERVED, BACK], ..PLAIN },
+    Manner { page: "docs/roll.md", begins: "install -D", hosts: ALL, ..PLAIN },
+    Manner { page: "docs/roll.md", begins: "systole", ..PLAIN },
+    Manner { page: "docs/roll.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
+    Manner { page: "docs/service.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
+    Manner { page: "docs/verify.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
     Manner {
         page: "docs/plans.md",
         begins: "crm_simulate -x /var/lib/pacemaker/pengine",

@@ -94,7 +94,8 @@ fn requests_for(host: &Host, method: &str, path: &str) -> Vec<(String, Value)> {
         |queries: &[&str]| queries.iter().map(|query| (format!("{path}?{query}"), Value::Null)).collect();
     let post = |bodies: Vec<Value>| bodies.into_iter().map(|body| (path.to_owned(), body)).collect();
     match (method, path) {
-        ("get", "/v1/status" | "/v1/rights" | "/v1/events/stored" | "/v1/attributes") => get(&[""]),
+        ("get", "/v1/status") => get(&["", "checks=true"]),
+        ("get", "/v1/rights" | "/v1/events/stored" | "/v1/attributes") => get(&[""]),
         ("get", "/v1/cib") => get(&["", "section=status", "xpath=//nvpair&no_children=true"]),
         ("get", "/v1/changes") => get(&["", "patches=true"]),
         ("get", "/v1/events") => get(&["after=0&no_follow=true"]),
@@ -113,6 +114,8 @@ fn requests_for(host: &Host, method: &str, path: &str) -> Vec<(String, Value)> {
             json!({ "operation": "register_fence_device", "device": "extra", "agent": "fence_none", "parameters": { "password": "******" } }),
         ]),
         ("post", "/v1/nodes/services") => post(vec![json!({ "node": "node1", "running": true })]),
+        ("post", "/v1/checks") => post(vec![json!({ "action": "agents", "subjects": ["db", "loud"] })]),
+        ("post", "/v1/units") => post(vec![json!({ "unit": "db", "action": "inspect", "nodes": ["node1"] })]),
         // the archive is compressed: the test of the console's routes looks inside
         ("post", "/v1/report") => post(vec![json!({ "from": 2, "to": 1 })]),
         ("post", "/v1/sessions" | "/v1/sessions/end") => post(vec![json!({})]),

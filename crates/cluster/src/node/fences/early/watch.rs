@@ -24,6 +24,9 @@ const RETRY: u64 = 60_000;
 /// Milliseconds by which the second asker follows the first.
 const TURN: u64 = 1_000;
 
+/// Milliseconds between an answer about a silent host and the next question. A device may need a moment to notice a power loss.
+const AGAIN: u64 = 500;
+
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Watch {
     pub target: String,
@@ -34,10 +37,20 @@ pub(super) struct Watch {
     /// When all devices last said "on" about the living host.
     on_at: Option<u64>,
     check_at: u64,
-    /// One question for each silence.
+    /// A question about the present silence has begun.
     was_asked: bool,
+    /// Its last answer, unless that was "off".
+    #[serde(default)]
+    last_answer: Option<LastAnswer>,
     /// A device said "off": since then, or since the host was last heard again.
     said_off: Option<u64>,
+}
+
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+struct LastAnswer {
+    power: Power,
+    at: u64,
+    took: u64,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -61,7 +74,18 @@ pub(super) enum Answer {
 impl Watch {
     pub fn new(target: String, run: Incarnation, level: PowerLevel, now: u64) -> Watch {
         let (found, question, on_at, said_off) = (None, None, None, None);
-        Watch { target, run, level, found, question, on_at, check_at: now, was_asked: false, said_off }
+        Watch {
+            target,
+            run,
+            level,
+            found,
+            question,
+            on_at,
+            check_at: now,
+            was_asked: false,
+            last_answer: None,
+            said_off,
+        }
     }
 
     fn is_trusted(&self, now: u64) -> bool {
@@ -75,7 +99,13 @@ impl Watch {
         }
         let at = match silent_since {
             None => self.check_at,
-            Some(_) if self.was_asked || !self.is_trusted(now) => return None,
+            Some(_) if !self.is_trusted(now) => return None,
+            Some(since) if self.was_asked => {
+                let LastAnswer { at, took, .. } = self.last_answer?;
+                let next = at + AGAIN + rank * TURN;
+                // only if an answer can come before the devices are needed for ordinary fencing
+                return (next.max(now) + took < since + times.shortest_timeout()).then_some(next);
+            }
             Some(since) => since + times.silence?,
         };
         Some(at + rank * TURN)
@@ -153,7 +183,8 @@ impl Watch {
         }
         let power = if all(Power::On) { Power::On } else { Power::Unknown };
         if is_silent {
-            return Some(Answer::Silent(power));
+            let before = self.last_answer.replace(LastAnswer { power, at: now, took: now - question.begun });
+            return before.is_none_or(|it| it.power != power).then_some(Answer::Silent(power));
         }
         self.on_at = (power == Power::On).then_some(now);
         self.check_at = now + if power == Power::On { RECHECK } else { RETRY };
@@ -163,7 +194,7 @@ impl Watch {
     /// The host is heard again, so no "off" counts.
     pub fn end_silence(&mut self, now: u64) {
         self.found = None;
-        self.was_asked = false;
+        (self.was_asked, self.last_answer) = (false, None);
         self.said_off = self.said_off.map(|_| now);
     }
 

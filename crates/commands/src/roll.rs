@@ -1,0 +1,226 @@
+//! The state of `systole roll`. It is kept in the CIB, where every node can show and resume it (`docs/internals/roll.md`).
+
+use std::collections::BTreeMap;
+
+use change::Configuration;
+use serde::{Deserialize, Serialize};
+
+use crate::{Problem, exit};
+
+/// The id of its property set, and the name of the first property. Each node has another one, with a number appended.
+const SET: &str = "systole-roll";
+
+pub const FORMAT: u32 = 1;
+
+/// This is also the JSON report.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Roll {
+    pub format: u32,
+    pub id: String,
+    pub state: State,
+    /// Why it has stopped.
+    pub error: Option<String>,
+    /// The node whose process leads it, and the token of that process.
+    pub leader: String,
+    pub token: String,
+    pub script: Option<String>,
+    pub reboot: bool,
+    pub allow_differences: bool,
+    /// For each wait, in seconds.
+    pub timeout: u32,
+    /// How often the script has failed.
+    pub failed_runs: u32,
+    /// Epoch seconds.
+    pub began: i64,
+    pub ended: Option<i64>,
+    pub nodes: Vec<Visit>,
+    /// Where each service was provided at the end.
+    pub services: BTreeMap<String, Vec<String>>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum State {
+    #[default]
+    Running,
+    Stopped,
+    Aborted,
+    Done,
+}
+
+/// The work on one node.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Visit {
+    pub node: String,
+    pub step: Step,
+    /// Epoch milliseconds.
+    pub began_ms: Option<u64>,
+    pub ended_ms: Option<u64>,
+    /// What it provided when its turn came.
+    pub services: Vec<String>,
+    pub interruptions: Vec<Interruption>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Step {
+    #[default]
+    Pending,
+    Drain,
+    Stop,
+    Update,
+    Reboot,
+    Start,
+    Undrain,
+    Done,
+}
+
+/// A time in which no node provided a service: from the beginning of its stop or demotion to the end of its start or promotion.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Interruption {
+    pub service: String,
+    pub from: String,
+    /// Both are `None` while it lasts.
+    pub to: Option<String>,
+    pub duration_ms: Option<u64>,
+    pub began_ms: u64,
+}
+
+fn set(configuration: &Configuration) -> Option<xml::NodeId> {
+    let sets = configuration.children(configuration.section("crm_config")?);
+    sets.into_iter().find(|it| configuration.id(*it) == SET)
+}
+
+impl Roll {
+    /// The roll that is running, or has stopped.
+    ///
+    /// # Errors
+    /// Its properties are damaged, or of a later release.
+    pub fn of(configuration: &Configuration) -> Result<Option<Roll>, Problem> {
+        let Some(set) = set(configuration) else { return Ok(None) };
+        let pairs = BTreeMap::from_iter(configuration.pairs(set));
+        let read = || {
+            let mut roll: Roll = serde_json::from_str(pairs.get(SET)?).ok()?;
+            let visits = (1..).map_while(|number| pairs.get(&format!("{SET}-{number}")));
+            roll.nodes = visits.map(|it| serde_json::from_str(it).ok()).collect::<Option<_>>()?;
+            (roll.format == FORMAT).then_some(roll)
+        };
+        let text = format!(
+            "the property set {SET} is damaged, or of a later release: 'systole roll --abort' removes it"
+        );
+        read().map(Some).ok_or_else(|| Problem::new(exit::DATA, text))
+    }
+
+    pub fn write(&self, configuration: &mut Configuration) {
+        let set = set(configuration).unwrap_or_else(|| {
+            let section = configuration.section_or_new("crm_config");
+            configuration.append(section, "cluster_property_set", &[("id", SET)])
+        });
+        let head =
+            (SET.to_owned(), serde_json::json!(Roll { nodes: Vec::new(), ..self.clone() }).to_string());
+        let visits = self
+            .nodes
+            .iter()
+            .zip(1..)
+            .map(|(it, number)| (format!("{SET}-{number}"), serde_json::json!(it).to_string()));
+        configuration.set_pairs(set, &Vec::from_iter([head].into_iter().chain(visits)));
+    }
+
+    pub fn remove(configuration: &mut Configuration) {
+        set(configuration).into_iter().for_each(|it| configuration.document.remove(it));
+    }
+
+    /// The position of the first node that is not done.
+    pub fn current(&self) -> Option<usize> {
+        self.nodes.iter().position(|it| it.step != Step::Done)
+    }
+
+    /// The steps for each node, in their order.
+    pub fn steps(&self) -> Vec<Step> {
+        let changes_hosts = self.script.is_some() || self.reboot;
+        let all = [
+            (Step::Drain, true),
+            (Step::Stop, changes_hosts),
+            (Step::Update, self.script.is_some()),
+            (Step::Reboot, self.reboot),
+            (Step::Start, changes_hosts),
+            (Step::Undrain, true),
+            (Step::Done, true),
+        ];
+        all.into_iter().filter_map(|(step, is_needed)| is_needed.then_some(step)).collect()
+    }
+
+    /// Such as `node2 (1 of 3): rebooting`.
+    pub fn line(&self, index: usize, step: Step) -> String {
+        let what = match step {
+            Step::Pending => "about to begin".to_owned(),
+            Step::Drain => "checking the other nodes, and moving its services".to_owned(),
+            Step::Stop => "stopping the cluster there".to_owned(),
+            Step::Update => format!("running the script {}", self.script.as_deref().unwrap_or_default()),
+            Step::Reboot => "rebooting".to_owned(),
+            Step::Start => "starting the cluster there".to_owned(),
+            Step::Undrain => "putting it back, and waiting for redundancy".to_owned(),
+            Step::Done => "done".to_owned(),
+        };
+        crate::plain(&format!("{} ({} of {}): {what}", self.nodes[index].node, index + 1, self.nodes.len()))
+            .into_owned()
+    }
+
+    /// One line for the status.
+    pub fn summary(&self, is_online: impl Fn(&str) -> bool) -> String {
+        let place =
+            self.current().map_or_else(|| "finishing".to_owned(), |at| self.line(at, self.nodes[at].step));
+        let next = "'systole roll --resume' continues it, and 'systole roll --abort' ends it";
+        let line = match &self.error {
+            Some(error) => {
+                format!("A roll has stopped at {place}. {}. {next}", error.lines().next().unwrap_or_default())
+            }
+            None if is_online(&self.leader) => format!("A roll is in progress: {place}"),
+            None => format!("A roll is waiting for its leader {}, at {place}. {next}", self.leader),
+        };
+        crate::plain(&line).into_owned()
+    }
+}
+
+/// Whether a change only records how far a roll is.
+pub fn is_progress(change: &api::Change) -> bool {
+    let is_own = |it: &api::Difference| {
+        it.kind == "crm_config" && it.setting.as_ref().is_some_and(|it| it.starts_with(SET))
+    };
+    !change.differences.is_empty() && change.differences.iter().all(is_own)
+}
+
+/// The line about a roll, if there is one, and whether it needs an administrator.
+pub fn summary(configuration: &Configuration, status: &view::status::Status) -> Option<(String, bool)> {
+    let is_online = |node: &str| status.nodes.iter().any(|it| it.name == node && it.online);
+    match Roll::of(configuration) {
+        Ok(roll) => roll.map(|it| (it.summary(is_online), it.error.is_some() || !is_online(&it.leader))),
+        Err(problem) => Some((problem.message, true)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_roll_is_read_back_and_leaves_nothing() {
+        let text = "<cib><configuration><crm_config/></configuration></cib>";
+        let mut configuration = Configuration::new(xml::Document::parse(text).unwrap());
+        let before = configuration.document.to_string();
+        let visit = |number| Visit { node: format!("n{number}"), ..Visit::default() };
+        let mut roll =
+            Roll { format: FORMAT, reboot: true, nodes: (1..12).map(visit).collect(), ..Roll::default() };
+        roll.write(&mut configuration);
+        (roll.nodes[0].step, roll.nodes[1].step) = (Step::Done, Step::Reboot);
+        roll.write(&mut configuration);
+        assert_eq!(Roll::of(&configuration), Ok(Some(roll.clone())));
+        assert_eq!(roll.summary(|_| true), "A roll is in progress: n2 (2 of 11): rebooting");
+        Roll { format: FORMAT + 1, ..roll }.write(&mut configuration);
+        assert!(Roll::of(&configuration).is_err());
+        Roll::remove(&mut configuration);
+        assert_eq!(configuration.document.to_string(), before);
+    }
+}

@@ -1,0 +1,155 @@
+//! The update script. It runs in a unit of its own, so it may upgrade and restart the host service.
+
+use std::io;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+
+use crate::operations::unit::show;
+use crate::program::output;
+use crate::{Places, files};
+
+/// Where root puts the scripts.
+pub const SCRIPTS: &str = "/etc/systole/roll.d";
+
+const LOG: &str = "/var/log/systole-update.log";
+const UNIT: &str = "systole-update.service";
+
+/// The end of the log that an error quotes.
+const LOG_BYTES: u64 = 2000;
+const LOG_LINES: usize = 8;
+
+/// The last run.
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct Run {
+    key: String,
+    result: Option<Result<(), String>>,
+}
+
+/// # Errors
+/// It is not a plain file name.
+pub fn check_name(name: &str) -> Result<String, String> {
+    let is_plain = |it: u8| it.is_ascii_alphanumeric() || b"._-".contains(&it);
+    match name.len() <= 100
+        && name.starts_with(|it: char| it.is_ascii_alphanumeric())
+        && name.bytes().all(is_plain)
+    {
+        true => Ok(name.to_owned()),
+        false => Err(format!("give the name of a file in {SCRIPTS}, without a path or arguments")),
+    }
+}
+
+/// The script's file. Only root may be able to change it, or any directory on the way to it.
+pub(super) fn find(places: &Places, name: &str) -> io::Result<PathBuf> {
+    let path = places.at(SCRIPTS).join(check_name(name).map_err(io::Error::other)?);
+    let missing = |_| {
+        let example = "/usr/share/systole/roll/update is an example";
+        io::Error::other(format!("{} does not exist ({example})", path.display()))
+    };
+    let file = path.canonicalize().map_err(missing)?;
+    let directory = places.at(SCRIPTS).canonicalize()?;
+    for part in file.ancestors().chain(directory.ancestors()) {
+        let data = part.metadata()?;
+        if data.uid() != 0 || data.mode() & 0o022 != 0 {
+            let text = "can be changed by other users than root: give it to root, and run 'chmod go-w' on it";
+            return Err(io::Error::other(format!("{} {text}", part.display())));
+        }
+    }
+    match file.metadata().is_ok_and(|it| it.is_file() && it.mode() & 0o100 != 0) {
+        true => Ok(file),
+        false => Err(io::Error::other(format!(
+            "{} is not an executable file: run 'chmod +x' on it",
+            path.display()
+        ))),
+    }
+}
+
+/// Starts it unless that was done for this key. Gives its last line while it runs.
+pub(super) fn run(places: &Places, name: &str, key: &str) -> io::Result<Option<String>> {
+    let _lock = files::lock(&places.state())?;
+    let (path, log) = (places.state().join("roll-update-1.json"), places.at(LOG));
+    let mut last: Run = files::load(&path)?.unwrap_or_default();
+    let unit = show(UNIT, "LoadState,SubState,ExecMainStatus,ExecMainCode")?;
+    let value = |name: &str| unit.get(name).map_or("", String::as_str);
+    if !matches!(value("SubState"), "exited" | "failed" | "dead") {
+        return Ok(Some(tail(&log, 1)));
+    }
+    if last.key != key {
+        start(&find(places, name)?, &log)?;
+        files::save(&path, &Run { key: key.to_owned(), result: None })?;
+        return Ok(Some(String::new()));
+    }
+    if last.result.is_none() {
+        let ended = match (value("SubState"), value("ExecMainCode"), value("ExecMainStatus")) {
+            ("exited", ..) => None,
+            ("dead", ..) => Some("was interrupted, perhaps by a reboot".to_owned()),
+            (_, "1", status) => Some(format!("has failed with exit code {status}")),
+            (_, _, signal) => Some(format!("was ended by signal {signal}")),
+        };
+        let explain = |how| format!("the script {name} {how}. The end of {LOG}:\n{}", tail(&log, LOG_LINES));
+        last.result = Some(ended.map(explain).map_or(Ok(()), Err));
+        files::save(&path, &last)?;
+        forget_unit();
+    }
+    last.result.unwrap_or(Ok(())).map(|()| None).map_err(io::Error::other)
+}
+
+fn forget_unit() {
+    for verb in ["stop", "reset-failed"] {
+        // it fails if the unit is gone
+        let _ = output(&["systemctl", verb, UNIT]);
+    }
+}
+
+fn start(script: &Path, log: &Path) -> io::Result<()> {
+    forget_unit();
+    files::replace(log, b"", files::PRIVATE, None)?;
+    let to_log = format!("--property=StandardOutput=file:{}", log.display());
+    let options =
+        ["--property=RemainAfterExit=yes", "--property=KillMode=process", "--setenv=HOME=/root", &to_log];
+    output(
+        &[&["systemd-run", "--quiet", "--unit", UNIT], &options[..], &["--", &script.to_string_lossy()]]
+            .concat(),
+    )
+    .map(drop)
+}
+
+fn tail(log: &Path, lines: usize) -> String {
+    use std::io::{Read, Seek, SeekFrom};
+    let mut end = Vec::new();
+    // the log is only an explanation
+    let _ = std::fs::File::open(log).and_then(|mut file| {
+        file.seek(SeekFrom::Start(file.metadata()?.len().saturating_sub(LOG_BYTES)))?;
+        file.take(LOG_BYTES).read_to_end(&mut end)
+    });
+    let text = String::from_utf8_lossy(&end);
+    let all = Vec::from_iter(text.split(['\n', '\r']).filter(|it| !it.trim().is_empty()));
+    let plain =
+        |line: &&str| format!("  {}", line.replace(|it: char| it.is_control() || it > '\u{fffd}', " "));
+    Vec::from_iter(all[all.len().saturating_sub(lines)..].iter().map(plain)).join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_script_is_named_and_never_spelled_out() {
+        assert!(check_name("update-2.sh").is_ok());
+        for name in ["", "../../../bin/sh", "/bin/true", "a b", "a;b", "-a", ".a", "$(id)", "a\n"] {
+            assert!(check_name(name).is_err(), "{name}");
+        }
+    }
+
+    #[test]
+    fn a_script_below_a_directory_that_others_can_write_is_refused() {
+        use std::os::unix::fs::PermissionsExt;
+        let root = tempfile::tempdir().unwrap();
+        let places = Places::below(root.path());
+        assert!(find(&places, "update").unwrap_err().to_string().contains("does not exist"));
+        files::replace(&places.at(SCRIPTS).join("update"), b"#!/bin/sh\n", 0o700, None).unwrap();
+        std::fs::set_permissions(root.path(), std::fs::Permissions::from_mode(0o777)).unwrap();
+        assert!(find(&places, "update").unwrap_err().to_string().contains("other users than root"));
+    }
+}

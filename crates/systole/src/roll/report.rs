@@ -1,0 +1,177 @@
+//! What a roll has done: its interruptions, its record, and the report.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use client::Client;
+use commands::roll::{Interruption, Roll, State, Step, Visit};
+use commands::watch::{Snapshot, Watch};
+use commands::{Problem, clock};
+use view::preview::duration;
+
+use super::hosts;
+use crate::drain::steps;
+
+pub fn now_ms() -> u64 {
+    jiff::Timestamp::now().as_millisecond().unsigned_abs()
+}
+
+/// Whether a node provides a service just before and after a moment.
+struct Edge {
+    at: u64,
+    node: String,
+    was_up: bool,
+    is_up: bool,
+}
+
+impl Edge {
+    fn of(event: &api::Event, is_promotable: bool) -> Option<Edge> {
+        let field = |name: &str| event.fields.get(name).map_or("", String::as_str);
+        let (began, failed) =
+            (event.time_ms.saturating_sub(field("executed").parse().unwrap_or(0)), field("failed") == "true");
+        let (at, was_up, is_up) = match (field("action"), is_promotable) {
+            ("start" | "migrate_from", false) | ("promote", true) => (event.time_ms, false, !failed),
+            ("stop", false) | ("demote", true) => (began, true, false),
+            ("monitor", false) if failed => (event.time_ms, true, false),
+            _ => return None,
+        };
+        Some(Edge { at, node: field("node").to_owned(), was_up, is_up })
+    }
+}
+
+/// `up` are the nodes that provide the service after these edges.
+fn gaps(service: &str, mut edges: Vec<Edge>, mut up: BTreeSet<String>) -> Vec<Interruption> {
+    edges.sort_by_key(|it| it.at);
+    for it in edges.iter().rev() {
+        match it.was_up {
+            true => up.insert(it.node.clone()),
+            false => up.remove(&it.node),
+        };
+    }
+    let mut found: Vec<Interruption> = Vec::new();
+    for Edge { at, node, is_up, .. } in edges {
+        if is_up {
+            if let Some(open) = found.last_mut().filter(|it| it.to.is_none()) {
+                (open.to, open.duration_ms) = (Some(node.clone()), Some(at - open.began_ms));
+            }
+            up.insert(node);
+        } else if up.remove(&node) && up.is_empty() {
+            found.push(Interruption {
+                service: service.to_owned(),
+                from: node,
+                to: None,
+                duration_ms: None,
+                began_ms: at,
+            });
+        }
+    }
+    found
+}
+
+/// Updates the interruptions since the beginning of the visit, from this node's events.
+pub fn measure(visit: &mut Visit, now: &Snapshot) {
+    visit.ended_ms = (visit.step == Step::Done).then(now_ms);
+    let events = Client::connect(Client::default_socket()).and_then(Client::past_events);
+    let (Some(began), Ok((events, _))) = (visit.began_ms, events) else { return };
+    let mut by_service: BTreeMap<&str, Vec<&api::Event>> = BTreeMap::new();
+    for event in events.iter().filter(|it| it.time_ms >= began && it.is("operation_done")) {
+        by_service
+            .entry(event.fields.get("resource").map_or("", |it| cib::base_name(it)))
+            .or_default()
+            .push(event);
+    }
+    let of_service = |it: &view::health::copies::Copies| {
+        let events = by_service.get(&*it.service.id).into_iter().flatten();
+        let edges = events.filter_map(|event| Edge::of(event, it.service.promotable)).collect();
+        gaps(&it.service.id, edges, it.serving().map(|it| it.node.clone()).collect())
+    };
+    visit.interruptions = now.survey.services.iter().flat_map(of_service).collect();
+}
+
+pub fn placement(now: &Snapshot) -> BTreeMap<String, Vec<String>> {
+    let services = now.survey.services.iter().map(|it| &it.service).filter(|it| it.should_run());
+    services.map(|it| (it.id.clone(), it.hosts.clone())).collect()
+}
+
+/// Stores the record, and only then removes the roll from the CIB: a terminal that sees it go reads the record.
+pub fn finish(watch: &mut Watch<'_>, roll: &mut Roll, state: State) -> Result<(), Problem> {
+    roll.services = placement(&watch.until(|_| Ok(None))?);
+    (roll.state, roll.ended) = (state, Some(clock::now().timestamp()));
+    hosts::keep(roll)?;
+    let guard = watch.guard;
+    watch.session.edit(steps::CLIENT, |it| guard(it).map(|()| Roll::remove(it)))
+}
+
+pub fn text(roll: &Roll) -> String {
+    let took = duration((roll.ended.unwrap_or(roll.began) - roll.began).unsigned_abs() * 1000);
+    let ending = match roll.state {
+        State::Running => "is in progress".to_owned(),
+        State::Stopped => format!("has stopped after {took}"),
+        State::Aborted => format!("was aborted after {took}"),
+        State::Done => format!("is complete, after {took}"),
+    };
+    let mut lines = vec![format!("The roll of {} {ending}.", clock::short(roll.began))];
+    for it in &roll.nodes {
+        lines.push(format!("  {}: {}", it.node, work(roll, it)));
+        lines.extend(it.interruptions.iter().map(|it| match it.to.as_ref().zip(it.duration_ms) {
+            Some((to, time)) => {
+                format!("    {} was down for {} ({} -> {to})", it.service, duration(time), it.from)
+            }
+            None => format!("    {} has been down since {}", it.service, clock::time_of_day(it.began_ms)),
+        }));
+    }
+    if roll.nodes.iter().all(|it| it.interruptions.is_empty()) {
+        lines.push("No service was interrupted.".to_owned());
+    }
+    let mut by_place: BTreeMap<&[String], Vec<&str>> = BTreeMap::new();
+    roll.services.iter().for_each(|(id, hosts)| by_place.entry(hosts).or_default().push(id));
+    lines.extend(by_place.iter().map(|(hosts, ids)| match hosts {
+        [] => format!("Down: {}", ids.join(", ")),
+        _ => format!("On {}: {}", hosts.join(", "), ids.join(", ")),
+    }));
+    lines.iter().map(|line| format!("{}\n", commands::plain(line))).collect()
+}
+
+fn work(roll: &Roll, visit: &Visit) -> String {
+    let word = |step: Step| match step {
+        Step::Drain => Some("drained".to_owned()),
+        Step::Update => roll.script.as_ref().map(|it| format!("ran {it}")),
+        Step::Reboot => Some("rebooted".to_owned()),
+        Step::Undrain => Some("put back".to_owned()),
+        _ => None,
+    };
+    let mut words = Vec::from_iter(roll.steps().into_iter().filter(|it| *it < visit.step).filter_map(word));
+    words.push(match (visit.step, visit.began_ms.zip(visit.ended_ms)) {
+        (Step::Pending, _) => "not begun".to_owned(),
+        (_, Some((began, ended))) => format!("in {}", duration(ended.saturating_sub(began))),
+        _ => "not finished".to_owned(),
+    });
+    words.join(", ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// `edges` are like `a- b+`, one second apart.
+    fn found(edges: &str, up: &str) -> Vec<(String, Option<String>, Option<u64>)> {
+        let edge = |(it, at): (&str, u64)| Edge {
+            at: at * 1000,
+            node: it[..1].to_owned(),
+            was_up: it.ends_with('-'),
+            is_up: it.ends_with('+'),
+        };
+        let up = up.split_whitespace().map(str::to_owned).collect();
+        let all = gaps("web", edges.split(' ').zip(0..).map(edge).collect(), up);
+        all.into_iter().map(|it| (it.from, it.to, it.duration_ms)).collect()
+    }
+
+    #[test]
+    fn a_service_is_down_only_while_no_node_provides_it() {
+        let gap = |to: &str, seconds: u64| ("a".to_owned(), Some(to.to_owned()), Some(seconds * 1000));
+        assert_eq!(found("a- b+", "b"), [gap("b", 1)]);
+        assert_eq!(found("a- b! b- a+", "a"), [gap("a", 3)], "a failed start, and the stop after it");
+        assert_eq!(found("a-", ""), [("a".to_owned(), None, None)]);
+        assert_eq!(found("a- a+", "a b"), [], "another instance of a clone stays");
+        assert_eq!(found("b+ a-", "b"), [], "a live migration");
+    }
+}

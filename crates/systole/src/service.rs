@@ -1,0 +1,179 @@
+//! `systole service add`: a systemd unit becomes a service of the cluster.
+
+use std::io::IsTerminal;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use api::CheckAction;
+use change::{Configuration, Pair};
+use commands::service::Plan;
+use commands::watch::Watch;
+use commands::{Problem, Session, exit};
+use view::health::hosts::CellState;
+use view::preview::{self, Preview};
+use view::why::Readiness;
+
+#[derive(Debug, clap::Subcommand)]
+#[command(defer = true)]
+pub enum Command {
+    /// Check a systemd unit on all nodes, and let the cluster run it
+    Add(Add),
+}
+
+#[derive(Debug, clap::Args)]
+#[command(
+    after_help = "Examples:\n  systole service add apache2 --ip 192.168.0.120\n  systole service add postfix --dry-run\n  systole service add shop --node node2    keep the copy on node2, and stop the others\n\nExits with 0 when the service is up, 1 if it was refused or did not start, and 124 after a timeout."
+)]
+pub struct Add {
+    /// The unit; it must be installed on every node
+    unit: String,
+    /// A free address that moves with the service; the prefix length is optional
+    #[arg(long, value_name = "ADDRESS[/PREFIX]")]
+    ip: Option<String>,
+    /// The id of the resource. Default: the unit's name
+    #[arg(long, value_name = "ID")]
+    name: Option<String>,
+    /// Where it starts or keeps running; copies on other nodes are stopped
+    #[arg(long)]
+    node: Option<String>,
+    /// How long to wait for the service
+    #[arg(long, value_name = "SECONDS", default_value_t = 600)]
+    timeout: u32,
+    /// Check the hosts and show the preview, without changing anything
+    #[arg(long)]
+    dry_run: bool,
+    /// Do not ask before copies are stopped
+    #[arg(short, long)]
+    yes: bool,
+}
+
+impl Add {
+    fn answers(&self) -> Vec<Pair> {
+        let ip = self.ip.as_deref().unwrap_or_default();
+        let (address, prefix) = ip.split_once('/').unwrap_or((ip, ""));
+        let own = change::configuration::sanitized(&self.unit.trim_end_matches(".service").replace('@', "-"));
+        let own = if own.starts_with(char::is_alphabetic) { own } else { format!("service-{own}") };
+        let (id, node) = (self.name.as_deref().unwrap_or(&own), self.node.as_deref().unwrap_or_default());
+        let all =
+            [("id", id), ("unit", &self.unit), ("ip", address), ("cidr_netmask", prefix), ("node", node)];
+        all.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec()
+    }
+}
+
+pub fn run(Command::Add(arguments): &Command) -> ExitCode {
+    crate::steps::finish("service add", add(arguments))
+}
+
+fn add(arguments: &Add) -> Result<(), Problem> {
+    let mut session = Session::open(None)?;
+    let unchanged = |problem: Problem| problem.followed_by("Nothing was changed.");
+    let configuration = Configuration::new(session.cib()?);
+    let plan = commands::service::plan(Some(session.client()?), &configuration, &arguments.answers())
+        .map_err(unchanged)?;
+    if let Some(reason) = &plan.unchecked {
+        return Err(unchanged(Problem::new(exit::ERROR, format!("the hosts cannot be checked: {reason}"))));
+    }
+    plan.warnings.iter().for_each(|text| eprintln!("Warning: {}", commands::plain(text)));
+    let mut lines = String::from_iter(plan.host_steps().iter().map(|line| format!("  {line}\n")));
+    if plan.changes_configuration() {
+        lines += &preview::text(&forecast(&mut session, &plan, configuration).map_err(unchanged)?);
+    }
+    match (lines.is_empty(), arguments.dry_run) {
+        (true, _) => println!("Nothing to do: {} is a service of the cluster already.", plan.id),
+        (false, true) => print!("Nothing was done. This is what would happen now:\n{lines}"),
+        (false, false) => print!("Adding {}:\n{lines}", plan.id),
+    }
+    if arguments.dry_run {
+        return Ok(());
+    }
+    if plan.interrupts()
+        && !arguments.yes
+        && std::io::stdin().is_terminal()
+        && !crate::trial::agrees("Continue?")
+    {
+        return Err(Problem::new(exit::ERROR, "not confirmed: nothing was changed"));
+    }
+    let timeout = Duration::from_secs(arguments.timeout.into());
+    let mut watch =
+        Watch { session: &mut session, timeout, say: &|line| eprintln!("{line}"), guard: &|_| Ok(()) };
+    if !lines.is_empty() {
+        plan.carry_out(&mut watch, "systole")?;
+    }
+    report(&mut watch, &plan.id)
+}
+
+/// The preview. A service that the cluster would not start, or would move, is refused.
+fn forecast(
+    session: &mut Session,
+    plan: &Plan,
+    mut configuration: Configuration,
+) -> Result<Preview, Problem> {
+    let mut trial = commands::trial::of_cluster(session.client()?, configuration.document.clone())?;
+    plan.edit(&mut configuration)?;
+    trial.replace(configuration.document);
+    let mut preview = trial.finish();
+    let refusal = |text| Err(Problem::new(exit::ERROR, text));
+    if let Some(down) = preview.down.iter().find(|it| it.id == plan.id).and_then(|it| it.obstacles.first()) {
+        return refusal(format!(
+            "{} would not start: {}\n  -> {}",
+            plan.id,
+            down.cause.sentence(),
+            down.cause.advice()
+        ));
+    }
+    if let Some(node) = &plan.running_on {
+        if !preview.services.iter().any(|it| it.resource == plan.id && it.after.contains_key(node)) {
+            let advice = "put that node into service, or name another with --node";
+            return refusal(format!(
+                "{} runs on {node}, where the cluster would not run it: {advice}",
+                plan.id
+            ));
+        }
+        preview.services.retain(|it| it.resource != plan.id);
+    }
+    Ok(preview)
+}
+
+/// Waits for the service, and says where it runs and where it could.
+fn report(watch: &mut Watch<'_>, id: &str) -> Result<(), Problem> {
+    let now = watch.idle()?;
+    let configuration = &now.configuration;
+    let top = configuration.resource(id).map(|it| configuration.container(it).unwrap_or(it));
+    let parts = top.map(|it| configuration.primitives(it)).unwrap_or_default();
+    let parts = Vec::from_iter(parts.into_iter().map(|it| configuration.id(it).to_owned()));
+    let mut table = watch.check_hosts(CheckAction::Passive, parts.clone())?;
+    table.services.retain(|row| parts.contains(&row.id));
+    let health = commands::health::assess(
+        &Configuration::new(watch.session.cib()?),
+        commands::health::live(watch.session).as_ref(),
+    );
+    let Some(service) = health.services.iter().find(|it| it.id == id && it.is_up()) else {
+        let reasons = health.services.iter().filter(|it| it.id == id).flat_map(|it| &it.obstacles);
+        let reasons = String::from_iter(reasons.map(|it| format!("\n  {}", commands::plain(&it.sentence()))));
+        let top = top.map_or(id, |it| configuration.id(it));
+        let next =
+            format!("'systole why {id}' says what to do, and 'systole resource delete {top}' removes it.");
+        return Err(Problem::new(
+            exit::ERROR,
+            format!("{id} is configured, but not running:{reasons}\n{next}"),
+        ));
+    };
+    let is_ready = |node: &&String| {
+        table.services.iter().all(|row| row.nodes.get(*node).is_some_and(|it| it.state == CellState::Ready))
+    };
+    let ready = Vec::from_iter(table.nodes.iter().map(|it| &it.name).filter(is_ready).map(String::as_str));
+    print!("{id} is running on {}", service.hosts.join(", "));
+    match &service.failover {
+        Readiness::Ready if !ready.is_empty() => println!(", and can fail over to {}.", ready.join(", ")),
+        Readiness::Blocked(_) => println!(", but cannot fail over:"),
+        Readiness::Unknown(_) => println!("; its failover is not verified:"),
+        _ => println!("."),
+    }
+    for it in service.failover.obstacles() {
+        println!("  {}\n    -> {}", commands::plain(&it.sentence()), commands::plain(&it.cause.advice()));
+    }
+    if !crate::verify::has_passed(&table) {
+        print!("\n{}", crate::verify::text::table(&table));
+    }
+    Ok(())
+}

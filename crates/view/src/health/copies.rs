@@ -1,0 +1,96 @@
+//! Where the copies of each service run now, and whether the replicas are in sync. It takes one run of the scheduler.
+
+use cib::Cib;
+use cib::iso8601::Clock;
+use cib::value::{Role, Score};
+use scheduler::model::{Id, NodeId, ResourceId};
+use scheduler::state::{launcher_of_node, operations};
+
+use super::service::{self, Service};
+use super::subjects::Subjects;
+use crate::status::monitor::FailCount;
+use crate::why::run::Run;
+use crate::why::search::promotion_score;
+use crate::why::{Cause, Facts};
+
+#[derive(Clone, Debug, Default)]
+pub struct Survey {
+    pub services: Vec<Copies>,
+    pub fail_counts: Vec<FailCount>,
+}
+
+/// One service. Its readiness to fail over is not assessed.
+#[derive(Clone, Debug)]
+pub struct Copies {
+    pub service: Service,
+    /// The instances that work.
+    pub running: Vec<Instance>,
+    /// How many could, with all nodes in service.
+    pub possible: usize,
+    /// Its longest monitor interval in milliseconds. An agent rates the replicas at least that often.
+    pub interval: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Instance {
+    pub node: String,
+    /// The node; for a guest node or a container, the one that runs it.
+    pub host: String,
+    pub promoted: bool,
+    pub managed: bool,
+    /// What the agent says about a replica, if anything.
+    pub in_sync: Option<bool>,
+}
+
+impl Copies {
+    /// The instances that clients use.
+    pub fn serving(&self) -> impl Iterator<Item = &Instance> {
+        self.running.iter().filter(|it| it.promoted || !self.service.promotable)
+    }
+}
+
+pub fn survey(cib: &Cib, now: Clock, facts: &Facts) -> Survey {
+    let run = Run::new(cib, now, facts);
+    let subjects = Subjects::of(&run.model);
+    let copies = |(index, service): (usize, Service)| {
+        let monitors = operations(&run.model, service.instances[0]).iter().filter(|it| it.is_enabled());
+        Copies {
+            running: service
+                .instances
+                .iter()
+                .filter_map(|it| instance(&run, *it, service.promotable))
+                .collect(),
+            possible: service.instances.len().min(subjects.hosts(index).len()),
+            interval: monitors.map(|it| it.interval).max().unwrap_or(0),
+            service,
+        }
+    };
+    let services = service::all(&run).into_iter().enumerate().map(copies).collect();
+    Survey { services, fail_counts: run.fail_counts }
+}
+
+fn instance(run: &Run<'_>, id: ResourceId, is_promotable: bool) -> Option<Instance> {
+    let (model, (node, role)) = (&run.model, run.working[id.index()]?);
+    let launcher = launcher_of_node(model, node).and_then(|it| run.working[it.index()]);
+    let promoted = role == Role::Promoted;
+    Some(Instance {
+        node: model.nodes[node].name.to_string(),
+        host: model.nodes[launcher.map_or(node, |it| it.0)].name.to_string(),
+        promoted,
+        managed: model.resources[id].managed,
+        in_sync: if promoted { Some(true) } else { is_promotable.then(|| in_sync(run, id, node)).flatten() },
+    })
+}
+
+fn in_sync(run: &Run<'_>, id: ResourceId, node: NodeId) -> Option<bool> {
+    let resource = &run.model.resources[id];
+    // `pgsql` lets only its synchronous standby be promoted, so the score of the others says nothing
+    let status = format!("{}-data-status", resource.configured_id);
+    if let Some(status) = scheduler::placement::attribute_for(&run.model, id, node, &status, false) {
+        return Some(status.starts_with("STREAMING"));
+    }
+    let (_, score) = promotion_score(&run.model, id, node)?;
+    let is_stale =
+        super::storage::stale_copies(run, &[id]).iter().any(|it| matches!(it, Cause::StaleCopy { .. }));
+    Some(score >= Score::ZERO && !is_stale)
+}
