@@ -28,6 +28,8 @@ pub enum UnitAction {
     Disable,
     /// Put it back.
     Enable,
+    /// Give the running unit the drop-in that it would have if the cluster had started it.
+    Keep,
     /// Stop it.
     Stop,
 }

@@ -262,7 +262,13 @@ impl Plan {
             self.on_hosts(watch, UnitAction::Stop, &self.stop_on)?;
             watch.session.edit(client_name, |it| self.apply(it, second.iter().chain(&self.service)))
         };
-        let Err(problem) = attempt() else { return Ok(()) };
+        let Err(problem) = attempt() else {
+            // without it, systemd would restart the unit unseen, and stop it before the cluster at a shutdown
+            if let Err(problem) = self.on_hosts(watch, UnitAction::Keep, self.running_on.as_slice()) {
+                (watch.say)(&format!("Warning: {problem}. Run 'systole resource restart {}' once.", self.id));
+            }
+            return Ok(());
+        };
         let group = Change::DeleteResources { resources: vec![format!("{}-group", self.id)] };
         let remove =
             |it: &mut Configuration| Ok::<_, Problem>(is_staged && change::apply(it, &group, true).is_ok());

@@ -90,6 +90,9 @@ settle() { crm_resource --wait "--timeout=${PATIENCE:-$([ "$HOSTS" = vms ] && ec
 where() { crm_resource --locate -r "$1"; }
 shows() { local status; status=$(crm_mon -1) && [[ $status == *"$1"* ]]; }
 
+# is_located RESOURCE NODE: the node may be a pattern.
+is_located() { where "$1" 2>/dev/null | grep "running on: $2"; }
+
 # promoted CLONE: prints the node of its promoted instance.
 promoted() { where "$1" | grep -oP 'running on: \K\S+(?= Promoted)'; }
 

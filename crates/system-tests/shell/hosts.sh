@@ -77,7 +77,7 @@ install_stack() {
     esac
     echo "$1" >"$RUN/stack"
     mkdir -p "${LOG%/*}"
-    for name in gated machine service timed; do install_agent "$name" "$ocf/resource.d/lab/$name"; done
+    for name in faulty gated machine service timed; do install_agent "$name" "$ocf/resource.d/lab/$name"; done
     install_agent fence_lab "$sbin/fence_lab"
     [ "$HOSTS" = processes ] || set_key right
 }

@@ -1,29 +1,16 @@
-//! Drop-ins that a unit has while the cluster controls it (rule 4.6.7): at shutdown systemd stops the cluster
-//! first, which then stops the unit, and systemd never restarts it by itself.
+//! Sets and removes the [drop-ins](platform::drop_in) of units, and has systemd reload them.
 
 use std::fs;
-use std::io;
-use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
+
+use platform::drop_in::{self, DESCRIPTION, DIRECTORY, FILE};
 
 use super::bus::{Bus, BusError};
 use super::units::Unit;
 
-/// What survives until the next boot.
-const DIRECTORY: &str = "/run/systemd/system";
-
-/// The field's own name for it.
-const FILE: &str = "50-pacemaker.conf";
-
 /// Lies beside the drop-in while a start is pending, and names its job. systemd ignores files without `.conf`.
 const START_JOB: &str = "systole-start-job";
-
-/// How the description begins that the drop-in gives a unit.
-const DESCRIPTION: &str = "Cluster Controlled";
-
-/// Units that run a cluster's manager.
-const MANAGERS: &str = "systole.service pacemaker.service pacemaker_remote.service";
 
 /// All drop-ins of this host.
 pub(super) struct Overrides {
@@ -52,7 +39,7 @@ impl Overrides {
 
     /// Before a start. Gives the change to [publish](Overrides::publish), if there is one.
     pub(super) fn set(&self, unit: &Unit) -> Option<u64> {
-        if let Err(error) = self.write(unit) {
+        if let Err(error) = drop_in::write(&self.directory, unit.name()) {
             let directory = self.directory.display();
             tracing::warn!(unit = unit.name(), %error, %directory, "no drop-in: systemd may stop this unit before the cluster");
             return None;
@@ -102,14 +89,6 @@ impl Overrides {
         self.directory.join(format!("{}.d", unit.name()))
     }
 
-    fn write(&self, unit: &Unit) -> io::Result<()> {
-        let directory = self.directory_of(unit);
-        fs::DirBuilder::new().recursive(true).mode(0o755).create(&directory)?;
-        let file = directory.join(FILE);
-        fs::write(&file, content(unit))?;
-        fs::set_permissions(&file, fs::Permissions::from_mode(0o644))
-    }
-
     /// Lets systemd read its configuration again. That takes long on a host with many units, so changes that
     /// are made while it does share the next time. It may refuse, with little room in `/run` or after many
     /// reloads, and starts and stops units all the same: drop-ins matter at shutdown, and the next change asks again.
@@ -127,13 +106,4 @@ impl Overrides {
         }
         Ok(())
     }
-}
-
-fn content(unit: &Unit) -> String {
-    let name = unit.name();
-    let mut text = format!("[Unit]\nDescription={DESCRIPTION} {name}\nBefore={MANAGERS}\n");
-    if unit.is_service() {
-        text.push_str("\n[Service]\nRestart=no\n");
-    }
-    text
 }

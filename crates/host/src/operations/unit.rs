@@ -5,6 +5,7 @@ use std::io;
 use std::path::Path;
 
 use api::{UnitAction, UnitOnHost};
+use platform::drop_in;
 
 use crate::program::output;
 
@@ -57,6 +58,10 @@ pub(super) fn perform(unit: &str, action: UnitAction) -> io::Result<UnitOnHost> 
         UnitAction::Inspect => {}
         UnitAction::Disable => disable(&unit)?,
         UnitAction::Enable => _ = output(&["systemctl", "enable", "--", &unit])?,
+        UnitAction::Keep => {
+            drop_in::write(Path::new(drop_in::DIRECTORY), &unit)?;
+            output(&["systemctl", "daemon-reload"])?;
+        }
         UnitAction::Stop => _ = output(&["systemctl", "stop", "--", &unit])?,
     }
     let mut state = inspect(&unit)?;
@@ -70,10 +75,11 @@ pub(super) fn perform(unit: &str, action: UnitAction) -> io::Result<UnitOnHost> 
 fn inspect(unit: &str) -> io::Result<UnitOnHost> {
     let mut found = show(unit, "Id,LoadState,ActiveState")?;
     let mut take = |name: &str| found.remove(name).unwrap_or_default();
-    // unlike the property, this knows about init scripts
-    let at_boot = output(&["systemctl", "is-enabled", "--", unit]).unwrap_or_default();
+    let name = take("Id");
+    // unlike the property, this knows about init scripts; of an alias it says only that it is one
+    let at_boot = output(&["systemctl", "is-enabled", "--", &name]).unwrap_or_default();
     Ok(UnitOnHost {
-        name: take("Id"),
+        name,
         load: take("LoadState"),
         active: !matches!(&*take("ActiveState"), "inactive" | "failed" | ""),
         enabled: at_boot.lines().any(|line| line == "enabled"),
@@ -83,8 +89,9 @@ fn inspect(unit: &str) -> io::Result<UnitOnHost> {
 
 /// `systemctl disable` also removes the link to a unit file outside systemd's directories, so that is put back.
 fn disable(unit: &str) -> io::Result<()> {
-    let link = Path::new("/etc/systemd/system").join(unit);
-    let file = link.canonicalize().ok().filter(|_| link.is_symlink());
+    let directory = Path::new("/etc/systemd/system");
+    // the file itself may be hidden from this service, in a home directory
+    let file = directory.join(unit).read_link().ok().map(|it| directory.join(it));
     output(&["systemctl", "disable", "--", unit])?;
     if let Some(file) = file.filter(|_| inspect(unit).is_ok_and(|it| it.load == "not-found")) {
         output(&["systemctl", "link", "--", &file.to_string_lossy()])?;

@@ -235,7 +235,12 @@ fn add_meta(model: &Model<'_>, action: ActionId, words: &mut Words, values: &mut
 fn add_resource_meta(model: &Model<'_>, resource: ResourceId, words: &mut Words, values: &mut Attributes) {
     add_container(model, resource, words, values);
     let start = values.len();
-    let mut set = |name: &str, value: Name| values.push((words.meta(name), value));
+    implied_meta(model, resource, |name, value| values.push((words.meta(name), value)));
+    values[start..].reverse();
+}
+
+/// The meta attributes that an agent gets for its instance and its clone, also if they are not configured.
+pub fn implied_meta(model: &Model<'_>, resource: ResourceId, mut set: impl FnMut(&str, Name)) {
     let mut at = Some(resource);
     while let Some(resource) = at {
         let it = &model.resources[resource];
@@ -266,7 +271,6 @@ fn add_resource_meta(model: &Model<'_>, resource: ResourceId, words: &mut Words,
         }
         at = it.parent;
     }
-    values[start..].reverse();
 }
 
 fn add_container(model: &Model<'_>, resource: ResourceId, words: &mut Words, values: &mut Attributes) {

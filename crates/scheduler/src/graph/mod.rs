@@ -3,7 +3,7 @@
 //! Nothing is decided here any more: an action enters or not, an input triggers or not.
 
 mod action;
-pub use action::FEATURE_SET;
+pub use action::{FEATURE_SET, implied_meta};
 pub mod dot;
 mod world;
 

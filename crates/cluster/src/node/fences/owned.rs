@@ -224,7 +224,12 @@ fn wait_for_watchdog(operation: &mut FenceOperation, attempt: u32, scene: &Scene
     let target_incarnation = scene.latest_run(&target);
     operation.begin_use(target.to_string(), target_incarnation.clone());
     let mut steps = vec![Step::Warn(format!("waiting for the watchdog of {target} to fire"))];
-    if let Some(executor) = scene.members.id(&target) {
+    // one that has just come back has quorum and feeds its watchdog, although it has not joined yet
+    let returned = || match scene.node(&target) {
+        AnyNode::Cluster(id) if !operation.was_out_of_reach => Some(id).filter(|id| scene.view.members.contains(id)),
+        _ => None,
+    };
+    if let Some(executor) = scene.members.id(&target).or_else(returned) {
         operation.was_out_of_reach = false;
         steps.push(Step::Send(Body::FenceExecute(FenceOrder {
             operation: operation.record.id.clone(),
