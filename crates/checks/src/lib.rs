@@ -89,6 +89,11 @@ impl Found {
     }
 }
 
+/// Where administrators add to the table of parameters.
+pub fn tables() -> PathBuf {
+    std::env::var_os("SYSTOLE_CHECKS").map_or_else(|| "/etc/systole/checks.d".into(), Into::into)
+}
+
 /// The addresses of this host's interfaces, but for loopback.
 pub fn own_addresses() -> Vec<std::net::IpAddr> {
     network::Network::of_host().into_iter().flat_map(|it| it.addresses).map(|it| it.0).collect()

@@ -28,10 +28,15 @@ pub fn directory() -> Option<&'static Path> {
 
 /// The file that a command may change in place of the one that stands for the cluster.
 pub fn instead_of(path: PathBuf) -> Result<PathBuf, Problem> {
-    let Some(directory) = directory().filter(|_| path.as_os_str() != "-") else { return Ok(path) };
-    let copy = directory.join("file.xml");
+    if are_used() && path.as_os_str() != "-" { of(|| crate::files::read_cib_file(&path)) } else { Ok(path) }
+}
+
+/// The copy of the CIB that `read` gives, made at the first call.
+pub(crate) fn of(read: impl FnOnce() -> Result<String, Problem>) -> Result<PathBuf, Problem> {
+    let directory = directory().ok_or_else(|| Problem::new(exit::ERROR, "this is no dry run"))?;
+    let copy = directory.join(AFTER);
     if !copy.exists() {
-        let text = crate::files::read_cib_file(&path)?;
+        let text = read()?;
         for name in [BEFORE, AFTER] {
             std::fs::write(directory.join(name), &text).map_err(failed)?;
         }

@@ -39,6 +39,9 @@ struct Classic {
 
 const NO_CIB: &str = "Could not connect to the CIB";
 
+const BESIDE_PACEMAKER: &str = "Pacemaker runs here, and Systole only reads beside it: use status, why, doctor, incidents, survive, verify, \
+    metrics, console or --dry-run. 'systole adopt' assesses a migration";
+
 impl Problem {
     pub fn new(code: u8, message: impl Into<String>) -> Problem {
         Problem { message: message.into(), code, cause: Cause::Other, classic: None }
@@ -154,10 +157,12 @@ impl From<change::Refusal> for Problem {
 
 impl From<client::Error> for Problem {
     fn from(mut error: client::Error) -> Problem {
-        if let client::Error::NotRunning { hint, .. } = &mut error
-            && let Some(demo) = Place::unused()
-        {
-            *hint = format!("to connect to the running demo, run: . {}", demo.settings().display());
+        if let client::Error::NotRunning { hint, .. } = &mut error {
+            if let Some(demo) = Place::unused() {
+                *hint = format!("to connect to the running demo, run: . {}", demo.settings().display());
+            } else if crate::pacemaker::is_running() {
+                BESIDE_PACEMAKER.clone_into(hint);
+            }
         }
         let (code, message) = (error.exit_code(), error.to_string());
         match &error {

@@ -10,7 +10,7 @@ use xml::Document;
 
 use crate::Problem;
 use crate::files::{parse, read_cib_file, well_formed};
-use crate::{conflicts, copies};
+use crate::{conflicts, copies, pacemaker};
 
 /// Where the CIB of this command is.
 enum Source {
@@ -29,13 +29,16 @@ pub struct Session {
 const ATTEMPTS: usize = 50;
 
 impl Session {
-    /// The file that is named, else `CIB_file`, else the shadow copy `CIB_shadow`, else the live cluster.
+    /// The file that is named, else `CIB_file`, else the shadow copy `CIB_shadow`, else the live cluster. A dry run
+    /// beside Pacemaker gets a copy of its CIB.
     pub fn open(file: Option<&str>) -> Result<Session, Problem> {
         if let Some(path) = file.map(PathBuf::from).or_else(file_from_environment) {
             return Ok(Session::new(Source::File(copies::instead_of(path)?)));
         }
-        let client = Client::connect(Client::default_socket())?;
-        Ok(Session::new(Source::Live(Box::new(client))))
+        match Client::connect(Client::default_socket()) {
+            Err(_) if copies::are_used() && pacemaker::is_running() => Ok(Session::new(Source::File(copies::of(pacemaker::cib)?))),
+            client => Ok(Session::of(client?)),
+        }
     }
 
     /// What a shadow copy is a copy of: `CIB_file`, else the live cluster.

@@ -15,3 +15,17 @@ impl Format {
         self.json || self.output_as.as_deref() == Some("json")
     }
 }
+
+// what a read-only command looks at
+#[derive(Debug, clap::Args)]
+pub struct Saved {
+    /// A saved CIB, a folder of scheduler inputs, or an archive of crm_report, crm report or sos report
+    #[arg(short = 'x', long, value_name = "FILE")]
+    pub xml_file: Option<std::path::PathBuf>,
+}
+
+impl Saved {
+    pub fn open(&self) -> Result<commands::source::Source, commands::Problem> {
+        commands::source::Source::open(self.xml_file.as_deref())
+    }
+}

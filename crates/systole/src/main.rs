@@ -18,6 +18,7 @@ mod format;
 mod help;
 mod history;
 mod host_service;
+mod incidents;
 mod internal;
 mod links;
 mod live;
@@ -104,6 +105,8 @@ enum Command {
     Fence(fencing::Command),
     /// Show cluster events and their causes
     Events(events::Arguments),
+    /// Explain past failovers: cause, decisions and downtime
+    Incidents(incidents::Arguments),
     /// Check for problems and risks, and suggest fixes
     Doctor(doctor::Arguments),
     /// Check whether each node could take each service
@@ -165,6 +168,7 @@ impl Command {
             | Command::Watch
             | Command::Why(_)
             | Command::Events(_)
+            | Command::Incidents(_)
             | Command::Doctor(_)
             | Command::Metrics(_)
             | Command::History(_)
@@ -295,6 +299,7 @@ fn own(name: &str, rest: &[String]) -> ExitCode {
         Command::Watch => watch::run(),
         Command::Fence(command) => fencing::run(&command),
         Command::Events(arguments) => events::run(&arguments),
+        Command::Incidents(arguments) => incidents::run(&arguments),
         Command::Doctor(arguments) => doctor::run(&arguments),
         Command::Verify(arguments) => verify::run(&arguments),
         Command::Metrics(arguments) => metrics::run(&arguments),

@@ -3,10 +3,10 @@
 
 use std::process::ExitCode;
 
-use change::Configuration;
 use commands::metrics::{self, Sources};
 use commands::outlook::Outlook;
-use commands::{Problem, Session};
+use commands::Problem;
+use commands::source::Source;
 
 #[derive(Debug, clap::Args)]
 #[command(
@@ -27,9 +27,8 @@ pub fn run(_: &Arguments) -> ExitCode {
 }
 
 fn read() -> Result<String, Problem> {
-    let mut session = Session::open(None)?;
-    let configuration = Configuration::new(session.cib()?);
-    let live = commands::health::live(&mut session);
+    let mut source = Source::open(None)?;
+    let (configuration, live) = (source.configuration(), source.live());
     let health = commands::health::assess(&configuration, live.as_ref());
     let (outlook, history) = Outlook::with_history(&configuration.document);
     Ok(metrics::text(&Sources {

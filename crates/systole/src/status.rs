@@ -5,18 +5,19 @@ use std::process::ExitCode;
 use change::Configuration;
 use change::moves::{Way, Wish};
 use commands::authors::Authors;
-use commands::{Problem, Session, clock, colour, exit};
+use commands::source::{NO_STATUS, Source};
+use commands::{Problem, clock, colour, exit};
 use view::health::{Finding, Health, Level, assess_with_status};
 use view::status::monitor::{self, Sections};
 use view::why::Cause;
 
 use crate::fencing::Overview;
-use crate::format::Format;
+use crate::format::{Format, Saved};
 use crate::history;
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole status                  nodes, resources, failures\n  systole status --attributes --fail-counts\n  systole status --json | jq .problems\n  systole status --exit-code      in a script: 1 if something is wrong"
+    after_help = "Examples:\n  systole status                  nodes, resources, failures\n  systole status --attributes --fail-counts\n  systole status -x report.tar.bz2\n  systole status --json | jq .problems\n  systole status --exit-code      in a script: 1 if something is wrong"
 )]
 pub struct Arguments {
     /// Show only active resources
@@ -35,6 +36,8 @@ pub struct Arguments {
     #[arg(long)]
     exit_code: bool,
     #[command(flatten)]
+    saved: Saved,
+    #[command(flatten)]
     format: Format,
 }
 
@@ -47,12 +50,13 @@ pub fn run(arguments: &Arguments) -> ExitCode {
         detail: arguments.detail,
         ..Sections::default()
     };
-    match show(&sections, arguments.format.is_json()) {
-        Ok(health) if arguments.exit_code && health.level() == Level::Problem => ExitCode::from(exit::ERROR),
+    let as_json = arguments.format.is_json();
+    match arguments.saved.open().and_then(|it| if it.has_status { show(it, &sections, as_json) } else { Ok(show_configuration(it, as_json)) }) {
+        Ok(Level::Problem) if arguments.exit_code => ExitCode::from(exit::ERROR),
         Ok(_) => ExitCode::SUCCESS,
         Err(problem) => {
             eprintln!("systole status: {problem}");
-            if host::Places::system().removed().exists() {
+            if arguments.saved.xml_file.is_none() && host::Places::system().removed().exists() {
                 eprintln!(
                     "This host was removed from its cluster, and stays down until 'systole cluster join --force'."
                 );
@@ -73,20 +77,18 @@ fn is_outside_any_cluster() -> bool {
 }
 
 /// The whole status: one connection, one reading of the CIB, one interpretation of it.
-fn show(sections: &Sections, as_json: bool) -> Result<Health, Problem> {
-    let mut session = Session::open(None)?;
-    let configuration = Configuration::new(session.cib()?);
-    let live = commands::health::live(&mut session);
+fn show(mut source: Source, sections: &Sections, as_json: bool) -> Result<Level, Problem> {
+    let (configuration, live) = (source.configuration(), source.live());
     let (cib, _) = cib::Cib::from_document(&configuration.document);
     let fencing = Overview::of(&configuration, &cib);
     let facts = commands::health::facts(&configuration, &cib, live.as_ref());
     let assessed =
-        ::cluster::planner::contain_panic(|| assess_with_status(&cib, clock::now().into(), &facts));
+        ::cluster::planner::contain_panic(|| assess_with_status(&cib, source.now, &facts));
     let (mut health, mut status) = assessed.map_err(|panic| scheduler_crash(&panic, live.as_ref()))?;
     let moves = moves_in_force(&configuration);
     // the history is long, and seldom needed
     let wants_authors = health.wants_authors() || !moves.is_empty();
-    let authors = if wants_authors { history::authors(&mut session) } else { Authors::new() };
+    let authors = source.session().filter(|_| wants_authors).map(history::authors).unwrap_or_default();
     health.facts.authors.clone_from(&authors);
     let failover = live.as_ref().and_then(|status| status.failover.as_ref());
     if as_json {
@@ -97,8 +99,8 @@ fn show(sections: &Sections, as_json: bool) -> Result<Health, Problem> {
         if let Ok(Some(roll)) = commands::roll::Roll::of(&configuration) {
             json["roll"] = serde_json::json!(roll);
         }
-        println!("{json:#}");
-        return Ok(health);
+        println!("{}", source.reword(format!("{json:#}")));
+        return Ok(health.level());
     }
     status.annotate(&health.notes());
     let about = commands::status::facts(&configuration, live.as_ref().map(|status| status.node.clone()));
@@ -136,8 +138,22 @@ fn show(sections: &Sections, as_json: bool) -> Result<Health, Problem> {
         ),
         false => format!("{}\n\n{screen}", health.verdict()),
     };
-    println!("{text}\n{}", paragraphs.join("\n\n"));
-    Ok(health)
+    println!("{}", source.reword(format!("{text}\n{}", paragraphs.join("\n\n"))));
+    Ok(health.level())
+}
+
+fn show_configuration(mut source: Source, as_json: bool) -> Level {
+    let configuration = source.configuration();
+    let (nodes, resources) = (configuration.all_node_names(), configuration.resources());
+    let resources = Vec::from_iter(resources.iter().map(|it| configuration.id(*it)));
+    match as_json {
+        true => println!("{:#}", serde_json::json!({ "unknown": NO_STATUS, "configured": { "nodes": nodes, "resources": resources } })),
+        false => {
+            println!("UNKNOWN: {NO_STATUS}\n\nNodes: {}\nResources: {}", commands::plain(&nodes.join(" ")), commands::plain(&resources.join(" ")));
+            println!("\n'systole doctor' checks its configuration. 'cibadmin --query' prints a CIB with its status.");
+        }
+    }
+    Level::Unknown
 }
 
 /// What the nodes report still helps if the scheduler cannot read this CIB.

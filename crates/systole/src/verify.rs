@@ -1,5 +1,6 @@
 //! `systole verify`: whether each node could take each service.
 
+mod local;
 pub mod text;
 
 use std::process::ExitCode;
@@ -108,7 +109,11 @@ fn subjects(configuration: &Configuration, arguments: &Arguments) -> Result<Vec<
 }
 
 fn verify(arguments: &Arguments) -> Result<bool, Problem> {
-    let mut session = Session::open(None)?;
+    let is_passive = !arguments.clear && !arguments.alerts;
+    let mut session = match Session::open(None) {
+        Err(_) if is_passive && commands::pacemaker::is_running() => return local::verify(arguments),
+        session => session?,
+    };
     session.client()?;
     let configuration = Configuration::new(session.cib()?);
     let subjects = subjects(&configuration, arguments)?;

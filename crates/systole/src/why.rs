@@ -3,13 +3,12 @@
 use std::process::ExitCode;
 
 use change::Configuration;
-use commands::authors::Authors;
 use commands::colour::{self, Colour};
-use commands::files::{parse, read_file};
-use commands::{Problem, Session};
+use commands::Problem;
+use commands::source::{NO_STATUS, Source};
 use view::why::{Cause, Facts, Obstacle, Style};
 
-use crate::format::Format;
+use crate::format::{Format, Saved};
 use crate::history;
 
 #[derive(Debug, clap::Args)]
@@ -21,15 +20,14 @@ pub struct Arguments {
     resource: String,
     /// Only this node
     node: Option<String>,
-    /// A saved CIB instead of the running cluster's
-    #[arg(short = 'x', long, value_name = "FILE")]
-    xml_file: Option<String>,
+    #[command(flatten)]
+    saved: Saved,
     #[command(flatten)]
     format: Format,
 }
 
 pub fn run(arguments: &Arguments) -> ExitCode {
-    match answer(arguments) {
+    match arguments.saved.open().and_then(|mut it| answer(arguments, &mut it).map(|text| it.reword(text))) {
         Ok(text) => {
             print!("{text}");
             ExitCode::SUCCESS
@@ -41,18 +39,12 @@ pub fn run(arguments: &Arguments) -> ExitCode {
     }
 }
 
-fn answer(arguments: &Arguments) -> Result<String, Problem> {
-    let mut authors = Authors::new();
-    let (document, live) = match &arguments.xml_file {
-        Some(path) => (parse(read_file(std::path::Path::new(path))?)?, None),
-        None => {
-            let mut session = Session::open(None)?;
-            let live = commands::health::live(&mut session);
-            authors = history::authors(&mut session);
-            (session.cib()?, live)
-        }
-    };
-    let configuration = Configuration::new(document);
+fn answer(arguments: &Arguments, source: &mut Source) -> Result<String, Problem> {
+    let (configuration, live) = (source.configuration(), source.live());
+    let authors = source.session().map(history::authors).unwrap_or_default();
+    if !source.has_status {
+        eprintln!("Note: {NO_STATUS}. This answer is for a cluster whose nodes are online and run nothing yet.");
+    }
     if let Some(node) = &arguments.node {
         let names = configuration.all_node_names();
         if !names.iter().any(|name| name.eq_ignore_ascii_case(node)) {
@@ -68,7 +60,7 @@ fn answer(arguments: &Arguments) -> Result<String, Problem> {
         return Err(Problem::new(78, format!("{}: {}", cause.sentence(), cause.advice())));
     }
     let (id, node) = (arguments.resource.as_str(), arguments.node.as_deref());
-    let now = commands::clock::now().into();
+    let now = source.now;
     let Some(mut why) = view::health::explain(&cib, now, id, node, &facts) else {
         let node = configuration.all_node_names().into_iter().find(|name| name.eq_ignore_ascii_case(id));
         let node = node.ok_or_else(|| unknown(&configuration, id))?;

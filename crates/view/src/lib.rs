@@ -4,6 +4,7 @@
 
 pub mod board;
 pub mod health;
+pub mod incidents;
 pub mod markup;
 pub mod plain;
 pub mod preview;

@@ -14,7 +14,7 @@ use platform::users::Users;
 use tar::{Builder, EntryType, Header};
 
 use crate::text_file::compression::Compression;
-pub use read::{files, unpack};
+pub use read::{files, is_archive, unpack};
 
 /// A `.tar.bz2` of files, given by name and content, that belong to root.
 pub fn bzip2_of(files: &[(&str, &[u8])]) -> io::Result<Vec<u8>> {

@@ -62,27 +62,36 @@ pub fn unpack(input: impl Read, folder: &Path, strip: usize) -> io::Result<()> {
     })
 }
 
-fn for_each(
-    mut input: impl Read,
-    limit: u64,
-    mut visit: impl FnMut(PathBuf, &mut Entry<'_, Metered<'_>>) -> io::Result<()>,
-) -> io::Result<()> {
+/// Whether it begins like a tar archive. A compressed file that is damaged from its start counts as one.
+pub fn is_archive(input: impl Read) -> bool {
+    let mut header = Vec::new();
+    let read = decompressed(input).map(|it| it.take(512).read_to_end(&mut header));
+    matches!(read, Ok(Err(_))) || header.get(257..262) == Some(b"ustar")
+}
+
+fn decompressed<'a>(mut input: impl Read + 'a) -> io::Result<Box<dyn Read + 'a>> {
     let mut mark = Vec::new();
     input.by_ref().take(LONGEST_MARK).read_to_end(&mut mark)?;
     if mark.is_empty() {
         return Err(invalid("the archive is empty".to_owned()));
     }
-    let input = BufReader::new(mark.as_slice().chain(input));
-    let allowed = Cell::new(MAX_HEADERS);
-    let input: Box<dyn Read> = match Compression::of(&mark) {
+    let (compression, input) = (Compression::of(&mark), BufReader::new(io::Cursor::new(mark).chain(input)));
+    Ok(match compression {
         // only archives are read in this format
-        Some(Compression::Other("zstd")) => Box::new(
-            ruzstd::decoding::StreamingDecoder::new(input)
-                .map_err(|error| damaged(io::Error::other(error)))?,
-        ),
+        Some(Compression::Other("zstd")) => {
+            Box::new(ruzstd::decoding::StreamingDecoder::new(input).map_err(|error| damaged(io::Error::other(error)))?)
+        }
         Some(compression) => compression.reader(input)?,
         None => Box::new(input),
-    };
+    })
+}
+
+fn for_each(
+    input: impl Read,
+    limit: u64,
+    mut visit: impl FnMut(PathBuf, &mut Entry<'_, Metered<'_>>) -> io::Result<()>,
+) -> io::Result<()> {
+    let (input, allowed) = (decompressed(input)?, Cell::new(MAX_HEADERS));
     let mut archive = Archive::new(Metered { input, allowed: &allowed });
     let mut total = 0_u64;
     for (index, entry) in archive.entries()?.enumerate() {

@@ -7,9 +7,6 @@ use agents::Agents;
 use agents::process::{self, Control, Environment, Spec};
 use platform::process::Identity;
 
-/// Where administrators add to the table of parameters.
-const TABLES: &str = "/etc/systole/checks.d";
-
 #[derive(Default)]
 pub(super) struct Child {
     /// Those that could not be killed, with what they hang on. Another one would only hang beside them.
@@ -25,7 +22,7 @@ impl Child {
         input.hanging = self.stuck.iter().flat_map(|(_, subjects)| subjects.clone()).collect();
         (input.ocf, input.fence) = (agents.search.ocf.clone(), agents.search.fence.clone());
         input.path = agents.environment.get("PATH").cloned().unwrap_or_default();
-        input.tables = std::env::var_os("SYSTOLE_CHECKS").map_or_else(|| TABLES.into(), Into::into);
+        input.tables = checks::tables();
         let spec = Spec {
             program: platform::program::RUNNING.into(),
             arguments: vec!["internal".into(), "check-host".into()],

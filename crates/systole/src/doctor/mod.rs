@@ -10,22 +10,25 @@ use std::process::ExitCode;
 use change::checkup::Advice;
 use change::{Configuration, findings};
 use commands::colour::{self, Colour};
-use commands::{Problem, Session, clock};
+use commands::source::{NO_STATUS, Source};
+use commands::{Problem, clock};
 use serde_json::{Value, json};
 use view::why::Risk;
 
-use crate::format::Format;
+use crate::format::{Format, Saved};
 use crate::maintenance;
 pub use catalog::FINDINGS;
 
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole doctor                 all findings, the most severe first\n  systole doctor --except 34     skip a finding by its number\n  systole doctor --json | jq '.[].command'\n\nExits with 0 if nothing is wrong, 1 for warnings, 2 if a service is down or in danger, 3 if the cluster is unreachable,\nas monitoring systems expect of a check."
+    after_help = "Examples:\n  systole doctor                 all findings, the most severe first\n  systole doctor --except 34     skip a finding by its number\n  systole doctor -x sosreport.tar.xz\n  systole doctor --json | jq '.[].command'\n\nExits with 0 if nothing is wrong, 1 for warnings, 2 if a service is down or in danger, 3 if the cluster is unreachable,\nas monitoring systems expect of a check."
 )]
 pub struct Arguments {
     /// Skip findings with this number (may be repeated)
     #[arg(long, value_name = "NUMBER")]
     except: Vec<u32>,
+    #[command(flatten)]
+    saved: Saved,
     #[command(flatten)]
     format: Format,
 }
@@ -62,7 +65,7 @@ struct Finding {
 }
 
 pub fn run(arguments: &Arguments) -> ExitCode {
-    let mut found = match examine() {
+    let mut found = match arguments.saved.open().and_then(examine) {
         Ok(found) => found,
         Err(problem) => {
             eprintln!("systole doctor: {problem}");
@@ -96,28 +99,36 @@ fn verdict(found: &[Finding]) -> String {
     }
 }
 
-fn examine() -> Result<Vec<Finding>, Problem> {
-    let mut session = Session::open(None)?;
-    let configuration = Configuration::new(session.cib()?);
-    let live = if session.is_live() { Some(session.client()?.status_with_checks()?) } else { None };
+fn examine(mut source: Source) -> Result<Vec<Finding>, Problem> {
+    let configuration = source.configuration();
+    let live = source.session().and_then(|it| it.client().ok()).map(|it| it.status_with_checks()).transpose()?;
     let (cib, _) = cib::Cib::from_document(&configuration.document);
     let mut facts = commands::health::facts(&configuration, &cib, live.as_ref());
     if live.is_some() {
         fencing::check_host_lists(&cib, &mut facts);
     }
-    let health = view::health::assess(&cib, clock::now().into(), &facts);
-    let mut found = services::findings(&health, &cib);
+    let health = view::health::assess(&cib, source.now, &facts);
+    let mut found = if source.has_status { services::findings(&health, &cib) } else { Vec::new() };
+    if !source.has_status {
+        eprintln!("Note: {NO_STATUS}. Only its configuration is checked.");
+    }
     found.extend(fencing::findings(&configuration, &cib, &health, live.as_ref()));
     found.extend(live.iter().flat_map(mixed_versions));
     found.extend(live.iter().flat_map(|status| timing_findings(status, &cib)));
     let whole = maintenance::of_cluster(&configuration);
     found.extend(whole.iter().chain(&maintenance::present(&configuration)).map(in_maintenance));
     found.extend(
-        commands::checkup::tried(&configuration, clock::now().into(), |_| true).into_iter().map(advised),
+        commands::checkup::tried(&configuration, source.now, |_| true).into_iter().map(advised),
     );
     found.extend(live.as_ref().and_then(|_| sbd_finding()));
     found.extend(live.iter().filter(|it| it.quorum.is_some()).filter_map(|_| shutdown::finding()));
     found.extend(mistakes(&configuration));
+    for it in found.iter_mut().filter(|_| source.is_pacemaker) {
+        let subject = it.command.strip_prefix("systole maintenance off ").and_then(|it| it.split(' ').next());
+        let of_node = subject.filter(|it| configuration.has_node(it)).map(|it| format!("pcs node unmaintenance {it}"));
+        it.command = of_node.unwrap_or_else(|| commands::pacemaker::reword(&it.command));
+        it.why = commands::pacemaker::reword(&it.why);
+    }
     Ok(found)
 }
 

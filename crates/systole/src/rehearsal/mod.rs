@@ -7,7 +7,8 @@ pub mod report;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use commands::{Problem, Session, clock, exit, text_file};
+use commands::source::Source;
+use commands::{Problem, clock, exit, text_file};
 use simulator::rehearsal::{Conditions, Rehearsal, Start, cluster_nodes};
 use view::preview::duration;
 
@@ -33,9 +34,17 @@ impl Hosts {
     }
 }
 
-/// The text of a file, or without one the running cluster's CIB.
+/// The text of a file, a report's latest CIB, or the running cluster's.
 pub fn read(file: Option<&Path>) -> Result<String, Problem> {
-    let Some(path) = file else { return Ok(Session::open(None)?.cib()?.to_string()) };
+    let Some(path) = file.filter(|it| !commands::past::report::is_report(it)) else {
+        let source = Source::open(file)?;
+        let mut configuration = change::Configuration::new(source.document);
+        if source.is_pacemaker {
+            commands::pacemaker::without_own_features(&mut configuration);
+            eprintln!("This cluster runs Pacemaker: nothing that only Systole has is assumed. Its own delays may add a few seconds.");
+        }
+        return Ok(configuration.document.to_string());
+    };
     text_file::read(path)
         .map_err(|error| Problem::new(exit::NO_INPUT, format!("cannot read {}: {error}", path.display())))
 }
@@ -43,7 +52,7 @@ pub fn read(file: Option<&Path>) -> Result<String, Problem> {
 /// The cluster of a CIB in its present state.
 pub fn begin(cib: &str, hosts: &Hosts) -> Result<(Rehearsal, Start), Problem> {
     let invalid = |why| Problem::new(exit::DATA, why);
-    let progress = parallel::Progress::new();
+    let progress = commands::progress::Progress::default();
     progress.show("Loading the current state");
     let nodes = BTreeSet::from_iter(cluster_nodes(cib).map_err(invalid)?);
     let conf = corosync::read(hosts.corosync_conf.as_deref(), &nodes, cib)?;

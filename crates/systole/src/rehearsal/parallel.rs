@@ -1,17 +1,13 @@
 //! Runs simulations on all processors, and shows their progress.
 
 use std::collections::BTreeMap;
-use std::io::IsTerminal as _;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
-use std::time::Instant;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
+use commands::progress::Progress;
 use simulator::rehearsal::Rehearsal;
 
 /// Limits memory: each worker has its own copies of the cluster, and all workers together get so many primitives.
 const PRIMITIVES_AT_ONCE: usize = 2_500;
-
-/// Seconds between two lines of progress in a log.
-const LOG_INTERVAL: u64 = 5;
 
 /// The results are in order.
 pub fn try_all<T: Send>(
@@ -21,7 +17,7 @@ pub fn try_all<T: Send>(
 ) -> Vec<T> {
     let processors = std::thread::available_parallelism().map_or(1, usize::from);
     let workers = (PRIMITIVES_AT_ONCE / begun.size().max(1)).clamp(1, processors).min(count);
-    let (next, progress) = (AtomicUsize::new(0), Progress::new());
+    let (next, progress) = (AtomicUsize::new(0), Progress::default());
     let work = |own: Rehearsal| -> Vec<(usize, T)> {
         let indices = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
         let one = |index| {
@@ -39,38 +35,4 @@ pub fn try_all<T: Send>(
             .collect()
     });
     found.into_values().collect()
-}
-
-/// On standard error: one changing line on a terminal, else a line every few seconds.
-pub struct Progress {
-    is_terminal: bool,
-    begun: Instant,
-    intervals_logged: AtomicU64,
-}
-
-impl Progress {
-    pub fn new() -> Progress {
-        Progress {
-            is_terminal: std::io::stderr().is_terminal(),
-            begun: Instant::now(),
-            intervals_logged: 0.into(),
-        }
-    }
-
-    pub fn show(&self, text: &str) {
-        let intervals = self.begun.elapsed().as_secs() / LOG_INTERVAL;
-        if self.is_terminal {
-            eprint!("\r{text} ");
-        } else if self.intervals_logged.fetch_max(intervals, Ordering::Relaxed) < intervals {
-            eprintln!("{text}");
-        }
-    }
-}
-
-impl Drop for Progress {
-    fn drop(&mut self) {
-        if self.is_terminal {
-            eprint!("\r\x1b[K");
-        }
-    }
 }

@@ -162,7 +162,7 @@ impl Cause {
             Cause::NoPromotionScore { .. }
             | Cause::Ticket { .. }
             | Cause::FencingAwaited { .. }
-            | Cause::Node { state: NodeTrouble::Unclean, .. }
+            | Cause::Node { state: NodeTrouble::Unclean | NodeTrouble::Failed, .. }
             | Cause::NoQuorum { votes: Some(super::Votes { wait_for_all: true, .. }), .. } => {
                 self.remedy().command()
             }

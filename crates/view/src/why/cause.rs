@@ -229,6 +229,9 @@ pub enum NodeTrouble {
     Maintenance,
     /// It has to be fenced, and nobody can do that.
     Unclean,
+    /// The same for one that is online.
+    #[serde(rename = "unclean")]
+    Failed,
 }
 
 /// What quorum is made of, as far as that is known.

@@ -53,7 +53,7 @@ impl Cause {
                 guard: Some(Guard::Drbd { .. } | Guard::Attributes { reported: true, .. }),
                 ..
             }
-            | Cause::Node { state: NodeTrouble::Unclean | NodeTrouble::StandbyOnFail, .. }
+            | Cause::Node { state: NodeTrouble::Unclean | NodeTrouble::Failed | NodeTrouble::StandbyOnFail, .. }
             | Cause::FencingLoop { .. }
             | Cause::RunsTwice { .. }
             | Cause::StaleCopy { .. }

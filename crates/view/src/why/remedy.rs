@@ -183,6 +183,6 @@ fn bring_back(node: &str, state: NodeTrouble) -> String {
         NodeTrouble::Standby => format!("pcs node unstandby {node}"),
         NodeTrouble::StandbyOnFail => format!("pcs resource cleanup node={node}"),
         NodeTrouble::Maintenance => format!("pcs node unmaintenance {node}"),
-        NodeTrouble::Unclean => await_fencing(node),
+        NodeTrouble::Unclean | NodeTrouble::Failed => await_fencing(node),
     }
 }

@@ -82,7 +82,7 @@ impl Search<'_, '_> {
         let it = &self.model.resources[leaf];
         let node = *it.active_on.first().filter(|_| !it.managed && !it.blocked)?;
         match super::trouble(self.model, node) {
-            Some(state @ (NodeTrouble::Unclean | NodeTrouble::Offline)) => {
+            Some(state @ (NodeTrouble::Unclean | NodeTrouble::Failed | NodeTrouble::Offline)) => {
                 Some(self.run.facts.node_cause(&self.node_name(node), state))
             }
             _ => it.failed.then(|| self.failed(leaf, node, false)),

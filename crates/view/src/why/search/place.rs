@@ -348,6 +348,7 @@ matches!(part.change, Change::Add(score) | Change::Set(score) if score.is_minus_
 pub fn trouble(model: &Model, node: NodeId) -> Option<NodeTrouble> {
     let it = &model.nodes[node];
     let states = [
+        (it.unclean && it.online, NodeTrouble::Failed),
         (it.unclean, NodeTrouble::Unclean),
         (it.pending, NodeTrouble::Joining),
         (!it.online, NodeTrouble::Offline),

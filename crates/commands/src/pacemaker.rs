@@ -1,0 +1,137 @@
+//! Reading from a Pacemaker that runs on this host, and advice in its terms (`docs/beside-pacemaker.md`).
+
+use std::path::PathBuf;
+use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
+
+use view::health::subjects::ACCEPTED;
+use xml::Document;
+
+use crate::{Problem, exit};
+
+/// Where it keeps scheduler inputs and logs, by distribution.
+const RECORDS: [&str; 5] =
+    ["/var/lib/pacemaker/pengine", "/var/log/pacemaker", "/var/log/cluster", "/var/log/corosync", "/var/log/pacemaker.log"];
+
+/// For one of its tools.
+const TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Only meaningful if Systole's daemon does not answer: it serves the same socket for Pacemaker's clients.
+pub fn is_running() -> bool {
+    let is_listening = |line: &str| line.trim_end_matches('@').ends_with("cib_ro");
+    std::env::var_os(client::SOCKET_VARIABLE).is_none()
+        && std::fs::read("/proc/net/unix").is_ok_and(|it| String::from_utf8_lossy(&it).lines().any(is_listening))
+}
+
+pub fn records() -> [PathBuf; 5] {
+    RECORDS.map(PathBuf::from)
+}
+
+/// # Errors
+/// `cibadmin` is missing, refuses this user, or hangs.
+pub fn cib() -> Result<String, Problem> {
+    ask("cibadmin", "--query")
+}
+
+/// # Errors
+/// As for [`cib`].
+pub fn node_name() -> Result<String, Problem> {
+    Ok(ask("crm_node", "--name")?.trim().to_owned())
+}
+
+fn ask(tool: &str, option: &str) -> Result<String, Problem> {
+    let failed = |code: u8, why: &dyn std::fmt::Display| {
+        Problem::new(code, format!("Pacemaker runs on this host, but '{tool} {option}' has failed: {why}"))
+    };
+    let run = || {
+        let (output, errors) = (tempfile::NamedTempFile::new()?, tempfile::NamedTempFile::new()?);
+        // users other than root often lack the last two
+        let path = format!("{}:/usr/sbin:/sbin", std::env::var("PATH").unwrap_or_default());
+        let mut command = Command::new(tool);
+        command.arg(option).env("PATH", path).env_remove(crate::copies::VARIABLE).stdin(Stdio::null());
+        let mut child = command.stdout(output.reopen()?).stderr(errors.reopen()?).spawn()?;
+        let began = Instant::now();
+        while child.try_wait()?.is_none() {
+            if began.elapsed() > TIMEOUT {
+                child.kill()?;
+                return Err(std::io::Error::other(format!("no answer within {} s", TIMEOUT.as_secs())));
+            }
+            std::thread::sleep(Duration::from_millis(2));
+        }
+        Ok((child.wait()?, std::fs::read_to_string(output)?, std::fs::read_to_string(errors)?))
+    };
+    match run().map_err(|error| failed(exit::ERROR, &error))? {
+        (status, text, _) if status.success() => Ok(text),
+        (status, _, errors) => {
+            let code = status.code().and_then(|it| u8::try_from(it).ok()).unwrap_or(exit::ERROR);
+            Err(failed(code, &errors.trim()).followed_by("This needs root, or a member of the group haclient."))
+        }
+    }
+}
+
+/// Whether a CIB was written under Pacemaker.
+pub fn has_written(cib: &Document) -> bool {
+    let mut pairs = cib.root_element().descendants().filter(|it| it.attr("name") == Some("dc-version"));
+    pairs.next().and_then(|it| it.attr("value")).is_some_and(|it| !it.contains("systole"))
+}
+
+/// Turns off what only Systole does, for a forecast.
+pub fn without_own_features(configuration: &mut change::Configuration) {
+    let is_own = |it: &xml::Element<'_>| {
+        matches!(it.attr("name"), Some("fast-detection" | "early-fencing" | "early-fencing-hurry" | "interlock"))
+    };
+    let document = &mut configuration.document;
+    for pair in Vec::from_iter(document.root_element().descendants().filter(is_own).map(|it| it.id())) {
+        document.remove(pair);
+    }
+    let warn = change::Change::SetProperties { values: vec![("interlock".to_owned(), "warn".to_owned())] };
+    // a CIB that cannot take it cannot be simulated either
+    let _ = change::apply(configuration, &warn, true);
+}
+
+/// Replaces the commands in a text that need Systole's daemon. `{}` stands for one word.
+pub fn reword(text: &str) -> String {
+    let accept = format!("pcs resource meta {{}} {ACCEPTED}={{}}");
+    let all = [
+        ("systemctl start systole", "systemctl start pacemaker"),
+        ("systole events --severity warning", "systole incidents"),
+        ("pcs property set maintenance-mode=false --dry-run", "pcs property set maintenance-mode=false"),
+        ("systole maintenance off {} --dry-run", "pcs resource meta {} maintenance=false"),
+        ("systole maintenance off {}", "pcs resource meta {} maintenance=false"),
+        (", or: systole fence setup", ""),
+        ("systole fence status", "pcs stonith config"),
+        ("systole fence test {} --status-only", "stonith_admin --list {}"),
+        ("systole fence test {}", "stonith_admin --reboot {}"),
+        ("systole verify {} --accept {}", &accept),
+    ];
+    all.iter().fold(text.to_owned(), |text, (from, to)| replace(&text, from, to))
+}
+
+fn replace(text: &str, from: &str, to: &str) -> String {
+    let mut literals = from.split("{}");
+    let first = literals.next().unwrap_or_default();
+    let rewritten = |mut rest: &str| {
+        let mut new = to.to_owned();
+        for literal in literals.clone() {
+            let (word, after) = rest.split_at(rest.find([' ', '\'', '"', ',', ';', ')', '\n', '\\', '\x1b']).unwrap_or(rest.len()));
+            (new, rest) = (new.replacen("{}", word, 1), after.strip_prefix(literal)?);
+        }
+        Some(new + rest)
+    };
+    let mut parts = text.split(first);
+    let head = parts.next().unwrap_or_default().to_owned();
+    parts.fold(head, |all, part| all + &rewritten(part).unwrap_or_else(|| format!("{first}{part}")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn commands_are_replaced_with_their_arguments() {
+        let text = "run 'systole fence test a --status-only' or 'systole fence test b'; systole verify web --accept config:/etc/x";
+        let expected = format!("run 'stonith_admin --list a' or 'stonith_admin --reboot b'; pcs resource meta web {ACCEPTED}=config:/etc/x");
+        assert_eq!(reword(text), expected);
+        assert_eq!(reword("run 'systole verify web'"), "run 'systole verify web'");
+    }
+}

@@ -1,0 +1,137 @@
+//! What a cluster has done, as events: Systole's own, or reconstructed from Pacemaker's scheduler inputs and logs.
+
+mod inputs;
+mod lines;
+pub mod log;
+pub mod report;
+#[cfg(test)]
+mod tests;
+mod timeline;
+
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+
+use api::{Event, Severity};
+use scheduler::model::PlanOptions;
+use view::incidents::{self, Context, Fields, Incident, Kind, UNKNOWN, decisions};
+use xml::Document;
+
+use self::report::{Input, Report};
+use crate::clock;
+
+/// The most by which the time of a plan and that of its saved input differ, in seconds.
+const INPUT_DELAY: u64 = 5;
+
+#[derive(Default)]
+pub struct Past {
+    /// Oldest first.
+    pub events: Arc<Vec<Arc<Event>>>,
+    pub context: Context,
+    /// What the source does not show.
+    pub unknown: Vec<String>,
+    inputs: Vec<Input>,
+    /// Keeps the files of the inputs.
+    _report: Option<Report>,
+}
+
+impl Past {
+    /// Systole's events, and its newest CIB.
+    pub fn of_events(events: Vec<Event>, cib: Option<&Document>, end_ms: u64) -> Past {
+        let mut context = Context { end_ms, ..Context::default() };
+        cib.into_iter().for_each(|it| learn(&mut context, it));
+        Past { events: Arc::new(events.into_iter().map(Arc::new).collect()), context, ..Past::default() }
+    }
+
+    /// `live`: the CIB of a Pacemaker that runs now.
+    pub fn of_report(report: Report, live: Option<&Document>) -> Past {
+        let saved = if live.is_none() { report.latest_cib() } else { None };
+        let cib = live.map(|it| (it, clock::now().timestamp())).or(saved.as_ref().map(|(it, time)| (it, *time)));
+        let own = own_events(&report);
+        let mut past = match own.last().map(|it| it.time_ms) {
+            Some(last) => {
+                let end_ms = cib.map_or(last, |(_, time)| last.max(time.unsigned_abs() * 1000));
+                Past { inputs: report.inputs().to_vec(), ..Past::of_events(own, cib.map(|it| it.0), end_ms) }
+            }
+            None => timeline::reconstruct(&report, cib),
+        };
+        for path in report.files(|name| name == "report.summary") {
+            log::for_each_line(path, |line| past.unknown.extend(line.strip_prefix("Missing: ").map(str::to_owned)));
+        }
+        Past { _report: Some(report), ..past }
+    }
+
+    /// From the files of this host, and the CIB of the Pacemaker that runs here.
+    pub fn beside_pacemaker(cib: &Document) -> Past {
+        let mut past = Past::of_report(Report::of_host(&crate::pacemaker::records()), Some(cib));
+        past.unknown.push("what only other nodes have recorded. A report of crm_report has all nodes".to_owned());
+        past
+    }
+
+    /// Oldest first.
+    pub fn incidents(&self, period: &RangeInclusive<u64>) -> Vec<Incident> {
+        let mut all = incidents::incidents(self.events.iter().map(|it| &**it), &self.context);
+        all.retain(|it| it.overlaps(period));
+        all
+    }
+
+    /// The scheduler input of this name that is nearest to a time, in seconds.
+    pub fn input(&self, name: &str, time: i64) -> Option<Document> {
+        let same = self.inputs.iter().filter(|it| name.split('.').next() == Some(&it.name));
+        same.min_by_key(|it| it.time.abs_diff(time))?.read().ok()
+    }
+}
+
+/// Takes the services, fence devices and secrets from a CIB.
+pub fn learn(context: &mut Context, document: &Document) {
+    let (cib, _) = cib::Cib::from_document(document);
+    context.mask.learn(document);
+    context.learn(document, &scheduler::state::build(&cib, clock::now().into(), PlanOptions::default()));
+}
+
+/// Runs the scheduler again for the newest `limit` decisions. `load` gets the name of an input, and its time in seconds.
+pub fn explain(all: &mut [Incident], context: &Context, limit: usize, mut load: impl FnMut(&str, i64) -> Option<Document>) {
+    let (progress, mut left) = (crate::progress::Progress::default(), 0..limit);
+    for incident in all.iter_mut().rev() {
+        let mut first = None;
+        for step in incident.steps.iter_mut().rev() {
+            let (Some(name), time) = (&step.input, (step.time_ms / 1000).cast_signed()) else { continue };
+            let Some(number) = left.next() else { return };
+            progress.show(&format!("Explaining decision {}", number + 1));
+            // the names of the files are used again in turn
+            let is_that = |it: &Document| report::date(it).is_none_or(|date| date.abs_diff(time) <= INPUT_DELAY);
+            let Some(document) = load(name, time).filter(is_that) else { continue };
+            let (cib, now) = (cib::Cib::from_document(&document).0, clock::LOCAL.at(time).into());
+            let Ok((lines, reason)) = cluster::planner::contain_panic(|| decisions::explained(&cib, now)) else { continue };
+            if !lines.is_empty() {
+                (step.text, first) = (context.mask.text(&incidents::decision(lines)), reason);
+            }
+        }
+        if let Some(reason) = first.filter(|_| incident.kind == Kind::Other && incident.cause == UNKNOWN) {
+            incident.cause = format!("{} (since when is unknown)", context.mask.text(&reason));
+        }
+    }
+}
+
+/// Each node records the whole cluster, so the longest record counts. The others show who ran on without quorum.
+fn own_events(report: &Report) -> Vec<Event> {
+    let mut by_folder = std::collections::BTreeMap::<_, Vec<Event>>::new();
+    for path in report.files(|name| matches!(name, "events.jsonl" | "events.1.jsonl")) {
+        let events = by_folder.entry(path.parent()).or_default();
+        log::for_each_line(path, |line| events.extend(serde_json::from_str(line).ok()));
+    }
+    let mut records = Vec::from_iter(by_folder.into_values());
+    let is_alone = |it: &Event| it.what() == "view" && it.field("quorate") == "false" && !it.field("lost").is_empty();
+    let is_shared = |it: &&Event| it.severity > Severity::Debug && it.kind != "daemon";
+    let own = |events: &[Event]| events.iter().filter(is_shared).filter(|it| Some(&it.node) == events.last().map(|it| &it.node)).count();
+    records.sort_by_key(|it| (!it.iter().any(is_alone), own(it)));
+    let mut events = records.pop().unwrap_or_default();
+    for other in records.into_iter().flatten() {
+        if is_alone(&other) {
+            events.push(Event { node: other.node, ..incidents::event(other.time_ms, "was_running", "", &[]) });
+        } else if other.kind == "plan-input" {
+            events.push(other);
+        }
+    }
+    events.sort_by_key(|it| it.time_ms);
+    events
+}

@@ -1,0 +1,112 @@
+//! What the read-only commands look at: a running cluster of either kind, a saved CIB, or a report.
+
+use std::path::Path;
+
+use cib::iso8601::Clock;
+use xml::Document;
+
+use crate::files::{parse, read_file};
+use crate::past::report::{self, Report};
+use crate::{Cause, Problem, Session, clock, exit, pacemaker};
+
+pub const NO_STATUS: &str = "this CIB has no status, so what runs where is unknown";
+
+pub struct Source {
+    /// Without a status, it has one in which all nodes are online.
+    pub document: Document,
+    pub has_status: bool,
+    pub now: Clock,
+    pub is_pacemaker: bool,
+    pub kind: Kind,
+}
+
+pub enum Kind {
+    /// Systole's daemon, or the file that the environment names.
+    Session(Session),
+    /// It runs on this host.
+    Pacemaker,
+    File,
+    Report(Report),
+}
+
+impl Source {
+    /// # Errors
+    /// No cluster answers, or the path cannot be read as a CIB or a report.
+    pub fn open(path: Option<&Path>) -> Result<Source, Problem> {
+        let mut now = clock::now();
+        let (mut document, is_pacemaker, kind) = match path {
+            None => match Session::open(None) {
+                Ok(mut session) => (session.cib()?, false, Kind::Session(session)),
+                Err(it) if it.cause == Cause::NotRunning && pacemaker::is_running() => (parse(pacemaker::cib()?)?, true, Kind::Pacemaker),
+                Err(problem) => return Err(problem),
+            },
+            Some(path) if report::is_report(path) => {
+                let report = open_report(path)?;
+                let missing = || Problem::new(exit::NO_INPUT, format!("{} contains no CIB and no scheduler input", path.display()));
+                let (document, time) = report.latest_cib().ok_or_else(missing)?;
+                now = clock::LOCAL.at(time);
+                let is_pacemaker = pacemaker::has_written(&document);
+                (document, is_pacemaker, Kind::Report(report))
+            }
+            Some(path) => {
+                let document = parse(read_file(path)?)?;
+                let is_pacemaker = report::name(path).starts_with("pe-") && pacemaker::has_written(&document);
+                (document, is_pacemaker, Kind::File)
+            }
+        };
+        let is_live = matches!(&kind, Kind::Session(session) if session.is_live()) || matches!(kind, Kind::Pacemaker);
+        let has_status = is_live || report::has_status(&document) || !assume_online(&mut document);
+        Ok(Source { document, has_status, now: now.into(), is_pacemaker, kind })
+    }
+
+    /// Takes the document out.
+    pub fn configuration(&mut self) -> change::Configuration {
+        change::Configuration::new(std::mem::replace(&mut self.document, Document::new("cib")))
+    }
+
+    pub fn session(&mut self) -> Option<&mut Session> {
+        match &mut self.kind {
+            Kind::Session(session) => Some(session),
+            _ => None,
+        }
+    }
+
+    /// What only Systole's daemon knows.
+    pub fn live(&mut self) -> Option<api::Status> {
+        crate::health::live(self.session()?)
+    }
+
+    /// A text for the user, with commands that exist on that cluster.
+    pub fn reword(&self, text: String) -> String {
+        if self.is_pacemaker { pacemaker::reword(&text) } else { text }
+    }
+}
+
+/// # Errors
+/// It cannot be read, is damaged, or exceeds a limit.
+pub fn open_report(path: &Path) -> Result<Report, Problem> {
+    Report::open(path).map_err(|error| {
+        let code = if error.kind() == std::io::ErrorKind::InvalidData { exit::DATA } else { exit::NO_INPUT };
+        Problem::new(code, format!("cannot read {}: {error}", path.display()))
+    })
+}
+
+/// Gives the CIB a status with quorum and all nodes online. False if it has no nodes.
+pub fn assume_online(document: &mut Document) -> bool {
+    let nodes = document.root_element().child("configuration").and_then(|it| it.child("nodes"));
+    let nodes = nodes.into_iter().flat_map(|it| it.children_named("node")).filter(|it| it.attr("type") != Some("remote"));
+    let nodes = Vec::from_iter(nodes.map(|it| ["id", "uname"].map(|name| it.attr(name).unwrap_or_default().to_owned())));
+    let Some([dc, _]) = nodes.first() else { return false };
+    let root = document.root();
+    document.set_attribute(root, "have-quorum", "1");
+    document.set_attribute(root, "dc-uuid", dc);
+    let status = document.child(root, "status").unwrap_or_else(|| document.append_element(root, "status"));
+    for [id, name] in &nodes {
+        let state = document.append_element(status, "node_state");
+        let member = [("in_ccm", "true"), ("crmd", "online"), ("join", "member"), ("expected", "member")];
+        for (attribute, value) in [("id", &**id), ("uname", name)].into_iter().chain(member) {
+            document.set_attribute(state, attribute, value);
+        }
+    }
+    true
+}

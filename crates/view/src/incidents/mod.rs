@@ -1,0 +1,369 @@
+//! Events as incidents: a first cause, all that the cluster did until it was idle again, and how long services were down.
+//!
+//! The events are Systole's own, or were reconstructed from Pacemaker's scheduler inputs and logs.
+
+mod causes;
+mod context;
+pub mod decisions;
+mod fields;
+mod outages;
+mod prevention;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use api::{Event, Severity};
+use serde::Serialize;
+
+use self::causes::{attribute, failure, is_cleanup};
+use self::outages::Outages;
+use crate::preview::duration;
+pub use context::{Context, places};
+pub use fields::{Fields, event, from_text};
+pub use outages::Outage;
+
+/// Steps of one incident that are listed, and changes of one decision.
+const MAX_STEPS: usize = 200;
+const MAX_CHANGES: usize = 12;
+
+/// An attribute that changed at most so many milliseconds before a plan has caused it.
+const ATTRIBUTE_DELAY: u64 = 60_000;
+
+const EVIDENCE_LEAD: u64 = 500;
+
+/// The cause of an incident whose beginning the source does not have.
+pub const UNKNOWN: &str = "the cause is unknown, because the source begins here";
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Kind {
+    /// An operation failed.
+    Failure,
+    LostNode,
+    Split,
+    /// Somebody asked for it.
+    Fencing,
+    Attribute,
+    Change,
+    Shutdown,
+    Join,
+    Request,
+    #[default]
+    Other,
+}
+
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct Incident {
+    pub time_ms: u64,
+    pub kind: Kind,
+    pub cause: String,
+    /// It began with a failure, not with a request.
+    pub failure: bool,
+    /// The cluster has not become idle since.
+    pub open: bool,
+    /// What an agent was waiting for, or a unit's last log lines.
+    pub evidence: Vec<String>,
+    pub steps: Vec<Step>,
+    /// Steps beyond those that are listed.
+    pub more: usize,
+    pub outages: Vec<Outage>,
+    pub prevention: Vec<String>,
+    /// The time of its first plan, by which plans are addressed.
+    pub plan: Option<u64>,
+    #[serde(skip)]
+    node: String,
+}
+
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct Step {
+    pub time_ms: u64,
+    pub text: String,
+    pub failure: bool,
+    /// Of a decision: the scheduler's input.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub input: Option<String>,
+}
+
+/// The text of a step for a plan with these changes.
+pub fn decision(mut changes: Vec<String>) -> String {
+    let phases = ["fence", "demote", "stop", "migrate", "recover", "restart", "move", "start", "promote"];
+    changes.sort_by_key(|line| phases.iter().position(|it| line.starts_with(it)).unwrap_or(phases.len()));
+    let more = changes.len().checked_sub(MAX_CHANGES + 1).map(|it| format!("and {} more", it + 1));
+    format!("decided: {}", Vec::from_iter(changes.iter().take(MAX_CHANGES).cloned().chain(more)).join("; "))
+}
+
+/// Oldest first.
+pub fn incidents<'e>(events: impl IntoIterator<Item = &'e Event>, context: &'e Context) -> Vec<Incident> {
+    let events = Vec::from_iter(events);
+    let mut reader = Reader {
+        context,
+        incidents: Vec::new(),
+        outages: Outages::new(context, &events),
+        leaving: BTreeSet::new(),
+        fencing: BTreeMap::new(),
+        attribute: None,
+        alone: BTreeMap::new(),
+        evidence: Vec::new(),
+    };
+    events.into_iter().for_each(|event| reader.read(event));
+    let mut all = reader.incidents;
+    for outage in reader.outages.finish() {
+        all.get_mut(outage.incident).into_iter().for_each(|it| it.outages.push(outage.clone()));
+    }
+    for event in reader.evidence {
+        // it may be recorded just before its failure
+        let before = all.partition_point(|it| it.time_ms <= event.time_ms + EVIDENCE_LEAD);
+        let (text, failure) = (context.mask.text(&event.message), all[..before].iter_mut().rev().take(3).find(|it| it.failure));
+        if let Some(it) = failure.filter(|it| it.evidence.len() < MAX_CHANGES && !it.evidence.contains(&text)) {
+            it.evidence.push(text);
+        }
+    }
+    all.retain(|it| it.failure || !it.steps.is_empty());
+    for it in all.iter_mut().filter(|it| it.failure || !it.outages.is_empty()) {
+        it.prevention.splice(..0, prevention::of_kind(it.kind, &it.node).filter(|_| it.kind != Kind::Fencing));
+    }
+    all
+}
+
+struct Reader<'e> {
+    context: &'e Context,
+    incidents: Vec<Incident>,
+    outages: Outages<'e>,
+    /// Nodes that asked to leave: they are not lost.
+    leaving: BTreeSet<&'e str>,
+    /// The start of each fencing operation, by its id.
+    fencing: BTreeMap<&'e str, u64>,
+    /// The last change of a node attribute since the cluster was idle.
+    attribute: Option<&'e Event>,
+    /// Nodes that have recorded the loss of the majority, and when.
+    alone: BTreeMap<&'e str, u64>,
+    evidence: Vec<&'e Event>,
+}
+
+impl<'e> Reader<'e> {
+    fn read(&mut self, event: &'e Event) {
+        if self.is_of_other_side(event) {
+            return;
+        }
+        let open = self.incidents.last().filter(|it| it.open).map(|it| it.failure);
+        match (self.cause(event), open) {
+            // a failure during planned work is an incident of its own
+            (Some((kind, text)), None) => self.begin(event, kind, &text),
+            (Some((kind, text)), Some(false)) if is_failure(kind) => self.begin(event, kind, &text),
+            (Some((kind, text)), Some(_)) => self.add(event, &text, is_failure(kind)),
+            (None, _) => self.other(event, open.is_some()),
+        }
+        self.outages.incident = self.incidents.len().wrapping_sub(1);
+        let target = event.field("target");
+        // its loss follows, and is no new failure
+        if event.what() == "fence_done" && !event.has_failed() && event.field("action") != "on" && !self.outages.is_lost(target) {
+            self.leaving.insert(target);
+        }
+        self.outages.note(event);
+        if event.what() == "view" {
+            event.field("came").lines().for_each(|node| _ = self.leaving.remove(node));
+            for node in event.field("lost").lines() {
+                if !self.leaving.remove(node) {
+                    self.outages.lose(node, event);
+                    self.check_split(node, event.time_ms);
+                }
+            }
+        }
+        self.advise(event);
+    }
+
+    /// What a node has recorded while the others had lost it only shows that it was running.
+    fn is_of_other_side(&mut self, event: &'e Event) -> bool {
+        let is_alone = event.what() == "view" && event.field("quorate") == "false" && !event.field("lost").is_empty();
+        if is_alone || event.what() == "was_running" {
+            self.alone.insert(&event.node, event.time_ms);
+            self.check_split(&event.node, event.time_ms);
+        }
+        event.what() == "was_running" || self.outages.is_lost(&event.node) && event.field("came").is_empty() && event.field("topic") != "evidence"
+    }
+
+    fn check_split(&mut self, node: &str, now: u64) {
+        let window = self.context.detection_ms.unwrap_or(0).max(15_000);
+        let is_recent = |at: u64| at.abs_diff(now) <= window;
+        let incident = self.incidents.last_mut().filter(|it| it.kind == Kind::LostNode && is_recent(it.time_ms));
+        if let Some(it) = incident.filter(|it| it.node == node && self.alone.get(node).is_some_and(|at| is_recent(*at))) {
+            (it.kind, it.cause) = (Kind::Split, format!("the network was split: {node} was cut off, and kept running"));
+            self.outages.note_split(node);
+        }
+    }
+
+    /// An event that begins no incident by itself.
+    fn other(&mut self, event: &'e Event, is_open: bool) {
+        match event.what() {
+            // the cluster has given up, but the node's services are still down
+            "settled" if self.outages.awaits_fencing() && !self.fencing.is_empty() => {}
+            "settled" => self.close(),
+            "attribute_changed" if is_cleanup(event) || self.context.is_decisive(event.field("name")) => self.attribute = Some(event),
+            "planned" => self.plan(event, is_open),
+            _ if event.kind == "plan-input" => {
+                let steps = self.incidents.last_mut().into_iter().flat_map(|it| &mut it.steps);
+                let last = steps.filter(|it| it.input.is_some()).last().filter(|it| it.input.as_deref() == Some(event.field("transition")));
+                last.into_iter().for_each(|it| it.input = Some(event.field("file").to_owned()));
+            }
+            _ if event.field("topic") == "evidence" => self.evidence.push(event),
+            // the node sums a failover up just after the cluster has become idle
+            _ if event.is_failover_summary() => self.add(event, &event.message, false),
+            _ => {
+                if let Some(text) = self.step(event).filter(|_| is_open) {
+                    self.add(event, &text, event.severity == Severity::Error || event.has_failed());
+                }
+            }
+        }
+    }
+
+    fn plan(&mut self, event: &'e Event, is_open: bool) {
+        let is_routine = |line: &&str| {
+            let mut words = line.split(' ');
+            matches!(words.next(), Some("monitor" | "probe" | "cancel" | "notify" | "warning:" | "clear_failcount"))
+                || words.next().is_some_and(|id| self.context.fence_devices.contains(id))
+        };
+        let changes = Vec::from_iter(event.field("summary").lines().filter(|it| !is_routine(it)).map(str::to_owned));
+        if changes.is_empty() {
+            return;
+        }
+        match self.attribute.take().filter(|it| it.time_ms + ATTRIBUTE_DELAY >= event.time_ms) {
+            _ if is_open => {}
+            Some(cause) => self.begin(cause, if is_cleanup(cause) { Kind::Request } else { Kind::Attribute }, &attribute(cause)),
+            None if event.field("why").is_empty() => self.begin(event, Kind::Other, UNKNOWN),
+            None => self.begin(event, Kind::Other, event.field("why")),
+        }
+        let text = self.context.mask.text(&decision(changes));
+        let Some(incident) = self.incidents.last_mut() else { return };
+        incident.plan.get_or_insert(event.time_ms);
+        if incident.steps.iter().rfind(|it| it.input.is_some()).is_none_or(|it| it.text != text) {
+            incident.push(Step { time_ms: event.time_ms, text, failure: false, input: Some(event.field("transition").to_owned()) });
+        }
+    }
+
+    fn begin(&mut self, event: &Event, kind: Kind, cause: &str) {
+        self.incidents.last_mut().into_iter().for_each(|it| it.open = false);
+        let node = event.field("lost").lines().next().unwrap_or(event.field("target")).to_owned();
+        let (cause, failure) = (self.context.mask.text(cause), is_failure(kind));
+        self.incidents.push(Incident { time_ms: event.time_ms, kind, cause, failure, open: true, node, ..Incident::default() });
+    }
+
+    fn close(&mut self) {
+        self.incidents.last_mut().into_iter().for_each(|it| it.open = false);
+        self.outages.settle();
+        self.fencing.clear();
+        self.attribute = None;
+    }
+
+    fn add(&mut self, event: &Event, text: &str, failure: bool) {
+        let step = Step { time_ms: event.time_ms, text: self.context.mask.text(text), failure, input: None };
+        self.incidents.last_mut().into_iter().for_each(|it| it.push(step.clone()));
+    }
+
+    fn advise(&mut self, event: &Event) {
+        let advice = match event.what() {
+            "operation_done" if event.has_failed() => prevention::of_failure(event, self.context.is_pacemaker),
+            "fence_done" if event.has_failed() => Vec::from_iter(prevention::of_kind(Kind::Fencing, event.field("target"))),
+            _ => return,
+        };
+        let Some(incident) = self.incidents.last_mut().filter(|it| it.prevention.len() < MAX_CHANGES) else { return };
+        let new = Vec::from_iter(advice.into_iter().filter(|it| !incident.prevention.contains(it)));
+        incident.prevention.extend(new);
+    }
+
+    /// What can begin an incident.
+    fn cause(&mut self, event: &'e Event) -> Option<(Kind, String)> {
+        match event.what() {
+            "view" => self.membership(event),
+            "operation_done" if event.has_failed() => Some((Kind::Failure, failure(event))),
+            "fence_started" if event.field("action") != "on" => {
+                self.fencing.insert(event.field("id"), event.time_ms);
+                let by = Some(event.field("user")).filter(|it| !it.is_empty()).map(|it| format!(" by {it}"));
+                let is_planned = event.field("client") == cluster::fencing::DC_CLIENT;
+                let follows = self.incidents.last().is_some_and(|it| it.open && (it.failure || is_planned));
+                let text = format!("fencing of {} was requested{}", event.field("target"), by.unwrap_or_default());
+                (!follows).then_some((Kind::Fencing, text))
+            }
+            "cib_changed" if event.field("configuration") == "true" => Some((Kind::Change, self.change(event))),
+            "shutdown_requested" => {
+                self.leaving.insert(event.field("node"));
+                Some((Kind::Shutdown, event.message.clone()))
+            }
+            "requested" => Some((Kind::Request, event.message.clone())),
+            _ => None,
+        }
+    }
+
+    fn membership(&self, event: &Event) -> Option<(Kind, String)> {
+        let (left, lost): (Vec<&str>, Vec<&str>) = event.field("lost").lines().partition(|it| self.leaving.contains(it));
+        let came = Vec::from_iter(event.field("came").lines());
+        let quorum = if event.field("quorate") == "false" { "; no quorum" } else { "" };
+        let was_lost = if lost.len() == 1 { "was lost" } else { "were lost" };
+        let all = [(lost, was_lost, Kind::LostNode), (left, "left", Kind::Shutdown), (came, "joined", Kind::Join)];
+        let (nodes, verb, kind) = all.into_iter().find(|(nodes, ..)| !nodes.is_empty())?;
+        Some((kind, format!("{} {verb}{quorum}", nodes.join(", "))))
+    }
+
+    fn change(&self, event: &Event) -> String {
+        let part = |before: &str, name| Some(event.field(name)).filter(|it| !it.is_empty()).map(|it| format!("{before}{it}"));
+        let who = String::from_iter([part(" by ", "user"), part(" with ", "program"), part(" on ", "origin")].into_iter().flatten());
+        let change = self.context.changes.iter().rfind(|it| it.version == event.field("version"));
+        let hidden = |it: &api::Difference| match it.setting.as_ref().filter(|name| self.context.mask.is_secret(name)) {
+            Some(name) => format!("{}: {name} changed", it.id),
+            None => it.text.clone(),
+        };
+        let recorded = change.into_iter().flat_map(|it| &it.differences).map(hidden);
+        let all = Vec::from_iter(recorded.chain(event.field("differences").lines().map(str::to_owned)));
+        match &all[..] {
+            [] => format!("the configuration was changed{who}"),
+            [_] | [_, _] | [_, _, _] => format!("{},{who}", all.join("; ")).trim_end_matches(',').to_owned(),
+            [first, rest @ ..] => format!("{first}, and {} more changes,{who}", rest.len()),
+        }
+    }
+
+    fn step(&self, event: &Event) -> Option<String> {
+        let (target, devices) = (event.field("target"), event.field("devices").replace('\n', " and "));
+        match event.what() {
+            "operation_done" if !self.context.fence_devices.contains(event.resource()) && event.field("assumed").is_empty() => {
+                let done = match event.field("action") {
+                    "start" => "started",
+                    "stop" => "stopped",
+                    "promote" => "promoted",
+                    "demote" => "demoted",
+                    "migrate_from" => "arrived by live migration",
+                    "reload" | "reload-agent" => "reloaded",
+                    _ => return None,
+                };
+                Some(format!("{} {done} on {}", event.resource(), event.field("node")))
+            }
+            "fence_done" if event.field("client") == "early-fencing" => {
+                Some(format!("{target} was reported as powered off by {devices}"))
+            }
+            "fence_done" if !event.has_failed() && event.field("action") != "on" && !devices.is_empty() => {
+                let begun = self.fencing.get(event.field("id")).copied().unwrap_or(event.time_ms);
+                Some(format!("{target} fenced by {devices} in {}", duration(event.time_ms.saturating_sub(begun))))
+            }
+            "fence_done" => Some(event.message.clone()),
+            _ => (event.severity == Severity::Error).then(|| event.message.clone()),
+        }
+    }
+}
+
+impl Incident {
+    /// Whether it began in the period, or a service was still down then because of it.
+    pub fn overlaps(&self, period: &std::ops::RangeInclusive<u64>) -> bool {
+        let end = self.outages.iter().map(|it| it.ended_ms.unwrap_or(u64::MAX)).chain([self.time_ms]).max();
+        self.time_ms <= *period.end() && end >= Some(*period.start())
+    }
+
+    fn push(&mut self, step: Step) {
+        match self.steps.len() < MAX_STEPS {
+            true => self.steps.push(step),
+            false => self.more += 1,
+        }
+    }
+}
+
+fn is_failure(kind: Kind) -> bool {
+    matches!(kind, Kind::Failure | Kind::LostNode | Kind::Split | Kind::Fencing)
+}
