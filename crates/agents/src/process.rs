@@ -2,6 +2,7 @@
 //! child or its descendants to hold us up.
 
 mod child;
+mod waits;
 
 use std::ffi::OsString;
 use std::fs::File;
@@ -20,6 +21,7 @@ use crate::spawn::{self, Birth};
 pub use crate::spawn::{Environment, raise_file_limit};
 use child::{Child, checked};
 pub use child::{end_of, kill};
+pub use waits::WAITS_PREFIX;
 
 /// Most bytes kept of each output; the rest is read and dropped (rule 4.2.1).
 pub const MAX_OUTPUT: usize = 10 << 20;
@@ -277,6 +279,8 @@ async fn supervise(spec: &Spec, control: Control, spawned: Spawned, began: Insta
                     break end;
                 }
                 killed = Some(End::TimedOut);
+                // first, because a long output is cut at its end
+                stderr.bytes.splice(..0, waits::of_group(pid).unwrap_or_default().into_bytes());
                 kill(pid, !spec.spare_group);
                 deadline = now + KILL_GRACE;
             }

@@ -35,6 +35,7 @@ fn run(words: &[&str]) -> Result<ExitCode, String> {
             bench::live::endurance::run(root, &bench::live::endurance::Options::parse(options)?)
         }
         ["bench", "tools", options @ ..] => bench::tools::run(root, bench::tools::runs(options)?),
+        ["bench", "incidents"] => exit(bench::incidents::run(root)),
         ["bench", "builds", other] => exit(bench::builds::run(root, other)),
         ["bench", "dialects", this @ ..] if matches!(this, [] | ["--this", _]) => {
             exit(lab::dialects::run(root, this.last().copied()))

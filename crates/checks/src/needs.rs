@@ -155,7 +155,9 @@ fn call(model: &mut Model<'_>, id: ResourceId, node: NodeId) -> Option<Call> {
         (format!("CRM_meta_{name}").replace('-', "_"), value.to_string())
     };
     let mut all: BTreeMap<String, String> = it.meta.iter().map(meta).collect();
-    scheduler::graph::implied_meta(model, id, |name, value| _ = all.insert(format!("CRM_meta_{name}"), value.to_string()));
+    scheduler::graph::implied_meta(model, id, |name, value| {
+        _ = all.insert(format!("CRM_meta_{name}"), value.to_string())
+    });
     all.extend(parameters(model, id, Some(node)));
     let monitor = state::operations(model, id).iter().position(|it| &*it.name == "monitor");
     let timeout = state::operation_meta(model, id, monitor, "monitor", 0).get("timeout").cloned();

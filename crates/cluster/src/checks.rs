@@ -20,6 +20,8 @@ pub enum CheckRequest {
     },
     /// The asking host's.
     Report(Report),
+    /// For the events: what the asking host knows about a failure.
+    Evidence(String),
     List,
     Order {
         action: Action,
@@ -46,6 +48,7 @@ pub enum CheckMessage {
     },
     Order(Order),
     SecondCopy(SecondCopy),
+    Evidence(String),
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -168,6 +168,8 @@ pub enum EventKind {
 pub enum Topic {
     /// The timeline of a finished failover.
     Failover,
+    /// What an agent was waiting for at its timeout, or the last log lines of a failed unit.
+    Evidence,
 }
 
 /// How bad a notice is.

@@ -10,8 +10,13 @@ use xml::Document;
 use crate::{Problem, exit};
 
 /// Where it keeps scheduler inputs and logs, by distribution.
-const RECORDS: [&str; 5] =
-    ["/var/lib/pacemaker/pengine", "/var/log/pacemaker", "/var/log/cluster", "/var/log/corosync", "/var/log/pacemaker.log"];
+const RECORDS: [&str; 5] = [
+    "/var/lib/pacemaker/pengine",
+    "/var/log/pacemaker",
+    "/var/log/cluster",
+    "/var/log/corosync",
+    "/var/log/pacemaker.log",
+];
 
 /// For one of its tools.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -20,7 +25,8 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 pub fn is_running() -> bool {
     let is_listening = |line: &str| line.trim_end_matches('@').ends_with("cib_ro");
     std::env::var_os(client::SOCKET_VARIABLE).is_none()
-        && std::fs::read("/proc/net/unix").is_ok_and(|it| String::from_utf8_lossy(&it).lines().any(is_listening))
+        && std::fs::read("/proc/net/unix")
+            .is_ok_and(|it| String::from_utf8_lossy(&it).lines().any(is_listening))
 }
 
 pub fn records() -> [PathBuf; 5] {
@@ -64,7 +70,8 @@ fn ask(tool: &str, option: &str) -> Result<String, Problem> {
         (status, text, _) if status.success() => Ok(text),
         (status, _, errors) => {
             let code = status.code().and_then(|it| u8::try_from(it).ok()).unwrap_or(exit::ERROR);
-            Err(failed(code, &errors.trim()).followed_by("This needs root, or a member of the group haclient."))
+            Err(failed(code, &errors.trim())
+                .followed_by("This needs root, or a member of the group haclient."))
         }
     }
 }
@@ -78,7 +85,10 @@ pub fn has_written(cib: &Document) -> bool {
 /// Turns off what only Systole does, for a forecast.
 pub fn without_own_features(configuration: &mut change::Configuration) {
     let is_own = |it: &xml::Element<'_>| {
-        matches!(it.attr("name"), Some("fast-detection" | "early-fencing" | "early-fencing-hurry" | "interlock"))
+        matches!(
+            it.attr("name"),
+            Some("fast-detection" | "early-fencing" | "early-fencing-hurry" | "interlock")
+        )
     };
     let document = &mut configuration.document;
     for pair in Vec::from_iter(document.root_element().descendants().filter(is_own).map(|it| it.id())) {
@@ -113,7 +123,9 @@ fn replace(text: &str, from: &str, to: &str) -> String {
     let rewritten = |mut rest: &str| {
         let mut new = to.to_owned();
         for literal in literals.clone() {
-            let (word, after) = rest.split_at(rest.find([' ', '\'', '"', ',', ';', ')', '\n', '\\', '\x1b']).unwrap_or(rest.len()));
+            let (word, after) = rest.split_at(
+                rest.find([' ', '\'', '"', ',', ';', ')', '\n', '\\', '\x1b']).unwrap_or(rest.len()),
+            );
             (new, rest) = (new.replacen("{}", word, 1), after.strip_prefix(literal)?);
         }
         Some(new + rest)
@@ -130,7 +142,9 @@ mod tests {
     #[test]
     fn commands_are_replaced_with_their_arguments() {
         let text = "run 'systole fence test a --status-only' or 'systole fence test b'; systole verify web --accept config:/etc/x";
-        let expected = format!("run 'stonith_admin --list a' or 'stonith_admin --reboot b'; pcs resource meta web {ACCEPTED}=config:/etc/x");
+        let expected = format!(
+            "run 'stonith_admin --list a' or 'stonith_admin --reboot b'; pcs resource meta web {ACCEPTED}=config:/etc/x"
+        );
         assert_eq!(reword(text), expected);
         assert_eq!(reword("run 'systole verify web'"), "run 'systole verify web'");
     }

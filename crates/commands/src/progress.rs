@@ -15,7 +15,11 @@ pub struct Progress {
 
 impl Default for Progress {
     fn default() -> Progress {
-        Progress { is_terminal: std::io::stderr().is_terminal(), begun: Instant::now(), intervals_logged: 0.into() }
+        Progress {
+            is_terminal: std::io::stderr().is_terminal(),
+            begun: Instant::now(),
+            intervals_logged: 0.into(),
+        }
     }
 }
 

@@ -36,7 +36,9 @@ impl Session {
             return Ok(Session::new(Source::File(copies::instead_of(path)?)));
         }
         match Client::connect(Client::default_socket()) {
-            Err(_) if copies::are_used() && pacemaker::is_running() => Ok(Session::new(Source::File(copies::of(pacemaker::cib)?))),
+            Err(_) if copies::are_used() && pacemaker::is_running() => {
+                Ok(Session::new(Source::File(copies::of(pacemaker::cib)?)))
+            }
             client => Ok(Session::of(client?)),
         }
     }

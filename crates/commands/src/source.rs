@@ -16,7 +16,10 @@ pub struct Source {
     pub document: Document,
     pub has_status: bool,
     pub now: Clock,
+    /// Advice has to work without Systole's daemon.
     pub is_pacemaker: bool,
+    /// Pacemaker has written the CIB.
+    is_pacemakers: bool,
     pub kind: Kind,
 }
 
@@ -37,15 +40,25 @@ impl Source {
         let (mut document, is_pacemaker, kind) = match path {
             None => match Session::open(None) {
                 Ok(mut session) => (session.cib()?, false, Kind::Session(session)),
-                Err(it) if it.cause == Cause::NotRunning && pacemaker::is_running() => (parse(pacemaker::cib()?)?, true, Kind::Pacemaker),
+                Err(it) if it.cause == Cause::NotRunning && pacemaker::is_running() => {
+                    (parse(pacemaker::cib()?)?, true, Kind::Pacemaker)
+                }
                 Err(problem) => return Err(problem),
             },
             Some(path) if report::is_report(path) => {
                 let report = open_report(path)?;
-                let missing = || Problem::new(exit::NO_INPUT, format!("{} contains no CIB and no scheduler input", path.display()));
-                let (document, time) = report.latest_cib().ok_or_else(missing)?;
+                let missing = || {
+                    Problem::new(
+                        exit::NO_INPUT,
+                        format!("{} contains no CIB and no scheduler input", path.display()),
+                    )
+                };
+                let (mut document, time) = report.latest_cib().ok_or_else(missing)?;
                 now = clock::LOCAL.at(time);
                 let is_pacemaker = pacemaker::has_written(&document);
+                if is_pacemaker {
+                    report::accept_hidden_values(&mut document);
+                }
                 (document, is_pacemaker, Kind::Report(report))
             }
             Some(path) => {
@@ -54,9 +67,16 @@ impl Source {
                 (document, is_pacemaker, Kind::File)
             }
         };
-        let is_live = matches!(&kind, Kind::Session(session) if session.is_live()) || matches!(kind, Kind::Pacemaker);
+        let is_live =
+            matches!(&kind, Kind::Session(session) if session.is_live()) || matches!(kind, Kind::Pacemaker);
         let has_status = is_live || report::has_status(&document) || !assume_online(&mut document);
-        Ok(Source { document, has_status, now: now.into(), is_pacemaker, kind })
+        let is_pacemakers = is_pacemaker || pacemaker::has_written(&document);
+        Ok(Source { document, has_status, now: now.into(), is_pacemaker, is_pacemakers, kind })
+    }
+
+    /// Only Systole records the tests of fencing.
+    pub fn knows_tests(&self) -> bool {
+        matches!(self.kind, Kind::Session(_)) || !self.is_pacemakers
     }
 
     /// Takes the document out.
@@ -94,8 +114,13 @@ pub fn open_report(path: &Path) -> Result<Report, Problem> {
 /// Gives the CIB a status with quorum and all nodes online. False if it has no nodes.
 pub fn assume_online(document: &mut Document) -> bool {
     let nodes = document.root_element().child("configuration").and_then(|it| it.child("nodes"));
-    let nodes = nodes.into_iter().flat_map(|it| it.children_named("node")).filter(|it| it.attr("type") != Some("remote"));
-    let nodes = Vec::from_iter(nodes.map(|it| ["id", "uname"].map(|name| it.attr(name).unwrap_or_default().to_owned())));
+    let nodes = nodes
+        .into_iter()
+        .flat_map(|it| it.children_named("node"))
+        .filter(|it| it.attr("type") != Some("remote"));
+    let nodes = Vec::from_iter(
+        nodes.map(|it| ["id", "uname"].map(|name| it.attr(name).unwrap_or_default().to_owned())),
+    );
     let Some([dc, _]) = nodes.first() else { return false };
     let root = document.root();
     document.set_attribute(root, "have-quorum", "1");

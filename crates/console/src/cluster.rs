@@ -1,15 +1,16 @@
 //! Where the console's cluster is, and how the newest picture of it is fetched.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use client::Client;
 use commands::Problem;
-use commands::files::{parse, read_file};
+use commands::files::parse;
 
 use crate::journal::Journal;
 use crate::picture::{Picture, Scene};
+use crate::saved::Saved;
 use crate::{lock, secrets};
 
 /// Longest time that a node may take to answer a page.
@@ -20,14 +21,16 @@ const PATIENCE: Duration = Duration::from_secs(20);
 pub enum Source {
     /// A running cluster, by the sockets of its nodes on this machine: the first one that answers is asked.
     Live(Vec<PathBuf>),
-    /// A saved CIB, which is never changed.
+    /// A saved CIB or a report, which is never changed.
     File(PathBuf),
+    /// The Pacemaker on this host, which is only read.
+    Pacemaker,
 }
 
 /// The cluster as one user sees it.
 pub struct Cluster {
     way: Way,
-    saved: Option<Arc<Picture>>,
+    pub saved: Option<Saved>,
     /// Used while access control hides something from this user.
     own: Mutex<Cache>,
     common: Arc<Common>,
@@ -70,12 +73,12 @@ impl Cluster {
     /// # Errors
     /// The file cannot be read.
     pub fn open(source: Source) -> Result<Cluster, Problem> {
-        Ok(match source {
-            Source::Live(sockets) => Cluster::live(sockets, None, Arc::default()),
-            Source::File(path) => {
-                Cluster { saved: Some(read(&path)?), ..Cluster::live(Vec::new(), None, Arc::default()) }
-            }
-        })
+        let saved = match source {
+            Source::Live(sockets) => return Ok(Cluster::live(sockets, None, Arc::default())),
+            Source::File(path) => Saved::open(Some(&path))?,
+            Source::Pacemaker => Saved::open(None)?,
+        };
+        Ok(Cluster { saved: Some(saved), ..Cluster::live(Vec::new(), None, Arc::default()) })
     }
 
     /// With the rights of the user whose session has this key.
@@ -90,13 +93,16 @@ impl Cluster {
     /// # Errors
     /// No node answers, or the console shows a file.
     pub fn client(&self) -> Result<Client, Problem> {
-        if self.saved.is_some() {
-            return Err(Problem::new(
+        match self.saved.as_ref().map(|it| it.is_running) {
+            Some(true) => {
+                Err(Problem::new(1, "This cluster runs Pacemaker, and the console only reads from it."))
+            }
+            Some(false) => Err(Problem::new(
                 1,
                 "This needs a running cluster; the console is showing a saved configuration.",
-            ));
+            )),
+            None => self.way.client(),
         }
-        self.way.client()
     }
 
     /// The cluster now. The CIB is fetched only if it has changed.
@@ -105,7 +111,7 @@ impl Cluster {
     /// The node does not answer, or refuses this user.
     pub fn scene(&self) -> Result<Scene, Problem> {
         if let Some(saved) = &self.saved {
-            return Ok(Scene::saved(saved.clone()));
+            return saved.scene(false);
         }
         let mut client = self.client()?;
         let rights = client.rights()?;
@@ -118,7 +124,20 @@ impl Cluster {
         let live = client.status_with_checks()?;
         let picture = cache.picture(&mut client, &live)?;
         let events = cache.journal.update(|| self.client(), &live)?;
-        Ok(Scene { picture, live: Some(live), rights, events })
+        Ok(Scene { picture, live: Some(live), rights, events, past: None, label: "" })
+    }
+
+    /// The saved input of this name; in a report, the one that is nearest to a time in seconds.
+    ///
+    /// # Errors
+    /// There is no such file, or the node refuses this user.
+    pub fn plan_input(&self, name: &str, time: i64) -> Result<xml::Document, Problem> {
+        match self.saved.as_ref().map(|it| it.scene(false)).transpose()?.and_then(|it| it.past) {
+            Some(past) => past
+                .input(name, time)
+                .ok_or_else(|| Problem::new(105, format!("There is no scheduler input '{name}'."))),
+            None => parse(self.client()?.plan_input(name)?),
+        }
     }
 
     /// The cluster at the moment of a saved plan.
@@ -126,7 +145,8 @@ impl Cluster {
     /// # Errors
     /// The node has no such file, or refuses this user.
     pub fn scene_of_plan(&self, file: &str) -> Result<Scene, Problem> {
-        Ok(self.scene_of(parse(self.client()?.plan_input(file)?)?))
+        let (name, time) = file.split_once('@').unwrap_or((file, ""));
+        Ok(self.scene_of(self.plan_input(name, time.parse().unwrap_or(0))?))
     }
 
     /// The cluster as a saved CIB has it.
@@ -183,14 +203,6 @@ impl Cache {
         self.picture = Some((stamp, picture.clone()));
         Ok(picture)
     }
-}
-
-fn read(path: &Path) -> Result<Arc<Picture>, Problem> {
-    let mut document = parse(read_file(path)?)?;
-    // one that cannot be upgraded is shown as far as it is understood
-    let _ = cib::upgrade::upgrade(&mut document);
-    let mask = secrets::mask(&[&document], None);
-    Ok(Arc::new(Picture::new(document, None, Arc::default(), mask)))
 }
 
 /// The nodes that can be asked, none for a file, and as whom.

@@ -82,6 +82,12 @@ impl Request<'_> {
         }
     }
 
+    /// The scene, for a page that shows the past.
+    fn past(&self) -> Answer<Scene> {
+        self.account.cluster.saved.as_ref().map(|it| it.scene(true)).transpose()?;
+        self.scene()
+    }
+
     fn period(&self) -> RangeInclusive<u64> {
         self.asked.from..=self.asked.to.unwrap_or(u64::MAX)
     }
@@ -97,7 +103,7 @@ pub fn routes<S: Clone + Send + Sync + 'static>(certificate: Option<Pair>) -> Ro
         .route("/data/overview", page(move |it| overview(it, certificate.as_ref())))
         .route(
             "/data/resource",
-            page(|it| it.found("resource", pages::resource::resource(&it.scene()?, &it.asked.id))),
+            page(|it| it.found("resource", pages::resource::resource(&it.past()?, &it.asked.id))),
         )
         .route("/data/nodes", page(|it| Ok(nodes::nodes(&it.scene()?))))
         .route("/data/node", page(|it| it.found("node", nodes::node(&it.scene()?, &it.asked.id))))
@@ -108,14 +114,12 @@ pub fn routes<S: Clone + Send + Sync + 'static>(certificate: Option<Pair>) -> Ro
         .route("/data/settings", page(|it| Ok(settings::settings(&it.scene()?.picture))))
         .route(
             "/data/incidents",
-            page(|it| {
-                it.scene().map(|now| incidents::incidents(&now.events, &now.changes, &now.mask, it.period()))
-            }),
+            page(|it| Ok(incidents::incidents(&it.past()?, &it.account.cluster, &it.period()))),
         )
-        .route("/data/events", page(|it| Ok(notices::search(&it.scene()?, &it.asked.id, it.period()))))
+        .route("/data/events", page(|it| Ok(notices::search(&it.past()?, &it.asked.id, it.period()))))
         .route("/data/versions", page(all_versions))
         .route("/data/version", page(version))
-        .route("/data/plans", page(|it| Ok(plans::plans(&it.scene()?, it.period()))))
+        .route("/data/plans", page(|it| Ok(plans::plans(&it.past()?, it.period()))))
         .route("/data/replay", page(|it| Ok(plans::replay(&it.scene()?, &it.account.cluster.scene()?))))
         .route("/data/agents", page(agents))
         .route("/data/agent", page(agent))
@@ -144,7 +148,15 @@ fn page<T: Serialize, S: Clone + Send + Sync + 'static>(
 ) -> MethodRouter<S> {
     let answer = move |Extension(account): Visitor, Query(asked): Query<Asked>, pending: Vec<Wish>| {
         work(&READERS, account, move |account| {
-            Ok(Json(make(&Request { account, asked, pending: &pending })?).into_response())
+            let data = make(&Request { account, asked, pending: &pending })?;
+            if !account.cluster.saved.as_ref().is_some_and(|it| it.is_pacemaker) {
+                return Ok(Json(data).into_response());
+            }
+            Ok((
+                [("content-type", "application/json")],
+                commands::pacemaker::reword(&json!(data).to_string()),
+            )
+                .into_response())
         })
     };
     let live = answer.clone();

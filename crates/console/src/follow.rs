@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use serde::Serialize;
 use tokio::sync::watch;
+use view::incidents::Fields;
 
 use crate::cluster::{Cluster, Way};
-use crate::journal::Fields;
 
 /// Pause before a node that does not answer is asked again.
 const PAUSE: Duration = Duration::from_secs(1);
@@ -54,6 +54,8 @@ pub struct Changes(Arc<Shared>);
 
 struct Shared {
     way: Way,
+    /// Pacemaker announces nothing, so pages ask again and again.
+    is_polled: bool,
     newest: watch::Sender<Change>,
     /// Whether a thread follows the node.
     is_followed: Mutex<bool>,
@@ -62,7 +64,12 @@ struct Shared {
 impl Changes {
     pub fn of(cluster: &Cluster) -> Changes {
         let (newest, _) = watch::channel(Some(Vec::new()));
-        Changes(Arc::new(Shared { way: cluster.way().clone(), newest, is_followed: Mutex::new(false) }))
+        Changes(Arc::new(Shared {
+            way: cluster.way().clone(),
+            is_polled: cluster.saved.as_ref().is_some_and(|it| it.is_running),
+            newest,
+            is_followed: Mutex::new(false),
+        }))
     }
 
     /// None if too many pages listen already.
@@ -72,7 +79,7 @@ impl Changes {
             return None;
         }
         let receiver = self.0.newest.subscribe();
-        if !*is_followed && !self.0.way.sockets.is_empty() {
+        if !*is_followed && (self.0.is_polled || !self.0.way.sockets.is_empty()) {
             *is_followed = true;
             let shared = self.0.clone();
             std::thread::spawn(move || shared.follow());
@@ -137,7 +144,7 @@ impl Shared {
             }
             // the node is gone: pages find out by asking
             self.step();
-            std::thread::sleep(PAUSE);
+            std::thread::sleep(if self.is_polled { crate::saved::POLL } else { PAUSE });
         }
     }
 

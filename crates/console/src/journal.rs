@@ -5,6 +5,7 @@ use std::sync::Arc;
 use api::{Event, EventQuery, Severity};
 use client::Client;
 use commands::Problem;
+use view::incidents::Fields;
 
 /// Oldest first.
 pub type Events = Arc<Vec<Arc<Event>>>;
@@ -56,58 +57,4 @@ impl Journal {
 fn after(client: Client, sequence: u64) -> Result<Vec<Event>, Problem> {
     let events = client.events(&EventQuery { after: Some(sequence), no_follow: true })?;
     Ok(events.collect::<Result<_, _>>()?)
-}
-
-/// Access to the data of an event; the names are those of `cluster::EventKind`.
-pub trait Fields {
-    /// Empty if the event has no such field.
-    fn field(&self, name: &str) -> &str;
-
-    fn number(&self, name: &str) -> u64 {
-        self.field(name).parse().unwrap_or(0)
-    }
-
-    fn what(&self) -> &str {
-        self.field("what")
-    }
-
-    /// Without the number of an instance.
-    fn resource(&self) -> &str {
-        cib::base_name(self.field("resource"))
-    }
-
-    fn has_failed(&self) -> bool {
-        self.field("failed") == "true" || self.field("state") == "failed"
-    }
-
-    /// A monitor that went well, or a node attribute.
-    fn is_routine(&self) -> bool {
-        let is_monitor = [self.field("operation"), self.field("action")].contains(&"monitor");
-        is_monitor && !self.has_failed() || self.what() == "attribute_changed"
-    }
-}
-
-impl Fields for Event {
-    fn field(&self, name: &str) -> &str {
-        self.fields.get(name).map_or("", String::as_str)
-    }
-}
-
-/// Events from lines such as `1500 operation_done resource=web node=node1`.
-#[cfg(test)]
-pub fn from_text(text: &str) -> Vec<Arc<Event>> {
-    let event = |line: &str| {
-        let words: Vec<&str> = line.split_whitespace().collect();
-        let pairs = words[2..].iter().filter_map(|word| word.split_once('=')).chain([("what", words[1])]);
-        Arc::new(Event {
-            sequence: 0,
-            time_ms: words[0].parse().unwrap(),
-            node: "node1".to_owned(),
-            severity: Severity::Info,
-            kind: words[1].to_owned(),
-            message: words[1].to_owned(),
-            fields: pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect(),
-        })
-    };
-    text.lines().map(event).collect()
 }

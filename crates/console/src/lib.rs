@@ -18,6 +18,7 @@ mod network;
 mod pages;
 mod picture;
 mod report;
+mod saved;
 mod secrets;
 mod server;
 

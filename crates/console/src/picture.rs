@@ -11,6 +11,7 @@ use cib::mask::Mask;
 use cluster::fencing::devices::Devices;
 use commands::fencing::Fences;
 use view::health::Health;
+use view::incidents::Context;
 use view::status::Status;
 use view::status::history::NodeHistory;
 use view::status::monitor::FailCount;
@@ -42,6 +43,10 @@ pub struct Picture {
     pub changes: Arc<Vec<api::Change>>,
     /// The time for which rules and failure timeouts are evaluated.
     pub now: Clock,
+    /// For incidents.
+    pub context: Context,
+    /// Without one, only the configuration is known.
+    pub has_status: bool,
     /// Effects of losing each node, computed when a page asks.
     pub losses: Mutex<BTreeMap<String, Effects>>,
 }
@@ -62,12 +67,17 @@ pub struct FenceWays {
 }
 
 /// A picture, with what the node said when one user asked for it.
+#[derive(Clone)]
 pub struct Scene {
     pub picture: Arc<Picture>,
     /// None for a saved CIB.
     pub live: Option<api::Status>,
     pub rights: api::Rights,
     pub events: Events,
+    /// Of a report, or beside Pacemaker.
+    pub past: Option<Arc<commands::past::Past>>,
+    /// What is shown, if not a cluster under Systole.
+    pub label: &'static str,
 }
 
 impl Deref for Scene {
@@ -105,6 +115,8 @@ impl Picture {
             (it.configured_id.to_string(), policy)
         });
         let policies = policies.collect();
+        let mut context = Context { changes: changes.clone(), mask: mask.clone(), ..Context::default() };
+        context.learn(&configuration.document, &model);
         drop(model);
         let devices = Fences::of_cib(&cib).devices;
         let fencing = fence_ways(&devices, &status);
@@ -129,6 +141,8 @@ impl Picture {
             history,
             changes,
             now,
+            context,
+            has_status: true,
             losses,
         }
     }
@@ -153,7 +167,7 @@ impl Scene {
     /// Of a saved CIB, which nobody can change.
     pub fn saved(picture: Arc<Picture>) -> Scene {
         let rights = api::Rights { read_all: true, ..api::Rights::default() };
-        Scene { picture, live: None, rights, events: Events::default() }
+        Scene { picture, live: None, rights, events: Events::default(), past: None, label: "saved CIB" }
     }
 
     /// The time for which a change is planned. A picture of a quiet cluster may be hours old.

@@ -1,5 +1,6 @@
 //! Carries out what the node wants of agents and remote hosts, beside the node's thread, and hands the results back.
 
+mod evidence;
 pub(crate) mod metadata;
 
 use std::collections::BTreeMap;
@@ -150,6 +151,7 @@ impl AgentRuns {
                             .await;
                     log_failure(&run.resource, &run.action, &outcome);
                     past.observe(run, &outcome);
+                    evidence::collect(&agents, run, &outcome, &past);
                     outcome
                 }
                 Err(error) => broken_definition(error.to_string()),

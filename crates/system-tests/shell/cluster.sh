@@ -141,3 +141,13 @@ follow_remedies() {
         timeout 180 bash -c "${remedy//\\\"/\"}" </dev/null || true
     done <remedies
 }
+
+# names INCIDENT CAUSE TEXT...: the first incident in the period that is noted in $SHARED has this cause. $SOURCE is what is read.
+names() {
+    local said text
+    said=$("$SYSTOLE" incidents ${SOURCE:+"$SOURCE"} --since "$(cat "$SHARED/$1.from")" --until "$(cat "$SHARED/$1.to")")
+    [[ ${said%%$'\n'*} == *"$2"* ]] || { printf '%s\n' "$1: the first cause is not '$2':" "$said"; return 1; }
+    for text in "${@:3}"; do
+        [[ $said == *"$text"* ]] || { printf '%s\n' "$1: '$text' is missing:" "$said"; return 1; }
+    done
+}

@@ -24,8 +24,8 @@ const MAKING: Duration = Duration::from_secs(2);
 pub struct Arguments {
     #[command(subcommand)]
     command: Option<Command>,
-    /// Show a saved CIB instead of the running cluster
-    #[arg(long, value_name = "FILE")]
+    /// Show a saved CIB, a folder of scheduler inputs or a report instead of the running cluster
+    #[arg(long, short = 'x', alias = "xml-file", value_name = "FILE")]
     cib: Option<PathBuf>,
     /// Local port; 0 chooses a free one
     #[arg(long, default_value_t = console::PORT)]
@@ -91,7 +91,13 @@ fn fingerprint() -> Result<(), Problem> {
 }
 
 fn link(cib: Option<PathBuf>, port: u16) -> Result<(), Problem> {
-    let source = cib.map_or_else(|| Source::Live(vec![Client::default_socket()]), Source::File);
+    let source = match cib {
+        Some(path) => Source::File(path),
+        None if commands::pacemaker::is_running() && Client::connect(Client::default_socket()).is_err() => {
+            Source::Pacemaker
+        }
+        None => Source::Live(vec![Client::default_socket()]),
+    };
     serve(source, port, |link| {
         println!("Open this in a browser on this machine:\n\n    {link}\n\nCtrl-C stops the console.")
     })

@@ -3,7 +3,7 @@
 use clap::Command;
 
 const GROUPS: [(&str, &[&str]); 6] = [
-    ("Everyday commands", &["status", "why", "doctor", "verify", "events", "watch", "console"]),
+    ("Everyday commands", &["status", "why", "doctor", "verify", "incidents", "events", "watch", "console"]),
     ("Services and nodes", &["service", "resource", "node", "maintenance", "roll", "drain", "undrain"]),
     ("Configuration", &["pcs", "crm", "apply", "history", "diff", "undo"]),
     ("Setup", &["demo", "cluster", "fence", "host", "adopt", "backup", "restore"]),

@@ -58,23 +58,40 @@ fn show(arguments: &Arguments) -> Result<(), Problem> {
     let mut all = past.incidents(&period);
     let count = all.len();
     all.retain(|it| arguments.all || it.failure || !it.outages.is_empty());
-    past::explain(&mut all, &past.context, EXPLAINED, |name, time| match &mut client {
-        Some(client) => xml::Document::parse_owned(client.plan_input(name).ok()?).ok(),
-        None => past.input(name, time),
+    let progress = commands::progress::Progress::default();
+    past::explain(&mut all, &past.context, EXPLAINED, &|text| progress.show(text), |name, time| {
+        match &mut client {
+            Some(client) => xml::Document::parse_owned(client.plan_input(name).ok()?).ok(),
+            None => past.input(name, time),
+        }
     });
+    drop(progress);
     let from = past.events.first().map(|it| it.time_ms);
     if arguments.format.is_json() {
         let end = from.map(|_| past.context.end_ms);
-        println!("{:#}", serde_json::json!({ "from_ms": from, "to_ms": end, "unknown": past.unknown, "incidents": all }));
+        println!(
+            "{:#}",
+            serde_json::json!({ "from_ms": from, "to_ms": end, "unknown": past.unknown, "incidents": all })
+        );
         return Ok(());
     }
     all.iter().for_each(print);
     match (from, count - all.len()) {
         (None, _) => println!("The source has no record of what the cluster did."),
         (Some(from), others) => {
-            let others = if others > 0 { format!(" --all shows {others} more that interrupted nothing.") } else { String::new() };
-            let (zone, plural) = (jiff::Zoned::now().strftime("%Z").to_string(), if all.len() == 1 { "" } else { "s" });
-            println!("{} incident{plural}. The record is from {} to {} {zone}.{others}", all.len(), moment(from), moment(past.context.end_ms));
+            let others = if others > 0 {
+                format!(" --all shows {others} more that interrupted nothing.")
+            } else {
+                String::new()
+            };
+            let (zone, plural) =
+                (jiff::Zoned::now().strftime("%Z").to_string(), if all.len() == 1 { "" } else { "s" });
+            println!(
+                "{} incident{plural}. The record is from {} to {} {zone}.{others}",
+                all.len(),
+                moment(from),
+                moment(past.context.end_ms)
+            );
         }
     }
     past.unknown.iter().for_each(|it| println!("Unknown: {}", plain(it)));
@@ -87,7 +104,10 @@ fn read(path: Option<&std::path::PathBuf>) -> Result<(Past, Option<Client>), Pro
     if let Some(path) = path {
         let report = if report::is_report(path) { open_report(path)? } else { Report::of_input(path)? };
         if report.is_empty() {
-            return Err(Problem::new(exit::NO_INPUT, format!("{} contains no CIB, scheduler input or log", path.display())));
+            return Err(Problem::new(
+                exit::NO_INPUT,
+                format!("{} contains no CIB, scheduler input or log", path.display()),
+            ));
         }
         return Ok((Past::of_report(report, None), None));
     }
@@ -95,9 +115,14 @@ fn read(path: Option<&std::path::PathBuf>) -> Result<(Past, Option<Client>), Pro
         Ok(Source { kind: Kind::Pacemaker, document, .. }) => Ok((Past::beside_pacemaker(&document), None)),
         Ok(mut source) => {
             let mut client = Client::connect(Client::default_socket())?;
-            let mut past = Past::of_events(Client::connect(Client::default_socket())?.past_events()?.0, Some(&source.document), now);
+            let mut past = Past::of_events(
+                Client::connect(Client::default_socket())?.past_events()?.0,
+                Some(&source.document),
+                now,
+            );
             past.context.detection_ms = client.status()?.failover.map(|it| it.token_ms + it.consensus_ms);
-            past.context.changes = source.session().map(commands::Session::history).unwrap_or_default().into();
+            past.context.changes =
+                source.session().map(commands::Session::history).unwrap_or_default().into();
             Ok((past, Some(client)))
         }
         // a fenced host may have come back without its cluster manager
@@ -117,16 +142,22 @@ fn moment(time_ms: u64) -> String {
 }
 
 fn print(incident: &Incident) {
-    let paint = |colour, text: &str| if colour::wanted() { colour::paint(colour, text) } else { text.to_owned() };
+    let paint =
+        |colour, text: &str| if colour::wanted() { colour::paint(colour, text) } else { text.to_owned() };
     let title = format!("{}  {}", moment(incident.time_ms), plain(&incident.cause));
     println!("{}", paint(if incident.failure { Colour::Red } else { Colour::Bold }, &title));
     incident.evidence.iter().flat_map(|it| it.lines()).for_each(|line| println!("    | {}", plain(line)));
     for step in &incident.steps {
         let time = moment(step.time_ms);
         let time = time.strip_prefix(&format!("{} ", clock::day(incident.time_ms))).unwrap_or(&time);
-        let text = plain(&step.text);
-        let text = if step.input.is_some() { text.replace("; ", "\n                     ") } else { text.into_owned() };
-        println!("  {}  {}", paint(Colour::Dim, time), if step.failure { paint(Colour::Yellow, &text) } else { text });
+        let changes = Vec::from_iter(step.changes.iter().map(|it| plain(it))).join("\n                     ");
+        let text =
+            if changes.is_empty() { plain(&step.text).into_owned() } else { format!("decided: {changes}") };
+        println!(
+            "  {}  {}",
+            paint(Colour::Dim, time),
+            if step.failure { paint(Colour::Yellow, &text) } else { text }
+        );
     }
     if incident.more > 0 {
         println!("  and {} more steps", incident.more);
@@ -141,8 +172,8 @@ fn print(incident: &Incident) {
 
 fn outage(it: &Outage) -> String {
     match &it.to {
-        Some(to) if *to == it.from => format!("{} was {}, on {to}", it.service, it.length()),
-        Some(to) => format!("{} was {}, and went from {} to {to}", it.service, it.length(), it.from),
-        None => format!("{} is {}; it last ran on {}", it.service, it.length(), it.from),
+        Some(to) if *to == it.from => format!("{} was {}, on {to}", it.service, it.length),
+        Some(to) => format!("{} was {}, and went from {} to {to}", it.service, it.length, it.from),
+        None => format!("{} is {}; it last ran on {}", it.service, it.length, it.from),
     }
 }

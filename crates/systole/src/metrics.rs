@@ -3,9 +3,9 @@
 
 use std::process::ExitCode;
 
+use commands::Problem;
 use commands::metrics::{self, Sources};
 use commands::outlook::Outlook;
-use commands::Problem;
 use commands::source::Source;
 
 #[derive(Debug, clap::Args)]

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use change::Configuration;
 use change::moves::{Way, Wish};
 use commands::authors::Authors;
-use commands::source::{NO_STATUS, Source};
+use commands::source::{Kind, NO_STATUS, Source};
 use commands::{Problem, clock, colour, exit};
 use view::health::{Finding, Health, Level, assess_with_status};
 use view::status::monitor::{self, Sections};
@@ -51,7 +51,9 @@ pub fn run(arguments: &Arguments) -> ExitCode {
         ..Sections::default()
     };
     let as_json = arguments.format.is_json();
-    match arguments.saved.open().and_then(|it| if it.has_status { show(it, &sections, as_json) } else { Ok(show_configuration(it, as_json)) }) {
+    match arguments.saved.open().and_then(|it| {
+        if it.has_status { show(it, &sections, as_json) } else { Ok(show_configuration(it, as_json)) }
+    }) {
         Ok(Level::Problem) if arguments.exit_code => ExitCode::from(exit::ERROR),
         Ok(_) => ExitCode::SUCCESS,
         Err(problem) => {
@@ -80,10 +82,11 @@ fn is_outside_any_cluster() -> bool {
 fn show(mut source: Source, sections: &Sections, as_json: bool) -> Result<Level, Problem> {
     let (configuration, live) = (source.configuration(), source.live());
     let (cib, _) = cib::Cib::from_document(&configuration.document);
-    let fencing = Overview::of(&configuration, &cib);
+    let mut fencing = Overview::of(&configuration, &cib);
+    (fencing.knows_tests, fencing.is_local) =
+        (source.knows_tests(), matches!(source.kind, Kind::Session(_) | Kind::Pacemaker));
     let facts = commands::health::facts(&configuration, &cib, live.as_ref());
-    let assessed =
-        ::cluster::planner::contain_panic(|| assess_with_status(&cib, source.now, &facts));
+    let assessed = ::cluster::planner::contain_panic(|| assess_with_status(&cib, source.now, &facts));
     let (mut health, mut status) = assessed.map_err(|panic| scheduler_crash(&panic, live.as_ref()))?;
     let moves = moves_in_force(&configuration);
     // the history is long, and seldom needed
@@ -147,10 +150,19 @@ fn show_configuration(mut source: Source, as_json: bool) -> Level {
     let (nodes, resources) = (configuration.all_node_names(), configuration.resources());
     let resources = Vec::from_iter(resources.iter().map(|it| configuration.id(*it)));
     match as_json {
-        true => println!("{:#}", serde_json::json!({ "unknown": NO_STATUS, "configured": { "nodes": nodes, "resources": resources } })),
+        true => println!(
+            "{:#}",
+            serde_json::json!({ "unknown": NO_STATUS, "configured": { "nodes": nodes, "resources": resources } })
+        ),
         false => {
-            println!("UNKNOWN: {NO_STATUS}\n\nNodes: {}\nResources: {}", commands::plain(&nodes.join(" ")), commands::plain(&resources.join(" ")));
-            println!("\n'systole doctor' checks its configuration. 'cibadmin --query' prints a CIB with its status.");
+            println!(
+                "UNKNOWN: {NO_STATUS}\n\nNodes: {}\nResources: {}",
+                commands::plain(&nodes.join(" ")),
+                commands::plain(&resources.join(" "))
+            );
+            println!(
+                "\n'systole doctor' checks its configuration. 'cibadmin --query' prints a CIB with its status."
+            );
         }
     }
     Level::Unknown

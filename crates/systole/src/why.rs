@@ -3,8 +3,8 @@
 use std::process::ExitCode;
 
 use change::Configuration;
-use commands::colour::{self, Colour};
 use commands::Problem;
+use commands::colour::{self, Colour};
 use commands::source::{NO_STATUS, Source};
 use view::why::{Cause, Facts, Obstacle, Style};
 
@@ -43,7 +43,9 @@ fn answer(arguments: &Arguments, source: &mut Source) -> Result<String, Problem>
     let (configuration, live) = (source.configuration(), source.live());
     let authors = source.session().map(history::authors).unwrap_or_default();
     if !source.has_status {
-        eprintln!("Note: {NO_STATUS}. This answer is for a cluster whose nodes are online and run nothing yet.");
+        eprintln!(
+            "Note: {NO_STATUS}. This answer is for a cluster whose nodes are online and run nothing yet."
+        );
     }
     if let Some(node) = &arguments.node {
         let names = configuration.all_node_names();
@@ -65,6 +67,7 @@ fn answer(arguments: &Arguments, source: &mut Source) -> Result<String, Problem>
         let node = configuration.all_node_names().into_iter().find(|name| name.eq_ignore_ascii_case(id));
         let node = node.ok_or_else(|| unknown(&configuration, id))?;
         let fenced = live.and_then(|it| commands::fencing::history::last_cause(&it.fencing, &node));
+        let fenced = before_fencing(&cib).into_iter().find(|it| it.0 == node).map(|it| it.1).or(fenced);
         return Ok(about_node(
             &node,
             &view::health::assess(&cib, now, &facts),
@@ -72,6 +75,12 @@ fn answer(arguments: &Arguments, source: &mut Source) -> Result<String, Problem>
             arguments.format.is_json(),
         ));
     };
+    for (node, text) in before_fencing(&cib) {
+        why.parts
+            .iter_mut()
+            .filter(|it| it.active_on.contains(&node))
+            .for_each(|it| it.remarks.push(text.clone()));
+    }
     if let Some(failover) = live.and_then(|status| status.failover) {
         crate::failover::explain(&mut why, &failover);
     }
@@ -80,6 +89,32 @@ fn answer(arguments: &Arguments, source: &mut Source) -> Result<String, Problem>
         false if colour::wanted() => view::why::lines(&why).into_iter().map(coloured).collect(),
         false => view::why::text(&why),
     })
+}
+
+/// Nodes that are online and have to be fenced, each with its last failure.
+fn before_fencing(cib: &cib::Cib) -> Vec<(String, String)> {
+    let status = commands::outlook::Outlook::of_cib(cib).status;
+    let last_failure = |node: &view::status::NodeStatus| {
+        let it = status
+            .failures
+            .iter()
+            .filter(|it| it.node == node.name)
+            .max_by_key(|it| (it.task == "stop", it.call))?;
+        let words = it
+            .exit_reason
+            .as_deref()
+            .filter(|it| !it.is_empty())
+            .map(|it| format!(" ({})", commands::plain(it)));
+        let text = format!(
+            "{} is to be fenced: the {} of {} failed there{}",
+            node.name,
+            it.task,
+            it.resource.as_deref()?,
+            words.unwrap_or_default()
+        );
+        Some((node.name.clone(), text))
+    };
+    status.nodes.iter().filter(|it| it.unclean && it.online).filter_map(last_failure).collect()
 }
 
 /// What is wrong with a node, and why it was last fenced.

@@ -30,6 +30,7 @@ cargo xtask COMMAND
                               console journeys, more seeds; resumes while the sources are unchanged
   bench scheduler [--runs N] [--only TEXT] [--limit SECONDS]
                               one scheduler run of generated clusters, side by side with the reference
+  bench incidents             a report with 4,000 scheduler inputs, beside the reference's crm_simulate on each
   bench cases DIR [--runs N] [--step N]
                               every saved input of a directory, side by side: where the reference is nearest
   compare [--seed N] [--count N] [--no-colocations] [--mutate DIR] [--only TEXT] [--aspect ASPECT] [--all]

@@ -3,6 +3,7 @@
 pub mod builds;
 pub mod cases;
 mod generate;
+pub mod incidents;
 pub mod live;
 pub mod tools;
 

@@ -10,12 +10,16 @@ use crate::checks::{
     CheckMessage, CheckReply, CheckRequest, Due, LIFETIME, Listed, MAX_REPORT, Order, Report, SecondCopy,
     Stamp,
 };
+use crate::event::{EventKind, Topic};
 use crate::planner::Planned;
 use crate::protocol::Feature;
 use crate::{Body, Client, Incarnation, NodeName, Outbox, Output, RefusalCode, Reply, RequestId, Severity};
 
 /// So many orders, and so many second copies, are kept for checkers that are busy.
 const KEPT: usize = 32;
+
+/// Characters.
+const MAX_EVIDENCE: usize = 3000;
 
 const OLD_RELEASE: &str = "some nodes run a release before 0.4.0";
 
@@ -130,6 +134,17 @@ impl Node {
                 let replaced = self.checks.waiting.insert(host, (id, seen));
                 return out.extend(replaced.map(|(id, _)| Output::Reply { id, reply: Reply::Done }));
             }
+            CheckRequest::Evidence(text) => {
+                let message = CheckMessage::Evidence(format!(
+                    "on {host}, {}",
+                    String::from_iter(text.chars().take(MAX_EVIDENCE))
+                ));
+                match self.is_joined() && self.has(Feature::HostChecks) {
+                    true => self.send(Body::Checks(message), out),
+                    false => self.on_check_message(message, out),
+                }
+                Reply::Done
+            }
             _ if !self.is_joined() => unavailable("this node has not joined the cluster"),
             _ if !self.has(Feature::HostChecks) => unavailable(OLD_RELEASE),
             CheckRequest::List if !self.replica.reads_all(client) => {
@@ -170,6 +185,14 @@ impl Node {
             CheckMessage::Order(order) => {
                 push_recent(&mut self.checks.orders, order);
                 self.checks.note_news();
+            }
+            CheckMessage::Evidence(text) => {
+                self.event(
+                    EventKind::Notice { severity: Severity::Info, text, topic: Some(Topic::Evidence) },
+                    None,
+                    Vec::new(),
+                    out,
+                );
             }
             CheckMessage::SecondCopy(copy) => {
                 self.notice(Severity::Error, format!("{copy}: check its data, and what has started it"), out);

@@ -78,9 +78,10 @@ fn decompressed<'a>(mut input: impl Read + 'a) -> io::Result<Box<dyn Read + 'a>>
     let (compression, input) = (Compression::of(&mark), BufReader::new(io::Cursor::new(mark).chain(input)));
     Ok(match compression {
         // only archives are read in this format
-        Some(Compression::Other("zstd")) => {
-            Box::new(ruzstd::decoding::StreamingDecoder::new(input).map_err(|error| damaged(io::Error::other(error)))?)
-        }
+        Some(Compression::Other("zstd")) => Box::new(
+            ruzstd::decoding::StreamingDecoder::new(input)
+                .map_err(|error| damaged(io::Error::other(error)))?,
+        ),
         Some(compression) => compression.reader(input)?,
         None => Box::new(input),
     })

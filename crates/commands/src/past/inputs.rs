@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use api::Event;
 use cib::difference::Difference;
-use scheduler::model::PlanOptions;
 use view::incidents::{decisions, event};
 use xml::{Document, Element};
 
@@ -56,7 +55,9 @@ pub(super) fn read(inputs: &[Input], last: Option<(&Document, i64)>) -> Digest {
     let parts = report::in_parallel(inputs, |digest: &mut Digest, input| {
         let added = input.read().and_then(|document| {
             let time = report::date(&document).unwrap_or(input.time);
-            let added = cluster::planner::contain_panic(|| digest.add(&document, Some(Input { time, ..input.clone() }), time));
+            let added = cluster::planner::contain_panic(|| {
+                digest.add(&document, Some(Input { time, ..input.clone() }), time)
+            });
             digest.previous = Some(document);
             added.map_err(|panic| format!("{}: {panic}", input.name))
         });
@@ -74,7 +75,8 @@ pub(super) fn read(inputs: &[Input], last: Option<(&Document, i64)>) -> Digest {
     all.snapshots.sort_by_key(|it| it.rank);
     all.snapshots.dedup_by(|one, other| one.rank == other.rank && one.dc == other.dc);
     let newest = all.snapshots.last().map(|it| it.rank);
-    let is_newer = |it: &(&Document, i64)| newest.is_none_or(|rank| rank.1 != cib::Version::of(it.0) && rank.0 <= it.1);
+    let is_newer =
+        |it: &(&Document, i64)| newest.is_none_or(|rank| rank.1 != cib::Version::of(it.0) && rank.0 <= it.1);
     if let Some((document, time)) = last.filter(|it| report::has_status(it.0)).filter(is_newer) {
         let added = cluster::planner::contain_panic(|| all.add(document, None, time));
         all.unreadable.extend(added.err());
@@ -86,9 +88,14 @@ impl Digest {
     fn add(&mut self, document: &Document, input: Option<Input>, time: i64) {
         let (root, (cib, _)) = (document.root_element(), cib::Cib::from_document(document));
         let rank = (time, cib::Version::of(document), input.as_ref().map_or(Some(u64::MAX), Input::number));
-        let mut model = scheduler::state::build(&cib, clock::LOCAL.at(time).into(), PlanOptions::default());
+        let mut model = decisions::model(&cib, clock::LOCAL.at(time).into());
         let hosts = model.nodes.values().filter(|it| !it.is_guest()).map(|it| {
-            let state = NodeState { is_online: it.online || it.pending, is_unclean: it.unclean, is_expected: it.expected_up, is_leaving: it.shutdown };
+            let state = NodeState {
+                is_online: it.online || it.pending,
+                is_unclean: it.unclean,
+                is_expected: it.expected_up,
+                is_leaving: it.shutdown,
+            };
             (it.name.to_string(), state)
         });
         let nodes = hosts.collect();
@@ -98,15 +105,26 @@ impl Digest {
         for state in root.child("status").into_iter().flat_map(|it| it.children_named("node_state")) {
             let node = state.attr("uname").unwrap_or_default();
             let pairs = state.children_named("transient_attributes").flat_map(|it| it.descendants());
-            let pairs = pairs.filter_map(|it| it.attr("name").zip(it.attr("value"))).filter(|it| !it.0.starts_with("last-failure-"));
-            attributes.extend(pairs.map(|(name, value)| ((node.to_owned(), name.to_owned()), value.to_owned())));
-            for resource in state.children_named("lrm").flat_map(|it| it.children()).flat_map(|it| it.children()) {
-                resource.children().for_each(|it| self.add_operation(it, node, resource.attr("id").unwrap_or_default(), rank));
+            let pairs = pairs
+                .filter_map(|it| it.attr("name").zip(it.attr("value")))
+                .filter(|it| !it.0.starts_with("last-failure-"));
+            attributes
+                .extend(pairs.map(|(name, value)| ((node.to_owned(), name.to_owned()), value.to_owned())));
+            for resource in
+                state.children_named("lrm").flat_map(|it| it.children()).flat_map(|it| it.children())
+            {
+                resource.children().for_each(|it| {
+                    self.add_operation(it, node, resource.attr("id").unwrap_or_default(), rank)
+                });
             }
         }
         let (before, configuration) = (self.snapshots.last(), hash(root.child("configuration")));
-        if let Some((before, old)) = before.zip(self.previous.as_ref()).filter(|it| it.0.configuration != configuration) {
-            self.differences.entry((before.configuration, configuration)).or_insert_with(|| cib::difference::differences(old, document));
+        if let Some((before, old)) =
+            before.zip(self.previous.as_ref()).filter(|it| it.0.configuration != configuration)
+        {
+            self.differences
+                .entry((before.configuration, configuration))
+                .or_insert_with(|| cib::difference::differences(old, document));
         }
         let same = before.map(|it| &it.attributes).filter(|it| ***it == attributes).cloned();
         self.snapshots.push(Snapshot {
@@ -117,17 +135,25 @@ impl Digest {
             nodes,
             attributes: same.unwrap_or_else(|| Arc::new(attributes)),
             configuration,
-            author: ["update-user", "update-client", "update-origin"].map(|it| root.attr(it).unwrap_or_default().to_owned()),
+            author: ["update-user", "update-client", "update-origin"]
+                .map(|it| root.attr(it).unwrap_or_default().to_owned()),
             plan: decisions::in_brief(&model),
         });
     }
 
     fn add_operation(&mut self, element: Element<'_>, node: &str, resource: &str, rank: Rank) {
         let mut hasher = DefaultHasher::new();
-        (node, resource, ["operation_key", "call-id", "transition-magic", "last-rc-change"].map(|it| element.attr(it))).hash(&mut hasher);
+        (
+            node,
+            resource,
+            ["operation_key", "call-id", "transition-magic", "last-rc-change"].map(|it| element.attr(it)),
+        )
+            .hash(&mut hasher);
         match self.operations.get_mut(&hasher.finish()) {
             Some(known) => known.0 = known.0.min(rank),
-            None => self.operations.extend(operation(element, node, resource).map(|it| (hasher.finish(), (rank, it)))),
+            None => self
+                .operations
+                .extend(operation(element, node, resource).map(|it| (hasher.finish(), (rank, it)))),
         }
     }
 }
@@ -155,7 +181,8 @@ pub(super) fn operation(element: Element<'_>, node: &str, resource: &str) -> Opt
     };
     let expected = text("transition-key").split(':').nth(2).unwrap_or("0");
     let is_probe = action == "monitor" && interval == 0;
-    let is_good = code == expected || matches!(code, "190" | "191") || is_probe && matches!(code, "0" | "7" | "8");
+    let is_good =
+        code == expected || matches!(code, "190" | "191") || is_probe && matches!(code, "0" | "7" | "8");
     // a probe that lacks its program only shows that the resource is not running
     let has_failed = (status != "Done" || !is_good) && !(is_probe && matches!(code, "2" | "5"));
     // a recurring operation has the time of its result, another that of its beginning

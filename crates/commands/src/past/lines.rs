@@ -19,7 +19,9 @@ pub(super) fn read(line: &str) -> Option<Event> {
         "Node" | "Quorum" | "Creating" | "A" => membership(head, text),
         "Client" | "Operation" | "Peer" => fencing(text),
         "Completed" => change(text),
-        "Calculated" => Some(new("plan_saved", &[("file", text.split_once("saving inputs in ")?.1.rsplit('/').next()?)])),
+        "Calculated" => {
+            Some(new("plan_saved", &[("file", text.split_once("saving inputs in ")?.1.rsplit('/').next()?)]))
+        }
         "Actions:" | "*" => Some(new("plan_line", &[("text", &decision(text.split_once(' ')?.1)?)])),
         "State" => text.ends_with("-> S_IDLE").then(|| new("settled", &[])),
         agent if agent.starts_with("fence_") => {
@@ -48,7 +50,8 @@ fn detail<'t>(extra: &'t str, name: &str) -> &'t str {
 /// Resource, action and interval of `web_monitor_10000`.
 fn key(text: &str) -> Option<(&str, &str, &str)> {
     let (rest, interval) = text.rsplit_once('_')?;
-    let long = ["_migrate_to", "_migrate_from"].iter().find_map(|it| Some((rest.strip_suffix(it)?, &it[1..])));
+    let long =
+        ["_migrate_to", "_migrate_from"].iter().find_map(|it| Some((rest.strip_suffix(it)?, &it[1..])));
     let (resource, action) = long.or_else(|| rest.rsplit_once('_'))?;
     Some((cib::base_name(resource), action, interval))
 }
@@ -56,15 +59,24 @@ fn key(text: &str) -> Option<(&str, &str, &str)> {
 /// The exit code for a result in words, if it is a common one.
 fn code(words: &str) -> &'static str {
     let words = words.to_lowercase();
-    let known = [("ok", "0"), ("0 ", "0"), ("not running", "7"), ("7 ", "7"), ("promoted (failed)", "9"), ("master (failed)", "9")];
-    let good = [("promoted", "8"), ("master", "8"), ("8 ", "8"), ("ocf_degraded", "190"), ("degraded", "190")];
+    let known = [
+        ("ok", "0"),
+        ("0 ", "0"),
+        ("not running", "7"),
+        ("7 ", "7"),
+        ("promoted (failed)", "9"),
+        ("master (failed)", "9"),
+    ];
+    let good =
+        [("promoted", "8"), ("master", "8"), ("8 ", "8"), ("ocf_degraded", "190"), ("degraded", "190")];
     known.iter().chain(&good).find(|it| words.starts_with(it.0)).map_or("1", |it| it.1)
 }
 
 /// `Result of start operation for web on node1: error (no licence) | call=18 key=web_start_0 rc=1`
 fn result(text: &str, extra: &str) -> Option<Event> {
     let (action, rest) = text.strip_prefix("Result of ")?.split_once(" operation for ")?;
-    let (resource, (node, words)) = rest.split_once(" on ").and_then(|(id, rest)| Some((id, rest.split_once(": ")?)))?;
+    let (resource, (node, words)) =
+        rest.split_once(" on ").and_then(|(id, rest)| Some((id, rest.split_once(": ")?)))?;
     let exit_code = Some(detail(extra, "rc")).filter(|it| !it.is_empty()).unwrap_or(code(words));
     let has_timed_out = words.to_lowercase().starts_with("timed out");
     let is_good = matches!(exit_code, "0" | "8" | "190" | "191");
@@ -117,7 +129,10 @@ fn beginning(text: &str) -> Option<Event> {
         None => key(after.split(' ').next()?)?.0,
     };
     let action = before.rsplit(' ').next().filter(|it| !matches!(*it, "monitor" | "probe" | "notify"))?;
-    Some(new("operation_began", &[("resource", resource), ("action", action), ("node", after.rsplit(' ').next()?)]))
+    Some(new(
+        "operation_began",
+        &[("resource", resource), ("action", action), ("node", after.rsplit(' ').next()?)],
+    ))
 }
 
 /// `Setting pingd[node1]: 1000 -> 0`
@@ -139,9 +154,15 @@ fn membership(head: &str, text: &str) -> Option<Event> {
     if text.starts_with("Quorum lost") {
         return Some(new("quorum_lost", &[]));
     }
-    // the other daemons also lose a peer that only restarts
-    let (node, state) = text.strip_prefix("Node ").filter(|_| head.contains("controld") || head.contains("crmd"))?.split_once(" state is now ")?;
-    Some(new("view", &[(if state == "lost" { "lost" } else { "came" }, node)]))
+    let (node, state) = text.strip_prefix("Node ")?.split_once(" state is now ")?;
+    Some(match state {
+        // the other daemons also lose a peer whose Corosync keeps running
+        "lost" if !head.contains("controld") && !head.contains("crmd") => {
+            new("daemons_ended", &[("node", node)])
+        }
+        "lost" => new("view", &[("lost", node)]),
+        _ => new("view", &[("came", node)]),
+    })
 }
 
 fn fencing(text: &str) -> Option<Event> {
@@ -149,11 +170,16 @@ fn fencing(text: &str) -> Option<Event> {
         "pacemaker-controld" | "crmd" => cluster::fencing::DC_CLIENT.to_owned(),
         other => other.to_owned(),
     };
-    if let Some((asker, rest)) = text.strip_prefix("Client ").and_then(|it| it.split_once(" wants to fence (")) {
+    if let Some((asker, rest)) =
+        text.strip_prefix("Client ").and_then(|it| it.split_once(" wants to fence ("))
+    {
         let (action, rest) = rest.split_once(") ")?;
         let (target, client) = (rest.split(' ').next()?.trim_matches('\''), client(asker));
         let user = if client == cluster::fencing::DC_CLIENT { "the cluster" } else { &client };
-        return Some(new("fence_started", &[("id", target), ("target", target), ("action", action), ("client", &client), ("user", user)]));
+        return Some(new(
+            "fence_started",
+            &[("id", target), ("target", target), ("action", action), ("client", &client), ("user", user)],
+        ));
     }
     if text.starts_with("Operation ") {
         let (target, device) = between(text, " targeting ", " returned 0")?.split_once(" using ")?;
@@ -167,17 +193,35 @@ fn fencing(text: &str) -> Option<Event> {
         Some(by) => format!("{target} fenced by {by}"),
         None => format!("{target} fenced"),
     };
-    let fields = [("id", target), ("target", target), ("action", action), ("failed", if has_failed { "true" } else { "" })];
-    Some(Event { severity: if has_failed { Severity::Error } else { Severity::Notice }, message, ..new("fence_done", &fields) })
+    let fields = [
+        ("id", target),
+        ("target", target),
+        ("action", action),
+        ("failed", if has_failed { "true" } else { "" }),
+    ];
+    Some(Event {
+        severity: if has_failed { Severity::Error } else { Severity::Notice },
+        message,
+        ..new("fence_done", &fields)
+    })
 }
 
 /// `Completed cib_modify operation for section nodes: OK (rc=0, origin=node3/crm_attribute/4, version=0.7.0)`
 fn change(text: &str) -> Option<Event> {
-    let version = between(text, "version=", ")").filter(|it| it.ends_with(".0") && text.contains("(rc=0,"))?;
+    let version =
+        between(text, "version=", ")").filter(|it| it.ends_with(".0") && text.contains("(rc=0,"))?;
     let mut origin = between(text, "origin=", ",")?.split('/');
     let (node, program) = (origin.next()?, origin.next()?);
-    let is_own = matches!(program, "crmd" | "attrd" | "controld" | "(null)" | "pacemaker-controld" | "pacemaker-attrd");
-    let fields = [("configuration", "true"), ("version", version), ("origin", if node == "local" { "" } else { node }), ("program", program)];
+    let is_own = matches!(
+        program,
+        "crmd" | "attrd" | "controld" | "(null)" | "pacemaker-controld" | "pacemaker-attrd"
+    );
+    let fields = [
+        ("configuration", "true"),
+        ("version", version),
+        ("origin", if node == "local" { "" } else { node }),
+        ("program", program),
+    ];
     (!is_own && !text.contains("section status")).then(|| new("cib_changed", &fields))
 }
 
@@ -190,12 +234,15 @@ fn decision(text: &str) -> Option<String> {
     }
     let (id, rest) = rest.split_once('(')?;
     let (place, reason) = rest.split_once(')')?;
-    let is_node = |it: &&str| !["->", "Started", "Stopped", "Promoted", "Unpromoted", "Master", "Slave"].contains(it);
+    let is_node =
+        |it: &&str| !["->", "Started", "Stopped", "Promoted", "Unpromoted", "Master", "Slave"].contains(it);
     let place = match Vec::from_iter(place.split_whitespace().filter(is_node))[..] {
         [node] => format!("on {node}"),
         [from, to] => format!("from {from} to {to}"),
         _ => return None,
     };
-    let reason = reason.trim().strip_prefix("due to ").map(|it| format!(" ({it})")).unwrap_or_default();
-    (verb != "Leave").then(|| format!("{} {} {place}{reason}", verb.to_lowercase(), cib::base_name(id.trim())))
+    let reason = reason.trim().strip_prefix("due to ").or((verb == "Recover").then_some("it has failed"));
+    let reason = reason.map(|it| format!(" ({it})")).unwrap_or_default();
+    (verb != "Leave")
+        .then(|| format!("{} {} {place}{reason}", verb.to_lowercase(), cib::base_name(id.trim())))
 }

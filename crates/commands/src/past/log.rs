@@ -8,7 +8,8 @@ use cib::iso8601::{DateTime, Surroundings};
 use super::report::{Report, modified};
 use crate::text_file::compression::Compression;
 
-const MONTHS: [&str; 12] = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
+const MONTHS: [&str; 12] =
+    ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 
 /// The rest of a longer line counts as another one.
 const MAX_LINE: u64 = 64 << 10;
@@ -18,7 +19,13 @@ const MAX_LOG: u64 = 4 << 30;
 
 /// Also rotated ones, and the extracts of `crm_report`.
 pub fn files(report: &Report) -> impl Iterator<Item = &PathBuf> {
-    report.files(|name| name.contains(".log") && !name.ends_with(".info") || name.ends_with("-log.txt") || name.starts_with("journalctl") || name.starts_with("messages") || name.starts_with("syslog"))
+    report.files(|name| {
+        name.contains(".log") && !name.ends_with(".info")
+            || name.ends_with("-log.txt")
+            || name.starts_with("journalctl")
+            || name.starts_with("messages")
+            || name.starts_with("syslog")
+    })
 }
 
 /// A file that cannot be read has no lines.
@@ -46,15 +53,22 @@ pub fn written(report: &Report) -> Option<DateTime> {
     let (mut zoned, mut saved) = (None, Vec::new());
     for path in files(report) {
         for_each_line(path, |line| {
-            zoned = zoned.or_else(|| iso_time(line, &Surroundings { now }).map(|it| DateTime::from_timestamp(modified(path), it.offset)));
-            saved.extend((line.contains("saving inputs in") && line.contains("/pe-")).then(|| line.to_owned()));
+            zoned = zoned.or_else(|| {
+                iso_time(line, &Surroundings { now })
+                    .map(|it| DateTime::from_timestamp(modified(path), it.offset))
+            });
+            saved.extend(
+                (line.contains("saving inputs in") && line.contains("/pe-")).then(|| line.to_owned()),
+            );
         });
     }
     zoned.or_else(|| {
         saved.iter().rev().take(100).find_map(|line| {
             let input = inputs.iter().rfind(|it| line.contains(&format!("/{}.", it.name)))?;
             let now = DateTime::from_timestamp(input.time, 0);
-            Some(now.with_offset(zone(time(line, &Surroundings { now })?.timestamp() - input.time)?.try_into().ok()?))
+            Some(now.with_offset(
+                zone(time(line, &Surroundings { now })?.timestamp() - input.time)?.try_into().ok()?,
+            ))
         })
     })
 }
@@ -75,13 +89,18 @@ pub(super) struct Stamp {
 pub(super) fn stamp(line: &str, near: DateTime) -> Option<Stamp> {
     let seconds = u64::try_from(time(line, &Surroundings { now: near })?.timestamp()).ok()?;
     let is_zoned = line.starts_with(|it: char| it.is_ascii_digit());
-    let fraction = line.split_whitespace().nth(if is_zoned { 0 } else { 2 })?.split_once('.').and_then(|it| it.1.get(..3)?.parse().ok());
+    let fraction = line
+        .split_whitespace()
+        .nth(if is_zoned { 0 } else { 2 })?
+        .split_once('.')
+        .and_then(|it| it.1.get(..3)?.parse().ok());
     Some(Stamp { time_ms: seconds * 1000 + fraction.unwrap_or(0), is_zoned })
 }
 
 /// The word after the time. Corosync and old releases of Pacemaker put a process id before it.
 pub(super) fn host(line: &str) -> Option<&str> {
-    let mut words = line.split_whitespace().skip(if line.starts_with(|it: char| it.is_ascii_digit()) { 1 } else { 3 });
+    let mut words =
+        line.split_whitespace().skip(if line.starts_with(|it: char| it.is_ascii_digit()) { 1 } else { 3 });
     words.find(|it| !it.starts_with('['))
 }
 
@@ -91,8 +110,11 @@ pub fn time(line: &str, surroundings: &Surroundings) -> Option<DateTime> {
         let mut words = line.split_whitespace();
         let (month, day, clock) = (words.next()?, words.next()?, words.next()?.get(..8)?);
         let (month, now) = (MONTHS.iter().position(|it| *it == month)? + 1, surroundings.now);
-        let in_year = |year| DateTime::parse(&format!("{year}-{month:02}-{day:0>2}T{clock}"), surroundings).ok();
-        (now.year - 1..=now.year + 1).filter_map(in_year).min_by_key(|it| it.timestamp().abs_diff(now.timestamp()))
+        let in_year =
+            |year| DateTime::parse(&format!("{year}-{month:02}-{day:0>2}T{clock}"), surroundings).ok();
+        (now.year - 1..=now.year + 1)
+            .filter_map(in_year)
+            .min_by_key(|it| it.timestamp().abs_diff(now.timestamp()))
     })
 }
 

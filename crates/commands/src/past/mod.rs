@@ -8,6 +8,7 @@ pub mod report;
 mod tests;
 mod timeline;
 
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
@@ -45,7 +46,8 @@ impl Past {
     /// `live`: the CIB of a Pacemaker that runs now.
     pub fn of_report(report: Report, live: Option<&Document>) -> Past {
         let saved = if live.is_none() { report.latest_cib() } else { None };
-        let cib = live.map(|it| (it, clock::now().timestamp())).or(saved.as_ref().map(|(it, time)| (it, *time)));
+        let cib =
+            live.map(|it| (it, clock::now().timestamp())).or(saved.as_ref().map(|(it, time)| (it, *time)));
         let own = own_events(&report);
         let mut past = match own.last().map(|it| it.time_ms) {
             Some(last) => {
@@ -55,7 +57,11 @@ impl Past {
             None => timeline::reconstruct(&report, cib),
         };
         for path in report.files(|name| name == "report.summary") {
-            log::for_each_line(path, |line| past.unknown.extend(line.strip_prefix("Missing: ").map(str::to_owned)));
+            log::for_each_line(path, |line| {
+                past.unknown.extend(
+                    line.strip_prefix("Note: no data from node ").map(|it| format!("the record of {it}")),
+                )
+            });
         }
         Past { _report: Some(report), ..past }
     }
@@ -63,7 +69,8 @@ impl Past {
     /// From the files of this host, and the CIB of the Pacemaker that runs here.
     pub fn beside_pacemaker(cib: &Document) -> Past {
         let mut past = Past::of_report(Report::of_host(&crate::pacemaker::records()), Some(cib));
-        past.unknown.push("what only other nodes have recorded. A report of crm_report has all nodes".to_owned());
+        past.unknown
+            .push("what only other nodes have recorded. A report of crm_report has all nodes".to_owned());
         past
     }
 
@@ -89,22 +96,43 @@ pub fn learn(context: &mut Context, document: &Document) {
 }
 
 /// Runs the scheduler again for the newest `limit` decisions. `load` gets the name of an input, and its time in seconds.
-pub fn explain(all: &mut [Incident], context: &Context, limit: usize, mut load: impl FnMut(&str, i64) -> Option<Document>) {
-    let (progress, mut left) = (crate::progress::Progress::default(), 0..limit);
+pub fn explain(
+    all: &mut [Incident],
+    context: &Context,
+    limit: usize,
+    progress: &dyn Fn(&str),
+    mut load: impl FnMut(&str, i64) -> Option<Document>,
+) {
+    let mut left = 0..limit;
     for incident in all.iter_mut().rev() {
         let mut first = None;
         for step in incident.steps.iter_mut().rev() {
             let (Some(name), time) = (&step.input, (step.time_ms / 1000).cast_signed()) else { continue };
             let Some(number) = left.next() else { return };
-            progress.show(&format!("Explaining decision {}", number + 1));
+            progress(&format!("Explaining decision {}", number + 1));
             // the names of the files are used again in turn
-            let is_that = |it: &Document| report::date(it).is_none_or(|date| date.abs_diff(time) <= INPUT_DELAY);
+            let is_that =
+                |it: &Document| report::date(it).is_none_or(|date| date.abs_diff(time) <= INPUT_DELAY);
             let Some(document) = load(name, time).filter(is_that) else { continue };
             let (cib, now) = (cib::Cib::from_document(&document).0, clock::LOCAL.at(time).into());
-            let Ok((lines, reason)) = cluster::planner::contain_panic(|| decisions::explained(&cib, now)) else { continue };
-            if !lines.is_empty() {
-                (step.text, first) = (context.mask.text(&incidents::decision(lines)), reason);
+            let Ok((lines, reason)) = cluster::planner::contain_panic(|| decisions::explained(&cib, now))
+            else {
+                continue;
+            };
+            // only the reasons change: what Pacemaker has logged is what it did
+            let refined = |old: &String| {
+                lines
+                    .iter()
+                    .find(|it| decisions::subject(it) == decisions::subject(old))
+                    .unwrap_or(old)
+                    .clone()
+            };
+            match context.is_pacemaker {
+                true => step.set_changes(step.changes.iter().map(refined).collect(), &context.mask),
+                false if lines.is_empty() => {}
+                false => step.decide(lines, &context.mask),
             }
+            first = reason;
         }
         if let Some(reason) = first.filter(|_| incident.kind == Kind::Other && incident.cause == UNKNOWN) {
             incident.cause = format!("{} (since when is unknown)", context.mask.text(&reason));
@@ -112,25 +140,49 @@ pub fn explain(all: &mut [Incident], context: &Context, limit: usize, mut load: 
     }
 }
 
-/// Each node records the whole cluster, so the longest record counts. The others show who ran on without quorum.
-fn own_events(report: &Report) -> Vec<Event> {
-    let mut by_folder = std::collections::BTreeMap::<_, Vec<Event>>::new();
-    for path in report.files(|name| matches!(name, "events.jsonl" | "events.1.jsonl")) {
-        let events = by_folder.entry(path.parent()).or_default();
-        log::for_each_line(path, |line| events.extend(serde_json::from_str(line).ok()));
+/// The events in a daemon's state directory, oldest first. Damaged lines are skipped.
+pub fn stored_events(state: &std::path::Path) -> Vec<Event> {
+    let mut events: Vec<Event> = Vec::new();
+    for name in ["events.1.jsonl", "events.jsonl"] {
+        log::for_each_line(&state.join(name), |line| events.extend(serde_json::from_str(line).ok()));
     }
-    let mut records = Vec::from_iter(by_folder.into_values());
-    let is_alone = |it: &Event| it.what() == "view" && it.field("quorate") == "false" && !it.field("lost").is_empty();
+    events.sort_by_key(|it| it.time_ms);
+    events
+}
+
+/// Each node records the whole cluster, so the longest record counts. The others show who ran on without quorum.
+pub fn own_events(report: &Report) -> Vec<Event> {
+    let mut records = Vec::from_iter(
+        report.files(|name| name == "events.jsonl").filter_map(|it| it.parent()).map(stored_events),
+    );
+    let is_alone =
+        |it: &Event| it.what() == "view" && it.field("quorate") == "false" && !it.field("lost").is_empty();
     let is_shared = |it: &&Event| it.severity > Severity::Debug && it.kind != "daemon";
-    let own = |events: &[Event]| events.iter().filter(is_shared).filter(|it| Some(&it.node) == events.last().map(|it| &it.node)).count();
+    let own = |events: &[Event]| {
+        events
+            .iter()
+            .filter(is_shared)
+            .filter(|it| Some(&it.node) == events.last().map(|it| &it.node))
+            .count()
+    };
     records.sort_by_key(|it| (!it.iter().any(is_alone), own(it)));
     let mut events = records.pop().unwrap_or_default();
     for other in records.into_iter().flatten() {
         if is_alone(&other) {
-            events.push(Event { node: other.node, ..incidents::event(other.time_ms, "was_running", "", &[]) });
+            events
+                .push(Event { node: other.node, ..incidents::event(other.time_ms, "was_running", "", &[]) });
         } else if other.kind == "plan-input" {
             events.push(other);
         }
+    }
+    let changes = report
+        .files(|name| name == "changes.json")
+        .filter_map(|it| serde_json::from_str(&crate::text_file::read(it).ok()?).ok());
+    let changes: BTreeMap<String, Vec<String>> = changes.flat_map(|it: BTreeMap<_, _>| it).collect();
+    for event in events.iter_mut().filter(|it| it.what() == "cib_changed") {
+        event
+            .fields
+            .extend(changes.get(event.field("version")).map(|it| ("differences".to_owned(), it.join("\n"))));
     }
     events.sort_by_key(|it| it.time_ms);
     events

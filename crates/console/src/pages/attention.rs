@@ -101,12 +101,19 @@ pub fn problems(scene: &Scene) -> Vec<Attention> {
 /// What will hurt at the next failure.
 pub fn risks(scene: &Scene) -> Vec<Attention> {
     let is_told = |id: &String| scene.health.problems.iter().any(|it| it.resources.contains(id));
-    let budgets = super::resource::budgets(scene).into_iter().filter(|it| !is_told(&it.resource));
-    let failures = budgets.map(|it| Attention {
-        offer: offer(Remedy::Cleanup { resource: it.resource.clone(), nodes: Vec::new() }),
-        resources: vec![it.resource.clone()],
+    let mut budgets = std::collections::BTreeMap::<String, Vec<String>>::new();
+    for it in super::resource::budgets(scene).into_iter().filter(|it| !is_told(&it.resource)) {
+        budgets.entry(it.resource).or_default().push(it.text);
+    }
+    let failures = budgets.into_iter().map(|(resource, texts)| Attention {
+        offer: offer(Remedy::Cleanup { resource: resource.clone(), nodes: Vec::new() }),
         risk: Risk::Interrupts,
-        ..Attention::new(format!("{}: {}", it.resource, it.text))
+        text: match texts.len() {
+            ..=2 => format!("{resource}: {}", texts.join("; ")),
+            count => format!("{resource} has failed on {count} nodes"),
+        },
+        resources: vec![resource],
+        ..Attention::default()
     });
     failover(scene).chain(fencing(scene)).chain(failures).collect()
 }

@@ -7,12 +7,12 @@ use cib::base_name;
 use commands::fencing::{history, record};
 use scheduler::model::NodeKind;
 use serde::Serialize;
+use view::incidents::Fields;
 use view::status::NodeStatus;
 
 use super::notices::{Line, timeline};
 use super::resource::{Budget, Run, budgets, runs};
 use super::{overview, pairs, section, text};
-use crate::journal::Fields;
 use crate::picture::{Picture, Scene};
 
 /// A row of the list of nodes.

@@ -4,9 +4,8 @@ use std::ops::RangeInclusive;
 
 use api::{Event, Severity};
 use serde::Serialize;
+use view::incidents::Fields;
 
-use super::incidents::incidents;
-use crate::journal::Fields;
 use crate::picture::Scene;
 
 const MAX_NOTICES: usize = 20;
@@ -28,7 +27,7 @@ pub struct Line {
 /// Newest first.
 pub fn failures(scene: &Scene) -> Vec<Notice> {
     let failures =
-        incidents(&scene.events, &[], &scene.mask, 0..=u64::MAX).into_iter().filter(|it| it.failure);
+        super::incidents::all(scene).into_iter().rev().filter(|it| it.failure && scene.live.is_some());
     failures.take(MAX_NOTICES).map(|it| Notice { time_ms: it.time_ms, text: it.cause }).collect()
 }
 
@@ -47,6 +46,16 @@ pub fn lines(scene: &Scene, is_wanted: impl Fn(&Event) -> bool) -> impl Iterator
 pub fn timeline(scene: &Scene, is_wanted: impl Fn(&Event) -> bool) -> Vec<Line> {
     let is_result = |it: &Event| ["operation_done", "fence_done"].contains(&it.what()) && !it.is_routine();
     lines(scene, |it| is_result(it) && is_wanted(it)).take(12).collect()
+}
+
+/// What is on record about some resources, but for monitors that went well.
+pub fn log(scene: &Scene, is_own: impl Fn(&str) -> bool) -> Vec<Line> {
+    let is_evidence = |it: &Event| {
+        it.field("topic") == "evidence"
+            && it.message.lines().take(1).flat_map(|it| it.split([' ', ',', ':'])).any(&is_own)
+    };
+    let is_result = |it: &Event| it.what() == "operation_done" && !it.is_routine() && is_own(it.resource());
+    lines(scene, |it| is_result(it) || is_evidence(it)).take(100).collect()
 }
 
 /// The newest lines with these words. The masked text is searched, so that a secret cannot be guessed by searching.

@@ -23,6 +23,9 @@ pub struct Overview {
     cluster: Option<String>,
     /// The node that is asked; none for a saved CIB.
     node: Option<String>,
+    /// What is shown if not, and whether it has a history.
+    label: &'static str,
+    has_history: bool,
     user: Option<String>,
     rights: api::Rights,
     /// The node's clock.
@@ -38,8 +41,8 @@ pub struct Overview {
     takes_changes: bool,
     fencing_enabled: bool,
     maintenance: bool,
-    /// For each running service: `ready`, `unknown` or `blocked`.
-    failover: Vec<&'static str>,
+    /// The last attempt to fence some node has failed.
+    fencing_fails: bool,
     problems: Vec<Attention>,
     pub risks: Vec<Attention>,
     leftovers: Vec<Attention>,
@@ -76,9 +79,11 @@ pub fn overview(scene: &Scene, user: Option<String>, time_ms: u64) -> Overview {
     };
     let name =
         || change::properties::of_all_sets(&scene.shown).into_iter().find(|(name, _)| name == "cluster-name");
-    Overview {
+    let mut overview = Overview {
         cluster: live.and_then(|live| live.cluster.clone()).or_else(|| Some(name()?.1)),
         node: live.map(|live| live.node.clone()),
+        label: scene.label,
+        has_history: live.is_some() || scene.past.is_some(),
         user,
         rights: scene.rights,
         time_ms,
@@ -90,7 +95,12 @@ pub fn overview(scene: &Scene, user: Option<String>, time_ms: u64) -> Overview {
         takes_changes: scene.takes_changes(),
         fencing_enabled: scene.status.options.fencing_enabled,
         maintenance: scene.status.maintenance_mode,
-        failover: scene.health.services.iter().filter_map(|it| it.failover.name()).collect(),
+        fencing_fails: scene
+            .health
+            .facts
+            .fencing
+            .values()
+            .any(|it| matches!(it, view::why::FenceTrouble::Failed { .. })),
         problems: attention::problems(scene),
         risks: attention::risks(scene),
         leftovers: attention::leftovers(scene),
@@ -102,7 +112,20 @@ pub fn overview(scene: &Scene, user: Option<String>, time_ms: u64) -> Overview {
         progress: progress(&scene.events, &scene.shown),
         roll: commands::roll::summary(&scene.shown, &scene.status),
         last_lines: notices::lines(scene, |_| true).take(LAST_LINES).collect(),
+    };
+    if !scene.has_status {
+        (overview.tone, overview.verdict) =
+            (Tone::Notable, "This CIB has no status: what runs where is unknown.".to_owned());
+        (overview.problems, overview.risks) = (Vec::new(), Vec::new());
+        overview
+            .nodes
+            .iter_mut()
+            .for_each(|it| (it.tone, it.state, it.dc) = (Tone::Notable, "unknown", false));
+        for row in &mut overview.rows {
+            (row.tone, row.state, row.note, row.failover) = (Tone::Notable, "unknown".to_owned(), None, None);
+        }
     }
+    overview
 }
 
 /// The readiness of the least ready service in a resource.
@@ -140,6 +163,7 @@ fn verdict(scene: &Scene, rows: &[Row]) -> (Tone, String) {
         (Vec::from_iter(&down - &stuck), "services", "starting"),
         (Vec::from_iter(&degraded - &down), "services", "degraded"),
         (nodes("lost"), "nodes", "lost"),
+        (nodes("to be fenced"), "nodes", "to be fenced"),
         (nodes("offline"), "nodes", "offline"),
         (Vec::from_iter(&blocked - &down), "services", "unable to fail over"),
     ];
@@ -190,6 +214,7 @@ pub fn node(node: &NodeStatus) -> Node {
 /// A node's state in a word or two.
 fn node_state(node: &NodeStatus) -> (Tone, &'static str) {
     match node {
+        node if node.unclean && node.online => (Tone::Bad, "to be fenced"),
         node if node.unclean => (Tone::Bad, "lost"),
         node if node.pending => (Tone::Notable, "joining"),
         node if !node.online => (Tone::Bad, "offline"),

@@ -5,12 +5,12 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use serde::Serialize;
+use view::incidents::Fields;
 use view::preview::Trial;
 use xml::Document;
 
 use super::effects::Effects;
 use super::{graph, overview, rows, versions};
-use crate::journal::Fields;
 use crate::picture::Scene;
 
 const MAX_PLANS: usize = 300;
@@ -57,12 +57,29 @@ pub fn plans(scene: &Scene, period: RangeInclusive<u64>) -> Vec<Plan> {
     });
     let planned: Vec<_> = with_dc
         .enumerate()
-        .filter(|(_, (event, _))| event.what() == "planned" && period.contains(&event.time_ms))
+        .filter(|(_, (event, _))| {
+            event.what() == "planned"
+                && !event.field("transition").is_empty()
+                && period.contains(&event.time_ms)
+        })
         .collect();
     let plans = planned.into_iter().rev().take(MAX_PLANS).map(|(index, (event, dc))| {
         let same = saved.iter().filter(|it| it.field("transition") == event.field("transition"));
         let near = same.map(|it| (it.time_ms.abs_diff(event.time_ms), it.field("file"))).min();
         let is_own = dc.is_empty() || dc == event.node;
+        // an event that was reconstructed names its input
+        if let Some((_, number)) = event.field("transition").rsplit_once('-') {
+            let summary = event.field("summary").lines().map(|it| scene.mask.text(it)).collect();
+            let file = Some(format!("{}@{}", event.field("transition"), event.time_ms / 1000));
+            return Plan {
+                time_ms: event.time_ms,
+                number: number.parse().unwrap_or(0),
+                dc: String::new(),
+                reason: event.field("transition").to_owned(),
+                summary,
+                file,
+            };
+        }
         Plan {
             time_ms: event.time_ms,
             number: event.number("transition"),

@@ -6,8 +6,7 @@ use std::sync::Arc;
 use api::Event;
 use change::Configuration;
 use serde::Serialize;
-
-use crate::journal::Fields;
+use view::incidents::Fields;
 
 /// Operations that are named.
 const NAMED: usize = 2;
@@ -85,8 +84,10 @@ mod tests {
             4 action_started operation=start resource=web node=node1
             5 operation_done action=start resource=web node=node1
             6 settled";
-        let (events, empty) =
-            (crate::journal::from_text(journal), Configuration::new(xml::Document::new("cib")));
+        let (events, empty) = (
+            Vec::from_iter(view::incidents::from_text(journal).into_iter().map(std::sync::Arc::new)),
+            Configuration::new(xml::Document::new("cib")),
+        );
         let it = progress(&events[..5], &empty).unwrap();
         assert_eq!((it.plan, it.done, it.total, it.waiting.len()), (8, 1, 3, 1));
         assert_eq!((&*it.waiting[0].what, it.waiting[0].since_ms), ("stop of cache on node4", 2));

@@ -10,11 +10,10 @@ use view::status::words;
 use xml::Element;
 
 use super::constraints::{Sentence, sentences};
-use super::notices::{Line, timeline};
+use super::notices::{Line, log};
 use super::objects::{Object, object};
 use super::why::{Why, why};
 use super::{nodes, pairs, rules, section, text};
-use crate::journal::Fields;
 use crate::picture::{Picture, Scene};
 
 /// Last runs of operations that are listed.
@@ -46,6 +45,7 @@ pub struct ResourcePage {
     budgets: Vec<Budget>,
     runs: Vec<Run>,
     timeline: Vec<Line>,
+    availability: Option<super::incidents::Availability>,
 }
 
 /// A configured operation.
@@ -117,7 +117,8 @@ pub fn resource(scene: &Scene, id: &str) -> Option<ResourcePage> {
         failures: failures(scene, is_own),
         budgets: budgets(scene).into_iter().filter(|it| is_own(&it.resource)).collect(),
         runs,
-        timeline: timeline(scene, |event| is_own(event.resource())),
+        timeline: log(scene, is_own),
+        availability: super::incidents::availability(scene, is_own),
         object,
     })
 }

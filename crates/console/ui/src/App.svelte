@@ -20,7 +20,7 @@
   import SignIn from './parts/SignIn.svelte';
 
   const cluster = $derived(shared.overview);
-  const places = $derived(['Overview', 'Resources', 'Nodes', 'Constraints', ...(cluster?.node ? ['History'] : []), 'Settings']);
+  const places = $derived(['Overview', 'Resources', 'Nodes', 'Constraints', ...(cluster?.has_history ? ['History'] : []), 'Settings']);
   const [place, id = '', part = ''] = $derived(address.place);
   const here = $derived({ '': 'overview', resource: 'resources', node: 'nodes' }[place] ?? place);
   let main: HTMLElement;
@@ -59,7 +59,7 @@
       <Keys {places} />
       {#if shared.changeSet.length}<button onclick={review}>Change set <b>{shared.changeSet.length}</b></button>{/if}
       {#if cluster.rights.write_all}<a class="button" href="#/add">Add</a>{/if}
-      {#if !cluster.rights.write_some}<span>{cluster.node ? '' : 'saved CIB, '}read-only</span>{/if}
+      {#if !cluster.rights.write_some}<span>{cluster.label ? `${cluster.label}, ` : ''}read-only</span>{/if}
       {#if cluster.user}<button onclick={leave}>Sign out {cluster.user}</button>{/if}
     </div>
   {/if}

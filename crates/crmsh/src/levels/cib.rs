@@ -89,7 +89,7 @@ fn new(shell: &mut Shell, given: &Given<'_>) -> Done {
 fn import(shell: &mut Shell, given: &Given<'_>) -> Done {
     let input = crate::past::find(&shell.past, &given.words[0].text).map_err(Trouble::new)?;
     let name = given.word(1).unwrap_or(&input.name);
-    write_shadow(name, &crate::past::read(&input).map_err(Trouble::new)?)?;
+    write_shadow(name, &input.read().map_err(Trouble::new)?)?;
     shell.status_origin = Some(format!("shadow:{name}"));
     switch(shell, Some(name))
 }

@@ -8,7 +8,7 @@ use xml::Document;
 
 use super::{Command, command, ended};
 use crate::own;
-use crate::past::{Deed, Input, Past, deeds, incidents, inputs, lines, read};
+use crate::past::{Deed, Input, Past, deeds, incidents, inputs, lines};
 use crate::scratch::Scratch;
 use crate::shell::{Done, Given, Shell, Trouble};
 use language::{objects, show as statements};
@@ -101,14 +101,13 @@ pub const COMMANDS: &[Command] = &[
 ];
 
 /// Documents that hold results: those of the inputs, and the cluster's own while it is there.
-fn documents(past: &Past) -> Vec<Document> {
-    let saved = inputs(past).iter().filter_map(|input| read(input).ok()).collect::<Vec<_>>();
-    let own = if past.report.is_none() {
-        Session::open(None).ok().and_then(|mut own| own.cib().ok())
-    } else {
-        None
+fn documents(past: &Past) -> impl DoubleEndedIterator<Item = (i64, Document)> + use<> {
+    let saved = inputs(past).into_iter().filter_map(|input| Some((input.time, input.read().ok()?)));
+    let own = match &past.report {
+        None => Session::open(None).ok().and_then(|mut own| Some((past.now().timestamp(), own.cib().ok()?))),
+        Some(report) => report.latest_cib().map(|(cib, time)| (time, cib)).filter(|it| past.covers(it.0)),
     };
-    saved.into_iter().chain(own).collect()
+    saved.chain(own)
 }
 
 fn info(shell: &mut Shell, _: &Given<'_>) -> Done {
@@ -118,9 +117,8 @@ fn info(shell: &mut Shell, _: &Given<'_>) -> Done {
     if let (Some(first), Some(last)) = (all.first(), all.last()) {
         println!("Period: {} - {}", shell.past.time(first.time), shell.past.time(last.time));
     }
-    let documents = documents(past);
-    if let Some(document) = documents.last() {
-        let all = objects(document);
+    if let Some((_, document)) = documents(past).next_back() {
+        let all = objects(&document);
         let names = |kinds: &[&str]| {
             let named = all.iter().filter(|object| kinds.contains(&object.kind.as_str()));
             named
@@ -139,7 +137,7 @@ fn info(shell: &mut Shell, _: &Given<'_>) -> Done {
 
 /// Prints the wanted operations among other lines, by time.
 fn tell(shell: &Shell, mut lines: Vec<(i64, String)>, wanted: impl Fn(&Deed) -> bool) -> Done {
-    let found = deeds(&documents(&shell.past));
+    let found = deeds(documents(&shell.past));
     for deed in found.iter().filter(|deed| wanted(deed)) {
         let is_idle_probe = deed.operation == "monitor" && deed.code == "7";
         let failed = if is_idle_probe || matches!(deed.code.as_str(), "0" | "8") {
@@ -147,7 +145,12 @@ fn tell(shell: &Shell, mut lines: Vec<(i64, String)>, wanted: impl Fn(&Deed) -> 
         } else {
             "  (unexpected result)"
         };
-        let Deed { node, resource, operation, code, .. } = deed;
+        let Deed { node, resource, operation, code, reason, .. } = deed;
+        let failed = if failed.is_empty() || reason.is_empty() {
+            failed.to_owned()
+        } else {
+            format!("  (unexpected result: {reason})")
+        };
         let line =
             format!("{}  {node}: {resource} {operation} rc={code}{failed}", shell.past.time(deed.time));
         if shell.past.detailed || !is_idle_probe {
@@ -161,17 +164,27 @@ fn tell(shell: &Shell, mut lines: Vec<(i64, String)>, wanted: impl Fn(&Deed) -> 
 }
 
 fn events(shell: &mut Shell, _: &Given<'_>) -> Done {
-    tell(shell, incidents(&shell.past, &[]), |_| true)
+    tell(shell, incidents(&shell.past, |_| true), |_| true)
 }
 
 fn resource(shell: &mut Shell, given: &Given<'_>) -> Done {
     // instances of a clone have a number behind the resource's id
     let base = |id: &str| id.split(':').next().unwrap_or_default().to_owned();
-    tell(shell, Vec::new(), |deed| given.texts().contains(&base(&deed.resource).as_str()))
+    let is_meant = matcher(given);
+    tell(shell, Vec::new(), |deed| is_meant(&base(&deed.resource)))
 }
 
 fn node(shell: &mut Shell, given: &Given<'_>) -> Done {
-    tell(shell, incidents(&shell.past, &given.texts()), |deed| given.texts().contains(&deed.node.as_str()))
+    let is_meant = matcher(given);
+    tell(shell, incidents(&shell.past, &is_meant), |deed| is_meant(&deed.node))
+}
+
+/// Each word is a name, or a regular expression for whole names.
+fn matcher<'g>(given: &'g Given<'_>) -> impl Fn(&str) -> bool + 'g {
+    let patterns = Vec::from_iter(
+        given.texts().iter().filter_map(|it| regex_lite::Regex::new(&format!("^(?:{it})$")).ok()),
+    );
+    move |name| given.texts().contains(&name) || patterns.iter().any(|it| it.is_match(name))
 }
 
 fn log(shell: &mut Shell, given: &Given<'_>) -> Done {
@@ -204,9 +217,13 @@ fn peinputs(shell: &mut Shell, given: &Given<'_>) -> Done {
         ranges.is_empty() || input.number().is_some_and(|it| ranges.iter().any(|range| range.contains(&it)))
     };
     for input in inputs(&shell.past).into_iter().filter(is_meant) {
+        let path = shell
+            .past
+            .lasting_path(&input)
+            .map_err(|error| Trouble::new(format!("cannot keep {}: {error}", input.name)))?;
         match given.texts().contains(&"v") {
-            true => println!("{:<26}{}", shell.past.time(input.time), input.path.display()),
-            false => println!("{}", input.path.display()),
+            true => println!("{:<26}{}", shell.past.time(input.time), path.display()),
+            false => println!("{}", path.display()),
         }
     }
     Ok(())
@@ -236,14 +253,18 @@ fn transition(shell: &mut Shell, given: &Given<'_>) -> Done {
     match verb {
         "save" => {
             let name = words.get(1).copied().unwrap_or(&input.name);
-            super::cib::write_shadow(name, &read(&input).map_err(Trouble::new)?)?;
+            super::cib::write_shadow(name, &input.read().map_err(Trouble::new)?)?;
             shell.say.info(format!("transition {} saved to shadow {name}", input.path.display()));
         }
         "log" => lines(&during).map_err(Trouble::new)?.iter().for_each(|line| println!("{}", line.text)),
         "tags" => {
-            let done = deeds(&documents(&during)).into_iter().filter(|deed| during.covers(deed.time));
-            let ids =
-                Vec::from_iter(done.map(|deed| deed.resource).collect::<std::collections::BTreeSet<_>>());
+            let summary = commands::trial::transition_summary(input.read().map_err(Trouble::new)?);
+            let changes = summary
+                .iter()
+                .map(|it| it.trim_start_matches([' ', '*']))
+                .filter(|it| !it.starts_with("Fence") && !it.starts_with("Shutdown"));
+            let ids = changes.filter_map(|it| it.split_whitespace().nth(1)).map(cib::base_name);
+            let ids = Vec::from_iter(std::collections::BTreeSet::from_iter(ids));
             println!("{}", if ids.is_empty() { "No tags.".to_owned() } else { ids.join(" ") });
         }
         "showdot" => {
@@ -268,7 +289,7 @@ fn simulated(input: &Input, options: &[&str]) -> Done {
 fn document(shell: &Shell, word: &str) -> Result<Document, Trouble> {
     match word {
         "live" => Ok(Session::open(None)?.cib()?),
-        word => read(&find(shell, word)?).map_err(Trouble::new),
+        word => find(shell, word)?.read().map_err(Trouble::new),
     }
 }
 

@@ -8,9 +8,8 @@ use super::{Past, log};
 const PHRASES: [&str; 5] =
     ["state is now lost", "state is now member", "will be fenced", "was terminated", "was not terminated"];
 
-/// Times and lines, for these nodes or else for all.
-pub fn incidents(past: &Past, nodes: &[&str]) -> Vec<(i64, String)> {
-    let is_meant = |name: &str| nodes.is_empty() || nodes.contains(&name);
+/// Times and lines, for the nodes that are meant.
+pub fn incidents(past: &Past, is_meant: impl Fn(&str) -> bool + Copy) -> Vec<(i64, String)> {
     let mut found = Vec::new();
     for event in events(past).iter().filter(|it| matches!(&*it.kind, "membership" | "fence")) {
         let names = ["came", "lost", "target"].into_iter().filter_map(|it| event.fields.get(it));
@@ -30,12 +29,9 @@ pub fn incidents(past: &Past, nodes: &[&str]) -> Vec<(i64, String)> {
 }
 
 fn events(past: &Past) -> Vec<api::Event> {
-    let Some(folder) = &past.report else {
+    let Some(report) = &past.report else {
         let stored = Client::connect(Client::default_socket()).and_then(Client::past_events);
         return stored.map(|(events, _)| events).unwrap_or_default();
     };
-    log::of_report(folder, &["events.jsonl"], 3)
-        .lines()
-        .filter_map(|it| serde_json::from_str(it).ok())
-        .collect()
+    commands::past::own_events(report)
 }

@@ -1,62 +1,18 @@
 //! Saved inputs of plans, and the operations that are recorded in them.
 
-use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
-use std::time::UNIX_EPOCH;
+use std::collections::BTreeMap;
+use std::path::Path;
 
+use commands::past::report::Report;
 use xml::{Document, NodeId};
 
-use super::Past;
-
-/// One saved input.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Input {
-    /// Seconds since 1970.
-    pub time: i64,
-    /// `pe-input-12`.
-    pub name: String,
-    pub path: PathBuf,
-}
-
-impl Input {
-    pub fn number(&self) -> Option<u64> {
-        self.name.rsplit('-').next()?.parse().ok()
-    }
-}
+use super::{Input, Past};
 
 /// All inputs of the time that is looked at, the oldest first.
 pub fn inputs(past: &Past) -> Vec<Input> {
-    let mut found = Vec::new();
-    let folder = past.report.clone().unwrap_or_else(|| commands::place::node_paths().plans);
-    collect(&folder, 4, &mut found);
-    found.retain(|input| past.covers(input.time));
-    found.sort_by_key(|input| (input.time, input.number()));
-    found
-}
-
-/// Reports keep them in folders of their nodes.
-fn collect(folder: &Path, depth: usize, found: &mut Vec<Input>) {
-    for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
-        let path = entry.path();
-        let name = entry.file_name().to_string_lossy().into_owned();
-        if path.is_dir() && depth > 0 {
-            collect(&path, depth - 1, found);
-        } else if name.starts_with("pe-")
-            && [".bz2", ".raw", ".xml", ".gz"].iter().any(|end| name.ends_with(end))
-        {
-            let written = entry.metadata().and_then(|metadata| metadata.modified());
-            let since = written.ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok());
-            let time = since.and_then(|since| i64::try_from(since.as_secs()).ok()).unwrap_or_default();
-            let name = name.split('.').next().unwrap_or_default().to_owned();
-            found.push(Input { time, name, path });
-        }
-    }
-}
-
-pub fn read(input: &Input) -> Result<Document, String> {
-    let text = commands::text_file::read(&input.path)
-        .map_err(|error| format!("{}: {error}", input.path.display()))?;
-    Document::parse(&text).map_err(|error| format!("{}: {error}", input.path.display()))
+    let report =
+        past.report.clone().unwrap_or_else(|| Report::of_host(&[commands::place::node_paths().plans]));
+    report.inputs().iter().filter(|input| past.covers(input.time)).cloned().collect()
 }
 
 /// An operation that ended.
@@ -70,20 +26,29 @@ pub struct Deed {
     /// `start`, or `monitor` with its interval.
     pub operation: String,
     pub code: String,
+    /// The timeout, or the agent's words.
+    pub reason: String,
 }
 
-/// Operations that are recorded in the status of some documents, each once, the oldest first.
-pub fn deeds<'a>(documents: impl IntoIterator<Item = &'a Document>) -> Vec<Deed> {
-    let mut found: BTreeSet<Deed> = BTreeSet::new();
-    for document in documents {
+/// Operations that are recorded in the status of some documents, each once, the oldest first. One without a time gets that of the
+/// first document that has it.
+pub fn deeds(documents: impl IntoIterator<Item = (i64, Document)>) -> Vec<Deed> {
+    let mut found: BTreeMap<Deed, i64> = BTreeMap::new();
+    for (time, document) in documents {
         let Some(status) = document.child(document.root(), "status") else { continue };
         for state in document.children(status) {
             let node = document.attribute(state, "uname").unwrap_or_default();
             let operations = document.descendants(state).filter(|one| document.name(*one) == "lrm_rsc_op");
-            found.extend(operations.filter_map(|operation| deed(document, operation, node)));
+            operations
+                .filter_map(|operation| deed(&document, operation, node))
+                .for_each(|it| _ = found.entry(it).or_insert(time));
         }
     }
-    found.into_iter().collect()
+    let mut all = Vec::from_iter(
+        found.into_iter().map(|(it, first)| Deed { time: if it.time == 0 { first } else { it.time }, ..it }),
+    );
+    all.sort();
+    all
 }
 
 fn deed(document: &Document, operation: NodeId, node: &str) -> Option<Deed> {
@@ -95,11 +60,17 @@ fn deed(document: &Document, operation: NodeId, node: &str) -> Option<Deed> {
     let operation = interval.map_or(name.to_owned(), |interval| format!("{name} every {interval}ms"));
     Some(Deed {
         call: attribute("call-id").and_then(|it| it.parse().ok()).unwrap_or_default(),
-        time: attribute("last-rc-change")?.parse().ok()?,
+        time: attribute("last-rc-change").and_then(|it| it.parse().ok()).unwrap_or_default(),
         node: node.to_owned(),
         resource: resource.to_owned(),
         operation,
         code: attribute("rc-code").unwrap_or_default().to_owned(),
+        reason: if attribute("op-status") == Some("2") {
+            "timed out"
+        } else {
+            attribute("exit-reason").unwrap_or_default()
+        }
+        .to_owned(),
     })
 }
 
@@ -138,7 +109,7 @@ mod tests {
                     <lrm_rsc_op operation='monitor' call-id='6' rc-code='7' interval='10000' last-rc-change='90'/>\
                     </lrm_resource></lrm_resources></lrm></node_state></status></cib>";
         let document = Document::parse(text).unwrap();
-        let deeds = deeds([&document, &document]);
+        let deeds = deeds([(0, document.clone()), (0, document)]);
         let told: Vec<(i64, &str, &str)> =
             deeds.iter().map(|deed| (deed.time, &*deed.operation, &*deed.code)).collect();
         assert_eq!(told, [(90, "monitor every 10000ms", "7"), (100, "start", "0")]);

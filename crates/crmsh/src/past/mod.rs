@@ -4,18 +4,19 @@ mod incidents;
 mod inputs;
 mod log;
 
-use std::path::{Path, PathBuf};
-use std::rc::Rc;
+use std::path::Path;
 
+pub use commands::past::report::Input;
+use commands::past::report::Report;
 pub use incidents::incidents;
-pub use inputs::{Deed, Input, deeds, find, inputs, read};
+pub use inputs::{Deed, deeds, find, inputs};
 pub use log::lines;
 
 /// Where and when to look.
 #[derive(Clone, Debug, Default)]
 pub struct Past {
-    /// The folder of a report, instead of this host.
-    pub report: Option<PathBuf>,
+    /// Instead of this host.
+    pub report: Option<Report>,
     /// A moment of the report in the zone of its logs. All times are read and shown in that zone.
     pub written: Option<cib::iso8601::DateTime>,
     /// Seconds since 1970.
@@ -27,24 +28,43 @@ pub struct Past {
     pub detailed: bool,
     /// The name under which all this was saved.
     pub session: Option<String>,
-    /// The archive that the report is from, and the folder that holds it until the shell ends.
-    pub archive: Option<(String, Rc<tempfile::TempDir>)>,
+    /// The folder or archive that the report is from.
+    pub path: Option<String>,
 }
 
 impl Past {
     /// Looks at `live`, or at a report: a folder or an archive.
     pub fn open(&mut self, source: &str) -> Result<(), String> {
-        (self.report, self.archive) = match Path::new(source) {
-            _ if source == "live" => (None, None),
-            folder if folder.is_dir() => (Some(folder.to_owned()), None),
-            file if file.is_file() => {
-                let folder = unpack(file).map_err(|error| format!("{source} cannot be unpacked: {error}"))?;
-                (Some(folder.path().to_owned()), Some((source.to_owned(), Rc::new(folder))))
-            }
-            _ => return Err(format!("source {source} doesn't exist")),
-        };
-        self.written = self.report.as_deref().and_then(log::written);
+        let path = Some(Path::new(source)).filter(|_| source != "live");
+        if path.is_some_and(|it| !it.exists()) {
+            return Err(format!("source {source} doesn't exist"));
+        }
+        self.report = path
+            .map(Report::open)
+            .transpose()
+            .map_err(|error| format!("{source} cannot be unpacked: {error}"))?;
+        self.path = path.map(|_| source.to_owned());
+        self.written = self.report.as_ref().and_then(commands::past::log::written);
         Ok(())
+    }
+
+    /// A path for other programs. An input of an archive is copied to the user's cache.
+    pub fn lasting_path(&self, input: &Input) -> std::io::Result<std::path::PathBuf> {
+        let unpacked = self.report.as_ref().filter(|it| it.unpacked.is_some());
+        let Some(inside) = unpacked.and_then(|it| input.path.strip_prefix(&it.folder).ok()) else {
+            return Ok(input.path.clone());
+        };
+        let home = std::env::var_os("HOME").map(|it| Path::new(&it).join(".cache"));
+        let cache = std::env::var_os("XDG_CACHE_HOME")
+            .map(Into::into)
+            .or(home)
+            .ok_or_else(|| std::io::Error::other("HOME is not set"))?;
+        let copy = cache.join("systole/history").join(inside);
+        let mut folder = std::fs::DirBuilder::new();
+        std::os::unix::fs::DirBuilderExt::mode(&mut folder, 0o700)
+            .recursive(true)
+            .create(copy.parent().unwrap_or(&cache))?;
+        std::fs::write(&copy, std::fs::read(&input.path)?).map(|()| copy)
     }
 
     /// The present, in the zone that is used.
@@ -62,11 +82,7 @@ impl Past {
     }
 
     pub fn source(&self) -> String {
-        match (&self.archive, &self.report) {
-            (Some((name, _)), _) => name.clone(),
-            (_, Some(folder)) => folder.display().to_string(),
-            _ => "live".to_owned(),
-        }
+        self.path.clone().unwrap_or_else(|| "live".to_owned())
     }
 
     /// Whether a line names one of the chosen nodes, and is not excluded.
@@ -79,10 +95,4 @@ impl Past {
     pub fn covers(&self, seconds: i64) -> bool {
         self.from.is_none_or(|from| seconds >= from) && self.to.is_none_or(|to| seconds <= to)
     }
-}
-
-fn unpack(archive: &Path) -> std::io::Result<tempfile::TempDir> {
-    let folder = commands::private_directory()?;
-    commands::archive::unpack(std::fs::File::open(archive)?, folder.path(), 0)?;
-    Ok(folder)
 }

@@ -69,6 +69,7 @@ pub(crate) async fn serve(context: Context, record: Arc<Record>, is_restart: boo
     }
     let (news, mut dues) = watch::channel(None);
     tokio::spawn(follow(context.clone(), news));
+    tokio::spawn(send_evidence(context.clone(), record.clone()));
     let mut checker = Checker {
         context,
         record: record.clone(),
@@ -110,6 +111,16 @@ async fn ask(context: &Context, request: Request) -> Option<Reply> {
 
 async fn on_disk<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Option<T> {
     tokio::task::spawn_blocking(|| crate::disk_thread::run(PATIENCE, work)).await.ok()?
+}
+
+/// At once, because the host may be fenced next.
+async fn send_evidence(context: Context, record: Arc<Record>) {
+    loop {
+        record.has_evidence.notified().await;
+        for text in record.take_evidence() {
+            let _ = timeout(PATIENCE, ask(&context, Request::Checks(CheckRequest::Evidence(text)))).await;
+        }
+    }
 }
 
 /// Passes on the node's news. A remote host has none while it is not connected, or under another cluster manager.

@@ -26,6 +26,9 @@ const KEPT_RUNS: usize = 5;
 /// Shared by the agent runner and the checker.
 #[derive(Debug, Default)]
 pub(crate) struct Record {
+    /// Texts about failures that the cluster has not got yet.
+    evidence: Mutex<Vec<String>>,
+    pub(super) has_evidence: tokio::sync::Notify,
     past: Mutex<Past>,
     pub(super) changed: Notify,
 }
@@ -214,6 +217,19 @@ impl Record {
         ) {
             self.changed.notify_one();
         }
+    }
+
+    pub fn add_evidence(&self, text: String) {
+        const MAX_PENDING: usize = 32;
+        let mut pending = lock(&self.evidence);
+        if pending.len() < MAX_PENDING {
+            pending.push(text);
+        }
+        self.has_evidence.notify_one();
+    }
+
+    pub(super) fn take_evidence(&self) -> Vec<String> {
+        std::mem::take(&mut lock(&self.evidence))
     }
 
     pub fn observe_alert(&self, program: &str, outcome: &Outcome) {

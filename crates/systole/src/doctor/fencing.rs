@@ -16,6 +16,7 @@ use crate::fencing::Overview;
 
 /// The number of the finding that a node cannot be fenced.
 pub(super) const IMPOSSIBLE: u32 = 11;
+pub(super) const UNTESTED: u32 = 12;
 
 /// Milliseconds that a device gets to list its hosts.
 const LIST_TIMEOUT: u64 = 5_000;
@@ -81,7 +82,7 @@ pub(super) fn findings(
 
 fn untested(node: &str, reason: Unproven, distrusted: &[String]) -> Finding {
     Finding {
-        number: 12,
+        number: UNTESTED,
         severity: Severity::Warning,
         what: match reason {
             Unproven::Never => format!("fencing of {node} has never been tested"),

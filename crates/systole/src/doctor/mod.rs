@@ -101,7 +101,8 @@ fn verdict(found: &[Finding]) -> String {
 
 fn examine(mut source: Source) -> Result<Vec<Finding>, Problem> {
     let configuration = source.configuration();
-    let live = source.session().and_then(|it| it.client().ok()).map(|it| it.status_with_checks()).transpose()?;
+    let live =
+        source.session().and_then(|it| it.client().ok()).map(|it| it.status_with_checks()).transpose()?;
     let (cib, _) = cib::Cib::from_document(&configuration.document);
     let mut facts = commands::health::facts(&configuration, &cib, live.as_ref());
     if live.is_some() {
@@ -112,20 +113,20 @@ fn examine(mut source: Source) -> Result<Vec<Finding>, Problem> {
     if !source.has_status {
         eprintln!("Note: {NO_STATUS}. Only its configuration is checked.");
     }
-    found.extend(fencing::findings(&configuration, &cib, &health, live.as_ref()));
+    let of_fencing = fencing::findings(&configuration, &cib, &health, live.as_ref());
+    found.extend(of_fencing.into_iter().filter(|it| it.number != fencing::UNTESTED || source.knows_tests()));
     found.extend(live.iter().flat_map(mixed_versions));
     found.extend(live.iter().flat_map(|status| timing_findings(status, &cib)));
     let whole = maintenance::of_cluster(&configuration);
     found.extend(whole.iter().chain(&maintenance::present(&configuration)).map(in_maintenance));
-    found.extend(
-        commands::checkup::tried(&configuration, source.now, |_| true).into_iter().map(advised),
-    );
+    found.extend(commands::checkup::tried(&configuration, source.now, |_| true).into_iter().map(advised));
     found.extend(live.as_ref().and_then(|_| sbd_finding()));
     found.extend(live.iter().filter(|it| it.quorum.is_some()).filter_map(|_| shutdown::finding()));
     found.extend(mistakes(&configuration));
     for it in found.iter_mut().filter(|_| source.is_pacemaker) {
         let subject = it.command.strip_prefix("systole maintenance off ").and_then(|it| it.split(' ').next());
-        let of_node = subject.filter(|it| configuration.has_node(it)).map(|it| format!("pcs node unmaintenance {it}"));
+        let of_node =
+            subject.filter(|it| configuration.has_node(it)).map(|it| format!("pcs node unmaintenance {it}"));
         it.command = of_node.unwrap_or_else(|| commands::pacemaker::reword(&it.command));
         it.why = commands::pacemaker::reword(&it.why);
     }

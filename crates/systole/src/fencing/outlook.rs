@@ -20,6 +20,10 @@ pub struct Overview<'a> {
     watchdog: bool,
     /// Hosts have one.
     has_watchdog: bool,
+    /// The CIB has the record of tests.
+    pub knows_tests: bool,
+    /// This host is one of the nodes.
+    pub is_local: bool,
 }
 
 impl<'a> Overview<'a> {
@@ -37,6 +41,8 @@ impl<'a> Overview<'a> {
             option,
             watchdog: options.fencing_watchdog_timeout != 0,
             has_watchdog: options.have_watchdog,
+            knows_tests: true,
+            is_local: true,
         }
     }
 
@@ -115,11 +121,13 @@ impl<'a> Overview<'a> {
             lines.push(format!("  * {}: {}", one.node, ways(&one, &running)));
             lines.extend(history::trouble(history, &one.node).map(|text| format!("    * {text}")));
             lines.extend(history::last_cause(history, &one.node).map(|text| format!("    * {text}")));
-            lines.push(format!("    * {}", proofs(self, &one, history)));
+            lines.extend(self.knows_tests.then(|| format!("    * {}", proofs(self, &one, history))));
             lines.extend(one.missing.iter().map(|text| format!("    * missing: {text}")));
         }
         let devices = &self.fences.devices;
-        for device in devices.devices.iter().filter(|device| !self.fences.is_installed(device)) {
+        for device in
+            devices.devices.iter().filter(|device| self.is_local && !self.fences.is_installed(device))
+        {
             lines.push(format!(
                 "  * missing: the agent {} of {} is not installed on this host",
                 device.agent, device.id

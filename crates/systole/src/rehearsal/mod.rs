@@ -41,7 +41,9 @@ pub fn read(file: Option<&Path>) -> Result<String, Problem> {
         let mut configuration = change::Configuration::new(source.document);
         if source.is_pacemaker {
             commands::pacemaker::without_own_features(&mut configuration);
-            eprintln!("This cluster runs Pacemaker: nothing that only Systole has is assumed. Its own delays may add a few seconds.");
+            eprintln!(
+                "This cluster runs Pacemaker: nothing that only Systole has is assumed. Its own delays may add a few seconds."
+            );
         }
         return Ok(configuration.document.to_string());
     };

@@ -22,12 +22,26 @@ pub(super) fn verify(arguments: &Arguments) -> Result<bool, Problem> {
         ..checks::Input::default()
     };
     let failed = |text: String| Problem::new(exit::ERROR, text);
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().map_err(|it| failed(it.to_string()))?;
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_time()
+        .build()
+        .map_err(|it| failed(it.to_string()))?;
     let output = runtime.block_on(checks::run(input)).map_err(failed)?;
     runtime.shutdown_background();
-    let resource = |it: checks::Checked| ResourceChecks { id: it.id, definition: it.definition, issues: it.issues, ..ResourceChecks::default() };
+    let resource = |it: checks::Checked| ResourceChecks {
+        id: it.id,
+        definition: it.definition,
+        issues: it.issues,
+        ..ResourceChecks::default()
+    };
     let resources = output.resources.into_iter().map(resource).collect();
-    let host = HostChecks { node: node.clone(), at: now.timestamp(), done: Vec::new(), issues: output.issues, resources };
+    let host = HostChecks {
+        node: node.clone(),
+        at: now.timestamp(),
+        done: Vec::new(),
+        issues: output.issues,
+        resources,
+    };
     let (cib, _) = cib::Cib::from_document(&configuration.document);
     let mut facts = commands::health::facts(&configuration, &cib, None);
     facts.hosts = Some(Checks { unavailable: None, hosts: vec![host] });
@@ -35,8 +49,14 @@ pub(super) fn verify(arguments: &Arguments) -> Result<bool, Problem> {
     table.nodes.retain(|it| it.name == node);
     table.services.retain(|row| subjects.is_empty() || subjects.contains(&row.id));
     table.services.iter_mut().for_each(|row| row.nodes.retain(|name, _| *name == node));
-    eprintln!("Pacemaker runs here, so only this host is checked, no agent is called, and no files are compared. Run this on each node.");
-    let text = if arguments.format.is_json() { format!("{:#}\n", serde_json::json!(table)) } else { text::table(&table) };
+    eprintln!(
+        "Pacemaker runs here, so only this host is checked, no agent is called, and no files are compared. Run this on each node."
+    );
+    let text = if arguments.format.is_json() {
+        format!("{:#}\n", serde_json::json!(table))
+    } else {
+        text::table(&table)
+    };
     print!("{}", pacemaker::reword(&text));
     Ok(has_passed(&table))
 }

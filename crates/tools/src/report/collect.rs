@@ -1,6 +1,6 @@
 //! What one node knows: each thing in a file of its own. What cannot be had is said in the notes, not an error.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -23,6 +23,9 @@ const LOGS: [&str; 4] = [
     "/var/log/corosync/corosync.log",
     "/var/log/systole.log",
 ];
+
+/// The file that says what is missing.
+pub const NOTES: &str = "notes.txt";
 
 /// Longest part of a log file that is taken, from its end.
 const LONGEST: u64 = 50 << 20;
@@ -64,14 +67,14 @@ struct Collector<'c> {
     notes: Vec<String>,
 }
 
-/// Collects into `folder`; gives notes about what is missing. The mask learns the secrets of this node.
+/// Collects into `folder`, with [`NOTES`]. The mask learns the secrets of this node.
 pub fn node(
     folder: &Path,
     window: &Window,
     mask: &mut Mask,
     logs: &[PathBuf],
     no_search: bool,
-) -> Result<Vec<String>, Problem> {
+) -> Result<(), Problem> {
     fs::create_dir_all(folder).map_err(|error| Problem::new(73, format!("{}: {error}", folder.display())))?;
     Store::of_this_host().values().iter().for_each(|(name, value)| mask.add_value(name, value));
     let mut collector = Collector { folder, window, mask, agents: BTreeSet::new(), notes: Vec::new() };
@@ -85,12 +88,15 @@ pub fn node(
     status.into_iter().for_each(|status| collector.status(status));
     collector.system();
     collector.events();
+    collector.changes();
     collector.settings();
     if !no_search {
         collector.journal();
     }
     collector.logs(logs, no_search);
-    Ok(collector.notes)
+    let notes = String::from_iter(collector.notes.iter().map(|it| it.replace('\n', " ") + "\n"));
+    collector.save(NOTES, &notes);
+    Ok(())
 }
 
 impl Collector<'_> {
@@ -205,8 +211,17 @@ impl Collector<'_> {
     fn events(&mut self) {
         let mut events = match Client::connect(Client::default_socket()).and_then(Client::past_events) {
             Ok((events, _)) => events,
-            Err(error) => return self.note("events", error),
+            Err(_) => {
+                self.note("events", "taken from disk, because the daemon does not answer");
+                commands::past::stored_events(&node_paths().state)
+            }
         };
+        if let Some(first) = events.first().filter(|it| self.window.has(it.time_ms)) {
+            self.note(
+                "events",
+                format!("there are none before {}", commands::clock::precise(first.time_ms.cast_signed())),
+            );
+        }
         let (mut lines, mut words) = (String::new(), String::new());
         events.retain(|it| self.window.has(it.time_ms));
         for event in events.iter().filter(|it| OWN_WORDS.contains(&&*it.kind)) {
@@ -225,6 +240,26 @@ impl Collector<'_> {
         }
         self.write("events.jsonl", &lines);
         self.write("events.txt", &words);
+    }
+
+    /// What was changed in the configuration during the period, and by whom.
+    fn changes(&mut self) {
+        let mut changes = match Client::connect(Client::default_socket())
+            .and_then(|mut it| it.changes(&api::ChangesQuery::default()))
+        {
+            Ok(changes) => changes,
+            Err(error) => return self.note("changes.json", error),
+        };
+        changes.retain(|it| self.window.has(it.at.unsigned_abs() * 1000));
+        for it in changes.iter_mut().flat_map(|it| &mut it.differences) {
+            if let Some(name) = it.setting.as_ref().filter(|name| self.mask.is_secret(name)) {
+                it.text = format!("{}: {name} changed", it.id);
+            }
+        }
+        let texts =
+            |it: &api::Change| Vec::from_iter(it.differences.iter().map(|it| self.mask.text(&it.text)));
+        let all = BTreeMap::from_iter(changes.iter().map(|it| (&it.version, texts(it))));
+        self.write("changes.json", &format!("{:#}\n", serde_json::json!(all)));
     }
 
     /// Fence devices that are registered with this node are not in the CIB.
@@ -274,7 +309,7 @@ impl Collector<'_> {
     fn journal(&mut self) {
         let units = ["systole", "pacemaker", "systole-host", "corosync", "corosync-qdevice", "sbd"]
             .map(|unit| format!("--unit={unit}"));
-        let (from, to) = (self.window.begin_text(), self.window.end_text());
+        let [from, to] = self.window.for_others();
         let done = Command::new("journalctl")
             .args(["--no-pager", "--output=short-iso", "--since", &from, "--until", &to])
             .args(units)
@@ -297,16 +332,52 @@ impl Collector<'_> {
             let files = fs::read_dir(own).into_iter().flatten().flatten().map(|entry| entry.path());
             paths.extend(files.filter(|path| path.extension().is_some_and(|it| it == "log")));
         }
-        for path in paths {
+        let rotated = Vec::from_iter(paths.iter().flat_map(|it| self.rotated(it)));
+        for path in paths.into_iter().chain(rotated) {
             let Some(name) = path.file_name().map(|name| name.to_string_lossy().into_owned()) else {
                 continue;
             };
             match tail(&path) {
-                Ok(text) => self.save(&name, &text),
-                Err(error) if given.contains(&path) => self.note(&path.to_string_lossy(), error),
+                Ok((text, is_whole)) => {
+                    let name =
+                        [".gz", ".xz", ".bz2"].iter().find_map(|it| name.strip_suffix(it)).unwrap_or(&name);
+                    self.save(name, &text);
+                    self.notes
+                        .extend((!is_whole).then(|| format!("{name}: only the last {} MiB", LONGEST >> 20)));
+                }
+                Err(error) if given.contains(&path) || path.exists() => {
+                    self.note(&path.to_string_lossy(), error)
+                }
                 Err(_) => {}
             }
         }
+    }
+
+    /// The older parts of a log, such as `pacemaker.log.1` and `pacemaker.log-20261224.gz`, that reach into the period.
+    fn rotated(&self, log: &Path) -> Vec<PathBuf> {
+        let name = commands::past::report::name;
+        let is_part =
+            |it: &PathBuf| name(it).strip_prefix(name(log)).is_some_and(|rest| rest.starts_with(['.', '-']));
+        let files = log
+            .parent()
+            .and_then(|it| fs::read_dir(it).ok())
+            .into_iter()
+            .flatten()
+            .flatten()
+            .map(|it| it.path());
+        let ended = |it: &Path| {
+            Some(
+                it.metadata().ok()?.modified().ok()?.duration_since(SystemTime::UNIX_EPOCH).ok()?.as_secs()
+                    * 1000,
+            )
+        };
+        let mut all = Vec::from_iter(files.filter(is_part).filter_map(|it| Some((ended(&it)?, it))));
+        all.sort();
+        // the first one that ends after the period has its last lines
+        let later = all.iter().position(|it| self.window.is_before(it.0));
+        let wanted =
+            all.into_iter().enumerate().filter(|(index, it)| self.window.has(it.0) || Some(*index) == later);
+        wanted.map(|it| it.1.1).collect()
     }
 }
 
@@ -319,16 +390,18 @@ fn mask_strings(json: &mut serde_json::Value, mask: &Mask) {
     }
 }
 
-/// The end of a file, from the beginning of a line.
-fn tail(path: &Path) -> std::io::Result<String> {
-    use std::io::{Read, Seek, SeekFrom};
-    let mut file = fs::File::open(path)?;
-    let length = file.metadata()?.len();
-    let skipped = length.saturating_sub(LONGEST);
-    file.seek(SeekFrom::Start(skipped))?;
-    let mut bytes = Vec::new();
-    file.take(LONGEST).read_to_end(&mut bytes)?;
+/// The end of a log, from the beginning of a line, and whether that is all of it.
+fn tail(path: &Path) -> std::io::Result<(String, bool)> {
+    use std::io::Read;
+    let (mut log, mut bytes, mut is_whole) = (commands::past::log::open(path)?, Vec::new(), true);
+    let longest = usize::try_from(LONGEST).unwrap_or(usize::MAX);
+    while log.by_ref().take(LONGEST / 4).read_to_end(&mut bytes)? > 0 {
+        is_whole &= bytes.len() <= longest;
+        bytes.drain(..bytes.len().saturating_sub(longest));
+    }
     let text = String::from_utf8_lossy(&bytes);
-    let whole = if skipped == 0 { &*text } else { text.split_once('\n').map_or("", |(_, rest)| rest) };
-    Ok(whole.to_owned())
+    Ok((
+        if is_whole { &*text } else { text.split_once('\n').map_or("", |(_, rest)| rest) }.to_owned(),
+        is_whole,
+    ))
 }

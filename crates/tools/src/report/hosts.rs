@@ -8,7 +8,7 @@ use host::Places;
 use host::fleet::Fleet;
 use host::wire::{Answer, Request};
 
-use super::window::Window;
+use super::window::{INVALID, Window};
 
 /// Unpacks the reports of those nodes that are known hosts into `root`; gives a result for each of them.
 pub fn fetch(
@@ -25,13 +25,18 @@ pub fn fetch(
     let Some(fleet) = is_usable.then(|| Fleet::open(&places).ok()).flatten() else { return BTreeMap::new() };
     let known: Vec<String> =
         fleet.identity().others().into_iter().filter(|host| nodes.contains(host)).collect();
-    let request = Request::Report {
-        from: window.begin_text(),
-        to: window.end_text(),
+    let request = |[from, to]: [String; 2]| Request::Report {
+        from,
+        to,
         masks: masks.to_vec(),
         with_logs: !given.has("no-search"),
     };
-    let unpacked = fleet.ask_all(&known, &request).into_iter().map(|(node, answer)| {
+    let mut answers = fleet.ask_all(&known, &request(window.for_others()));
+    // releases before 0.4.0 take only local times
+    let is_old = |node: &String| answers[node].as_ref().is_err_and(|it| it.to_string().contains(INVALID));
+    let old = Vec::from_iter(known.iter().filter(|it| is_old(it)).cloned());
+    answers.extend(fleet.ask_all(&old, &request([window.begin_text(), window.end_text()])));
+    let unpacked = answers.into_iter().map(|(node, answer)| {
         let result = match answer {
             Ok(Answer::Content(archive)) => commands::archive::unpack(archive.bytes(), &root.join(&node), 2)
                 .map_err(|error| error.to_string()),

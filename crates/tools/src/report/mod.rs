@@ -78,13 +78,12 @@ fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
     create_private(&root).map_err(cannot)?;
     let single = given.has("single-node");
     let here = collect::local_name();
-    let mut notes =
-        collect::node(&root.join(&here), &window, &mut mask, &log_files(given), given.has("no-search"))?;
+    collect::node(&root.join(&here), &window, &mut mask, &log_files(given), given.has("no-search"))?;
+    let mut lacking = Vec::new();
     if given.has("stream") {
         return stream(&root, &here);
     }
     if !single {
-        let mut lacking = Vec::new();
         let others = other_nodes(given, &here).unwrap_or_else(|error| {
             lacking.push(format!("only this host is collected (name others with --nodes): {error}"));
             Vec::new()
@@ -94,18 +93,23 @@ fn carry_out(given: &Given, out: &mut Output) -> Result<u8, Problem> {
             given.values("mask").map(str::to_owned).chain(mask.private_patterns()).collect();
         let mut served = hosts::fetch(&others, &root, given, &window, &masks);
         for node in others {
-            if let Err(why) =
-                served.remove(&node).unwrap_or_else(|| fetch(&node, &root, given, &window, &masks))
-            {
+            let by_shell = |period| fetch(&node, &root, given, period, &masks);
+            let result = served.remove(&node).unwrap_or_else(|| match by_shell(window.for_others()) {
+                // releases before 0.4.0 take only local times
+                Err(why) if why.contains(window::INVALID) => {
+                    by_shell([window.begin_text(), window.end_text()])
+                }
+                result => result,
+            });
+            if let Err(why) = result {
                 lacking.push(format!("no data from node {node}: {why}"));
             }
         }
         for note in &lacking {
             out.error(format!("crm_report: warning: {note}"));
         }
-        notes.append(&mut lacking);
     }
-    summarize(&root, &window, &notes)?;
+    summarize(&root, &window, &lacking)?;
     finish(&root, &destination, given.has("as-directory"), out)
 }
 
@@ -150,9 +154,15 @@ fn other_nodes(given: &Given, here: &str) -> Result<Vec<String>, client::Error> 
 }
 
 /// Lets another node collect, and takes what it sends.
-fn fetch(node: &str, root: &Path, given: &Given, window: &Window, masks: &[String]) -> Result<(), String> {
+fn fetch(
+    node: &str,
+    root: &Path,
+    given: &Given,
+    [from, to]: [String; 2],
+    masks: &[String],
+) -> Result<(), String> {
     let mut words: Vec<String> = ["--single-node", "--stream"].map(str::to_owned).to_vec();
-    words.extend([format!("--from={}", window.begin_text()), format!("--to={}", window.end_text())]);
+    words.extend([format!("--from={from}"), format!("--to={to}")]);
     words.extend(masks.iter().map(|pattern| format!("--mask={pattern}")));
     words.extend(given.values("logfile").map(|file| format!("--logfile={file}")));
     words.extend(given.has("no-search").then(|| "--no-search".to_owned()));
@@ -174,7 +184,12 @@ fn fetch(node: &str, root: &Path, given: &Given, window: &Window, masks: &[Strin
     let done = running.wait_with_output().map_err(|error| error.to_string())?;
     if !done.status.success() {
         let text = String::from_utf8_lossy(&done.stderr);
-        return Err(text.trim().lines().last().unwrap_or("its command failed").to_owned());
+        return Err(text
+            .lines()
+            .find(|it| it.contains(window::INVALID))
+            .or(text.trim().lines().last())
+            .unwrap_or("its command failed")
+            .to_owned());
     }
     unpacked.map_err(|error| format!("its report cannot be unpacked: {error}"))
 }
@@ -205,7 +220,8 @@ fn stream(root: &Path, here: &str) -> Result<u8, Problem> {
 }
 
 fn summarize(root: &Path, window: &Window, notes: &[String]) -> Result<(), Problem> {
-    let mut text = format!("From {} to {}\n\n", window.begin_text(), window.end_text());
+    let mut text =
+        format!("From {} to {}\nTime zone: {}\n\n", window.begin_text(), window.end_text(), window.zone());
     let mut nodes: Vec<String> = fs::read_dir(root)
         .into_iter()
         .flatten()
@@ -216,6 +232,12 @@ fn summarize(root: &Path, window: &Window, notes: &[String]) -> Result<(), Probl
     text.push_str(&format!("Nodes: {}\n", nodes.join(" ")));
     for note in notes {
         text.push_str(&format!("Note: {note}\n"));
+    }
+    for node in &nodes {
+        match fs::read_to_string(root.join(node).join(collect::NOTES)) {
+            Ok(own) => text.extend(own.lines().map(|note| format!("Note: {node}: {note}\n"))),
+            Err(_) => text.push_str(&format!("Note: {node}: its release does not say what is missing, and took the period as its local time\n")),
+        }
     }
     let path = root.join("report.summary");
     fs::write(&path, text)

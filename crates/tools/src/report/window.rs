@@ -9,6 +9,9 @@ pub struct Window {
     to: Zoned,
 }
 
+/// In the message about a text that is no time.
+pub const INVALID: &str = "is not a valid time";
+
 /// How far back a report goes unless told, in hours.
 const HOURS: i64 = 12;
 
@@ -35,6 +38,20 @@ impl Window {
         (self.from.timestamp().as_millisecond()..=self.to.timestamp().as_millisecond() + 999).contains(&at)
     }
 
+    /// Whether it ends before a moment.
+    pub fn is_before(&self, milliseconds: u64) -> bool {
+        i64::try_from(milliseconds).is_ok_and(|it| it > self.to.timestamp().as_millisecond() + 999)
+    }
+
+    /// Both ends for another host, whose zone may differ.
+    pub fn for_others(&self) -> [String; 2] {
+        [&self.from, &self.to].map(|it| format!("@{}", it.timestamp().as_second()))
+    }
+
+    pub fn zone(&self) -> String {
+        self.to.strftime("%Z (%:z)").to_string()
+    }
+
     pub fn begin_text(&self) -> String {
         text(&self.from)
     }
@@ -48,8 +65,13 @@ fn text(at: &Zoned) -> String {
     at.strftime("%Y-%m-%d %H:%M:%S").to_string()
 }
 
-/// `YYYY-M-D[ H:M[:S]]` or `H:M[:S]` of today.
+/// `YYYY-M-D[ H:M[:S]]` or `H:M[:S]` of today, or `@SECONDS` since 1970.
 fn moment(text: &str, now: &Zoned) -> Result<Zoned, String> {
+    if let Some(at) =
+        text.strip_prefix('@').and_then(|it| jiff::Timestamp::from_second(it.parse().ok()?).ok())
+    {
+        return Ok(at.to_zoned(now.time_zone().clone()));
+    }
     let words: Vec<&str> = text.split_whitespace().collect();
     let parsed = match words.as_slice() {
         [one] if one.contains(':') => time_of_day(one).map(|time| now.date().to_datetime(time)),
@@ -58,9 +80,7 @@ fn moment(text: &str, now: &Zoned) -> Result<Zoned, String> {
         _ => None,
     };
     let moment = parsed.and_then(|at: DateTime| at.to_zoned(now.time_zone().clone()).ok());
-    moment.ok_or_else(|| {
-        format!("'{text}' is not a valid time: use YYYY-MM-DD HH:MM:SS, or HH:MM:SS for today")
-    })
+    moment.ok_or_else(|| format!("'{text}' {INVALID}: use YYYY-MM-DD HH:MM:SS, or HH:MM:SS for today"))
 }
 
 fn numbers<const N: usize>(text: &str, separator: char) -> Option<[i16; N]> {
@@ -98,6 +118,7 @@ mod tests {
             "2026-01-02 00:00:00 2026-01-02 03:04:00"
         );
         assert_eq!(window(None, Some("10:00")).unwrap(), "2026-11-20 22:00:00 2026-11-21 10:00:00");
+        assert_eq!(window(Some("@1795255200"), None).unwrap(), "2026-11-21 10:00:00 2026-11-21 10:30:00");
         assert!(window(Some("11:00:00"), None).unwrap_err().contains("after the end time"));
         assert!(window(Some("yesterday"), None).unwrap_err().contains("is not a valid time"));
     }

@@ -151,7 +151,7 @@ fn own_hosts(
     for it in locations.filter(|it| it.role != Role::Promoted) {
         let counts = counts(it);
         for (node, score) in it.nodes.iter().filter(|(_, score)| counts || *score >= Score::ZERO) {
-            scores.entry(*node).and_modify(|sum| *sum = *sum + *score).or_insert(*score);
+            scores.entry(*node).and_modify(|sum| *sum += *score).or_insert(*score);
         }
     }
     let it = &model.resources[id];

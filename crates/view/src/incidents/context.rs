@@ -28,6 +28,8 @@ pub struct Context {
     /// When the source ends.
     pub end_ms: u64,
     pub is_pacemaker: bool,
+    /// The logs of some nodes are missing.
+    pub lacks_nodes: bool,
 }
 
 impl Context {
@@ -38,8 +40,10 @@ impl Context {
             self.promotable.extend(model.resources[model.top_of(id)].promotable.then(|| name.clone()));
             if it.is_fence_device { &mut self.fence_devices } else { &mut self.configured }.insert(name);
         }
-        let elements = document.root_element().child("configuration").into_iter().flat_map(|it| it.descendants());
-        let named = elements.flat_map(|it| ["attribute", "score-attribute", "node-attribute"].map(|name| it.attr(name)));
+        let elements =
+            document.root_element().child("configuration").into_iter().flat_map(|it| it.descendants());
+        let named = elements
+            .flat_map(|it| ["attribute", "score-attribute", "node-attribute"].map(|name| it.attr(name)));
         self.attributes = named.flatten().map(str::to_owned).collect();
         self.last_places = places(model);
     }
@@ -55,8 +59,16 @@ impl Context {
 /// Each service with the nodes that provide it.
 pub fn places(model: &Model<'_>) -> Vec<(String, String)> {
     let provides = |id, it: &Resource| {
-        it.is_primitive() && !it.is_fence_device && (it.current_role == Role::Promoted || !model.resources[model.top_of(id)].promotable)
+        it.is_primitive()
+            && !it.is_fence_device
+            && (it.current_role == Role::Promoted || !model.resources[model.top_of(id)].promotable)
     };
     let services = model.resources.iter().filter(|(id, it)| provides(*id, it));
-    services.flat_map(|(_, it)| it.active_on.iter().map(|node| (it.configured_id.to_string(), model.nodes[*node].name.to_string()))).collect()
+    services
+        .flat_map(|(_, it)| {
+            it.active_on
+                .iter()
+                .map(|node| (it.configured_id.to_string(), model.nodes[*node].name.to_string()))
+        })
+        .collect()
 }

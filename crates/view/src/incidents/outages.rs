@@ -22,14 +22,15 @@ pub struct Outage {
     pub at_least_ms: u64,
     /// `None` while it is down, or without a last sign of life.
     pub at_most_ms: Option<u64>,
+    /// The same in words, such as `down for 3.0 s to 13 s`.
+    pub length: String,
     /// The position of its incident.
     #[serde(skip)]
     pub(super) incident: usize,
 }
 
 impl Outage {
-    /// Such as `down for 3.0 s to 13 s`.
-    pub fn length(&self) -> String {
+    fn in_words(&self) -> String {
         let least = duration(self.at_least_ms);
         match (self.ended_ms, self.at_most_ms.map(duration)) {
             (None, _) => format!("still down after {least}"),
@@ -69,7 +70,8 @@ impl<'e> Outages<'e> {
     pub fn new(context: &'e Context, events: &[&'e Event]) -> Outages<'e> {
         let operations = || events.iter().filter(|it| it.what() == "operation_done" && !it.is_routine());
         let promoted = operations().filter(|it| matches!(it.field("action"), "promote" | "demote"));
-        let promotable = promoted.map(|it| it.resource()).chain(context.promotable.iter().map(|it| &**it)).collect();
+        let promotable =
+            promoted.map(|it| it.resource()).chain(context.promotable.iter().map(|it| &**it)).collect();
         let mut outages = Outages {
             context,
             all: Vec::new(),
@@ -81,7 +83,9 @@ impl<'e> Outages<'e> {
             silent_since: BTreeMap::new(),
         };
         // what no event mentions has been there all along
-        let mentioned = BTreeSet::from_iter(operations().map(|it| it.resource()).chain(context.first_places.iter().map(|it| &*it.0)));
+        let mentioned = BTreeSet::from_iter(
+            operations().map(|it| it.resource()).chain(context.first_places.iter().map(|it| &*it.0)),
+        );
         let last = context.last_places.iter().filter(|(id, _)| !mentioned.contains(&**id));
         for (id, node) in context.first_places.iter().chain(last) {
             outages.nodes.entry(id).or_default().insert(node, 0);
@@ -103,14 +107,17 @@ impl<'e> Outages<'e> {
             ("notice", _) => self.silent_since.extend(silence(event)),
             ("view", _) => event.field("came").lines().for_each(|node| self.returned(node)),
             ("fence_done", "off" | "reboot") if !event.has_failed() => self.fenced(event),
-            ("operation_done", _) if !self.context.fence_devices.contains(event.resource()) => self.operation(event),
+            ("operation_done", _) if !self.context.fence_devices.contains(event.resource()) => {
+                self.operation(event)
+            }
             _ => {}
         }
     }
 
     fn operation(&mut self, event: &'e Event) {
         let (id, node, now) = (event.resource(), event.field("node"), event.time_ms);
-        let (began, is_promotable) = (now.saturating_sub(event.number("executed")), self.promotable.contains(id));
+        let (began, is_promotable) =
+            (now.saturating_sub(event.number("executed")), self.promotable.contains(id));
         // the other side of a split
         if self.lost.get(node).is_some_and(|it| it.was_cut_off) {
             return;
@@ -128,9 +135,13 @@ impl<'e> Outages<'e> {
             ("monitor", false) if event.field("exit_code") == if is_promotable { "8" } else { "0" } => {
                 self.begins(id, node, now, false)
             }
-            (action @ ("stop" | "demote"), _) => {
-                self.ends(id, node, began, Some(last_seen(event, began)), !is_promotable || action == "demote")
-            }
+            (action @ ("stop" | "demote"), _) => self.ends(
+                id,
+                node,
+                began,
+                Some(last_seen(event, began)),
+                !is_promotable || action == "demote",
+            ),
             ("start" | "migrate_from", false) if !is_promotable => self.begins(id, node, now, true),
             ("promote", false) => self.begins(id, node, now, true),
             _ => {}
@@ -140,8 +151,10 @@ impl<'e> Outages<'e> {
     /// The node has left without being asked to. `event` may say when it was last seen.
     pub fn lose(&mut self, node: &'e str, event: &Event) {
         let (at, bound) = (event.time_ms, self.context.detection_ms);
-        let measured = self.silent_since.remove(node).filter(|it| bound.is_none_or(|bound| it + 2 * bound >= at));
-        let last_seen = event.field("last_seen").parse().ok().or(measured).or(bound.map(|it| at.saturating_sub(it)));
+        let measured =
+            self.silent_since.remove(node).filter(|it| bound.is_none_or(|bound| it + 2 * bound >= at));
+        let last_seen =
+            event.field("last_seen").parse().ok().or(measured).or(bound.map(|it| at.saturating_sub(it)));
         if !self.lost.contains_key(node) {
             let services = self.end_all(node, at, last_seen);
             self.lost.insert(node, Loss { at, last_seen, services, ..Loss::default() });
@@ -174,7 +187,8 @@ impl<'e> Outages<'e> {
     fn returned(&mut self, node: &'e str) {
         let Some(loss) = self.lost.remove(node).filter(|it| !it.is_fenced) else { return };
         for id in loss.services {
-            let was_replaced = self.nodes.get(id).is_some_and(|nodes| nodes.values().any(|since| *since > loss.at));
+            let was_replaced =
+                self.nodes.get(id).is_some_and(|nodes| nodes.values().any(|since| *since > loss.at));
             if let Some(index) = self.open.remove(id) {
                 self.all[index].incident = usize::MAX;
             }
@@ -208,13 +222,15 @@ impl<'e> Outages<'e> {
             ended_ms: None,
             at_least_ms: 0,
             at_most_ms: None,
+            length: String::new(),
             incident: self.incident,
         });
     }
 
     fn begins(&mut self, id: &'e str, node: &'e str, at: u64, is_start: bool) {
         // one that was started before the record begins must have run on the lost node
-        let lost = self.lost.iter().filter(|_| is_start && !self.nodes.contains_key(id)).max_by_key(|it| it.1.at);
+        let lost =
+            self.lost.iter().filter(|_| is_start && !self.nodes.contains_key(id)).max_by_key(|it| it.1.at);
         if let Some((from, since, last_seen)) = lost.map(|(from, it)| (*from, it.at, it.last_seen)) {
             self.begin_outage(id, from, since, last_seen);
         }
@@ -233,7 +249,9 @@ impl<'e> Outages<'e> {
         let Context { end_ms, precision_ms, .. } = *self.context;
         for it in &mut self.all {
             it.at_least_ms = it.ended_ms.unwrap_or(end_ms).saturating_sub(it.began_ms + precision_ms);
-            it.at_most_ms = it.ended_ms.zip(it.last_seen_ms).map(|(end, seen)| (end + precision_ms).saturating_sub(seen));
+            it.at_most_ms =
+                it.ended_ms.zip(it.last_seen_ms).map(|(end, seen)| (end + precision_ms).saturating_sub(seen));
+            it.length = it.in_words();
         }
         // a resource that was deleted is not down
         self.all.retain(|it| it.ended_ms.is_some() || self.context.configured.contains(&it.service));
@@ -250,6 +268,7 @@ fn last_seen(event: &Event, otherwise: u64) -> u64 {
 fn silence(event: &Event) -> Option<(&str, u64)> {
     let (node, length) = event.message.strip_suffix(" s")?.split_once(" has been silent for ")?;
     let (seconds, hundredths) = length.split_once('.')?;
-    let length = seconds.parse::<u64>().ok()?.checked_mul(1000)? + hundredths.get(..2)?.parse::<u64>().ok()? * 10;
+    let length =
+        seconds.parse::<u64>().ok()?.checked_mul(1000)? + hundredths.get(..2)?.parse::<u64>().ok()? * 10;
     Some((node, event.time_ms.saturating_sub(length)))
 }

@@ -9,7 +9,7 @@ fn summary(journal: &str) -> Vec<String> {
         end_ms: 100_000,
         ..Context::default()
     };
-    let outage = |it: &Outage| format!("; {} {}", it.service, it.length());
+    let outage = |it: &Outage| format!("; {} {}", it.service, it.length);
     let line = |it: &Incident| it.cause.clone() + &String::from_iter(it.outages.iter().map(outage));
     incidents(&from_text(journal), &context).iter().map(line).collect()
 }
@@ -29,7 +29,8 @@ fn services_of_a_lost_node_are_down_from_its_last_sign_of_life_and_a_clone_only_
         6000 operation_done action=promote resource=db node=node1
         9000 operation_done action=start resource=db node=node3
         9001 settled";
-    let expected = "node2 was lost; db down for 5.0 s to 5.5 s; tape still down after 99 s; web down for 4.0 s to 4.5 s";
+    let expected =
+        "node2 was lost; db down for 5.0 s to 5.5 s; tape still down after 99 s; web down for 4.0 s to 4.5 s";
     assert_eq!(summary(journal), [expected]);
 }
 
@@ -80,6 +81,9 @@ fn a_planned_leave_is_no_loss_and_a_failure_meanwhile_stands_apart() {
         900 operation_done action=monitor interval=100 resource=db node=node1 failed=true exit_reason=gone
         950 operation_done action=stop resource=db node=node1
         1400 operation_done action=start resource=db node=node1";
-    let expected = ["shutdown_requested; web down for 0.6 s", "db failed on node1 (monitor: gone); db down for 0.5 s to 0.6 s"];
+    let expected = [
+        "shutdown_requested; web down for 0.6 s",
+        "db failed on node1 (monitor: gone); db down for 0.5 s to 0.6 s",
+    ];
     assert_eq!(summary(journal), expected);
 }

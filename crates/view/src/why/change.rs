@@ -181,7 +181,9 @@ fn bring_back(cib: &mut Cib, node: &str, state: NodeTrouble) {
             let is_failed = |entry: &HistoryEntry| entry.rc_code != Some(i64::from(entry.expected_rc()));
             state_of(cib, node).history.retain(|history| !history.entries.iter().any(is_failed));
         }
-        NodeTrouble::Unclean | NodeTrouble::Failed => Remedy::ConfirmFenced { node: node.to_owned() }.apply(cib),
+        NodeTrouble::Unclean | NodeTrouble::Failed => {
+            Remedy::ConfirmFenced { node: node.to_owned() }.apply(cib)
+        }
     }
 }
 

@@ -177,7 +177,9 @@ impl Facts {
     /// The state of a node, or what keeps it in that state.
     pub(crate) fn node_cause(&self, node: &str, state: NodeTrouble) -> Cause {
         let deeper = match state {
-            NodeTrouble::Unclean | NodeTrouble::Failed => self.fencing_cause(node, true).filter(Cause::is_fault),
+            NodeTrouble::Unclean | NodeTrouble::Failed => {
+                self.fencing_cause(node, true).filter(Cause::is_fault)
+            }
             NodeTrouble::Offline | NodeTrouble::Joining => self.loop_cause(node),
             _ => None,
         };

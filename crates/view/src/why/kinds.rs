@@ -53,7 +53,10 @@ impl Cause {
                 guard: Some(Guard::Drbd { .. } | Guard::Attributes { reported: true, .. }),
                 ..
             }
-            | Cause::Node { state: NodeTrouble::Unclean | NodeTrouble::Failed | NodeTrouble::StandbyOnFail, .. }
+            | Cause::Node {
+                state: NodeTrouble::Unclean | NodeTrouble::Failed | NodeTrouble::StandbyOnFail,
+                ..
+            }
             | Cause::FencingLoop { .. }
             | Cause::RunsTwice { .. }
             | Cause::StaleCopy { .. }

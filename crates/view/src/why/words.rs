@@ -187,7 +187,7 @@ fn node_state(state: NodeTrouble) -> &'static str {
         NodeTrouble::Standby => "is in standby",
         NodeTrouble::StandbyOnFail => "is in standby after a failure (on-fail=standby)",
         NodeTrouble::Maintenance => "is in maintenance: its resources are not managed",
-        NodeTrouble::Failed => "is online, but has to be fenced: a failure there, such as a failed stop, requires it, or somebody asked for it",
+        NodeTrouble::Failed => "is online, but has to be fenced",
         NodeTrouble::Unclean => "is lost: the state of its resources is unknown until it has been fenced",
     }
 }

@@ -1,4 +1,4 @@
-//! `cargo xtask dist`: .deb packages where `dpkg-deb` is installed, and RPMs where `rpmbuild` is.
+//! `cargo xtask dist`: .deb packages where `dpkg-deb` is installed, RPMs where `rpmbuild` is, and an archive of the program.
 
 mod binary;
 mod notices;
@@ -132,8 +132,34 @@ pub fn build(root: &Path, binary: &Path, folder: &Path, with_rpm: bool) -> Resul
             sums += &checksum(&path)?;
         }
     }
+    let archive = archive(&Tree::new(root, &binary)?, binary.arch.name, folder)?;
+    println!("{}", archive.display());
+    sums += &checksum(&archive)?;
     let list = folder.join("SHA256SUMS");
     std::fs::write(&list, sums).map_err(|error| format!("{}: {error}", list.display()))
+}
+
+/// The program and its documents in one folder, for use beside Pacemaker.
+fn archive(tree: &Tree, arch: &str, folder: &Path) -> Result<PathBuf, String> {
+    let name = format!("systole-{}-{arch}", env!("CARGO_PKG_VERSION"));
+    tree.bare(&name)?;
+    let file = folder.join(format!("{name}.tar.gz"));
+    let (to, from) = (format!("--file={}", file.display()), format!("--directory={}", tree.path().display()));
+    run_program(
+        "tar",
+        &[
+            "--create",
+            "--gzip",
+            "--sort=name",
+            "--owner=0",
+            "--group=0",
+            "--numeric-owner",
+            &to,
+            &from,
+            &name,
+        ],
+    )?;
+    Ok(file)
 }
 
 /// The line for `sha256sum --check` in the file's folder.

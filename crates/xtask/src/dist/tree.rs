@@ -147,9 +147,18 @@ impl Tree {
         self.copy_all(pages.path(), "usr/share/man/man8")
     }
 
-    /// The documents in the layout of the sources, so that their links work.
+    /// Only the program and the documents.
+    pub fn bare(&self, folder: &str) -> Result<(), String> {
+        self.copy(&self.binary.path, &format!("{folder}/systole"), 0o755)?;
+        self.documents_in(folder)
+    }
+
     fn documents(&self, package: &str) -> Result<(), String> {
-        let folder = format!("usr/share/doc/{package}");
+        self.documents_in(&format!("usr/share/doc/{package}"))
+    }
+
+    /// The documents in the layout of the sources, so that their links work.
+    fn documents_in(&self, folder: &str) -> Result<(), String> {
         for name in DOCUMENTS {
             self.copy_all(&self.root.join(name), &format!("{folder}/{name}"))?;
         }
@@ -157,7 +166,7 @@ impl Tree {
         match notices::standard_library() {
             Some(file) => self.copy(&file, &format!("{folder}/THIRD-PARTY-NOTICES-rust.html"), 0o644)?,
             None => eprintln!(
-                "warning: {package} lacks the notices of Rust's standard library (see docs/licences.md)"
+                "warning: {folder} lacks the notices of Rust's standard library (see docs/licences.md)"
             ),
         }
         self.write(&format!("{folder}/copyright"), &self.read("packaging/debian/copyright")?, 0o644)

@@ -226,7 +226,9 @@ fn wait_for_watchdog(operation: &mut FenceOperation, attempt: u32, scene: &Scene
     let mut steps = vec![Step::Warn(format!("waiting for the watchdog of {target} to fire"))];
     // one that has just come back has quorum and feeds its watchdog, although it has not joined yet
     let returned = || match scene.node(&target) {
-        AnyNode::Cluster(id) if !operation.was_out_of_reach => Some(id).filter(|id| scene.view.members.contains(id)),
+        AnyNode::Cluster(id) if !operation.was_out_of_reach => {
+            Some(id).filter(|id| scene.view.members.contains(id))
+        }
         _ => None,
     };
     if let Some(executor) = scene.members.id(&target).or_else(returned) {

@@ -32,19 +32,24 @@ pub(super) fn logs(
         progress.show(&format!("Reading {}", crate::past::report::name(path)));
         let near = DateTime::from_timestamp(reference.unwrap_or_else(|| modified(path)), 0);
         log::for_each_line(path, |line| {
-            let Some((event, stamp)) = lines::read(line).and_then(|it| Some((it, log::stamp(line, near)?))) else { return };
+            let Some((event, stamp)) = lines::read(line).and_then(|it| Some((it, log::stamp(line, near)?)))
+            else {
+                return;
+            };
             let key = (stamp.is_zoned, stamp.time_ms, event.node.clone(), event.fields.clone());
             let order = seen.len();
             seen.entry(key).or_insert((order, Event { time_ms: stamp.time_ms, ..event }));
         });
     }
-    let mut all = Vec::from_iter(seen.into_iter().map(|((is_zoned, ..), (order, event))| (order, is_zoned, event)));
+    let mut all =
+        Vec::from_iter(seen.into_iter().map(|((is_zoned, ..), (order, event))| (order, is_zoned, event)));
     let zones = zones(all.iter().filter(|it| !it.1).map(|it| &it.2), snapshots, operations);
     let mut is_guessed = false;
     for (_, _, event) in all.iter_mut().filter(|it| !it.1) {
         let known = zones.get(&event.node).or(zones.values().next()).copied();
         is_guessed |= known.is_none();
-        let offset = known.unwrap_or_else(|| clock::LOCAL.at((event.time_ms / 1000).cast_signed()).offset.into());
+        let offset =
+            known.unwrap_or_else(|| clock::LOCAL.at((event.time_ms / 1000).cast_signed()).offset.into());
         event.time_ms = event.time_ms.saturating_add_signed(-offset * 1000);
     }
     unknown.extend(is_guessed.then(|| "the time zone of the logs: it is taken to be this host's".to_owned()));
@@ -53,13 +58,22 @@ pub(super) fn logs(
 }
 
 /// Each host's offset from UTC, in seconds: what the most lines agree on that name an input or a recorded operation.
-fn zones<'e>(lines: impl Iterator<Item = &'e Event>, snapshots: &[Snapshot], operations: &[(Rank, Event)]) -> BTreeMap<String, i64> {
-    let call = |it: &Event| (!it.field("call").is_empty()).then(|| format!("{} {}", identity(it), it.field("call")));
+fn zones<'e>(
+    lines: impl Iterator<Item = &'e Event>,
+    snapshots: &[Snapshot],
+    operations: &[(Rank, Event)],
+) -> BTreeMap<String, i64> {
+    let call =
+        |it: &Event| (!it.field("call").is_empty()).then(|| format!("{} {}", identity(it), it.field("call")));
     let saved = snapshots.iter().filter_map(|it| Some((it.input.as_ref()?.name.clone(), it.rank.0)));
     let done = operations.iter().filter_map(|(_, it)| Some((call(it)?, (it.time_ms / 1000).cast_signed())));
     let (known, mut votes) = (BTreeSet::from_iter(saved.chain(done)), BTreeMap::<_, usize>::new());
     for line in lines {
-        let Some(key) = call(line).or_else(|| (line.what() == "plan_saved").then(|| input_name(line).to_owned())) else { continue };
+        let Some(key) =
+            call(line).or_else(|| (line.what() == "plan_saved").then(|| input_name(line).to_owned()))
+        else {
+            continue;
+        };
         let times = known.range((key.clone(), i64::MIN)..=(key, i64::MAX)).take(20);
         for offset in times.filter_map(|(_, time)| log::zone((line.time_ms / 1000).cast_signed() - time)) {
             *votes.entry((&line.node, offset)).or_default() += 1;
@@ -76,12 +90,15 @@ fn input_name(line: &Event) -> &str {
 
 /// An input has the time of the line about it, else the middle of its second.
 pub(super) fn moments<'d>(snapshots: &'d [Snapshot], logged: &[Event]) -> Vec<Moment<'d>> {
-    let saved = BTreeSet::from_iter(logged.iter().filter(|it| it.what() == "plan_saved").map(|it| (input_name(it), it.time_ms)));
+    let saved = BTreeSet::from_iter(
+        logged.iter().filter(|it| it.what() == "plan_saved").map(|it| (input_name(it), it.time_ms)),
+    );
     let mut all: Vec<Moment<'d>> = Vec::new();
     for snapshot in snapshots {
         let second = snapshot.rank.0.unsigned_abs().saturating_mul(1000);
         let name = snapshot.input.as_ref().map_or("", |it| &it.name);
-        let line = saved.range((name, second.saturating_sub(SAME))..=(name, second.saturating_add(2 * SAME))).next();
+        let line =
+            saved.range((name, second.saturating_sub(SAME))..=(name, second.saturating_add(2 * SAME))).next();
         let after = all.last().map_or(0, |it| it.time_ms + 4);
         // the time of the last CIB is that of its file, which may have been written late
         let time_ms = line.map_or_else(|| second.saturating_add(500).max(after), |it| it.1);
@@ -91,30 +108,65 @@ pub(super) fn moments<'d>(snapshots: &'d [Snapshot], logged: &[Event]) -> Vec<Mo
     all
 }
 
+/// The first input has the history of days. Only a failure that its plan reacts to belongs to the timeline.
+fn is_cause(operation: &Event, first: &Moment<'_>) -> bool {
+    let reactions = [
+        ("recover", operation.resource()),
+        ("stop", operation.resource()),
+        ("demote", operation.resource()),
+        ("fence", operation.field("node")),
+    ];
+    let reacts = reactions
+        .iter()
+        .any(|(verb, name)| first.snapshot.plan.iter().any(|it| it.starts_with(&format!("{verb} {name} "))));
+    operation.has_failed() && reacts && operation.time_ms + OLD >= first.time_ms
+}
+
 /// What two records of one event have in common.
 fn identity(event: &Event) -> String {
-    let names = ["what", "node", "resource", "action", "failed", "target", "lost", "came", "name", "value", "version", "file", "text"];
+    let names = [
+        "what", "node", "resource", "action", "failed", "target", "lost", "came", "name", "value", "version",
+        "file", "text",
+    ];
     names.map(|it| event.field(it)).join("\n") + &event.message
 }
 
 /// Oldest first.
-pub(super) fn events(logged: Vec<Event>, mut operations: Vec<(Rank, Event)>, moments: &[Moment<'_>], aside: &Aside) -> Vec<Event> {
+pub(super) fn events(
+    logged: Vec<Event>,
+    mut operations: Vec<(Rank, Event)>,
+    moments: &[Moment<'_>],
+    aside: &Aside,
+) -> Vec<Event> {
     let mut all = Merged::default();
     logged.into_iter().for_each(|event| all.add(event));
-    let is_old = |it: &Event| moments.first().is_some_and(|first| it.time_ms + if it.has_failed() { OLD } else { 0 } < first.time_ms);
-    let positions = BTreeMap::from_iter(moments.iter().enumerate().map(|(index, it)| (it.snapshot.rank, index)));
+    let is_old = |it: &Event| moments.first().is_some_and(|first| !is_cause(it, first));
+    let positions =
+        BTreeMap::from_iter(moments.iter().enumerate().map(|(index, it)| (it.snapshot.rank, index)));
     let phases = ["demote", "stop", "migrate_to", "migrate_from", "start", "promote", "monitor"];
-    let phase = |it: &Event| phases.iter().position(|action| *action == it.field("action") && !(it.has_failed() && *action == "monitor"));
-    operations.sort_by_cached_key(|(rank, it)| (it.time_ms, *rank, phase(it), it.number("call"), identity(it)));
+    let phase = |it: &Event| {
+        phases
+            .iter()
+            .position(|action| *action == it.field("action") && !(it.has_failed() && *action == "monitor"))
+    };
+    operations
+        .sort_by_cached_key(|(rank, it)| (it.time_ms, *rank, phase(it), it.number("call"), identity(it)));
     for (rank, mut event) in operations {
         let Some(index) = positions.get(&rank).copied() else { continue };
         let (before, first) = (index.checked_sub(1).map(|it| moments[it].time_ms), moments[index].time_ms);
-        if all.complete(&event) || aside.covers(event.field("node"), event.time_ms) || event.time_ms > 0 && is_old(&event) {
+        if all.complete(&event)
+            || aside.covers(event.field("node"), event.time_ms)
+            || index == 0 && is_old(&event)
+        {
             continue;
         }
         // it has ended between the last input without it and the first with it
         let earliest = before.map_or(0, |it| it + 1).min(first.saturating_sub(3));
-        event.time_ms = if event.time_ms == 0 { first.saturating_sub(3) } else { event.time_ms.clamp(earliest, first.saturating_sub(3)) };
+        event.time_ms = if event.time_ms == 0 {
+            first.saturating_sub(3)
+        } else {
+            event.time_ms.clamp(earliest, first.saturating_sub(3))
+        };
         all.events.push(event);
     }
     all.events.sort_by_key(|it| it.time_ms);
@@ -146,8 +198,13 @@ impl Merged {
             // the order of these matters, and a repetition does no harm
             _ => return false,
         };
-        let near = self.known.range((key.clone(), event.time_ms.saturating_sub(window))..=(key, event.time_ms.saturating_add(window)));
-        let is_same = |known: &Event| [known.field("call"), event.field("call")].contains(&"") || known.field("call") == event.field("call");
+        let near = self.known.range(
+            (key.clone(), event.time_ms.saturating_sub(window))..=(key, event.time_ms.saturating_add(window)),
+        );
+        let is_same = |known: &Event| {
+            [known.field("call"), event.field("call")].contains(&"")
+                || known.field("call") == event.field("call")
+        };
         let Some(index) = near.map(|it| *it.1).find(|it| is_same(&self.events[*it])) else { return false };
         for (name, value) in &event.fields {
             self.events[index].fields.entry(name.clone()).or_insert_with(|| value.clone());

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::{Event, Severity};
 use cib::difference::{Difference, What};
 use cib::mask::Mask;
-use view::incidents::{Fields, event};
+use view::incidents::{Fields, decisions, event};
 
 use super::Moment;
 use crate::past::inputs::Snapshot;
@@ -13,13 +13,18 @@ use crate::past::inputs::Snapshot;
 /// Without a log, a cluster that has done nothing for so many milliseconds has become idle.
 const QUIET: u64 = 3000;
 
+/// The same after a failure, which may need a new DC first.
+const ELECTION: u64 = 30_000;
+
 /// Corosync's line about a lost token belongs to a loss within so many milliseconds.
 const CONSENSUS: u64 = 120_000;
 
 /// The cluster sets these itself.
-const OWN_OPTIONS: [&str; 5] = ["dc-version", "cluster-infrastructure", "have-watchdog", "cluster-name", "last-lrm-refresh"];
+const OWN_OPTIONS: [&str; 5] =
+    ["dc-version", "cluster-infrastructure", "have-watchdog", "cluster-name", "last-lrm-refresh"];
 
-const BY_TIME: &str = "the cause is unknown: a rule or a failure timeout may have taken effect, or a record is missing";
+const BY_TIME: &str =
+    "the cause is unknown: a rule or a failure timeout may have taken effect, or a record is missing";
 
 struct Walk<'w> {
     out: Vec<Event>,
@@ -39,6 +44,9 @@ struct Walk<'w> {
     device: String,
     plan_lines: Vec<String>,
     planned_at: u64,
+    awaits_plan: bool,
+    /// The log will say when the cluster is idle.
+    is_in_logged_plan: bool,
     /// When the token was last seen, and when that was noticed.
     token: Option<(u64, u64)>,
     quorum_lost_at: u64,
@@ -67,6 +75,8 @@ pub(super) fn events<'w>(
         device: String::new(),
         plan_lines: Vec::new(),
         planned_at: 0,
+        awaits_plan: false,
+        is_in_logged_plan: false,
         token: None,
         quorum_lost_at: 0,
         change: None,
@@ -76,7 +86,13 @@ pub(super) fn events<'w>(
         // a log with whole seconds has the results of a plan at the same time as the plan
         while let Some(event) = merged.next_if(|it| it.time_ms <= moment.time_ms) {
             let is_own = event.what() == "plan_saved" && event.time_ms == moment.time_ms && moment.is_logged;
-            if is_own && moment.snapshot.input.as_ref().is_some_and(|it| event.field("file").starts_with(&format!("{}.", it.name))) {
+            if is_own
+                && moment
+                    .snapshot
+                    .input
+                    .as_ref()
+                    .is_some_and(|it| event.field("file").starts_with(&format!("{}.", it.name)))
+            {
                 break;
             }
             walk.event(event);
@@ -93,6 +109,8 @@ impl<'w> Walk<'w> {
         if event.what() != "was_running" {
             event.node.clear();
         }
+        self.awaits_plan |= event.has_failed()
+            || matches!(event.what(), "view" | "attribute_changed" | "cib_changed" | "shutdown_requested");
         self.out.push(event);
     }
 
@@ -103,28 +121,46 @@ impl<'w> Walk<'w> {
             "operation_done" => self.operation(event),
             "token_lost" => self.token = Some((now.saturating_sub(event.number("token")), now)),
             "quorum_lost" => self.lose_quorum(now),
+            "daemons_ended" if self.leaving.contains(event.field("node")) => {
+                self.set_member(now, event.field("node"), false)
+            }
             "view" if event.field("came").is_empty() => self.set_member(now, event.field("lost"), false),
             "view" => self.set_member(now, event.field("came"), true),
-            "attribute_changed" => self.set_attribute(now, event.field("node"), event.field("name"), event.field("before"), event.field("value")),
-            "plan_line" if !self.plan_lines.iter().any(|it| it == event.field("text")) => self.plan_lines.push(event.field("text").to_owned()),
+            "attribute_changed" => self.set_attribute(
+                now,
+                event.field("node"),
+                event.field("name"),
+                event.field("before"),
+                event.field("value"),
+            ),
+            "plan_line" if !self.plan_lines.iter().any(|it| it == event.field("text")) => {
+                self.plan_lines.push(event.field("text").to_owned())
+            }
             "plan_saved" => {
                 let lines = std::mem::take(&mut self.plan_lines);
                 self.plan(now, &lines, "");
+                self.is_in_logged_plan = true;
             }
             "fence_device" => event.field("devices").clone_into(&mut self.device),
             "fence_done" => self.fence_done(event),
             "cib_changed" => {
                 self.change = Some(self.out.len());
-                self.push(Event { message: format!("the configuration was changed with {}", event.field("program")), ..event });
+                self.push(Event {
+                    message: format!("the configuration was changed with {}", event.field("program")),
+                    ..event
+                });
             }
             "settled" => self.settle(now),
-            "fence_started" => self.push(Event { message: format!("fencing of {} began", event.field("target")), ..event }),
+            "fence_started" => {
+                self.push(Event { message: format!("fencing of {} began", event.field("target")), ..event })
+            }
             "notice" | "was_running" => self.push(event),
             _ => {}
         }
     }
 
     fn settle(&mut self, now: u64) {
+        (self.awaits_plan, self.is_in_logged_plan) = (false, false);
         if self.out.last().is_some_and(|it| it.what() != "settled") {
             self.push(event(now, "settled", "the cluster is idle", &[]));
         }
@@ -133,14 +169,16 @@ impl<'w> Walk<'w> {
     /// Pacemaker saves no input after a plan that went well.
     fn settle_before(&mut self, now: u64) {
         let last = self.out.last().map_or(0, |it| it.time_ms);
-        if self.previous.is_some_and(|it| !it.is_logged) && self.to_fence.is_empty() && last + QUIET <= now {
+        let quiet = if self.awaits_plan { ELECTION } else { QUIET };
+        if !self.is_in_logged_plan && self.to_fence.is_empty() && last + quiet <= now {
             self.settle(last);
         }
     }
 
     fn operation(&mut self, mut event: Event) {
         let (now, key) = (event.time_ms, (event.resource().to_owned(), event.field("node").to_owned()));
-        let limit = || event.field("exit_reason").split_once("complete within ").and_then(|it| readable(it.1));
+        let limit =
+            || event.field("exit_reason").split_once("complete within ").and_then(|it| readable(it.1));
         let began = self.began.remove(&subject(&event)).map(|it| now.saturating_sub(it));
         if let Some(length) = limit().or(began) {
             event.fields.entry("executed".to_owned()).or_insert_with(|| length.to_string());
@@ -162,8 +200,18 @@ impl<'w> Walk<'w> {
         }
         if let Some(action) = hidden {
             let (executed, last_seen) = (event.field("executed"), self.planned_at.to_string());
-            let fields = [("resource", &*key.0), ("node", &key.1), ("action", action), ("executed", executed), ("last_seen", &last_seen), ("assumed", "true")];
-            self.push(Event { severity: Severity::Debug, ..view::incidents::event(now, "operation_done", "", &fields) });
+            let fields = [
+                ("resource", &*key.0),
+                ("node", &key.1),
+                ("action", action),
+                ("executed", executed),
+                ("last_seen", &last_seen),
+                ("assumed", "true"),
+            ];
+            self.push(Event {
+                severity: Severity::Debug,
+                ..view::incidents::event(now, "operation_done", "", &fields)
+            });
         }
         let result = match event.field("exit_reason") {
             _ if !event.has_failed() => "ok",
@@ -171,12 +219,17 @@ impl<'w> Walk<'w> {
             reason => reason,
         };
         let message = format!("{} {} on {}: {result}", event.field("action"), key.0, key.1);
-        self.push(Event { message, severity: if event.has_failed() { Severity::Warning } else { Severity::Info }, ..event });
+        self.push(Event {
+            message,
+            severity: if event.has_failed() { Severity::Warning } else { Severity::Info },
+            ..event
+        });
     }
 
     fn lose_quorum(&mut self, now: u64) {
         self.quorum_lost_at = now;
-        if let Some(last) = self.out.last_mut().filter(|it| it.what() == "view" && it.time_ms + QUIET >= now) {
+        if let Some(last) = self.out.last_mut().filter(|it| it.what() == "view" && it.time_ms + QUIET >= now)
+        {
             last.fields.insert("quorate".to_owned(), "false".to_owned());
         }
     }
@@ -189,25 +242,48 @@ impl<'w> Walk<'w> {
         self.attributes.retain(|(of, _), _| of != node);
         self.active.retain(|(_, on), _| on != node);
         self.settle_before(now);
-        let (name, message) = if is_member { ("came", format!("{node} joined")) } else { ("lost", format!("{node} is no member any more")) };
-        if let Some(last) = self.out.last_mut().filter(|it| !it.field(name).is_empty() && it.time_ms + 1000 >= now) {
+        let (name, message) = if is_member {
+            ("came", format!("{node} joined"))
+        } else {
+            ("lost", format!("{node} is no member any more"))
+        };
+        if let Some(last) =
+            self.out.last_mut().filter(|it| !it.field(name).is_empty() && it.time_ms + 1000 >= now)
+        {
             last.fields.entry(name.to_owned()).and_modify(|it| *it += &format!("\n{node}"));
             return last.message += &format!("; {message}");
         }
-        let last_seen = self.token.filter(|it| it.1 + CONSENSUS >= now && !is_member).map(|it| it.0.to_string()).unwrap_or_default();
+        let last_seen = self
+            .token
+            .filter(|it| it.1 + CONSENSUS >= now && !is_member)
+            .map(|it| it.0.to_string())
+            .unwrap_or_default();
         let quorate = if self.quorum_lost_at + QUIET >= now { "false" } else { "" };
         self.token = None;
-        self.push(event(now, "view", &message, &[(name, node), ("last_seen", &last_seen), ("quorate", quorate)]));
+        self.push(event(
+            now,
+            "view",
+            &message,
+            &[(name, node), ("last_seen", &last_seen), ("quorate", quorate)],
+        ));
     }
 
     fn set_attribute(&mut self, now: u64, node: &str, name: &str, before: &str, value: &str) {
-        let is_known = self.attributes.insert((node.to_owned(), name.to_owned()), value.to_owned()).is_some_and(|it| it == value);
+        let is_known = self
+            .attributes
+            .insert((node.to_owned(), name.to_owned()), value.to_owned())
+            .is_some_and(|it| it == value);
         if name == "shutdown" && !matches!(value, "" | "0") {
             self.leave(now, node, "is shutting down");
         } else if !is_known && self.members.get(node) != Some(&false) {
             let [before, value] = [before, value].map(|it| self.mask.value(name, it).into_owned());
             let fields = [("node", node), ("name", name), ("before", &before), ("value", &value)];
-            self.push(event(now, "attribute_changed", &format!("attribute {name} of {node}: {value}"), &fields));
+            self.push(event(
+                now,
+                "attribute_changed",
+                &format!("attribute {name} of {node}: {value}"),
+                &fields,
+            ));
         }
     }
 
@@ -223,7 +299,9 @@ impl<'w> Walk<'w> {
             self.to_fence.remove(&target);
             self.fenced.retain(|it| *it != target);
             self.active.retain(|(_, on), _| *on != target);
-            event.fields.extend((!self.device.is_empty()).then(|| ("devices".to_owned(), std::mem::take(&mut self.device))));
+            event.fields.extend(
+                (!self.device.is_empty()).then(|| ("devices".to_owned(), std::mem::take(&mut self.device))),
+            );
         }
         self.push(event);
     }
@@ -233,7 +311,13 @@ impl<'w> Walk<'w> {
         for node in std::mem::take(&mut self.fenced) {
             let since = self.to_fence.get(&node).unwrap_or(&now).to_string();
             let fields = [("id", &*node), ("target", &node), ("action", "off"), ("last_seen", &since)];
-            self.fence_done(event(now, "fence_done", &format!("{node} was fenced by now; when and how is unknown"), &fields));
+            self.fence_done(event(
+                now,
+                "fence_done",
+                &format!("{node} was fenced by now; when and how is unknown"),
+                &fields,
+            ));
+            self.set_member(now, &node, false);
         }
     }
 
@@ -244,6 +328,7 @@ impl<'w> Walk<'w> {
             self.push(event(now, "planned", &lines.join("; "), &fields));
             self.planned_at = now;
         }
+        self.awaits_plan = false;
     }
 
     fn input(&mut self, moment: &'w Moment<'w>, next: Option<&Moment<'_>>) {
@@ -258,8 +343,19 @@ impl<'w> Walk<'w> {
         self.note_configuration(now, snapshot);
         // what Pacemaker has logged is what it did, also where our scheduler would decide otherwise
         let logged = std::mem::take(&mut self.plan_lines);
+        let with_reason = |line: &String| {
+            snapshot
+                .plan
+                .iter()
+                .find(|it| decisions::subject(it) == decisions::subject(line))
+                .unwrap_or(line)
+                .clone()
+        };
+        let lines =
+            if logged.is_empty() { snapshot.plan.clone() } else { logged.iter().map(with_reason).collect() };
         if let Some(input) = &snapshot.input {
-            self.plan(now, if snapshot.plan.is_empty() { &logged } else { &snapshot.plan }, &input.name);
+            self.plan(now, &lines, &input.name);
+            self.is_in_logged_plan = moment.is_logged;
         }
         if snapshot.plan.is_empty() && !moment.is_logged {
             self.settle(now);
@@ -277,6 +373,21 @@ impl<'w> Walk<'w> {
             match before.map(|it| it.is_online) {
                 None if is_lost && snapshot.input.is_some() => self.set_member(now, node, false),
                 None => _ = self.members.entry(node.clone()).or_insert(state.is_online),
+                Some(true)
+                    if state.is_online
+                        && !state.is_leaving
+                        && before.is_some_and(|it| it.is_leaving)
+                        && self.leaving.contains(node) =>
+                {
+                    self.set_member(now, node, false);
+                    self.set_member(now, node, true);
+                }
+                // without a log, only this shows that a fenced node is back
+                Some(true)
+                    if state.is_online && !state.is_unclean && before.is_some_and(|it| it.is_unclean) =>
+                {
+                    self.set_member(now, node, true)
+                }
                 Some(was_online) if was_online == state.is_online => {}
                 Some(_) => {
                     if !state.is_online && !is_lost && !before.is_some_and(|it| it.is_unclean) {
@@ -292,10 +403,16 @@ impl<'w> Walk<'w> {
     }
 
     fn note_attributes(&mut self, now: u64, snapshot: &Snapshot) {
-        let Some(before) = self.previous.map(|it| it.snapshot).filter(|it| it.attributes != snapshot.attributes) else { return };
+        let Some(before) =
+            self.previous.map(|it| it.snapshot).filter(|it| it.attributes != snapshot.attributes)
+        else {
+            return;
+        };
         for key in BTreeSet::from_iter(before.attributes.keys().chain(snapshot.attributes.keys())) {
             let [old, new] = [before, snapshot].map(|it| it.attributes.get(key).map_or("", String::as_str));
-            if old != new && [before, snapshot].iter().all(|it| it.nodes.get(&key.0).is_some_and(|it| it.is_online)) {
+            if old != new
+                && [before, snapshot].iter().all(|it| it.nodes.get(&key.0).is_some_and(|it| it.is_online))
+            {
                 self.set_attribute(now, &key.0, &key.1, old, new);
             }
         }
@@ -313,8 +430,15 @@ impl<'w> Walk<'w> {
             return;
         }
         let differences = differences.unwrap_or_default().join("\n");
-        let fields = [("configuration", "true"), ("differences", &*differences), ("user", user), ("program", program), ("origin", origin)];
-        let change = event(now, "cib_changed", &format!("the configuration was changed with {program}"), &fields);
+        let fields = [
+            ("configuration", "true"),
+            ("differences", &*differences),
+            ("user", user),
+            ("program", program),
+            ("origin", origin),
+        ];
+        let change =
+            event(now, "cib_changed", &format!("the configuration was changed with {program}"), &fields);
         match logged.map(|it| &mut self.out[it]) {
             Some(known) if known.field("program") == program => known.fields.extend(change.fields),
             Some(known) => _ = known.fields.insert("differences".to_owned(), differences),
@@ -327,10 +451,13 @@ impl<'w> Walk<'w> {
             let (old, new) = (before.input.as_ref()?.read().ok()?, after.input.as_ref()?.read().ok()?);
             Some(cib::difference::differences(&old, &new))
         };
-        let all = self.differences.get(&(before.configuration, after.configuration)).cloned().or_else(compare)?;
+        let all =
+            self.differences.get(&(before.configuration, after.configuration)).cloned().or_else(compare)?;
         let text = |it: &Difference| match &it.what {
             What::Setting { name, .. } if OWN_OPTIONS.contains(&&**name) => None,
-            What::Setting { name, .. } if self.mask.is_secret(name) => Some(format!("{}: {name} changed", it.id)),
+            What::Setting { name, .. } if self.mask.is_secret(name) => {
+                Some(format!("{}: {name} changed", it.id))
+            }
             _ => Some(it.to_string()),
         };
         Some(all.iter().filter_map(text).collect())
@@ -339,21 +466,39 @@ impl<'w> Walk<'w> {
     /// Without the log, only the next input shows how a fencing went.
     fn note_fencing(&mut self, now: u64, snapshot: &Snapshot, next: Option<&Moment<'_>>) {
         for node in snapshot.plan.iter().filter_map(|it| it.strip_prefix("fence ")?.split(' ').next()) {
-            let fields = [("id", node), ("target", node), ("action", "off"), ("client", cluster::fencing::DC_CLIENT), ("user", "the cluster")];
+            let fields = [
+                ("id", node),
+                ("target", node),
+                ("action", "off"),
+                ("client", cluster::fencing::DC_CLIENT),
+                ("user", "the cluster"),
+            ];
             match self.to_fence.get(node) {
                 // a plan may be replaced before it has begun
                 Some(since) if since + 1500 <= now => {
                     let fields = [&fields[..], &[("failed", "true")]].concat();
-                    self.push(event(now, "fence_done", &format!("fencing of {node} has not succeeded"), &fields));
+                    self.push(event(
+                        now,
+                        "fence_done",
+                        &format!("fencing of {node} has not succeeded"),
+                        &fields,
+                    ));
                 }
                 Some(_) => {}
                 None => {
                     self.to_fence.insert(node.to_owned(), now);
-                    self.push(event(now, "fence_started", &format!("fencing of {node} was planned"), &fields));
+                    self.push(event(
+                        now,
+                        "fence_started",
+                        &format!("fencing of {node} was planned"),
+                        &fields,
+                    ));
                 }
             }
         }
-        let is_fenced = |node: &&String| next.is_some_and(|it| it.snapshot.nodes.get(*node).is_none_or(|it| !it.is_unclean));
+        let is_fenced = |node: &&String| {
+            next.is_some_and(|it| it.snapshot.nodes.get(*node).is_none_or(|it| !it.is_unclean))
+        };
         self.fenced = self.to_fence.keys().filter(is_fenced).cloned().collect();
     }
 }

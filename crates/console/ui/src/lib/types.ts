@@ -85,7 +85,9 @@ export interface Overview {
   votes: string | null;
   takes_changes: boolean;
   fencing_enabled: boolean;
-  failover: Readiness[];
+  fencing_fails: boolean;
+  label: string;
+  has_history: boolean;
   maintenance: boolean;
   problems: Attention[];
   risks: Attention[];
@@ -171,6 +173,7 @@ export interface ResourcePage extends ConfiguredObject {
   failures: Run[];
   budgets: Budget[];
   runs: Run[];
+  availability: Availability | null;
   timeline: Line[];
 }
 
@@ -253,16 +256,34 @@ export interface Preview {
   last_change: Version | null;
 }
 
+export interface Outage {
+  service: string;
+  from: string;
+  to: string | null;
+  began_ms: number;
+  last_seen_ms: number | null;
+  ended_ms: number | null;
+  at_least_ms: number;
+  length: string;
+}
+
 export interface Incident {
   time_ms: number;
   cause: string;
   failure: boolean;
   open: boolean;
-  steps: { time_ms: number; text: string; failure: boolean; down_ms: number | null }[];
+  evidence: string[];
+  steps: { time_ms: number; text: string; failure: boolean; changes?: string[] }[];
   more: number;
-  stayed_down: string[];
-  gaps: Record<string, number>;
+  outages: Outage[];
+  prevention: string[];
   plan: number | null;
+}
+
+export interface Availability {
+  from_ms: number;
+  to_ms: number;
+  outages: (Outage & { incident: number; cause: string; failure: boolean })[];
 }
 
 export interface Version {

@@ -38,3 +38,13 @@ export const ago = (ms: number, now: number) => (now - ms < 120_000 ? 'just now'
 /** The nodes on which a resource is active. */
 export const placesOf = (row: Row | undefined, nodes: Node[], only?: Mark) =>
   Object.entries(row?.marks ?? {}).flatMap(([index, mark]) => (mark === 'failed-before' || (only && mark !== only) ? [] : [nodes[Number(index)].name]));
+
+/** A sentence that was written for a terminal. */
+export const prose = (text: string) =>
+  text
+    .replace(/docs\/(?:\w+\/)*([\w-]+)\.md/g, (_, page: string) => `see "${page.replaceAll('-', ' ')}" in the manual`)
+    .replace(/see see /g, 'see ')
+    .replace(/ \(line \d+ of the CIB\)/g, '')
+    .replace(/\b(\d+)s(\d{1,3})ms\b/g, (_, seconds: string, ms: string) => duration(Number(seconds) * 1000 + Number(ms)));
+
+export const isCommand = (text: string) => /^(pcs|crm\w*|systole|systemctl|stonith_admin|cibadmin) /.test(text);

@@ -1,6 +1,7 @@
 <script lang="ts">
   import { parameter } from '../lib/address.svelte';
   import { period, routeInPeriod } from '../lib/period';
+  import { shared } from '../lib/state.svelte';
   import type { Line } from '../lib/types';
   import Card from '../parts/Card.svelte';
   import Data from '../parts/Data.svelte';
@@ -14,9 +15,11 @@
 
   const { tab, item }: { tab: string; item: number } = $props();
   const filter = parameter('filter');
+  const ALL = { incidents: 'Incidents', everything: 'Events', configuration: 'Configuration', plans: 'Transitions', reports: 'Logs and reports' };
+  const tabs = $derived(Object.fromEntries(Object.entries(ALL).filter(([name]) => shared.cluster.node || !['configuration', 'reports'].includes(name))));
 </script>
 
-<Tabs title="History" {tab} tabs={{ incidents: 'Incidents', everything: 'Events', configuration: 'Configuration', plans: 'Transitions', reports: 'Logs and reports' }} query={String(period())} />
+<Tabs title="History" {tab} {tabs} query={String(period())} />
 {#if !item}<Period />{/if}
 {#if tab === 'configuration'}<Versions {item} />
 {:else if tab === 'plans'}<Plans {item} />

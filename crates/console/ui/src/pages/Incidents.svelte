@@ -5,7 +5,7 @@
   import { routeInPeriod } from '../lib/period';
   import { shared } from '../lib/state.svelte';
   import type { Incident } from '../lib/types';
-  import { clock, count, duration, when } from '../lib/words';
+  import { clock, count, when } from '../lib/words';
   import Data from '../parts/Data.svelte';
   import Names from '../parts/Names.svelte';
 
@@ -13,9 +13,19 @@
   const only = parameter('only');
   const fits = (it: Incident) => (item ? it.time_ms === item : it.failure || !only.value);
 
+  const stillDown = (it: Incident) => it.outages.filter((outage) => outage.ended_ms === null).map((outage) => outage.service);
+
   function outcome(it: Incident) {
-    const gaps = Object.values(it.gaps);
-    return gaps.length ? `${count(gaps.length, 'service')} interrupted, longest downtime ${duration(Math.max(...gaps))}` : count(it.steps.length + it.more, 'step');
+    const [longest] = it.outages.toSorted((one, other) => other.at_least_ms - one.at_least_ms);
+    const services = new Set(it.outages.map((outage) => outage.service)).size;
+    return longest ? `${count(services, 'service')} interrupted; ${longest.service} ${longest.length}` : count(it.steps.length + it.more, 'step');
+  }
+
+  /** The newest of each cause that repeats, with the earlier ones. */
+  function grouped(incidents: Incident[]) {
+    const all: Incident[][] = [];
+    for (const it of incidents) all.at(-1)?.[0].cause === it.cause ? all.at(-1)!.push(it) : all.push([it]);
+    return all;
   }
 
   const MARGIN_MS = 300_000;
@@ -29,26 +39,32 @@
 {/if}
 <Data path={item ? `/data/incidents?to=${item}` : routeInPeriod('incidents')}>
   {#snippet children(incidents: Incident[])}
-    {#each incidents.filter(fits) as it, index}
+    {#each grouped(incidents.filter(fits)) as [it, ...earlier], index}
       <article class="card" aria-label={it.cause}>
         <div class="bar">
           <h2 class="grow"><i class="sign {it.failure ? 'bad' : 'plain'}"></i>{it.cause}</h2>
-          {#if it.failure && it.stayed_down.length}<span class="pill bad">not recovered</span><Names names={it.stayed_down} most={3} />{/if}
+          {#if earlier.length}<span class="pill notable">{earlier.length + 1} times</span>{/if}
+          {#if it.failure && stillDown(it).length}<span class="pill bad">not recovered</span><Names names={stillDown(it)} most={3} />{/if}
           {#if it.open}<span class="pill notable">ongoing</span>{/if}
           <a href={linkTo('history', 'incidents', it.time_ms)}><time>{when(it.time_ms)}</time></a>
         </div>
         <details open={it.failure || index === 0}>
           <summary>{outcome(it)}</summary>
+          {#each it.evidence as text}<p class="callout notable said">{text}</p>{/each}
           <ol class="timeline">
             {#each it.steps as step}
               <li class={{ bad: step.failure }}>
                 <time>{clock(step.time_ms)}</time>
-                {step.text}
-                {#if step.down_ms !== null}<span class="pill notable">down {duration(step.down_ms)}</span>{/if}
+                {#if step.changes}decided: {#each step.changes as change}<span class={{ block: step.changes.length > 1 }}>{change}</span>{/each}{:else}{step.text}{/if}
               </li>
             {/each}
             {#if it.more}<li>and {it.more} more</li>{/if}
           </ol>
+          {#each it.outages.slice(0, 20) as outage}
+            <p><a href={linkTo('resource', outage.service)}>{outage.service}</a> <span class="pill {outage.ended_ms === null && it.failure ? 'bad' : 'notable'}">{outage.length}</span></p>
+          {/each}
+          {#each it.prevention as text}<p class="quiet">{text}.</p>{/each}
+          {#if earlier.length}<p>Earlier: {#each earlier as other}<a class="spaced" href={linkTo('history', 'incidents', other.time_ms)}>{when(other.time_ms)}</a>{/each}</p>{/if}
           <div class="bar">
             {#if it.plan}<a class="button" href={linkTo('history', 'plans', it.plan)}>Transition and scores</a>{/if}
             {#if shared.cluster.rights.write_all}<a class="button" href={logsOf(it)}>Logs and report</a>{/if}

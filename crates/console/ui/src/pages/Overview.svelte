@@ -14,11 +14,12 @@
   const cluster = $derived(shared.cluster);
   const nodes = $derived(cluster.nodes);
   const [filter, show, kind, tag, node] = ['filter', 'show', 'kind', 'tag', 'node'].map(parameter);
-  /** Each top-level resource with its members. */
+  const isDevice = ([row]: Row[]) => row.kind === 'fence device';
+  /** Each top-level resource with its members; fence devices last. */
   const families = $derived.by(() => {
     const all: Row[][] = [];
     for (const row of newestRows()) row.depth ? all.at(-1)!.push(row) : all.push([row]);
-    return all;
+    return [...all.filter((it) => !isDevice(it)), ...all.filter(isDevice)];
   });
   const troubled = $derived(families.filter(([row]) => row.tone !== 'good' || row.failover?.[0] === 'blocked' || Object.values(row.marks).includes('failed-before')));
   const isFiltered = $derived([filter, kind, tag, node].some((it) => it.value));
@@ -30,9 +31,12 @@
     (!kind.value || family[0].kind === kind.value) &&
     (!tagged || tagged.includes(family[0].id)) &&
     (!node.value || placesOf(family[0], cluster.nodes).includes(node.value));
-  const shown = $derived((onlyTroubled ? troubled : families).filter(fits));
+  const folded = $derived(isFiltered || show.value || onlyTroubled ? [] : families.filter((it) => isDevice(it) && !troubled.includes(it)));
+  const shown = $derived((onlyTroubled ? troubled : families).filter((it) => fits(it) && !(folded.length > 1 && folded.includes(it))));
 
-  const tones = $derived(families.map(([row]) => row.tone));
+  const services = $derived(families.filter((it) => !isDevice(it)).map(([row]) => row));
+  const readiness = $derived(services.flatMap((row) => (row.failover ? [row.failover[0]] : [])));
+  const unverified = $derived(readiness.filter((it) => it === 'unknown').length);
   const devices = $derived(cluster.objects.filter((it) => it.kind === 'fence device').length);
   const isFencing = $derived(cluster.fencing_enabled && ![...cluster.problems, ...cluster.risks].some((it) => it.needs_device));
   const ticket = (ticket: string, granted: boolean) => ({ do: 'ticket', ticket, granted });
@@ -51,17 +55,18 @@
 {/snippet}
 
 <h1 class="unseen">Overview</h1>
-<div class="tiles">
-  {@render share('resources', 'Resources', tones, 'healthy')}
-  {@render share('resources', 'Failover', cluster.failover.map((it) => FAILOVER_TONES[it]), 'ready')}
-  {@render share('nodes', 'Nodes', cluster.nodes.map((it) => it.tone), 'in service')}
-  {@render fact('Quorum', cluster.quorate, cluster.quorate ? 'Yes' : 'No', cluster.votes ?? `DC: ${cluster.nodes.find((it) => it.dc)?.name ?? 'none'}`)}
-  {@render fact('Fencing', isFencing, isFencing ? 'Enabled' : cluster.fencing_enabled ? 'Incomplete' : 'Disabled', count(devices, 'device'))}
-</div>
-
 {#if cluster.problems.length || cluster.risks.length}
   <Card title="Needs attention"><Attentions items={cluster.problems} tone="bad" /><Attentions items={cluster.risks} tone="notable" /></Card>
 {/if}
+
+<div class="tiles">
+  {@render share('resources', 'Services', services.map((row) => row.tone), 'healthy')}
+  {#if unverified && unverified === readiness.length}{@render fact('Failover', true, 'Not verified', count(unverified, 'service'))}
+  {:else}{@render share('resources', 'Failover', readiness.map((it) => FAILOVER_TONES[it]), unverified ? `ready, ${unverified} not verified` : 'ready')}{/if}
+  {@render share('nodes', 'Nodes', cluster.nodes.map((it) => it.tone), 'in service')}
+  {@render fact('Quorum', cluster.quorate, cluster.quorate ? 'Yes' : 'No', cluster.votes ?? `DC: ${cluster.nodes.find((it) => it.dc)?.name ?? 'none'}`)}
+  {@render fact('Fencing', isFencing && !cluster.fencing_fails, cluster.fencing_fails ? 'Failing' : isFencing ? 'Enabled' : cluster.fencing_enabled ? 'Incomplete' : 'Disabled', count(devices, 'device'))}
+</div>
 
 {#if cluster.rows.every((row) => row.kind === 'fence device')}
   <Card title={devices ? 'No services yet' : 'No resources yet'}>
@@ -94,7 +99,7 @@
       {/snippet}
     </Matrix>
     <p class="bar">
-      <small class="grow">{#if shown.length < families.length}{families.length - shown.length} more {isFiltered ? 'hidden by the filter' : 'without problems'}.{/if}</small>
+      <small class="grow">{#if folded.length > 1}<button class="small" onclick={() => (show.value = 'all')}>Show {folded.length} fence devices</button>{:else if shown.length < families.length}{families.length - shown.length} more {isFiltered ? 'hidden by the filter' : 'without problems'}.{/if}</small>
       {#each Object.entries(MARKS) as [mark, word]}<small class="desktop"><i class="mark {mark}"></i> {word}</small>{/each}
     </p>
   </Card>

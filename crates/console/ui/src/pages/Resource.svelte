@@ -8,9 +8,11 @@
   import { shared } from '../lib/state.svelte';
   import type { ResourcePage } from '../lib/types';
   import { placesOf, when } from '../lib/words';
+  import Availability from '../parts/Availability.svelte';
   import Budgets from '../parts/Budgets.svelte';
   import Card from '../parts/Card.svelte';
   import Data from '../parts/Data.svelte';
+  import Fold from '../parts/Fold.svelte';
   import Lines from '../parts/Lines.svelte';
   import Matrix from '../parts/Matrix.svelte';
   import Places from '../parts/Places.svelte';
@@ -20,6 +22,7 @@
   import ResourceSettings from './ResourceSettings.svelte';
 
   const { id }: { id: string } = $props();
+  const FIRST = 6;
   const { rows, nodes } = $derived(shared.cluster);
 </script>
 
@@ -43,20 +46,27 @@
     {#if !page.agent}<div class="card"><Matrix rows={rows.filter((it) => it === row || page.members.includes(it.id))} {nodes} /></div>{/if}
     <div class="columns">
       <div>
-        <Card title={places.length ? 'Placement' : 'Why it is not running'}><Why why={page.why} /></Card>
+        {#if !places.length}<Card title="Why it is not running"><Why why={page.why} /></Card>{/if}
         {#if page.budgets.length || page.failures.length}
           <Card title="Failures">
             <Budgets budgets={page.budgets} />
             {#each page.failures as it}<p class="callout bad">{it.operation} on {it.node}: {it.result} {#if it.at}<time class="block">{when(it.at * 1000)}</time>{/if}</p>{/each}
           </Card>
         {/if}
+        {#if page.availability && page.kind !== 'fence device'}<Card title="Outages"><Availability it={page.availability} named={!page.agent} /></Card>{/if}
+        {#if page.timeline.length}
+          <Card title="Log">
+            <Lines lines={page.timeline.slice(0, FIRST)} />
+            {#if page.timeline.length > FIRST}<Fold title="{page.timeline.length - FIRST} earlier"><Lines lines={page.timeline.slice(FIRST)} /></Fold>{/if}
+          </Card>
+        {/if}
+        {#if places.length}<Card title="Placement"><Why why={page.why} /></Card>{/if}
         <Card title="Constraints">
           {#snippet tools()}<a class="button" href={linkTo('constraints', page.inside.at(-1) ?? id)}>Diagram</a>{/snippet}
           <Sentences sentences={page.constraints} />
         </Card>
         <Card title="What if"><WhatIf {page} /></Card>
         {#if page.runs.length}<Card title="Recent operations"><Runs runs={page.runs} by={(it) => `${page.agent ? '' : `of ${it.resource} `}on ${it.node}`} /></Card>{/if}
-        {#if page.timeline.length}<Card title="Recent events"><Lines lines={page.timeline} /></Card>{/if}
       </div>
       <div><ResourceSettings {page} /></div>
     </div>

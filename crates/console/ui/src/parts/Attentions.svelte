@@ -3,7 +3,7 @@
   import { linkTo } from '../lib/address.svelte';
   import { shared } from '../lib/state.svelte';
   import type { Attention } from '../lib/types';
-  import { ago } from '../lib/words';
+  import { ago, isCommand, prose } from '../lib/words';
   import Act from './Act.svelte';
   import Names from './Names.svelte';
 
@@ -17,16 +17,16 @@
       <li>
         <i class="sign {tone}"></i>
         <div class="grow">
-          <span class="spaced">{it.text}</span>
+          <span class="spaced">{prose(it.text)}</span>
           <Names names={it.nodes} place="node" />
           {#if it.nodes.length && it.resources.length}<small>affects</small>{/if}
           <Names names={it.resources} />
           {#if it.author}<small>by {it.author[0]}, {ago(it.author[1] * 1000, shared.now)}</small>{/if}
-          {#if it.explanation}<small class="block sentence">{it.explanation}.</small>{/if}
-          {#if it.command}<small class="block">To fix it: <code>{it.command}</code></small>{/if}
+          {#if it.explanation}<small class="block sentence">{prose(it.explanation)}.</small>{/if}
+          {#if it.command}<small class="block">To fix it: {#if isCommand(it.command)}<code>{it.command}</code>{:else}{prose(it.command)}{/if}</small>{/if}
         </div>
         {#if it.risk === 'data-loss'}<span class="pill bad">Risk of data loss</span>
-        {:else if it.risk === 'interrupts' && !past}<small class="desktop">The fix may interrupt a service</small>{/if}
+        {:else if it.risk === 'interrupts' && !past && (it.offer ? shared.cluster.rights.write_some : it.command)}<small class="desktop">The fix may interrupt a service</small>{/if}
         {#if it.offer && !past}<Act {...it.offer} />{/if}
         {#if it.needs_device && shared.cluster.rights.write_all}<a class="button" href={linkTo('add', 'fencing')}>Set up fencing</a>{/if}
       </li>

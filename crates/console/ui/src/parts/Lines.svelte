@@ -7,7 +7,7 @@
 
 <ul class="lines">
   {#each lines as it}
-    <li><time>{when(it.time_ms)}</time> <span class={{ notable: it.severity === 'warning', bad: it.severity === 'error' }}>{it.text}</span></li>
+    <li><time>{when(it.time_ms)}</time> <span class={['said', { notable: it.severity === 'warning', bad: it.severity === 'error' }]}>{it.text}</span></li>
   {:else}
     <li class="quiet">No events.</li>
   {/each}

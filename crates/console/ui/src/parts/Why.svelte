@@ -1,7 +1,7 @@
 <script lang="ts">
   // Why a resource is where it is: obstacles with their fixes, then each node's score and what it is made of.
   import type { Why } from '../lib/types';
-  import { count } from '../lib/words';
+  import { count, prose } from '../lib/words';
   import Attentions from './Attentions.svelte';
   import Fold from './Fold.svelte';
 
@@ -20,9 +20,9 @@
           <td class="number">{node.score.replace('INFINITY', '∞')}</td>
           <td>
             {#if node.unavailable}<div class="notable">unavailable: {node.unavailable}</div>{/if}
-            {#each node.parts as [amount, cause]}<div><code>{amount}</code> {cause}</div>
+            {#each node.parts as [amount, cause]}<div><code>{amount}</code> {prose(cause)}</div>
             {:else}{#if !node.unavailable}<span class="quiet">no preference</span>{/if}{/each}
-            {#each node.promotion as [amount, cause]}<div><code>{amount}</code> for promotion: {cause}</div>{/each}
+            {#each node.promotion as [amount, cause]}<div><code>{amount}</code> for promotion: {prose(cause)}</div>{/each}
           </td>
         </tr>
       {/each}
@@ -35,7 +35,7 @@
   <Attentions items={it.failover} tone="notable" {past} />
   {@render sums(it.nodes.slice(0, FIRST))}
   {#if it.nodes.length > FIRST}<Fold title={count(it.nodes.length - FIRST, 'more node')}>{@render sums(it.nodes.slice(FIRST))}</Fold>{/if}
-  {#each it.remarks as text}<p class="notable">{text}</p>{/each}
+  {#each it.remarks as text}<p class="notable">{prose(text)}</p>{/each}
   {#if it.outlook}<p class="quiet sentence">{it.outlook}</p>{/if}
 {/snippet}
 

@@ -41,7 +41,8 @@ quickJourney('a node is killed: the incident has cause, fencing and down time, a
   await screen.find('link', 'node2 was lost').click();
   const incident = screen.find('article', 'node2 was lost');
   await screen.sees(/node2 fenced by power in/, incident);
-  await screen.sees(/web started on node3\s+down/, incident);
+  await screen.sees('web started on node3', incident);
+  await screen.sees(/web\s+down for/, incident);
   await screen.check();
   await screen.find('link', /^Transition and scores/, incident).click();
   await screen.sees("The current configuration leads to the same steps");
@@ -72,6 +73,10 @@ journey('the console and then the daemon restart: no text is lost, nor the histo
   assert.match(await cluster.configuration(), /fake="typed before"/);
   await screen.go('history');
   await screen.find('article', /^web failed on node2/).waitFor();
+  await screen.go('resource/web');
+  await screen.sees(/down for .*: web failed on node2/, screen.card('Outages'));
+  await screen.sees('start web on node', screen.card('Log'));
+  await screen.check('outages');
   await end(cluster.daemons.node3);
   await screen.sees('This page on');
   await screen.check('manager-down');

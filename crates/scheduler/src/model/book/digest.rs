@@ -256,6 +256,29 @@ pub fn all_configured(model: &mut Model<'_>) -> Vec<String> {
     all
 }
 
+/// The full digest that each history entry of some resources has to have, by the node's name and the entry's id.
+pub fn expected(
+    model: &mut Model<'_>,
+    is_meant: impl Fn(&str) -> bool,
+) -> BTreeMap<(String, String), String> {
+    let mut all = BTreeMap::new();
+    for node in model.node_order.clone() {
+        for history in state::history(model, node).iter().filter(|it| is_meant(cib::base_name(&it.id))) {
+            let Some(resource) = state::find_all_known(model, &history.id).into_iter().next() else {
+                continue;
+            };
+            for entry in history.entries.iter() {
+                let [full, ..] = of_entry(model, resource, node, entry);
+                all.insert(
+                    (model.nodes[node].name.to_string(), entry.id().unwrap_or_default().to_owned()),
+                    full,
+                );
+            }
+        }
+    }
+    all
+}
+
 /// The full, the restart and the secure digest.
 fn of_entry(model: &mut Model<'_>, resource: ResourceId, node: NodeId, entry: &HistoryEntry) -> [String; 3] {
     let task = entry.operation().map_or(Task::Start, Task::parse);

@@ -18,7 +18,7 @@ mod unfencing;
 
 use std::rc::Rc;
 
-pub use digest::all_configured as configured_digests;
+pub use digest::{all_configured as configured_digests, expected as expected_digests};
 
 use super::{ActionId, Attributes, Index, Name, NodeId, Properties, ResourceId, Task};
 
