@@ -24,11 +24,9 @@ pub mod interface;
 pub mod join;
 mod limits;
 pub mod load;
-pub mod membership;
 pub mod message;
 mod migrations;
 mod node;
-mod node_name;
 pub mod operation;
 pub mod planner;
 pub mod protocol;
@@ -37,8 +35,6 @@ pub mod remote;
 pub mod replica;
 pub mod request;
 pub mod rights;
-pub mod ring;
-mod scope;
 pub mod sight;
 pub mod silences;
 mod started;
@@ -52,6 +48,7 @@ pub mod watch;
 pub use alerts::AlertRun;
 pub use changes::{Changes, ConfigurationChange};
 pub use checkpoint::Checkpoint;
+pub use cluster_types::{NodeName, Scope, membership, ring};
 pub use config::{Config, Leftover, Peer, Restored, StartState};
 pub use event::{Asker, Event, EventId, EventKind, Severity};
 pub use executor::Job;
@@ -64,7 +61,6 @@ pub use membership::{AnyNode, NodeId, View, ViewId, restored_members};
 pub use message::{Body, Message};
 pub use node::Node;
 pub use node::health::{Health, HealthCheck};
-pub use node_name::NodeName;
 pub use operation::{
     AgentAction, AgentMetadata, AgentName, AgentParameter, AgentRun, ExecutionStatus, ExitCode, FenceAction,
     FenceRun, Op, OperationId, OperationKey, OperationResult,
@@ -77,7 +73,6 @@ pub use request::{
     NodeStatus, PeerStatus, PendingOperation, Phase, Refusal, RefusalCode, Reply, Request, RequestId,
     RunningOperation, TransitionStatus,
 };
-pub use scope::Scope;
 pub use sight::Sight;
 pub use time::Now;
 pub use unproven::Unproven;

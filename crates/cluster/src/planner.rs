@@ -9,6 +9,7 @@ use std::sync::Arc;
 use cib::iso8601::DateTime;
 use cib::live::HistoryChange;
 use cib::status::{ALREADY_FENCED, DEFERRED_RESOURCES, DEFERRED_SHUTDOWNS, Note};
+pub use cluster_types::contain_panic;
 use transition::{Action, Graph, Work};
 
 use crate::NodeName;
@@ -99,16 +100,6 @@ fn unmanaged_hosts(model: &scheduler::model::Model<'_>) -> BTreeSet<NodeName> {
     };
     let hosts = model.nodes.values().filter(|it| it.connection.is_some_and(is_unmanaged));
     hosts.map(|it| NodeName::from(&*it.name)).collect()
-}
-
-/// Calls the scheduler. Every member has the same input, so a panic there would end all daemons in turn (rule 4.25.5).
-/// The error is the panic's message.
-pub fn contain_panic<T>(call: impl FnOnce() -> T) -> Result<T, String> {
-    std::panic::catch_unwind(std::panic::AssertUnwindSafe(call)).map_err(|panic| {
-        let text =
-            panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied());
-        text.and_then(|it| it.lines().next()).unwrap_or("no message").chars().take(200).collect()
-    })
 }
 
 /// Makes plans. Production and simulator use the scheduler; scenario tests may use a simple one.

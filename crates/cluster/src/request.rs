@@ -1,6 +1,7 @@
 //! What clients may ask of a node, and what it answers.
 
 pub use cib::RefusalCode;
+pub use cluster_types::operation::PendingOperation;
 use serde::{Deserialize, Serialize};
 
 use crate::checks::{Action, CheckReply, CheckRequest};
@@ -437,17 +438,6 @@ pub struct NodeStatus {
     pub pending: Vec<PendingOperation>,
     #[serde(default)]
     pub waits: Vec<crate::Wait>,
-}
-
-/// An operation that was dispatched and has no result yet.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PendingOperation {
-    pub resource: String,
-    pub node: String,
-    /// `start`, `probe`, `pre-promote notification`, …
-    pub action: String,
-    /// The resources that read a node attribute which it may have written.
-    pub readers: crate::Scope,
 }
 
 /// A node as another sees it.

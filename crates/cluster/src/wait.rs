@@ -161,7 +161,7 @@ impl Remedy {
             Remedy::Stickiness(resource) => {
                 format!("pcs resource meta {resource} resource-stickiness=INFINITY")
             }
-            Remedy::Follow => "systole events --follow".to_owned(),
+            Remedy::Follow => cluster_types::FOLLOW.to_owned(),
         }
     }
 }

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use change::Configuration;
 use cib::Cib;
 use cib::options::NoQuorumPolicy;
-use cluster::ExecutionStatus;
-use cluster::fencing::WATCHDOG_DEVICE;
-use cluster::fencing::devices::Devices;
-use cluster::fencing::outlook::{self, NodeOutlook};
+use cluster_types::ExecutionStatus;
+use cluster_types::fencing::WATCHDOG_DEVICE;
+use cluster_types::fencing::devices::Devices;
+use cluster_types::fencing::outlook::{self, NodeOutlook};
 use view::health::Health;
 use view::why::{Complaint, Facts, FenceTrouble, FencingLoop, Votes};
 
@@ -149,12 +149,12 @@ fn cluster_wait(it: api::Wait) -> view::why::ClusterWait {
     view::why::ClusterWait { kind, nodes, text, resources, needs_administrator, since, deadline, advice }
 }
 
-fn pending_operation(it: api::PendingAction) -> cluster::PendingOperation {
+fn pending_operation(it: api::PendingAction) -> cluster_types::PendingOperation {
     let readers = match it.readers == ["*"] {
-        true => cluster::Scope::All,
-        false => cluster::Scope::Resources(it.readers.into_iter().collect()),
+        true => cluster_types::Scope::All,
+        false => cluster_types::Scope::Resources(it.readers.into_iter().collect()),
     };
-    cluster::PendingOperation { resource: it.resource, node: it.node, action: it.action, readers }
+    cluster_types::PendingOperation { resource: it.resource, node: it.node, action: it.action, readers }
 }
 
 fn loops(status: &api::Status) -> BTreeMap<String, FencingLoop> {

@@ -168,7 +168,7 @@ impl LocalAgents {
             spare_group: false,
         };
         let outcome = self.run(&run)?;
-        let mut text = cluster::ExitCode(outcome.exit_code).text().to_owned();
+        let mut text = cluster_types::ExitCode(outcome.exit_code).text().to_owned();
         if !outcome.exit_reason.is_empty() {
             text = format!("{text} ({})", outcome.exit_reason);
         }

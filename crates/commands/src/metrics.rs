@@ -92,6 +92,15 @@ pub fn text(sources: &Sources<'_>) -> String {
     page.0
 }
 
+/// The part of a node's own metrics that Pacemaker's CIB shows.
+#[must_use]
+pub fn of_pacemaker(status: &Status) -> String {
+    let mut page = Page::default();
+    page.single("up", 1);
+    page.single("quorate", u8::from(status.quorate));
+    page.0
+}
+
 /// What no node can be asked for is known at least.
 #[must_use]
 pub fn unreachable() -> String {

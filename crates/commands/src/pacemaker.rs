@@ -76,6 +76,24 @@ fn ask(tool: &str, option: &str) -> Result<String, Problem> {
     }
 }
 
+/// From this host's `corosync.conf`. `None` with a quorum device, whose vote is unknown.
+pub fn votes(cib: &cib::Cib) -> Option<quorum::Votes> {
+    let conf = host::Places::system().read_corosync_conf().ok()?;
+    let settings = Some(host::votes::settings(&conf))
+        .filter(|it| it.device_votes.is_none() && it.unsupported.is_empty())?;
+    let members = cib.status.nodes.iter().filter(|it| !it.remote_node && it.member.time(1) > 0);
+    let present = Vec::from_iter(members.filter_map(|it| it.uname.as_deref()));
+    let expected = settings.votes.values().sum::<u32>();
+    let count = quorum::Count {
+        present: present.iter().map(|name| settings.votes.get(*name)).sum::<Option<u32>>()?,
+        needed: if settings.two_node { 1 } else { expected / 2 + 1 },
+        expected,
+        has_tie_breaker: settings.tie_breaker.is_some(),
+        has_device: false,
+    };
+    Some(quorum::Votes::counted(present, count, Some(&settings)))
+}
+
 /// Whether a CIB was written under Pacemaker.
 pub fn has_written(cib: &Document) -> bool {
     let mut pairs = cib.root_element().descendants().filter(|it| it.attr("name") == Some("dc-version"));

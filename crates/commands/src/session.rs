@@ -83,6 +83,10 @@ impl Session {
     pub fn client(&mut self) -> Result<&mut Client, Problem> {
         match &mut self.source {
             Source::Live(client) => Ok(client),
+            Source::File(_) if copies::are_used() && pacemaker::is_running() => Err(Problem::new(
+                1,
+                "this command has no dry run beside Pacemaker, because it needs the daemons",
+            )),
             Source::File(path) => Err(Problem::new(
                 1,
                 format!("this needs the live cluster, but the CIB is the file {}", path.display()),

@@ -96,6 +96,20 @@ impl Source {
         crate::health::live(self.session()?)
     }
 
+    /// All facts but the authors.
+    pub fn facts(
+        &self,
+        configuration: &change::Configuration,
+        cib: &cib::Cib,
+        live: Option<&api::Status>,
+    ) -> view::why::Facts {
+        let mut facts = crate::health::facts(configuration, cib, live);
+        if matches!(self.kind, Kind::Pacemaker) {
+            facts.quorum = pacemaker::votes(cib);
+        }
+        facts
+    }
+
     /// A text for the user, with commands that exist on that cluster.
     pub fn reword(&self, text: String) -> String {
         if self.is_pacemaker { pacemaker::reword(&text) } else { text }

@@ -8,7 +8,7 @@ use change::Configuration;
 use cib::Cib;
 use cib::iso8601::Clock;
 use cib::mask::Mask;
-use cluster::fencing::devices::Devices;
+use cluster_types::fencing::devices::Devices;
 use commands::fencing::Fences;
 use view::health::Health;
 use view::incidents::Context;
@@ -153,7 +153,7 @@ fn fence_ways(devices: &Devices, status: &Status) -> BTreeMap<String, FenceWays>
     let hosts = status.nodes.iter().filter(|node| node.launcher.is_none());
     let names: Vec<String> = hosts.map(|node| node.name.clone()).collect();
     let watchdog = status.options.fencing_watchdog_timeout != 0;
-    let all = cluster::fencing::outlook::outlook(devices, &names, watchdog).into_iter();
+    let all = cluster_types::fencing::outlook::outlook(devices, &names, watchdog).into_iter();
     all.map(|it| {
         (
             it.node,

@@ -74,7 +74,11 @@ pub async fn serve(settings: Settings, ready: impl FnOnce(&str)) -> Result<(), P
             let key =
                 key::random().map_err(|error| cannot(format!("cannot generate a random key: {error}")))?;
             let link = format!("http://{address}/#key={key}");
-            (Door::with_link(Cluster::open(source)?, key, address.port()), None, link)
+            // a client cannot connect on a thread of this runtime
+            let cluster = tokio::task::spawn_blocking(|| Cluster::open(source))
+                .await
+                .map_err(|error| cannot(error.to_string()))??;
+            (Door::with_link(cluster, key, address.port()), None, link)
         }
         Settings::Network { sockets, pair, .. } => {
             let config = certificate::security(pair).map_err(cannot)?;

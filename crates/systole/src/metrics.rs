@@ -29,13 +29,16 @@ pub fn run(_: &Arguments) -> ExitCode {
 fn read() -> Result<String, Problem> {
     let mut source = Source::open(None)?;
     let (configuration, live) = (source.configuration(), source.live());
-    let health = commands::health::assess(&configuration, live.as_ref());
+    let (cib, _) = cib::Cib::from_document(&configuration.document);
+    let health = view::health::assess(&cib, source.now, &source.facts(&configuration, &cib, live.as_ref()));
     let (outlook, history) = Outlook::with_history(&configuration.document);
-    Ok(metrics::text(&Sources {
-        configuration: &configuration,
-        status: &outlook.status,
-        history: &history,
-        health: &health,
-        live: live.as_ref(),
-    }))
+    let beside = if source.is_pacemaker { metrics::of_pacemaker(&outlook.status) } else { String::new() };
+    Ok(beside
+        + &metrics::text(&Sources {
+            configuration: &configuration,
+            status: &outlook.status,
+            history: &history,
+            health: &health,
+            live: live.as_ref(),
+        }))
 }

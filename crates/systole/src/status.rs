@@ -85,7 +85,7 @@ fn show(mut source: Source, sections: &Sections, as_json: bool) -> Result<Level,
     let mut fencing = Overview::of(&configuration, &cib);
     (fencing.knows_tests, fencing.is_local) =
         (source.knows_tests(), matches!(source.kind, Kind::Session(_) | Kind::Pacemaker));
-    let facts = commands::health::facts(&configuration, &cib, live.as_ref());
+    let facts = source.facts(&configuration, &cib, live.as_ref());
     let assessed = ::cluster::planner::contain_panic(|| assess_with_status(&cib, source.now, &facts));
     let (mut health, mut status) = assessed.map_err(|panic| scheduler_crash(&panic, live.as_ref()))?;
     let moves = moves_in_force(&configuration);
@@ -146,25 +146,40 @@ fn show(mut source: Source, sections: &Sections, as_json: bool) -> Result<Level,
 }
 
 fn show_configuration(mut source: Source, as_json: bool) -> Level {
-    let configuration = source.configuration();
-    let (nodes, resources) = (configuration.all_node_names(), configuration.resources());
-    let resources = Vec::from_iter(resources.iter().map(|it| configuration.id(*it)));
-    match as_json {
-        true => println!(
-            "{:#}",
-            serde_json::json!({ "unknown": NO_STATUS, "configured": { "nodes": nodes, "resources": resources } })
-        ),
-        false => {
-            println!(
-                "UNKNOWN: {NO_STATUS}\n\nNodes: {}\nResources: {}",
-                commands::plain(&nodes.join(" ")),
-                commands::plain(&resources.join(" "))
-            );
-            println!(
-                "\n'systole doctor' checks its configuration. 'cibadmin --query' prints a CIB with its status."
-            );
-        }
+    let mut configuration = source.configuration();
+    let root = configuration.document.root();
+    configuration.document.child(root, "status").into_iter().for_each(|it| configuration.document.remove(it));
+    let (cib, _) = cib::Cib::from_document(&configuration.document);
+    let (health, status) = assess_with_status(&cib, source.now, &Default::default());
+    let verdict = format!("UNKNOWN: {NO_STATUS}");
+    if as_json {
+        let mut json = view::status::json::json(&status, &health);
+        (json["verdict"], json["level"]) = (verdict.into(), Level::Unknown.name().into());
+        ["services", "problems", "risks"].into_iter().for_each(|name| json[name] = serde_json::json!([]));
+        println!("{json:#}");
+        return Level::Unknown;
     }
+    let line = |id| {
+        let is_disabled =
+            configuration.meta(id, "target-role").is_some_and(|it| it.eq_ignore_ascii_case("stopped"));
+        format!(
+            "{} {}{}",
+            configuration.name(id),
+            configuration.id(id),
+            if is_disabled { " (disabled)" } else { "" }
+        )
+    };
+    let lists = [
+        list("Nodes", configuration.all_node_names()),
+        list("Resources", configuration.resources().into_iter().map(line).collect()),
+    ];
+    let advice =
+        "'systole doctor' checks its configuration. 'cibadmin --query' prints a CIB with its status."
+            .to_owned();
+    println!(
+        "{}",
+        Vec::from_iter([verdict].into_iter().chain(lists.into_iter().flatten()).chain([advice])).join("\n\n")
+    );
     Level::Unknown
 }
 

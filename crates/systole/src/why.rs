@@ -57,7 +57,7 @@ fn answer(arguments: &Arguments, source: &mut Source) -> Result<String, Problem>
         }
     }
     let (cib, _) = cib::Cib::from_document(&configuration.document);
-    let facts = Facts { authors, ..commands::health::facts(&configuration, &cib, live.as_ref()) };
+    let facts = Facts { authors, ..source.facts(&configuration, &cib, live.as_ref()) };
     if let Some(cause) = Cause::of_unsupported(&cib) {
         return Err(Problem::new(78, format!("{}: {}", cause.sentence(), cause.advice())));
     }

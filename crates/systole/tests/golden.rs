@@ -17,6 +17,9 @@
 //! from the installed ones; `UPDATE=1 cargo test -p systole --test golden` records this program's answers where they
 //! differ. A difference without a reason is a failure, recorded or not. Sessions with `each` have no reference: they
 //! hold this program to its own answers, so that code can move without a change that nobody wanted.
+//!
+//! With `PREVIOUS=FOLDER`, the cases of an earlier release run instead. Only their exit codes and their changes of the CIB count, and
+//! `golden/corrected.txt` lists the exceptions. `cargo xtask release` does that.
 
 #![allow(clippy::unwrap_used)]
 
@@ -37,7 +40,30 @@ fn pcs_answers_as_recorded() {
     check(|path| path.parent().is_some_and(|folder| folder.ends_with("pcs")));
 }
 
+fn check_previous(root: &Path, is_wanted: impl Fn(&Path) -> bool) {
+    let program = std::env::var_os("SYSTOLE_TEST_BINARY").unwrap_or(env!("CARGO_BIN_EXE_systole").into());
+    let (place, corrected) = (Place::new(root, Path::new(&program)), include_str!("golden/corrected.txt"));
+    let cases = Vec::from_iter(cases(root).into_iter().filter(|path| is_wanted(path)));
+    let of_case = |path: &PathBuf| {
+        Session::parse(&fs::read_to_string(path).unwrap()).unwrap().effects_that_differ(&place)
+    };
+    let broken = cases
+        .iter()
+        .flat_map(of_case)
+        .filter(|(command, _)| !corrected.lines().any(|line| line.strip_prefix("$ ") == Some(command)));
+    let broken = Vec::from_iter(broken.map(|(command, difference)| format!("$ {command}\n{difference}")));
+    assert!(
+        broken.is_empty() && !cases.is_empty(),
+        "{} commands have another effect now:\n{}",
+        broken.len(),
+        broken.join("\n")
+    );
+}
+
 fn check(is_wanted: impl Fn(&Path) -> bool) {
+    if let Some(root) = std::env::var_os("PREVIOUS") {
+        return check_previous(Path::new(&root), is_wanted);
+    }
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden");
     let only = std::env::var("ONLY").unwrap_or_default();
     let reference = std::env::var_os("REFERENCE").is_some();

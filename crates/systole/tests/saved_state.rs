@@ -1,4 +1,5 @@
-//! What earlier releases left on disk opens, whole. The samples are in `../shared/state`, beside the checkout.
+//! What earlier releases left on disk opens, whole. The samples are in `crates/test-data/state`, and larger ones in
+//! `../shared/state`, beside the checkout.
 
 #![allow(clippy::unwrap_used)]
 
@@ -6,7 +7,7 @@ mod three_nodes;
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use client::Client;
@@ -15,11 +16,8 @@ use three_nodes::Cluster;
 
 /// Starts a cluster from a sample, once after a clean stop and once after a crash. `check` also gets the folder with what the
 /// old release showed.
-fn with_sample(name: &str, check: impl Fn(&Cluster, &Path)) {
-    let archive = test_data::shared(&format!("state/{name}/state-{name}.tar.gz"));
-    let directory = tempfile::tempdir().unwrap();
-    let arguments = ["--no-same-owner", "--strip-components=1", "-xzf", archive.to_str().unwrap()];
-    assert!(Command::new("tar").args(arguments).current_dir(&directory).status().unwrap().success());
+fn with_archive(archive: &Path, check: impl Fn(&Cluster, &Path)) {
+    let directory = unpacked(archive);
     let expected = directory.path().join("expected");
     for state in [directory.path().to_owned(), directory.path().join("crashed")] {
         let plans = fs::read_dir(state.join("node1/pengine")).unwrap().map(|file| file.unwrap().file_name());
@@ -37,6 +35,90 @@ fn with_sample(name: &str, check: impl Fn(&Cluster, &Path)) {
         }
         check(&cluster, &expected);
     }
+}
+
+fn with_sample(name: &str, check: impl Fn(&Cluster, &Path)) {
+    with_archive(&test_data::shared(&format!("state/{name}/state-{name}.tar.gz")), check);
+}
+
+fn unpacked(archive: &Path) -> tempfile::TempDir {
+    let directory = tempfile::tempdir().unwrap();
+    commands::archive::unpack(fs::File::open(archive).unwrap(), directory.path(), 1).unwrap();
+    directory
+}
+
+/// Oldest first.
+fn own_samples() -> Vec<PathBuf> {
+    let files = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("../test-data/state"))
+        .unwrap()
+        .map(|it| it.unwrap().path());
+    let mut all = Vec::from_iter(files.filter(|it| it.extension().is_some_and(|it| it == "xz")));
+    let numbers = |path: &PathBuf| {
+        Vec::from_iter(
+            path.file_name().unwrap().to_str().unwrap().split(['.', '-']).map(|it| it.parse::<u32>().ok()),
+        )
+    };
+    all.sort_by_key(numbers);
+    all
+}
+
+/// With `RECORD_STATE=FILE`, the sample of this release is written first.
+#[test]
+fn the_sample_of_each_release_opens() {
+    if let Some(file) = std::env::var_os("RECORD_STATE") {
+        record(own_samples().last().unwrap(), Path::new(&file));
+    }
+    let all = own_samples();
+    assert!(all.len() >= 3, "{all:?}");
+    with_archive(&all[0], |cluster, _| _ = cluster.run("crm_attribute --name my-property --update changed"));
+    all[1..]
+        .iter()
+        .for_each(|archive| with_archive(archive, check_history_events_maintenance_and_recordings));
+}
+
+fn record(newest: &Path, file: &Path) {
+    let (old, new) = (unpacked(newest), tempfile::tempdir().unwrap());
+    let mut cluster = Cluster::start(old.path());
+    cluster.run(concat!("crm_attribute --name sample-of --update ", env!("CARGO_PKG_VERSION")));
+    let mut client = Client::connect(cluster.socket(1)).unwrap();
+    three_nodes::wait("an idle cluster", || {
+        Client::connect(cluster.socket(1)).unwrap().status().unwrap().settled
+    });
+    let expected = [
+        ("cib-live.xml", cluster.run("cibadmin --query")),
+        ("history.json", cluster.run("history --json -n 500")),
+        ("maintenance.json", cluster.run("maintenance list --json")),
+        ("api-events-stored.json", client.get_text("/events/stored", &[]).unwrap()),
+    ];
+    let sample = new.path().join("sample");
+    fs::create_dir_all(sample.join("expected")).unwrap();
+    expected.iter().for_each(|(name, text)| fs::write(sample.join("expected").join(name), text).unwrap());
+    // what the daemon creates at its start, and secrets, are left out
+    let copy = |to: &Path| {
+        let script = "mkdir -p \"$1\"; tar -c --exclude=agents --exclude=bin --exclude=host --exclude='*.sock' --exclude='node[23]/recordings' \
+            --warning=none bus node1 node2 node3 | tar -xC \"$1\"";
+        assert!(
+            Command::new("sh")
+                .args(["-c", script, "sh"])
+                .arg(to)
+                .current_dir(&old)
+                .status()
+                .unwrap()
+                .success()
+        );
+    };
+    // the daemons write their events and history in the background
+    std::thread::sleep(std::time::Duration::from_secs(3));
+    copy(&sample.join("crashed"));
+    (1..=3).rev().for_each(|number| cluster.stop_node(number));
+    copy(&sample);
+    let packed = Command::new("tar")
+        .args(["--owner=0", "--group=0", "--sort=name", "-cJf"])
+        .arg(file)
+        .arg("sample")
+        .current_dir(&new)
+        .status();
+    assert!(packed.unwrap().success());
 }
 
 /// The lines of the configuration, without the properties that describe the running DC.

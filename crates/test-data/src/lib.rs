@@ -31,6 +31,25 @@ macro_rules! needs_shared {
     };
 }
 
+/// Marks a test that starts `dbus-daemon`.
+#[cfg(has_dbus)]
+#[macro_export]
+macro_rules! needs_dbus {
+    ($test:item) => {
+        $test
+    };
+}
+
+/// Marks a test that starts `dbus-daemon`.
+#[cfg(not(has_dbus))]
+#[macro_export]
+macro_rules! needs_dbus {
+    ($test:item) => {
+        #[ignore = "needs dbus-daemon"]
+        $test
+    };
+}
+
 /// The path of a file or folder in `../shared`.
 ///
 /// # Panics

@@ -32,7 +32,7 @@ pub fn built_with(root: &Path, profile: &str) -> Result<PathBuf, String> {
         Some(given) if given.is_file() => Ok(given),
         Some(given) => Err(format!("SYSTOLE_TEST_BINARY: {} is not a file", given.display())),
         None if profile == "tested" => Ok(build_tested(root, "seeds")?.join("systole")),
-        None => Ok(build(root, profile, &["--bin", "systole"])?.join("systole")),
+        None => Ok(build(root, profile, &["--package", "systole"])?.join("systole")),
     }
 }
 

@@ -33,39 +33,77 @@ const SELECTORS: [&str; 11] = [
 const SEARCHES: [&str; 4] =
     ["wide 1001 2000 --known kinds", "routine 1 300 --known kinds", "bugs 1 15", "stories"];
 
-struct Part<'a> {
+pub struct Part<'a> {
     name: String,
     run: Box<dyn FnOnce(&mut Report) + 'a>,
 }
 
-fn part<'a>(name: impl Into<String>, run: impl FnOnce(&mut Report) + 'a) -> Part<'a> {
+pub fn part<'a>(name: impl Into<String>, run: impl FnOnce(&mut Report) + 'a) -> Part<'a> {
     Part { name: name.into(), run: Box::new(run) }
 }
 
+/// Parts of the names of system tests that are steps of their own: they need an idle machine, or only measure.
+const BESIDE_THE_GATE: [&str; 12] = [
+    "vms::",
+    "-vms",
+    "-outage",
+    "-downtime",
+    "setup-time",
+    "remote::figures",
+    "lab::idle",
+    "lab::early-idle",
+    "lab::hundred",
+    "lab::thousand",
+    "lab::minute-stop",
+    "lab::fast-detection",
+];
+
 pub fn run(root: &Path) -> Result<Report, String> {
-    let mut parts =
-        Vec::from(test::STEPS.map(|step| part(step, move |report| report.add(test::steps(root, &[step])))));
-    parts.push(part("packages", |report| {
-        match program::in_workspace(root, "dpkg-deb").arg("--version").output() {
-            Ok(_) => report.record("packages", succeed(&mut cargo(root, &["xtask", "dist"]))),
-            Err(_) => report.skip("packages", "needs dpkg-deb"),
-        }
-    }));
+    let mut parts = common_parts(root, &test::STEPS);
     for arch in Arch::ALL {
         let name = format!("portable {}", arch.name);
         parts.push(part(name.clone(), move |report| test_portable(root, arch, &name, report)));
     }
+    with_system_tests(root, parts, system_tests(root, |_| true)?)
+}
+
+/// The gate of a release, with some parts of its own.
+pub fn gate<'a>(root: &'a Path, own: Vec<Part<'a>>) -> Result<Report, String> {
+    // the system tests of the step `live` run below, on the packages
+    let mut parts = common_parts(root, &test::STEPS[..test::STEPS.len() - 1]);
+    parts.extend(own);
+    parts.push(part("Corosync", |report| report.add(system::engines(root))));
+    with_system_tests(
+        root,
+        parts,
+        system_tests(root, |name| !BESIDE_THE_GATE.iter().any(|it| name.contains(it)))?,
+    )
+}
+
+fn common_parts<'a>(root: &'a Path, steps: &[&'static str]) -> Vec<Part<'a>> {
+    let mut parts = Vec::from_iter(
+        steps.iter().map(|&step| part(step, move |report| report.add(test::steps(root, &[step])))),
+    );
+    parts.push(part("packages", |report| match crate::tools::is_installed("dpkg-deb") {
+        true => report.record("packages", succeed(&mut cargo(root, &["xtask", "dist"]))),
+        false => report.skip("packages", "needs dpkg-deb"),
+    }));
     parts.push(part("console journeys", |report| match console::ready() {
         Ok(()) => report.record("console journeys", succeed(&mut cargo(root, &["xtask", "console"]))),
         Err(why) => report.skip("console journeys", why),
     }));
-    for search in SEARCHES {
-        parts.push(part(format!("seeds {search}"), move |report| soak::record(root, search, report)));
-    }
-    let mut tests = system::list(root, "")?;
-    tests.retain(|test| !test.starts_with(system::TWIN));
-    tests.push(system::TWIN.to_owned());
-    with_system_tests(root, parts, tests)
+    parts.extend(
+        SEARCHES
+            .map(|search| part(format!("seeds {search}"), move |report| soak::record(root, search, report))),
+    );
+    parts
+}
+
+/// The twin stories count as one, which comes last.
+fn system_tests(root: &Path, is_wanted: impl Fn(&str) -> bool) -> Result<Vec<String>, String> {
+    let tests =
+        system::list(root, "")?.into_iter().filter(|test| !test.starts_with(system::TWIN) && is_wanted(test));
+    Ok(tests.chain([system::TWIN.to_owned()]).collect())
 }
 
 fn test_portable(root: &Path, arch: Arch, name: &str, report: &mut Report) {
@@ -79,13 +117,13 @@ fn test_portable(root: &Path, arch: Arch, name: &str, report: &mut Report) {
     report.record(name, packed.and_then(|()| portable::Toolchain::install(root, arch)?.test()));
 }
 
-/// `cargo xtask soak NAME...`: only these system tests. `live` stands for all but the lab's.
+/// `cargo xtask soak NAME...`: only these system tests. `live` stands for all but the lab's, and `vms` for those on virtual machines.
 pub fn named(root: &Path, names: &[&str]) -> Result<Report, String> {
     let all = system::list(root, "")?;
     let tests = match names {
-        ["live"] => {
-            let is_wanted = |test: &String| !test.starts_with("lab::") && !test.starts_with(system::TWIN);
-            all.into_iter().filter(is_wanted).chain([system::TWIN.to_owned()]).collect()
+        ["live"] => system_tests(root, |test| !test.starts_with("lab::"))?,
+        ["vms"] => {
+            all.into_iter().filter(|test| BESIDE_THE_GATE[..2].iter().any(|it| test.contains(it))).collect()
         }
         _ => names.iter().map(|name| system::find(&all, name)).collect::<Result<_, _>>()?,
     };

@@ -6,12 +6,14 @@ mod dist;
 mod full;
 mod libtest;
 mod lint;
+mod release;
 mod rules;
 mod soak;
 mod system;
 mod test;
 mod tidy;
 mod timeline;
+mod tools;
 mod unit;
 
 use std::os::unix::process::CommandExt;
@@ -28,6 +30,7 @@ cargo xtask COMMAND
                               steps: tidy, fmt, lint, clippy, unit, seeds, demo, console, live
   test --full [--ci]          also what is too slow for CI: release build, packages, all system tests and
                               console journeys, more seeds; resumes while the sources are unchanged
+  release                     make the release that Cargo.toml names: samples, changelog, gate, packages, tag (root)
   bench scheduler [--runs N] [--only TEXT] [--limit SECONDS]
                               one scheduler run of generated clusters, side by side with the reference
   bench incidents             a report with 4,000 scheduler inputs, beside the reference's crm_simulate on each
@@ -47,7 +50,7 @@ cargo xtask COMMAND
   soak [--minutes N] [--seeds N] [--first SEED]
                               generated scenarios of simulated clusters, going on where the last ones stopped;
                               a failure of a kind that is not among the known faults is an error
-  soak NAME...                these system tests of 'test --full' (root); 'live' is all but the lab's
+  soak NAME...                these system tests of 'test --full' (root); 'live' is all but the lab's, 'vms' those on VMs
   lab [--short] [--reference] [--only SCENARIO] [--runs N]
                               clusters on hosts made on this machine that really fail (root);
                               --reference: alternate with the reference stack, and print both;
@@ -104,6 +107,7 @@ fn run(words: &[&str]) -> Result<ExitCode, String> {
         }
         ["check"] => test::check(root),
         ["test", options @ ..] => test::run(root, &test::Options::parse(options)?),
+        ["release"] => report::exit(release::run(root)),
         ["tidy"] => test::run(root, &test::Options::parse(&["--only", "tidy"])?),
         ["golden"] => replace_with(&mut golden(root)),
         ["golden", "--reference"] => replace_with(golden(root).env("REFERENCE", "1").env("UPDATE", "1")),

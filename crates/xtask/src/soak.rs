@@ -13,8 +13,18 @@ use test_support::program;
 use test_support::report::{self, Report};
 
 /// Crates whose sources decide what comes of a seed.
-const DECIDING: [&str; 9] =
-    ["xml", "cib", "language", "transition", "scheduler", "interlock", "cluster", "random", "simulator"];
+const DECIDING: [&str; 10] = [
+    "xml",
+    "cib",
+    "language",
+    "transition",
+    "scheduler",
+    "interlock",
+    "cluster",
+    "cluster-types",
+    "random",
+    "simulator",
+];
 
 /// The runner's arguments in every test run, in two lanes that run side by side.
 const TEST: [&[&str]; 2] = [&["injected", "regressions", "wide 1 250"], &["wide 251 750"]];

@@ -47,6 +47,11 @@ pub fn test(root: &Path, report: &mut Report) {
     report.add(run(root, "system", &[&format!("[ci] {TWIN}"), STORIES_AT_ONCE], "tested"));
 }
 
+/// The Corosync tests of `messaging`.
+pub fn engines(root: &Path) -> Report {
+    run(root, "engines", &["on_corosync::"], "tested")
+}
+
 /// Runs one system test, or all of [`TWIN`], on the program of this profile.
 pub fn one(root: &Path, name: &str, profile: &str) -> Report {
     run(root, "system", &[name, if name == TWIN { STORIES_AT_ONCE } else { "--exact" }], profile)

@@ -9,7 +9,7 @@ use crate::circles;
 
 /// Crates that decide: no IO, no clock, no randomness, no async. Clippy forbids the effects; these are the dependencies that
 /// each may have. `scheduler` sees typed values, so it has no `xml`.
-const PURE: [(&str, &[&str]); 14] = [
+const PURE: [(&str, &[&str]); 15] = [
     ("random", &[]),
     ("api", &["serde", "utoipa"]),
     ("xml", &["uppsala"]),
@@ -21,9 +21,21 @@ const PURE: [(&str, &[&str]); 14] = [
         "scheduler",
         &["cib", "transition", "smallvec", "fixedbitset", "rustc-hash", "indexmap", "regex-lite", "md-5"],
     ),
+    ("cluster-types", &["cib", "scheduler", "serde"]),
     (
         "cluster",
-        &["xml", "cib", "transition", "scheduler", "interlock", "random", "md-5", "serde", "serde_json"],
+        &[
+            "xml",
+            "cib",
+            "cluster-types",
+            "transition",
+            "scheduler",
+            "interlock",
+            "random",
+            "md-5",
+            "serde",
+            "serde_json",
+        ],
     ),
     (
         "view",
@@ -34,7 +46,7 @@ const PURE: [(&str, &[&str]); 14] = [
             "cib",
             "scheduler",
             "transition",
-            "cluster",
+            "cluster-types",
             "serde",
             "serde_json",
             "indexmap",
@@ -73,7 +85,7 @@ const APART: [(&str, &[&str]); 5] = [
 
 /// Clients of the daemon's API. They build without the crates of [`SERVER`], even indirectly.
 const CLIENTS: [&str; 7] = ["client", "commands", "console", "crmsh", "host", "pcs", "tools"];
-const SERVER: [&str; 2] = ["daemon", "messaging"];
+const SERVER: [&str; 3] = ["cluster", "daemon", "messaging"];
 
 /// Crates whose topmost modules must not use each other in a circle.
 const LAYERED: [&str; 6] = ["api", "change", "commands", "pcs", "systole", "tools"];

@@ -89,12 +89,7 @@ fn run(root: &Path, build: Build, targets: &[&str]) -> Report {
         report.fail(why, 1);
         return report;
     }
-    let mut command = cargo_test(root, build, targets);
-    if !has_dbus_daemon() && !matches!(build, Build::Unoptimised) {
-        report.skip("senders of D-Bus signals", "needs dbus-daemon");
-        command.args(["--", "--skip", "systemd::sender_tests::"]);
-    }
-    report.add(libtest::run(command));
+    report.add(libtest::run(cargo_test(root, build, targets)));
     report
 }
 

@@ -81,73 +81,85 @@ async fn end_job(from: &Connection, to: Option<&str>, result: &str) {
     emit(from, to, signal, &(1u32, ObjectPath::try_from("/job/1").unwrap(), "web.service", result)).await;
 }
 
-#[test]
-fn only_the_current_owner_of_systemds_name_is_believed() {
-    on_private_bus(async |address| {
-        let (systemd, calls) = service(address, SYSTEMD).await;
-        let (bus, victim) = tokio::join!(Bus::connect(Some(address)), answer(&systemd, calls));
-        let bus = bus.unwrap();
-        let mut signals = bus.signals();
-        let other = impostor(address, &victim, SYSTEMD).await;
-        end_job(&other, Some(&victim), "failed").await;
-        emit(&other, Some(&victim), ["/unit", "org.freedesktop.DBus.Properties", "PropertiesChanged"], &())
+test_data::needs_dbus!(
+    #[test]
+    fn only_the_current_owner_of_systemds_name_is_believed() {
+        on_private_bus(async |address| {
+            let (systemd, calls) = service(address, SYSTEMD).await;
+            let (bus, victim) = tokio::join!(Bus::connect(Some(address)), answer(&systemd, calls));
+            let bus = bus.unwrap();
+            let mut signals = bus.signals();
+            let other = impostor(address, &victim, SYSTEMD).await;
+            end_job(&other, Some(&victim), "failed").await;
+            emit(
+                &other,
+                Some(&victim),
+                ["/unit", "org.freedesktop.DBus.Properties", "PropertiesChanged"],
+                &(),
+            )
             .await;
-        end_job(&systemd, None, "done").await;
-        systemd.release_name(SYSTEMD).await.unwrap();
-        let (successor, _) = service(address, SYSTEMD).await;
-        end_job(&systemd, Some(&victim), "failed").await;
-        end_job(&successor, Some(&victim), "done").await;
-        let done = Signal::JobRemoved { path: "/job/1".to_owned(), result: "done".to_owned() };
-        for expected in [done.clone(), Signal::Restarted, Signal::Restarted, done] {
-            assert_eq!(signals.next().await, Ok(expected));
-        }
-    });
-}
-
-#[test]
-fn only_logind_announces_a_shutdown() {
-    on_private_bus(async |address| {
-        let signal = ["/org/freedesktop/login1", "org.freedesktop.login1.Manager", "PrepareForShutdown"];
-        let (logind, calls) = service(address, LOGIN).await;
-        let mut shutdown = std::pin::pin!(wait_for_shutdown(Some(address)));
-        let forge = async {
-            let victim = answer(&logind, calls).await;
-            let other = impostor(address, &victim, LOGIN).await;
-            // each round trip lets the victim read what came before
-            for _ in 0..100 {
-                emit(&other, Some(&victim), signal, &true).await;
-                emit(&other, None, signal, &true).await;
-                emit(&logind, None, signal, &false).await;
+            end_job(&systemd, None, "done").await;
+            systemd.release_name(SYSTEMD).await.unwrap();
+            let (successor, _) = service(address, SYSTEMD).await;
+            end_job(&systemd, Some(&victim), "failed").await;
+            end_job(&successor, Some(&victim), "done").await;
+            let done = Signal::JobRemoved { path: "/job/1".to_owned(), result: "done".to_owned() };
+            for expected in [done.clone(), Signal::Restarted, Signal::Restarted, done] {
+                assert_eq!(signals.next().await, Ok(expected));
             }
-        };
-        tokio::select! {
-            ended = &mut shutdown => panic!("ended without logind: {ended:?}"),
-            () = forge => {}
-        }
-        emit(&logind, None, signal, &true).await;
-        shutdown.await.unwrap();
-    });
-}
+        });
+    }
+);
 
-#[test]
-fn a_new_logind_is_asked_for_the_lock_and_a_new_systemd_for_its_signals() {
-    on_private_bus(async |address| {
-        let (logind, calls) = service(address, LOGIN).await;
-        let restart = async {
-            answer(&logind, calls).await;
-            logind.release_name(LOGIN).await.unwrap();
-            let (successor, calls) = service(address, LOGIN).await;
-            answer(&successor, calls).await;
+test_data::needs_dbus!(
+    #[test]
+    fn only_logind_announces_a_shutdown() {
+        on_private_bus(async |address| {
             let signal = ["/org/freedesktop/login1", "org.freedesktop.login1.Manager", "PrepareForShutdown"];
-            emit(&successor, None, signal, &true).await;
-        };
-        tokio::join!(wait_for_shutdown(Some(address)), restart).0.unwrap();
+            let (logind, calls) = service(address, LOGIN).await;
+            let mut shutdown = std::pin::pin!(wait_for_shutdown(Some(address)));
+            let forge = async {
+                let victim = answer(&logind, calls).await;
+                let other = impostor(address, &victim, LOGIN).await;
+                // each round trip lets the victim read what came before
+                for _ in 0..100 {
+                    emit(&other, Some(&victim), signal, &true).await;
+                    emit(&other, None, signal, &true).await;
+                    emit(&logind, None, signal, &false).await;
+                }
+            };
+            tokio::select! {
+                ended = &mut shutdown => panic!("ended without logind: {ended:?}"),
+                () = forge => {}
+            }
+            emit(&logind, None, signal, &true).await;
+            shutdown.await.unwrap();
+        });
+    }
+);
 
-        let (systemd, calls) = service(address, SYSTEMD).await;
-        let (bus, subscriber) = tokio::join!(Bus::connect(Some(address)), answer(&systemd, calls));
-        systemd.release_name(SYSTEMD).await.unwrap();
-        let (successor, calls) = service(address, SYSTEMD).await;
-        assert_eq!(answer(&successor, calls).await, subscriber);
-        assert!(bus.unwrap().is_open());
-    });
-}
+test_data::needs_dbus!(
+    #[test]
+    fn a_new_logind_is_asked_for_the_lock_and_a_new_systemd_for_its_signals() {
+        on_private_bus(async |address| {
+            let (logind, calls) = service(address, LOGIN).await;
+            let restart = async {
+                answer(&logind, calls).await;
+                logind.release_name(LOGIN).await.unwrap();
+                let (successor, calls) = service(address, LOGIN).await;
+                answer(&successor, calls).await;
+                let signal =
+                    ["/org/freedesktop/login1", "org.freedesktop.login1.Manager", "PrepareForShutdown"];
+                emit(&successor, None, signal, &true).await;
+            };
+            tokio::join!(wait_for_shutdown(Some(address)), restart).0.unwrap();
+
+            let (systemd, calls) = service(address, SYSTEMD).await;
+            let (bus, subscriber) = tokio::join!(Bus::connect(Some(address)), answer(&systemd, calls));
+            systemd.release_name(SYSTEMD).await.unwrap();
+            let (successor, calls) = service(address, SYSTEMD).await;
+            assert_eq!(answer(&successor, calls).await, subscriber);
+            assert!(bus.unwrap().is_open());
+        });
+    }
+);

@@ -8,14 +8,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::Offer;
-use super::device::{Device, HostCheck, agent_input, parse_hosts, port_parameter};
+pub use super::device::agent_run;
+use super::device::{Device, HostCheck, parse_hosts};
 use super::devices::Devices;
 use crate::NodeName;
 use crate::executor::Executor;
 use crate::interface::{Outbox, Output};
 use crate::message::Body;
 use crate::operation::{
-    AgentMetadata, AgentName, ExecutionStatus, ExitCode, FenceAction, FenceRun, OperationId, OperationResult,
+    AgentMetadata, AgentName, ExecutionStatus, ExitCode, FenceAction, OperationId, OperationResult,
 };
 use crate::time::Now;
 
@@ -329,29 +330,4 @@ fn limits(device: &Device, target: &str, requested: u64) -> BTreeMap<String, u64
 #[must_use]
 pub fn agent(device: &Device) -> AgentName {
     AgentName { class: "stonith".to_owned(), provider: None, agent_type: device.agent.clone() }
-}
-
-/// One run of a device's agent.
-#[must_use]
-pub fn agent_run(
-    device: &Device,
-    metadata: Option<&AgentMetadata>,
-    id: OperationId,
-    action: &str,
-    target: Option<&str>,
-    timeout: u64,
-) -> FenceRun {
-    let port = port_parameter(device, metadata);
-    let input_target =
-        target.map(|target| (target, port.as_deref().map(|port| (port, device.alias(target)))));
-    let word = device.word(action);
-    FenceRun {
-        id,
-        device: device.id.clone(),
-        agent: device.agent.clone(),
-        action: word.to_owned(),
-        target: target.map(str::to_owned),
-        input: agent_input(word, &device.parameters, input_target),
-        timeout,
-    }
 }

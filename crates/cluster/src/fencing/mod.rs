@@ -7,21 +7,14 @@
 //! beside it, [`watchdog`] has the timing of
 //! nodes that take themselves down.
 
-pub mod device;
-pub mod devices;
-pub mod distrust;
 pub mod executor;
 pub mod history;
 pub mod inquiry;
 pub mod loops;
-pub mod method;
-pub mod outlook;
 pub mod owner;
 pub mod power;
-pub mod race;
 pub mod registry;
 pub mod walk;
-pub mod watchdog;
 
 use std::collections::BTreeMap;
 
@@ -30,24 +23,16 @@ use serde::{Deserialize, Serialize};
 use crate::membership::NodeId;
 use crate::{FenceAction, Incarnation, NodeName};
 
-pub use device::agent_input;
+pub use cluster_types::fencing::{
+    DC_CLIENT, REQUEST_TIMEOUT, WATCHDOG_AGENT, WATCHDOG_DEVICE, device, devices, distrust, method, outlook,
+    race, watchdog,
+};
+pub use device::{RegisteredDevice, agent_input};
 pub use history::FenceHistory;
-pub use registry::{RegisteredDevice, RegistryChange};
-
-/// The device that stands for waiting until a node's watchdog has fired (rules 4.52.7, 4.59.4).
-pub const WATCHDOG_DEVICE: &str = "watchdog";
-
-/// Milliseconds for a client's request that has no timeout.
-pub const REQUEST_TIMEOUT: u64 = 120_000;
-
-/// Who asks for what a plan has.
-pub const DC_CLIENT: &str = "systole";
+pub use registry::RegistryChange;
 
 /// The executor of a confirmation.
 pub const HUMAN: &str = "a human";
-
-/// Its agent, which is part of the cluster manager.
-pub const WATCHDOG_AGENT: &str = "fence_watchdog";
 
 /// The node attributes that record an unfencing: its time, and the full and secure digests of its devices (rule 4.56.3).
 pub const UNFENCING_ATTRIBUTES: [&str; 3] = ["#node-unfenced", "#digests-all", "#digests-secure"];

@@ -8,28 +8,11 @@ use cib::config::FencingTarget;
 use cib::pattern::Pattern;
 use serde::{Deserialize, Serialize};
 
-use super::device::Device;
+use super::device::{Device, RegisteredDevice};
 use super::devices::{Devices, Level, watchdog_problem};
 
 /// Topology has levels 1 to 9 (rule 4.52.1).
 const HIGHEST_LEVEL: u32 = 9;
-
-/// A device as it was registered.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RegisteredDevice {
-    pub id: String,
-    /// File name of the agent.
-    pub agent: String,
-    pub parameters: BTreeMap<String, String>,
-}
-
-impl RegisteredDevice {
-    /// As it is used: by any node that hears of it, for whatever its parameters say.
-    #[must_use]
-    pub fn device(&self) -> Device {
-        Device::new(&self.id, &self.agent, self.parameters.clone(), Vec::new(), false)
-    }
-}
 
 /// A change of what is registered.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

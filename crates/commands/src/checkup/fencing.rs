@@ -4,9 +4,9 @@ use change::Configuration;
 use change::checkup::{Advice, Fix, Topic, has_priorities, has_priority_delay};
 use cib::Cib;
 use cib::iso8601::Clock;
-use cluster::fencing::devices::Devices;
-use cluster::fencing::outlook;
-use cluster::fencing::race::Race;
+use cluster_types::fencing::devices::Devices;
+use cluster_types::fencing::outlook;
+use cluster_types::fencing::race::Race;
 
 pub(super) fn advice(configuration: &Configuration, cib: &Cib, now: Clock) -> Vec<Advice> {
     let input = cib::rule::RuleInput::at(now.now);

@@ -12,11 +12,11 @@ use std::time::Duration;
 use agents::Agent;
 use api::FenceDevice;
 use client::Client;
-use cluster::fencing::device::{Device, HostCheck, parse_hosts};
-use cluster::fencing::devices::Devices;
-use cluster::fencing::inquiry::agent_run;
-use cluster::fencing::watchdog::LEFT_RUNNING;
-use cluster::{AgentMetadata, OperationId, RegisteredDevice};
+use cluster_types::fencing::device::agent_run;
+use cluster_types::fencing::device::{Device, HostCheck, parse_hosts};
+use cluster_types::fencing::devices::Devices;
+use cluster_types::fencing::watchdog::LEFT_RUNNING;
+use cluster_types::{AgentMetadata, OperationId, RegisteredDevice};
 
 use crate::local_agents::LocalAgents;
 use crate::{Problem, Session};
@@ -135,7 +135,7 @@ impl Fences {
             actions: found
                 .actions
                 .into_iter()
-                .map(|one| cluster::AgentAction {
+                .map(|one| cluster_types::AgentAction {
                     name: one.name,
                     automatic: one.automatic,
                     on_target: one.on_target,
@@ -144,7 +144,7 @@ impl Fences {
             parameters: found
                 .parameters
                 .into_iter()
-                .map(|one| cluster::AgentParameter { name: one.name, ..Default::default() })
+                .map(|one| cluster_types::AgentParameter { name: one.name, ..Default::default() })
                 .collect(),
         })
     }

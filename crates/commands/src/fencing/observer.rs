@@ -3,8 +3,8 @@
 use std::time::{Duration, Instant};
 
 use api::{Fencing, Member, Status};
-use cluster::fencing::device::Device;
-use cluster::fencing::devices::Devices;
+use cluster_types::fencing::device::Device;
+use cluster_types::fencing::devices::Devices;
 
 use super::Fences;
 use super::record::{self, Proof};

@@ -3,11 +3,11 @@
 
 use api::Fencing;
 use change::{Change, Configuration};
-use cluster::fencing::WATCHDOG_DEVICE;
-use cluster::fencing::devices::Devices;
-use cluster::fencing::distrust::{DISTRUSTED, FalseSuccess, attribute_after_test};
-pub use cluster::fencing::power::PROVEN;
-use cluster::fencing::power::{DIGEST_MARK, EARLY_CLIENT, is_current, tested_devices};
+use cluster_types::fencing::WATCHDOG_DEVICE;
+use cluster_types::fencing::devices::Devices;
+use cluster_types::fencing::distrust::{DISTRUSTED, FalseSuccess, attribute_after_test};
+pub use cluster_types::fencing::power::PROVEN;
+use cluster_types::fencing::power::{DIGEST_MARK, EARLY_CLIENT, is_current, tested_devices};
 
 use crate::{Problem, Session};
 

@@ -2,8 +2,8 @@
 
 use cib::options::NoQuorumPolicy;
 use cib::rule::RuleInput;
-use cluster::AnyNode;
-use cluster::fencing::devices::Devices;
+use cluster_types::AnyNode;
+use cluster_types::fencing::devices::Devices;
 pub use scheduler::limits::Limits;
 use scheduler::limits::ResourceLimits;
 

@@ -55,7 +55,7 @@ pub(super) fn read(inputs: &[Input], last: Option<(&Document, i64)>) -> Digest {
     let parts = report::in_parallel(inputs, |digest: &mut Digest, input| {
         let added = input.read().and_then(|document| {
             let time = report::date(&document).unwrap_or(input.time);
-            let added = cluster::planner::contain_panic(|| {
+            let added = cluster_types::contain_panic(|| {
                 digest.add(&document, Some(Input { time, ..input.clone() }), time)
             });
             digest.previous = Some(document);
@@ -78,7 +78,7 @@ pub(super) fn read(inputs: &[Input], last: Option<(&Document, i64)>) -> Digest {
     let is_newer =
         |it: &(&Document, i64)| newest.is_none_or(|rank| rank.1 != cib::Version::of(it.0) && rank.0 <= it.1);
     if let Some((document, time)) = last.filter(|it| report::has_status(it.0)).filter(is_newer) {
-        let added = cluster::planner::contain_panic(|| all.add(document, None, time));
+        let added = cluster_types::contain_panic(|| all.add(document, None, time));
         all.unreadable.extend(added.err());
     }
     all

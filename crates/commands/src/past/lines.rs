@@ -167,7 +167,7 @@ fn membership(head: &str, text: &str) -> Option<Event> {
 
 fn fencing(text: &str) -> Option<Event> {
     let client = |name: &str| match name.split(['.', '@']).next().unwrap_or_default() {
-        "pacemaker-controld" | "crmd" => cluster::fencing::DC_CLIENT.to_owned(),
+        "pacemaker-controld" | "crmd" => cluster_types::fencing::DC_CLIENT.to_owned(),
         other => other.to_owned(),
     };
     if let Some((asker, rest)) =
@@ -175,7 +175,7 @@ fn fencing(text: &str) -> Option<Event> {
     {
         let (action, rest) = rest.split_once(") ")?;
         let (target, client) = (rest.split(' ').next()?.trim_matches('\''), client(asker));
-        let user = if client == cluster::fencing::DC_CLIENT { "the cluster" } else { &client };
+        let user = if client == cluster_types::fencing::DC_CLIENT { "the cluster" } else { &client };
         return Some(new(
             "fence_started",
             &[("id", target), ("target", target), ("action", action), ("client", &client), ("user", user)],

@@ -115,8 +115,7 @@ pub fn explain(
                 |it: &Document| report::date(it).is_none_or(|date| date.abs_diff(time) <= INPUT_DELAY);
             let Some(document) = load(name, time).filter(is_that) else { continue };
             let (cib, now) = (cib::Cib::from_document(&document).0, clock::LOCAL.at(time).into());
-            let Ok((lines, reason)) = cluster::planner::contain_panic(|| decisions::explained(&cib, now))
-            else {
+            let Ok((lines, reason)) = cluster_types::contain_panic(|| decisions::explained(&cib, now)) else {
                 continue;
             };
             // only the reasons change: what Pacemaker has logged is what it did

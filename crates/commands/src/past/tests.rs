@@ -98,7 +98,7 @@ fn a_failure_counts_only_if_the_first_plan_reacts_to_it() {
         ("pe-input-1.xml", input(T + 10, "", &failed, "")),
         ("cib.xml", input(T + 70, "", &failed, "")),
     ]);
-    assert_eq!(found, ["db failed on node1 (monitor: disk is full); db still down after 59 s"]);
+    assert_eq!(found, ["db failed on node1 (monitor: disk is full); db still down after 60 s"]);
 }
 
 proptest! {

@@ -1,7 +1,7 @@
 //! What a preview learns from the running cluster, besides its CIB.
 
 use api::{FenceDevice, Status};
-use cluster::RegisteredDevice;
+use cluster_types::RegisteredDevice;
 use view::preview::{Equipment, Trial};
 
 /// Gives a trial the votes and the registered fence devices.
@@ -11,7 +11,7 @@ pub fn inform(trial: &mut Trial, status: &Status) {
     let registered = status.registered.iter().cloned().map(device).collect();
     let quorum_delay = match status.quorum.as_ref().is_some_and(|it| it.device.is_some()) {
         true => host::votes::own_settings(status)
-            .map_or(cluster::ring::DEFAULT_QUORUM_DEVICE_TIMEOUT, |it| it.device_timeout),
+            .map_or(cluster_types::ring::DEFAULT_QUORUM_DEVICE_TIMEOUT, |it| it.device_timeout),
         false => 0,
     };
     trial.set_live(host::votes::of_status(status), Equipment { registered, quorum_delay });

@@ -133,10 +133,10 @@ impl Copy {
                 Ok(Done::default())
             }
             Operation::Fence { node, action, timeout_ms, delay_ms, client, .. } if action != "on" => {
-                let timeout = timeout_ms.unwrap_or(cluster::fencing::REQUEST_TIMEOUT);
+                let timeout = timeout_ms.unwrap_or(cluster_types::fencing::REQUEST_TIMEOUT);
                 let request = FenceRequest { node, operation: action, timeout, delay: *delay_ms };
                 self.trial
-                    .fence(request, client == cluster::fencing::distrust::TEST_CLIENT)
+                    .fence(request, client == cluster_types::fencing::distrust::TEST_CLIENT)
                     .map_err(|text| Problem::new(exit::ERROR, text))?;
                 Ok(Done::default())
             }

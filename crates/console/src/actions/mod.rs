@@ -218,7 +218,7 @@ fn operation(scene: &Scene, wish: &Wish) -> Option<Operation> {
             Operation::Standby { node: Some(node), on: false, until_restart: true }
         }
         Wish::Fence { node, off } => fence(node, if off { "off" } else { "reboot" }, CLIENT),
-        Wish::TestFencing { node } => fence(node, "reboot", cluster::fencing::distrust::TEST_CLIENT),
+        Wish::TestFencing { node } => fence(node, "reboot", cluster_types::fencing::distrust::TEST_CLIENT),
         Wish::ConfirmFenced { node } => Operation::ConfirmFenced { node },
         Wish::Ticket { ticket, granted } => {
             Operation::Ticket { ticket, granted: Some(granted), standby: None }

@@ -154,7 +154,8 @@ pub fn set_levels(
     node: &str,
     levels: &[Vec<String>],
 ) -> Result<(), Problem> {
-    for device in levels.iter().flatten().filter(|device| *device != cluster::fencing::WATCHDOG_DEVICE) {
+    for device in levels.iter().flatten().filter(|device| *device != cluster_types::fencing::WATCHDOG_DEVICE)
+    {
         let element = known(configuration, device)?;
         let template = configuration.by_id(configuration.attribute(element, "template"));
         if !configuration.is_fence_device(template.unwrap_or(element)) {

@@ -161,7 +161,7 @@ fn fencing(scene: &Scene) -> Vec<Attention> {
     });
     // a watchdog cannot be proven
     let has_device =
-        |node: &String| scene.fencing[node].devices.concat() != [cluster::fencing::WATCHDOG_DEVICE];
+        |node: &String| scene.fencing[node].devices.concat() != [cluster_types::fencing::WATCHDOG_DEVICE];
     with.retain(|node| has_device(node) && super::nodes::proof(scene, node).is_none());
     let all = [
         Attention { nodes: without, needs_device: true, ..Attention::new("No device can fence these nodes") },

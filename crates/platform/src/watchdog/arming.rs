@@ -1,7 +1,7 @@
 //! Opening a watchdog, and setting it so that an unhealthy host is dead in time. One that cannot do that is disarmed
 //! again: left alone it would reset a healthy host, at each boot.
 
-use cluster::WatchdogTiming;
+use cluster_types::WatchdogTiming;
 
 use super::device::{Device, Port};
 

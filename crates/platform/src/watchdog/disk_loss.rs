@@ -1,7 +1,7 @@
 //! Why a healthy host would not survive the loss of one sbd disk (rules 4.60.7, 4.60.9).
 
 use change::corosync::Section;
-use cluster::ring::DEFAULT_QUORUM_DEVICE_TIMEOUT;
+use cluster_types::ring::DEFAULT_QUORUM_DEVICE_TIMEOUT;
 
 use super::sbd;
 

@@ -26,7 +26,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, mpsc};
 use std::time::{Duration, Instant};
 
-use cluster::WatchdogTiming;
+use cluster_types::WatchdogTiming;
 
 use arming::Armed;
 use device::{Device, Port};

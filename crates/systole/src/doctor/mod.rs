@@ -104,7 +104,7 @@ fn examine(mut source: Source) -> Result<Vec<Finding>, Problem> {
     let live =
         source.session().and_then(|it| it.client().ok()).map(|it| it.status_with_checks()).transpose()?;
     let (cib, _) = cib::Cib::from_document(&configuration.document);
-    let mut facts = commands::health::facts(&configuration, &cib, live.as_ref());
+    let mut facts = source.facts(&configuration, &cib, live.as_ref());
     if live.is_some() {
         fencing::check_host_lists(&cib, &mut facts);
     }

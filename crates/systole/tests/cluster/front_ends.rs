@@ -221,7 +221,11 @@ fn all_front_ends_make_and_check_the_same_edits() {
     let (base, console, mut wrong) = (configuration(), Console::start(&host), Vec::new());
     let command = |line: &str| {
         let answer = run(&host, &format!("SYSTOLE_AGENTS=$HOME/agents {line}"));
-        let text = answer.out + &answer.err;
+        // `apply` rightly notices that this test has taken its last edit back
+        let text = answer.out
+            + &String::from_iter(
+                answer.err.split_inclusive('\n').filter(|it| !it.contains("this overwrites change")),
+            );
         let accepted = if text.to_lowercase().contains("warning") { Warned } else { Accepted };
         (if answer.code == 0 { accepted } else { Refused }, text)
     };

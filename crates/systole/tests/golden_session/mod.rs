@@ -152,6 +152,19 @@ impl Session {
         failures
     }
 
+    /// The commands whose exit code or change of the CIB is not the recorded one, each with the difference.
+    pub fn effects_that_differ(&mut self, place: &Place) -> Vec<(String, String)> {
+        let mut found = Vec::new();
+        self.run(place, Side::Own, |step, outcome| {
+            let recorded = step.own.as_ref().map_or(&step.reference, |(_, outcome)| outcome);
+            let [old, new] = [recorded, &outcome].map(|it| {
+                body(&Outcome { code: it.code, changes: it.changes.clone(), ..Outcome::default() })
+            });
+            found.extend((old != new).then(|| (step.command.clone(), format!("then:\n{old}now:\n{new}"))));
+        });
+        found
+    }
+
     fn run(&mut self, place: &Place, side: Side, mut each: impl FnMut(&mut Step, Outcome)) {
         let folder = tempfile::tempdir().unwrap();
         let cib = folder.path().join("cib.xml");

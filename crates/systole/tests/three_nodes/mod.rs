@@ -39,6 +39,18 @@ impl Cluster {
         }
     }
 
+    /// Cleanly.
+    #[allow(dead_code, reason = "each test program has its own copy of this module")]
+    pub fn stop_node(&mut self, number: usize) {
+        let mut daemon = self.daemons[number - 1].take().unwrap();
+        rustix::process::kill_process(
+            rustix::process::Pid::from_child(&daemon),
+            rustix::process::Signal::TERM,
+        )
+        .unwrap();
+        daemon.wait().unwrap();
+    }
+
     /// Waits until this node counts so many joined members.
     pub fn wait_for_members(&self, number: usize, count: usize) {
         wait("the members", || {

@@ -140,9 +140,11 @@ pub fn incidents<'e>(events: impl IntoIterator<Item = &'e Event>, context: &'e C
         }
     }
     // without the DC's record, a service may have gone to a node that is not on record either
-    all.iter_mut()
-        .filter(|it| context.lacks_nodes && it.plan.is_none())
-        .for_each(|it| (it.outages, it.open) = (Vec::new(), false));
+    for it in all.iter_mut().filter(|it| context.lacks_nodes && it.plan.is_none()) {
+        let end = it.steps.last().map(|it| it.time_ms);
+        it.outages.retain(|outage| outage.ended_ms.is_some() && outage.ended_ms <= end);
+        it.open = false;
+    }
     all.retain(|it| it.failure || !it.steps.is_empty());
     for it in all.iter_mut().filter(|it| it.failure || !it.outages.is_empty()) {
         it.prevention
@@ -360,7 +362,7 @@ impl<'e> Reader<'e> {
             "fence_started" if event.field("action") != "on" => {
                 self.fencing.insert(event.field("id"), (event.time_ms, event.field("target")));
                 let by = Some(event.field("user")).filter(|it| !it.is_empty()).map(|it| format!(" by {it}"));
-                let is_planned = event.field("client") == cluster::fencing::DC_CLIENT;
+                let is_planned = event.field("client") == cluster_types::fencing::DC_CLIENT;
                 let follows = self.incidents.last().is_some_and(|it| it.open && (it.failure || is_planned));
                 let text =
                     format!("fencing of {} was requested{}", event.field("target"), by.unwrap_or_default());

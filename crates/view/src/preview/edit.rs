@@ -20,7 +20,7 @@ impl Trial {
                 let entry = entry.unwrap_or_else(|| document.append_element(section, "node"));
                 document.set_attribute(entry, "id", &state.id);
                 document.set_attribute(entry, "uname", name);
-                self.course.warnings.insert(cluster::restored_members(&[name.to_owned()]));
+                self.course.warnings.insert(cluster_types::restored_members(&[name.to_owned()]));
             }
         }
         self.document = document;

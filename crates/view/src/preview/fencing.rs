@@ -2,9 +2,9 @@
 
 use cib::iso8601::Clock;
 use cib::rule::RuleInput;
-use cluster::fencing::device::Device;
-use cluster::fencing::devices::Devices;
-use cluster::fencing::outlook::{Way, of_node};
+use cluster_types::fencing::device::Device;
+use cluster_types::fencing::devices::Devices;
+use cluster_types::fencing::outlook::{Way, of_node};
 use scheduler::model::Model;
 use serde::{Deserialize, Serialize};
 
@@ -81,7 +81,7 @@ impl Fencer {
         let is_disarmed = self.disarmed.iter().any(|it| it == target);
         let found = of_node(&self.devices, target, executors, self.watchdog > 0 && !is_disarmed);
         match found.ways.is_empty() {
-            true if is_disarmed => Err(cluster::fencing::watchdog::disarmed(target)),
+            true if is_disarmed => Err(cluster_types::fencing::watchdog::disarmed(target)),
             true => Err(found.missing.join("; ")),
             false => Ok(found.ways),
         }

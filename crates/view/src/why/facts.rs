@@ -39,10 +39,10 @@ pub struct Facts {
     /// What the cluster waits for.
     pub waiting: Vec<ClusterWait>,
     /// The running actions. The CIB does not show notifications.
-    pub pending: Vec<cluster::PendingOperation>,
+    pub pending: Vec<cluster_types::PendingOperation>,
 }
 
-/// A [`cluster::Wait`] in words.
+/// A wait of the cluster in words.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct ClusterWait {
     pub kind: String,

@@ -95,7 +95,7 @@ impl Remedy {
     /// What to type; what has to be done first, or can be done instead, is said around it.
     pub(super) fn command(&self) -> String {
         match self {
-            Remedy::Wait => cluster::Remedy::Follow.command(),
+            Remedy::Wait => cluster_types::FOLLOW.to_owned(),
             Remedy::Manual => "see docs/trouble.md".to_owned(),
             Remedy::AddFenceDevice => "pcs stonith create …, or: systole fence setup".to_owned(),
             Remedy::Option { name, value } => format!("pcs property set {name}={value}"),

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use cib::base_name;
-use cluster::PendingOperation;
+use cluster_types::PendingOperation;
 use scheduler::{Dependencies, Sets};
 use serde::Serialize;
 use transition::{Action, Work};

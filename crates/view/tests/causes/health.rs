@@ -197,11 +197,11 @@ fn the_states_of_real_clusters_are_explained() {
 #[test]
 fn a_resource_names_the_running_action_that_it_waits_for() {
     let case = |constraints: &str, readers: &[&str]| {
-        let pending = vec![cluster::PendingOperation {
+        let pending = vec![cluster_types::PendingOperation {
             resource: "A".to_owned(),
             node: "node1".to_owned(),
             action: "post-start notification".to_owned(),
-            readers: cluster::Scope::Resources(readers.iter().map(ToString::to_string).collect()),
+            readers: cluster_types::Scope::Resources(readers.iter().map(ToString::to_string).collect()),
         }];
         let (resources, constraints) = (dummy("A", "") + &dummy("B", ""), constraints.to_owned());
         Case { resources, constraints, facts: Facts { pending, ..running().facts }, ..running() }

@@ -7,12 +7,14 @@ mod rpm;
 mod tree;
 
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 
 pub use binary::Arch;
 use binary::Binary;
 use portable::Toolchain;
 use tree::{Package, Tree};
+
+use crate::tools::is_installed;
 
 /// What a package needs and replaces (rules 6.13.2, 6.13.4 and 6.13.5).
 const PACKAGES: [Package; 7] = [
@@ -180,8 +182,4 @@ fn run_program(program: &str, words: &[&str]) -> Result<String, String> {
         return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
     }
     Err(format!("{program}: {}", String::from_utf8_lossy(&output.stderr).trim()))
-}
-
-fn is_installed(program: &str) -> bool {
-    Command::new(program).arg("--version").stdout(Stdio::null()).status().is_ok()
 }

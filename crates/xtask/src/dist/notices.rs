@@ -40,7 +40,7 @@ fn crates(root: &Path) -> Result<BTreeMap<String, PathBuf>, String> {
     }
     let tree = String::from_utf8_lossy(&tree.stdout);
     let linked: BTreeSet<_> = tree.lines().filter_map(|line| line.split(" (").next()).collect();
-    let metadata = crate::lint::licences::metadata(root)?;
+    let metadata = metadata(root)?;
     let packages = metadata["packages"].as_array().into_iter().flatten();
     let found = packages.filter(|package| !package["source"].is_null()).filter_map(|package| {
         let name = format!("{} v{}", package["name"].as_str()?, package["version"].as_str()?);
@@ -87,6 +87,17 @@ fn licence_files(folder: &Path, below: &Path) -> io::Result<Vec<PathBuf>> {
         }
     }
     Ok(files)
+}
+
+/// All crates for Linux, including those of tests and tools.
+fn metadata(root: &Path) -> Result<serde_json::Value, String> {
+    let output =
+        test_support::program::cargo(root, &["metadata", "--locked", "--all-features", "--format-version=1"])
+            .args(["x86_64", "aarch64"].map(|cpu| format!("--filter-platform={cpu}-unknown-linux-gnu")))
+            .stderr(std::process::Stdio::inherit())
+            .output()
+            .map_err(|error| format!("cargo metadata: {error}"))?;
+    serde_json::from_slice(&output.stdout).map_err(|_| format!("cargo metadata: {}", output.status))
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use test_support::program::{self, in_workspace, succeed};
+use test_support::program::{in_workspace, succeed};
 
 use super::binary::Arch;
 use super::{is_installed, run_program};
@@ -38,21 +38,14 @@ impl Toolchain {
     /// Downloads it into `target/portable` the first time.
     pub fn install(root: &Path, arch: Arch) -> Result<Toolchain, String> {
         ready(arch)?;
-        let prefix = program::target(root).join(format!("portable/{}-{GLIBC}-{RUST}", arch.name));
-        let complete = prefix.join("complete");
-        if !complete.exists() {
-            let mut create = in_workspace(root, "micromamba");
-            create
-                .args(["create", "--yes", "--override-channels", "--channel=conda-forge", "--prefix"])
-                .arg(&prefix);
-            succeed(create.arg("patchelf").args([
-                format!("rust={RUST}"),
-                format!("rust-std-{}={RUST}", arch.triple()),
-                format!("gcc_impl_{}", arch.conda),
-                format!("sysroot_{}={GLIBC}", arch.conda),
-            ]))?;
-            std::fs::write(&complete, "").map_err(|error| format!("{}: {error}", complete.display()))?;
-        }
+        let packages = [
+            "patchelf".to_owned(),
+            format!("rust={RUST}"),
+            format!("rust-std-{}={RUST}", arch.triple()),
+            format!("gcc_impl_{}", arch.conda),
+            format!("sysroot_{}={GLIBC}", arch.conda),
+        ];
+        let prefix = crate::tools::conda(root, &format!("portable/{}-{GLIBC}-{RUST}", arch.name), &packages)?;
         Ok(Toolchain { root: root.to_owned(), prefix, arch })
     }
 
@@ -106,7 +99,7 @@ impl Toolchain {
 
     /// Builds the program with this profile.
     pub fn build(&self, profile: &str) -> Result<PathBuf, String> {
-        succeed(&mut self.cargo(&["build", "--bin=systole", "--profile", profile]))?;
+        succeed(&mut self.cargo(&["build", "--package=systole", "--profile", profile]))?;
         let built =
             self.output().join(self.arch.triple()).join(if profile == "dev" { "debug" } else { profile });
         // conda's gcc makes programs look for libraries in its own folder

@@ -1,44 +1,19 @@
-//! Checks the declared licence of every dependency against an allow list; see `docs/licences.md`.
+//! cargo-deny checks the licences of crates. Those of npm packages are checked here, against the same list; see `docs/licences.md`.
 
 use std::path::Path;
-use std::process::Stdio;
 
 use serde_json::Value;
 use spdx::{Expression, ParseMode};
-use test_support::program::cargo;
+use test_support::program::succeed;
 
-const ALLOWED: &[&str] = &[
-    "0BSD",
-    // compatible with version 3 of the GPL only, so that is the version under which a built program is distributed
-    "Apache-2.0",
-    "BSD-2-Clause",
-    "BSD-3-Clause",
-    "BSL-1.0",
-    "bzip2-1.0.6",
-    "GPL-2.0-or-later",
-    "ISC",
-    "MIT",
-    "Unicode-3.0",
-    "Zlib",
-];
+/// Its quoted names are the allow list.
+const DENY_TOML: &str = include_str!("../../../../deny.toml");
 
 /// Further licences for npm's `devDependencies`, which build and test the console. Bundled packages are `dependencies`.
 const ALLOWED_FOR_TOOLS: &[&str] = &["BlueOak-1.0.0", "MPL-2.0", "Python-2.0"];
 
-/// All crates for Linux, including those of tests and tools.
-pub fn metadata(root: &Path) -> Result<Value, String> {
-    let output = cargo(root, &["metadata", "--locked", "--all-features", "--format-version=1"])
-        .args(["x86_64", "aarch64"].map(|cpu| format!("--filter-platform={cpu}-unknown-linux-gnu")))
-        .stderr(Stdio::inherit())
-        .output()
-        .map_err(|error| format!("cargo metadata: {error}"))?;
-    serde_json::from_slice(&output.stdout).map_err(|_| format!("cargo metadata: {}", output.status))
-}
-
 pub fn check_crates(root: &Path) -> Result<(), String> {
-    let metadata = metadata(root)?;
-    let packages = metadata["packages"].as_array().into_iter().flatten();
-    check(packages.map(|package| (package["name"].as_str().unwrap_or_default(), package)).collect())
+    succeed(crate::tools::cargo_deny(root)?.args(["--locked", "check", "licenses", "sources"]))
 }
 
 /// All packages of the lock file in `folder`.
@@ -76,8 +51,10 @@ fn check(packages: Vec<(&str, &Value)>) -> Result<(), String> {
 }
 
 fn is_allowed(licence: &str, is_tool: bool) -> bool {
-    let is_listed = |name: &str| ALLOWED.contains(&name) || (is_tool && ALLOWED_FOR_TOOLS.contains(&name));
-    // older crates write "MIT/Apache-2.0"
+    let is_listed = |name: &str| {
+        DENY_TOML.contains(&format!("    \"{name}\",\n")) || (is_tool && ALLOWED_FOR_TOOLS.contains(&name))
+    };
+    // older packages write "MIT/Apache-2.0"
     let mode = ParseMode { allow_slash_as_or_operator: true, ..ParseMode::STRICT };
     Expression::parse_mode(licence, mode).is_ok_and(|it| it.evaluate(|term| is_listed(&term.to_string())))
 }

@@ -1,7 +1,7 @@
 //! The step `lint`: linters and type checkers for the languages other than Rust, and the licences of dependencies.
 
 mod files;
-pub mod licences;
+mod licences;
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -90,7 +90,7 @@ fn gaps(logged: &[Event], moments: &[Moment<'_>], silent: &[&str], unreadable: &
     let all = [
         (logged.is_empty()).then(|| "how fencing went, and whether a lost node kept running: there are no logs. Times are to the second".to_owned()),
         (!logged.is_empty() && !silent.is_empty()).then(|| format!("what {} logged", silent.join(", "))),
-        (!has_inputs && !has_plans).then(|| "the decisions and the downtime: only the node that was DC has them".to_owned()),
+        (!has_inputs && !has_plans).then(|| "the decisions, and the downtime of services that moved: only the node that was DC has them".to_owned()),
         unreadable.first().map(|it| format!("what {} unreadable scheduler inputs contain ({it})", unreadable.len())),
     ];
     all.into_iter().flatten().collect()

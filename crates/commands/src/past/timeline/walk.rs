@@ -470,7 +470,7 @@ impl<'w> Walk<'w> {
                 ("id", node),
                 ("target", node),
                 ("action", "off"),
-                ("client", cluster::fencing::DC_CLIENT),
+                ("client", cluster_types::fencing::DC_CLIENT),
                 ("user", "the cluster"),
             ];
             match self.to_fence.get(node) {

@@ -8,6 +8,7 @@ use cib::value::parse_interval;
 use serde::{Deserialize, Serialize};
 
 use super::{WATCHDOG_AGENT, WATCHDOG_DEVICE};
+use crate::operation::{AgentMetadata, FenceRun, OperationId};
 
 /// How it is found out whether a device can fence a node (rule 4.8.3).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -129,7 +130,7 @@ impl Device {
 
     /// Of the agent and its parameters, without those that only concern other nodes or the moment of its use. Stored
     /// proofs contain it, so it must stay the same in later releases.
-    pub(super) fn digest(&self, target: &str) -> String {
+    pub fn digest(&self, target: &str) -> String {
         const IGNORED: [&str; 6] = [
             "pcmk_host_list",
             "pcmk_host_map",
@@ -288,7 +289,7 @@ pub fn agent_input(
 
 /// The parameter that carries the target (rule 4.7.5).
 #[must_use]
-pub fn port_parameter(device: &Device, metadata: Option<&crate::operation::AgentMetadata>) -> Option<String> {
+pub fn port_parameter(device: &Device, metadata: Option<&AgentMetadata>) -> Option<String> {
     if let Some(own) = device.parameters.get("pcmk_host_argument") {
         return (!own.eq_ignore_ascii_case("none")).then(|| own.clone());
     }
@@ -305,6 +306,48 @@ fn is_control(name: &str) -> bool {
         || name.starts_with("pcmk_")
         || name.starts_with("CRM_meta_")
         || matches!(name, "provides" | "stonith-timeout" | "crm_feature_set")
+}
+
+/// A device as it was registered.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RegisteredDevice {
+    pub id: String,
+    /// File name of the agent.
+    pub agent: String,
+    pub parameters: BTreeMap<String, String>,
+}
+
+impl RegisteredDevice {
+    /// As it is used: by any node that hears of it, for whatever its parameters say.
+    #[must_use]
+    pub fn device(&self) -> Device {
+        Device::new(&self.id, &self.agent, self.parameters.clone(), Vec::new(), false)
+    }
+}
+
+/// One run of a device's agent.
+#[must_use]
+pub fn agent_run(
+    device: &Device,
+    metadata: Option<&AgentMetadata>,
+    id: OperationId,
+    action: &str,
+    target: Option<&str>,
+    timeout: u64,
+) -> FenceRun {
+    let port = port_parameter(device, metadata);
+    let input_target =
+        target.map(|target| (target, port.as_deref().map(|port| (port, device.alias(target)))));
+    let word = device.word(action);
+    FenceRun {
+        id,
+        device: device.id.clone(),
+        agent: device.agent.clone(),
+        action: word.to_owned(),
+        target: target.map(str::to_owned),
+        input: agent_input(word, &device.parameters, input_target),
+        timeout,
+    }
 }
 
 #[cfg(test)]

@@ -20,7 +20,7 @@ pub enum RingEvent {
     Heard { host: NodeId, length: u64 },
     /// The token was lost, and the new ring has the same hosts.
     NearMiss,
-    /// An [`crate::Output::HurryRing`] was given up; the ring forms at its usual time.
+    /// An attempt to hurry was given up; the ring forms at its usual time.
     NotHurried { reason: String },
     /// DLM has started or stopped. The messaging layer hurries no ring while it runs.
     Dlm { runs: bool },

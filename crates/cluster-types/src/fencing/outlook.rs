@@ -150,14 +150,13 @@ fn problem(devices: &Devices, id: &str, node: &str, nodes: &[String], by_watchdo
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::replica::Replica;
 
     fn read(resources: &str, rest: &str) -> Devices {
         let text = format!(
             "<cib validate-with='pacemaker-4.0'><configuration><crm_config/><nodes><node id='1' uname='n1'/>\
              <node id='2' uname='n2'/></nodes><resources>{resources}</resources>{rest}</configuration><status/></cib>"
         );
-        Replica::load(Some(&text)).0.devices(cib::iso8601::DateTime::EPOCH)
+        Devices::of_text(&text)
     }
 
     fn device(id: &str, hosts: &str) -> String {

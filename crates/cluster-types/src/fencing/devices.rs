@@ -20,17 +20,17 @@ use super::{WATCHDOG_AGENT, WATCHDOG_DEVICE};
 pub struct Devices {
     /// In document order.
     pub devices: Vec<Device>,
-    pub(super) levels: Vec<Level>,
+    pub levels: Vec<Level>,
     /// Permanent attributes by node name, for topology by attribute.
     node_attributes: BTreeMap<NodeName, Vec<(String, String)>>,
     warnings: Vec<String>,
     /// `fencing-watchdog-timeout` is set.
-    pub(super) watchdog: bool,
+    pub watchdog: bool,
 }
 
 /// Devices that are used together for a target (rule 4.52.1).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Level {
+pub struct Level {
     pub target: FencingTarget,
     pub index: u8,
     pub devices: Vec<String>,
@@ -96,7 +96,7 @@ impl Devices {
     }
 
     /// A permanent attribute of a node.
-    pub(super) fn node_attribute(&self, node: &str, name: &str) -> Option<&str> {
+    pub fn node_attribute(&self, node: &str, name: &str) -> Option<&str> {
         let all = self.node_attributes.get(&node.into())?;
         all.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
     }
@@ -115,7 +115,7 @@ impl Devices {
     }
 
     /// The devices with `provides=unfencing` that are responsible for a node, as far as the configuration says.
-    pub(super) fn unfencing(&self, target: &str) -> Vec<String> {
+    pub fn unfencing(&self, target: &str) -> Vec<String> {
         let is_responsible = |one: &&Device| {
             one.unfences
                 && matches!(one.check, Some(HostCheck::Static | HostCheck::None))
@@ -250,7 +250,7 @@ fn shared_bmc(device: &Device, earlier: &[Device]) -> Option<String> {
 }
 
 /// Why a device that has to do with the watchdog is not used (rule 4.59.4).
-pub(super) fn watchdog_problem(id: &str, agent: &str, enabled: bool) -> Option<String> {
+pub fn watchdog_problem(id: &str, agent: &str, enabled: bool) -> Option<String> {
     match (id == WATCHDOG_DEVICE, agent == WATCHDOG_AGENT) {
         (true, false) => Some(format!(
             "{id}: ignoring this device: its name is reserved for {WATCHDOG_AGENT}, but its agent is {agent}"
@@ -342,6 +342,15 @@ struct NodeValues<'a> {
 impl cib::rule::Lookup for NodeValues<'_> {
     fn value_of(&self, name: &str) -> Option<&str> {
         if name == "#uname" { Some(self.name) } else { self.values.get(name) }
+    }
+}
+
+#[cfg(test)]
+impl Devices {
+    pub(super) fn of_text(text: &str) -> Devices {
+        let (cib, problems) = cib::Cib::from_document(&xml::Document::parse(text).unwrap());
+        assert!(problems.is_empty(), "{problems:?}");
+        Devices::read(&cib, &RuleInput::at(cib::iso8601::DateTime::EPOCH))
     }
 }
 

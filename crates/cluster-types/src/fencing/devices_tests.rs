@@ -1,7 +1,5 @@
 //! Which devices and levels the configuration gives.
 
-use crate::replica::Replica;
-
 use super::Devices;
 
 fn read(resources: &str, rest: &str, properties: &str) -> Devices {
@@ -12,9 +10,7 @@ fn read(resources: &str, rest: &str, properties: &str) -> Devices {
          </instance_attributes></node><node id='2' uname='node2'/></nodes>\
          <resources>{resources}</resources>{rest}</configuration><status/></cib>"
     );
-    let (replica, problems) = Replica::load(Some(&text));
-    assert!(problems.is_empty(), "{problems:?}");
-    replica.devices(cib::iso8601::DateTime::EPOCH)
+    Devices::of_text(&text)
 }
 
 fn property(name: &str, value: &str) -> String {

@@ -116,7 +116,6 @@ impl Devices {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::replica::Replica;
 
     /// Devices `a` and `b` with these plugs for n1, and a storage device.
     fn read(plugs: [u8; 2], attribute: &str) -> Devices {
@@ -134,7 +133,7 @@ mod tests {
              <instance_attributes id='i'><nvpair id='v' name='{DISTRUSTED}' value='{attribute}'/></instance_attributes></node>\
              </nodes><resources>{devices}</resources><constraints/></configuration><status/></cib>"
         );
-        Replica::load(Some(&text)).0.devices(cib::iso8601::DateTime::EPOCH)
+        Devices::of_text(&text)
     }
 
     fn after_failure(all: &Devices, used: &[&str]) -> Option<String> {

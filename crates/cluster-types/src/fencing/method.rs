@@ -57,7 +57,7 @@ impl Device {
     }
 
     /// Where it reaches its BMC, if it is for one: a BMC controls one host, whatever target the agent gets.
-    pub(super) fn bmc_address(&self) -> Option<Vec<&str>> {
+    pub fn bmc_address(&self) -> Option<Vec<&str>> {
         let kind = self.agent.strip_prefix("fence_")?;
         let is_bmc = ["amt", "drac", "idrac", "ilo", "imm", "ipmilan", "redfish"]
             .iter()

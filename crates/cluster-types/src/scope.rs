@@ -12,13 +12,13 @@ pub enum Scope {
 }
 
 impl Scope {
-    pub(crate) const NONE: Scope = Scope::Resources(BTreeSet::new());
+    pub const NONE: Scope = Scope::Resources(BTreeSet::new());
 
-    pub(crate) fn of<'a>(resources: impl IntoIterator<Item = &'a str>) -> Scope {
+    pub fn of<'a>(resources: impl IntoIterator<Item = &'a str>) -> Scope {
         Scope::Resources(resources.into_iter().map(|it| cib::base_name(it).to_owned()).collect())
     }
 
-    pub(crate) fn add(&mut self, other: &Scope) {
+    pub fn add(&mut self, other: &Scope) {
         match (&mut *self, other) {
             (Scope::Resources(own), Scope::Resources(more)) => own.extend(more.iter().cloned()),
             _ => *self = Scope::All,

@@ -1,0 +1,22 @@
+//! Fence devices and levels as the configuration has them, and what they can do.
+
+pub mod device;
+pub mod devices;
+pub mod distrust;
+pub mod method;
+pub mod outlook;
+pub mod power;
+pub mod race;
+pub mod watchdog;
+
+/// The device that stands for waiting until a node's watchdog has fired (rules 4.52.7, 4.59.4).
+pub const WATCHDOG_DEVICE: &str = "watchdog";
+
+/// Milliseconds for a client's request that has no timeout.
+pub const REQUEST_TIMEOUT: u64 = 120_000;
+
+/// Who asks for what a plan has.
+pub const DC_CLIENT: &str = "systole";
+
+/// Its agent, which is part of the cluster manager.
+pub const WATCHDOG_AGENT: &str = "fence_watchdog";
