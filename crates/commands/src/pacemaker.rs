@@ -83,9 +83,11 @@ pub fn votes(cib: &cib::Cib) -> Option<quorum::Votes> {
         .filter(|it| it.device_votes.is_none() && it.unsupported.is_empty())?;
     let members = cib.status.nodes.iter().filter(|it| !it.remote_node && it.member.time(1) > 0);
     let present = Vec::from_iter(members.filter_map(|it| it.uname.as_deref()));
-    let expected = settings.votes.values().sum::<u32>();
+    let weight = |name: &str| settings.votes.get(name).copied().unwrap_or(1);
+    let expected =
+        Some(conf.members().iter().map(|it| weight(&it.name)).sum::<u32>()).filter(|it| *it > 0)?;
     let count = quorum::Count {
-        present: present.iter().map(|name| settings.votes.get(*name)).sum::<Option<u32>>()?,
+        present: present.iter().map(|name| weight(name)).sum(),
         needed: if settings.two_node { 1 } else { expected / 2 + 1 },
         expected,
         has_tie_breaker: settings.tie_breaker.is_some(),
@@ -100,18 +102,21 @@ pub fn has_written(cib: &Document) -> bool {
     pairs.next().and_then(|it| it.attr("value")).is_some_and(|it| !it.contains("systole"))
 }
 
-/// Turns off what only Systole does, for a forecast.
-pub fn without_own_features(configuration: &mut change::Configuration) {
+/// Removes the settings that Pacemaker ignores.
+pub fn remove_own_settings(document: &mut Document) {
     let is_own = |it: &xml::Element<'_>| {
         matches!(
             it.attr("name"),
             Some("fast-detection" | "early-fencing" | "early-fencing-hurry" | "interlock")
         )
     };
-    let document = &mut configuration.document;
     for pair in Vec::from_iter(document.root_element().descendants().filter(is_own).map(|it| it.id())) {
         document.remove(pair);
     }
+}
+
+/// Pacemaker starts services without a proof.
+pub fn turn_off_interlock(configuration: &mut change::Configuration) {
     let warn = change::Change::SetProperties { values: vec![("interlock".to_owned(), "warn".to_owned())] };
     // a CIB that cannot take it cannot be simulated either
     let _ = change::apply(configuration, &warn, true);

@@ -67,6 +67,9 @@ impl Source {
                 (document, is_pacemaker, Kind::File)
             }
         };
+        if is_pacemaker {
+            pacemaker::remove_own_settings(&mut document);
+        }
         let is_live =
             matches!(&kind, Kind::Session(session) if session.is_live()) || matches!(kind, Kind::Pacemaker);
         let has_status = is_live || report::has_status(&document) || !assume_online(&mut document);

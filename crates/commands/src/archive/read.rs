@@ -55,7 +55,7 @@ pub fn unpack(input: impl Read, folder: &Path, strip: usize) -> io::Result<()> {
             EntryType::Link => fs::hard_link(below(folder, &stripped(relative(&link)?))?, destination),
             EntryType::Symlink if !stays_inside(parent, &link) => Ok(()),
             EntryType::Symlink | EntryType::Regular | EntryType::GNUSparse => {
-                entry.unpack(destination).map(drop)
+                entry.unpack(destination).map(drop).map_err(cut_short)
             }
             _ => Ok(()),
         }
@@ -108,7 +108,7 @@ fn for_each(
         allowed.set(entry.size());
         let path = relative(&entry.path()?)?;
         visit(path, &mut entry)?;
-        io::copy(&mut entry, &mut io::sink())?;
+        io::copy(&mut entry, &mut io::sink()).map_err(cut_short)?;
         allowed.set(MAX_HEADERS);
     }
     // the compression's checksum follows the last entry
@@ -151,6 +151,16 @@ fn stays_inside(parent: &Path, target: &Path) -> bool {
     let up = target.components().take_while(|part| *part == Component::ParentDir).count();
     up <= parent.iter().count()
         && target.components().skip(up).all(|part| matches!(part, Component::Normal(_) | Component::CurDir))
+}
+
+/// Leaves errors of the destination, such as a full disk, as they are.
+fn cut_short(error: io::Error) -> io::Error {
+    match error.kind() {
+        ErrorKind::UnexpectedEof | ErrorKind::InvalidInput | ErrorKind::InvalidData | ErrorKind::Other => {
+            invalid("the archive is damaged or incomplete: copy it again".to_owned())
+        }
+        _ => error,
+    }
 }
 
 fn damaged(error: io::Error) -> io::Error {

@@ -100,7 +100,14 @@ pub fn problems(scene: &Scene) -> Vec<Attention> {
 
 /// What will hurt at the next failure.
 pub fn risks(scene: &Scene) -> Vec<Attention> {
-    let is_told = |id: &String| scene.health.problems.iter().any(|it| it.resources.contains(id));
+    // a finding of a host has no button
+    let is_told = |id: &String| {
+        scene
+            .health
+            .problems
+            .iter()
+            .any(|it| it.resources.contains(id) && !matches!(it.cause, Cause::Host { .. }))
+    };
     let mut budgets = std::collections::BTreeMap::<String, Vec<String>>::new();
     for it in super::resource::budgets(scene).into_iter().filter(|it| !is_told(&it.resource)) {
         budgets.entry(it.resource).or_default().push(it.text);

@@ -40,7 +40,7 @@ pub fn read(file: Option<&Path>) -> Result<String, Problem> {
         let source = Source::open(file)?;
         let mut configuration = change::Configuration::new(source.document);
         if source.is_pacemaker {
-            commands::pacemaker::without_own_features(&mut configuration);
+            commands::pacemaker::turn_off_interlock(&mut configuration);
             eprintln!(
                 "This cluster runs Pacemaker: nothing that only Systole has is assumed. Its own delays may add a few seconds."
             );

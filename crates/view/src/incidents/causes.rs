@@ -68,8 +68,10 @@ pub(super) fn changes(plan: &Event, context: &Context) -> Vec<String> {
     let place = |line, verb| subject(line).strip_prefix(verb).and_then(|it: &str| it.split_once(" on "));
     let [stops, starts] =
         ["stop ", "start "].map(|verb| BTreeMap::from_iter(lines.iter().filter_map(|it| place(it, verb))));
-    let reason =
-        Some(plan.field("why")).filter(|it| !it.is_empty()).map(|it| format!(" ({it})")).unwrap_or_default();
+    let is_noise = |it: &&str| {
+        it.is_empty() || ["fail-count-", "last-failure-", "were written"].iter().any(|word| it.contains(word))
+    };
+    let mut reason = plan.field("why").split("; ").find(|it| !is_noise(it)).map(|it| format!(" ({it})"));
     let merged = lines.iter().filter_map(|line| match (place(line, "stop "), place(line, "start ")) {
         (Some((id, node)), _) if starts.contains_key(id) && stops[id] == node => None,
         (_, Some((id, to))) if stops.get(id) == Some(&to) => Some(format!("restart {id} on {to}")),
@@ -78,5 +80,7 @@ pub(super) fn changes(plan: &Event, context: &Context) -> Vec<String> {
         }
         _ => Some((*line).to_owned()),
     });
-    merged.map(|line| if line.contains(" (") { line } else { line + &reason }).collect()
+    merged
+        .map(|line| if line.contains(" (") { line } else { line + &reason.take().unwrap_or_default() })
+        .collect()
 }

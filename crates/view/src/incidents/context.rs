@@ -21,6 +21,8 @@ pub struct Context {
     /// Services with the nodes that provided them before the first event, and after the last.
     pub first_places: Vec<(String, String)>,
     pub last_places: Vec<(String, String)>,
+    /// Services that no online node provides after the last event.
+    pub down: BTreeSet<String>,
     /// The longest time that Corosync takes to notice a lost host.
     pub detection_ms: Option<u64>,
     /// By how much a recorded time may be off.
@@ -46,6 +48,9 @@ impl Context {
             .flat_map(|it| ["attribute", "score-attribute", "node-attribute"].map(|name| it.attr(name)));
         self.attributes = named.flatten().map(str::to_owned).collect();
         self.last_places = places(model);
+        let is_online = |name: &str| model.nodes.values().any(|it| it.online && *it.name == *name);
+        self.down.clone_from(&self.configured);
+        self.last_places.iter().filter(|it| is_online(&it.1)).for_each(|it| _ = self.down.remove(&it.0));
     }
 
     /// Whether the scheduler reads this node attribute.

@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { dummy, systole } from '../support/cluster.mjs';
+import { join } from 'node:path';
+import { dummy, newFolder, systole } from '../support/cluster.mjs';
 import { journey, quickJourney } from '../support/journey.mjs';
 import { consoleOf, many, savedCib } from '../support/saved.mjs';
 import { Screen } from '../support/screen.mjs';
@@ -82,4 +83,25 @@ journey('the overview says of each service whether it could fail over; a bundle 
   assert.match(steps.join(), /demote db.*stop dbs-podman-0.*start dbs-podman-0.*promote db/);
   await screen.go('resources');
   await screen.sees('node2 (promoted)', screen.find('row', /^dbs/));
+});
+
+quickJourney('a folder of scheduler inputs has a history, and a CIB without a status claims nothing', async () => {
+  const file = await savedCib(3, [dummy('web', 'op monitor interval=10s'), 'location home web 50: node2'], ['--node-fail', 'node2']);
+  const text = readFileSync(file, 'utf8');
+  const folder = newFolder();
+  writeFileSync(join(folder, 'pe-warn-0.xml'), text);
+  const screen = await Screen.open(await consoleOf(folder));
+  await screen.sees('report, read-only');
+  await screen.go('history');
+  const incident = screen.find('article', 'node2 was lost');
+  await screen.sees(/move web from node2 to node\d \(node2 is lost\)/, incident);
+  await screen.sees('still down', incident);
+  await screen.check('report-history');
+  await screen.find('link', /^Transition and scores/, incident).click();
+  await screen.sees('fence node2');
+
+  writeFileSync(file, text.replace(/<status>.*<\/status>/s, '<status/>'));
+  const bare = await Screen.open(await consoleOf(file));
+  await bare.sees('what runs where is unknown');
+  assert.doesNotMatch(await bare.find('main').innerText(), /lost|online/);
 });
