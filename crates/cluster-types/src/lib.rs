@@ -2,6 +2,8 @@
 //!
 //! It is apart from `cluster`, so that a change to the node compiles no client again.
 
+#![warn(clippy::iter_over_hash_type)]
+
 pub mod fencing;
 pub mod membership;
 mod node_name;

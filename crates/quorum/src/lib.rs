@@ -1,6 +1,8 @@
 //! Whether quorum survives the loss of nodes. `status`, `doctor`, previews, `survive` and the guard of `pcs cluster stop` all
 //! ask here.
 
+#![warn(clippy::iter_over_hash_type)]
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};

@@ -122,7 +122,7 @@ findings() { cibadmin -Q >/dev/null && { systole doctor || [ $? -le 2 ]; }; }
 is_named() {
     systole verify --passive >/dev/null || [ $? = 1 ]
     local found
-    found=$(findings | grep -F -A2 -- "$1") && grep -F -- "$2" <<<"$found" || { findings; return 1; }
+    { found=$(findings | grep -F -A2 -- "$1") && grep -F -- "$2" <<<"$found"; } || { findings; return 1; }
 }
 is_quiet() {
     systole verify --passive && lacks '^\[( [145]|5[0-9]|33)\]' findings && systole status | grep ^OK

@@ -181,7 +181,7 @@ fn server_in_clients(root: &Path) -> Result<Vec<String>, String> {
 /// A package with more features in the tests than in the program is compiled twice, and so is all that depends on it.
 fn differing_features(root: &Path) -> Result<Vec<String>, String> {
     const FORMAT: &str = "--format={p} [{f}]";
-    let program = cargo_tree(root, &[FORMAT, "--edges=no-dev"])?;
+    let program = cargo_tree(root, &[FORMAT, "--package=systole", "--edges=no-dev"])?;
     let tests = cargo_tree(root, &[FORMAT, "--workspace"])?;
     let problems = program.difference(&tests).map(|line| {
         let package = line.split('[').next().unwrap_or_default();

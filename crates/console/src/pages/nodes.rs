@@ -22,6 +22,10 @@ pub struct NodeRow {
     node: overview::Node,
     /// `member`, `remote` or `guest`.
     kind: &'static str,
+    /// One for each Corosync link.
+    addresses: Vec<String>,
+    /// What the node reports about its links that are down.
+    dead_links: Vec<String>,
     standby: bool,
     maintenance: bool,
     online: bool,
@@ -68,6 +72,16 @@ pub fn nodes(scene: &Scene) -> Vec<NodeRow> {
     scene.status.nodes.iter().map(|node| row(scene, node)).collect()
 }
 
+fn addresses(scene: &Scene, node: &str) -> Option<Vec<String>> {
+    let conf = scene
+        .live
+        .as_ref()?
+        .quorum
+        .as_ref()
+        .and_then(|_| host::Places::system().read_corosync_conf().ok())?;
+    Some(conf.members().into_iter().find(|it| it.name == node)?.addresses)
+}
+
 fn row(scene: &Scene, node: &NodeStatus) -> NodeRow {
     let ways = scene.fencing.get(&node.name).cloned().unwrap_or_default();
     let attempts = fence_history(scene).iter().filter(|it| it.target == node.name && it.state != "pending");
@@ -75,6 +89,13 @@ fn row(scene: &Scene, node: &NodeStatus) -> NodeRow {
         true => Some("it kept running although the device reported success".to_owned()),
         false => (it.state == "failed").then(|| scene.mask.text(&it.reason)),
     });
+    let issues = scene
+        .health
+        .hosts
+        .iter()
+        .flat_map(|it| &it.nodes)
+        .filter(|it| it.name == node.name)
+        .flat_map(|it| &it.issues);
     NodeRow {
         node: overview::node(node),
         kind: match node.kind {
@@ -82,6 +103,8 @@ fn row(scene: &Scene, node: &NodeStatus) -> NodeRow {
             NodeKind::Guest => "guest",
             NodeKind::Cluster => "member",
         },
+        addresses: addresses(scene, &node.name).unwrap_or_default(),
+        dead_links: issues.filter(|it| it.kind == "link").map(|it| it.text.clone()).collect(),
         standby: node.standby,
         maintenance: node.maintenance,
         online: node.online,

@@ -109,7 +109,7 @@ pub fn overview(scene: &Scene, user: Option<String>, time_ms: u64) -> Overview {
         rows,
         objects: objects(scene),
         tickets: scene.status.tickets.iter().map(|it| (it.id.clone(), it.granted)).collect(),
-        progress: progress(&scene.events, &scene.shown),
+        progress: live.and_then(|_| progress(&scene.events, &scene.shown)),
         roll: commands::roll::summary(&scene.shown, &scene.status),
         last_lines: notices::lines(scene, |_| true).take(LAST_LINES).collect(),
     };

@@ -33,6 +33,7 @@ impl Outage {
     fn in_words(&self) -> String {
         let least = duration(self.at_least_ms);
         match (self.ended_ms, self.at_most_ms.map(duration)) {
+            (None, _) if self.at_least_ms == 0 => "still down where the record ends".to_owned(),
             (None, _) => format!("still down after {least}"),
             (_, None) => format!("down for at least {least}"),
             (_, Some(most)) if most == least => format!("down for {least}"),

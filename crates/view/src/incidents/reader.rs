@@ -57,6 +57,9 @@ pub fn incidents<'e>(events: impl IntoIterator<Item = &'e Event>, context: &'e C
             it.ended_ms.map_or_else(|| context.down.contains(&it.service), |ended| Some(ended) <= end)
         });
         it.open = false;
+        if it.kind == Kind::LostNode {
+            it.cause += " (why is unknown: the DC, whose record is missing, may have fenced it)";
+        }
     }
     all.retain(|it| it.failure || !it.steps.is_empty());
     for it in all.iter_mut().filter(|it| it.failure || !it.outages.is_empty()) {

@@ -1,6 +1,7 @@
 //! Puts log lines, scheduler inputs and recorded operations on one clock, each event once.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
 use api::Event;
 use cib::iso8601::DateTime;
@@ -16,6 +17,9 @@ use crate::past::{lines, log};
 /// Two records of one event are at most so many milliseconds apart.
 const SAME: u64 = 3000;
 
+/// Limits the memory for logs.
+const MAX_LINES: usize = 200_000;
+
 /// A failure that is so much older than the first input, in milliseconds, has not caused it.
 const OLD: u64 = 60_000;
 
@@ -28,6 +32,7 @@ pub(super) fn logs(
     unknown: &mut Vec<String>,
 ) -> Vec<Event> {
     let (progress, mut seen) = (crate::progress::Progress::default(), BTreeMap::new());
+    let (mut count, mut dropped_until) = (0_u64.., None);
     for path in log::files(report) {
         progress.show(&format!("Reading {}", crate::past::report::name(path)));
         let near = DateTime::from_timestamp(reference.unwrap_or_else(|| modified(path)), 0);
@@ -36,13 +41,26 @@ pub(super) fn logs(
             else {
                 return;
             };
-            let key = (stamp.is_zoned, stamp.time_ms, event.node.clone(), event.fields.clone());
-            let order = seen.len();
-            seen.entry(key).or_insert((order, Event { time_ms: stamp.time_ms, ..event }));
+            let (key, order) = (
+                BuildHasherDefault::<DefaultHasher>::new().hash_one((
+                    &event.node,
+                    &event.fields,
+                    &event.message,
+                )),
+                count.next(),
+            );
+            seen.entry((stamp.time_ms, stamp.is_zoned, key))
+                .or_insert((order, Event { time_ms: stamp.time_ms, ..event }));
+            if seen.len() > MAX_LINES {
+                dropped_until = seen.pop_first().map(|it| it.0.0).max(dropped_until);
+            }
         });
     }
+    unknown.extend(dropped_until.map(|it| {
+        format!("what the logs say up to {}: only their newest {MAX_LINES} events are read", clock::day(it))
+    }));
     let mut all =
-        Vec::from_iter(seen.into_iter().map(|((is_zoned, ..), (order, event))| (order, is_zoned, event)));
+        Vec::from_iter(seen.into_iter().map(|((_, is_zoned, _), (order, event))| (order, is_zoned, event)));
     let zones = zones(all.iter().filter(|it| !it.1).map(|it| &it.2), snapshots, operations);
     let mut is_guessed = false;
     for (_, _, event) in all.iter_mut().filter(|it| !it.1) {

@@ -20,6 +20,9 @@ const ELECTION: u64 = 30_000;
 /// Corosync's line about a lost token belongs to a loss within so many milliseconds.
 const CONSENSUS: u64 = 120_000;
 
+/// Logged changes of one plan that are kept.
+const MAX_PLAN: usize = 1000;
+
 const BY_TIME: &str =
     "the cause is unknown: a rule or a failure timeout may have taken effect, or a record is missing";
 
@@ -130,7 +133,10 @@ impl<'w> Walk<'w> {
                 event.field("before"),
                 event.field("value"),
             ),
-            "plan_line" if !self.plan_lines.iter().any(|it| it == event.field("text")) => {
+            "plan_line"
+                if self.plan_lines.len() < MAX_PLAN
+                    && !self.plan_lines.iter().any(|it| it == event.field("text")) =>
+            {
                 self.plan_lines.push(event.field("text").to_owned())
             }
             "plan_saved" => {
@@ -315,6 +321,7 @@ impl<'w> Walk<'w> {
                 &fields,
             ));
             self.set_member(now, &node, false);
+            self.awaits_plan = false;
         }
     }
 

@@ -179,6 +179,8 @@ export interface ResourcePage extends ConfiguredObject {
 
 export interface NodeRow extends Node {
   kind: string;
+  addresses: string[];
+  dead_links: string[];
   standby: boolean;
   maintenance: boolean;
   online: boolean;

@@ -16,7 +16,7 @@
   const stillDown = (it: Incident) => it.outages.filter((outage) => outage.ended_ms === null).map((outage) => outage.service);
 
   function outcome(it: Incident) {
-    const [longest] = it.outages.toSorted((one, other) => other.at_least_ms - one.at_least_ms);
+    const [longest] = [...it.outages].sort((one, other) => other.at_least_ms - one.at_least_ms);
     const services = new Set(it.outages.map((outage) => outage.service)).size;
     return longest ? `${count(services, 'service')} interrupted; ${longest.service} ${longest.length}` : count(it.steps.length + it.more, 'step');
   }

@@ -63,8 +63,11 @@
           {#each nodes as node}
             {const loss = $derived(losses.get(node.name))}
             <tr>
-              <th scope="row"><a href={linkTo('node', node.name)}>{node.name}</a> <small>{node.dc ? 'DC' : node.kind === 'member' ? '' : node.kind}</small></th>
-              <td data-title="State"><span class="pill {node.tone}">{node.state}</span></td>
+              <th scope="row">
+                <a href={linkTo('node', node.name)}>{node.name}</a> <small>{node.dc ? 'DC' : node.kind === 'member' ? '' : node.kind}</small>
+                {#each node.addresses.filter((it) => it !== node.name) as address}<small class="block">{address}</small>{/each}
+              </th>
+              <td data-title="State"><span class="pill {node.tone}">{node.state}</span>{#each node.dead_links as text}<small class="block bad">{text}</small>{/each}</td>
               <td data-title="Resources"><Names names={node.running} most={3} /></td>
               <td data-title="If it is lost">
                 {#if !node.online}<small>not online</small>

@@ -31,7 +31,7 @@
   <table class="stacked">
     <thead><tr><th>Name</th><th class="desktop">Kind</th><th class="desktop">Agent</th><th>State</th><th>Runs on</th>{#if rights.write_some}<th>Actions</th>{/if}</tr></thead>
     <tbody>
-      {#each found.filter((it) => !others.includes(it)).toSorted((one, other) => Number(isDevice(one)) - Number(isDevice(other))) as it (it.id)}
+      {#each found.filter((it) => !others.includes(it)).sort((one, other) => Number(isDevice(one)) - Number(isDevice(other))) as it (it.id)}
         {const row = $derived(rows.get(it.id))}
         <tr>
           <th scope="row" style:padding-left="{0.6 + 1.2 * it.inside.length}rem"><a href={linkTo('resource', it.id)}>{it.id}</a></th>

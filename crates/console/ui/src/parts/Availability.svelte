@@ -10,14 +10,14 @@
 </script>
 
 <div class="axis" role="img" aria-label="{count(it.outages.length, 'outage')} since {when(it.from_ms)}">
-  {#each it.outages as outage}
+  {#each it.outages as outage, index (index)}
     {const left = $derived(Math.max(share(outage.last_seen_ms ?? outage.began_ms), 0))}
     <i class={outage.failure ? 'bad' : 'notable'} style:left="min({left}%, 100% - 4px)" style:width="{share(outage.ended_ms ?? it.to_ms) - left}%" title="{when(outage.began_ms)}: {outage.length}"></i>
   {/each}
 </div>
 <p class="bar"><small class="grow">{when(it.from_ms)}</small><small>{when(it.to_ms)}</small></p>
 <ul class="lines">
-  {#each it.outages.slice(0, LISTED) as outage}
+  {#each it.outages.slice(0, LISTED) as outage, index (index)}
     <li>
       <a href={linkTo('history', 'incidents', outage.incident)}><time>{when(outage.began_ms)}</time></a>
       <span><b class={{ bad: outage.failure }}>{named ? `${outage.service} ` : ''}{outage.length}</b>: {outage.cause}</span>

@@ -21,20 +21,20 @@
       <thead>
         <tr>
           <th>Service</th>
-          {#each table.nodes as node}<th>{node.name}<small class="block">{node.checked ? when(node.checked * 1000) : 'not checked'}</small></th>{/each}
+          {#each table.nodes as node (node.name)}<th>{node.name}<small class="block">{node.checked ? when(node.checked * 1000) : 'not checked'}</small></th>{/each}
         </tr>
       </thead>
       <tbody>
         {#each rows as row (row.id)}
           <tr>
             <th scope="row"><a href={linkTo('resource', row.id)}>{row.id}</a></th>
-            {#each table.nodes as node}
+            {#each table.nodes as node (node.name)}
               {const cell = $derived(row.nodes[node.name])}
               <td>
                 {#if cell}
                   <span class="pill {TONES[cell.state]}">{cell.state}</span>
-                  {#each cell.issues as issue}<small class="block">{issue.text}{issue.impact === 'elsewhere' ? '' : `: ${issue.fix}`}</small>{/each}
-                  {#each cell.accepted as issue}<small class="block">{issue.text} (accepted)</small>{/each}
+                  {#each cell.issues as issue, index (index)}<small class="block">{issue.text}{issue.impact === 'elsewhere' ? '' : `: ${issue.fix}`}</small>{/each}
+                  {#each cell.accepted as issue, index (index)}<small class="block">{issue.text} (accepted)</small>{/each}
                   {#if cell.state === 'ready'}<small class="block">{cell.last_ran ? `last ran ${when(cell.last_ran * 1000)}` : 'no start on record'}</small>{/if}
                 {:else}<small>not allowed</small>{/if}
               </td>

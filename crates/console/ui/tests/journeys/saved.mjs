@@ -75,8 +75,8 @@ journey('the overview says of each service whether it could fail over; a bundle 
   await systole(['pcs', '-f', file, 'node', 'attribute', 'node2', 'master-db=10']);
   await systole(['crm_simulate', '-Q', '-x', file, '-S', '-O', file]);
   const screen = await Screen.open(await consoleOf(file));
-  await screen.sees('blocked', screen.find('row', /^tape/));
   await screen.sees('unknown', screen.find('row', /^web/));
+  assert.doesNotMatch(await screen.find('row', /^tape/).innerText(), /blocked|unknown|ready/, 'it is bound to its host on purpose');
   await screen.runs('dbs', 'node2', 'promoted');
   await screen.sees('3 of 3 started, 1 promoted');
   const { steps } = (await screen.byHand('preview', [{ do: 'restart', resource: 'dbs' }])).body.effects;

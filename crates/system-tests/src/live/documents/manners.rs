@@ -92,6 +92,10 @@ const MANNERS: &[Manner] = &[
     Manner { page: "docs/roll.md", begins: "install -D", hosts: ALL, ..PLAIN },
     Manner { page: "docs/roll.md", begins: "systole", ..PLAIN },
     Manner { page: "docs/roll.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
+    Manner { page: "docs/incidents.md", begins: "systole", ..PLAIN },
+    Manner { page: "docs/incidents.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
+    // `live::incidents` does that with Pacemaker's tools
+    Manner { page: "docs/beside-pacemaker.md", begins: "", file: Some("/root/for-pacemaker"), ..PLAIN },
     Manner { page: "docs/service.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
     Manner { page: "docs/verify.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
     Manner {
