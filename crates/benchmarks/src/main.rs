@@ -2,6 +2,7 @@
 
 mod bench;
 mod lab;
+mod page;
 
 use std::process::ExitCode;
 
@@ -28,6 +29,7 @@ fn run(words: &[&str]) -> Result<ExitCode, String> {
         }
         ["lab", "series", options @ ..] => exit(lab::Series::parse(root, options)?.run(root)),
         ["lab", options @ ..] => lab::run(root, &lab::Options::parse(options)?),
+        ["bench", "all"] => exit(page::run(root)),
         ["bench", "scheduler", options @ ..] => bench::scheduler(root, &bench::Options::parse(options)?),
         ["bench", "cases", options @ ..] => bench::cases::run(root, &bench::cases::Options::parse(options)?),
         ["bench", "live", options @ ..] => bench::live::run(root, &bench::live::Options::parse(options)?),
@@ -35,10 +37,10 @@ fn run(words: &[&str]) -> Result<ExitCode, String> {
             bench::live::endurance::run(root, &bench::live::endurance::Options::parse(options)?)
         }
         ["bench", "tools", options @ ..] => bench::tools::run(root, bench::tools::runs(options)?),
-        ["bench", "incidents"] => exit(bench::incidents::run(root)),
+        ["bench", "incidents"] => exit(bench::incidents::figures(root).map(page::print)),
         ["bench", "builds", other] => exit(bench::builds::run(root, other)),
         ["bench", "dialects", this @ ..] if matches!(this, [] | ["--this", _]) => {
-            exit(lab::dialects::run(root, this.last().copied()))
+            exit(lab::dialects::figures(root, this.last().copied(), true).map(page::print))
         }
         _ => return Err(format!("no command {:?}", words.join(" "))),
     })

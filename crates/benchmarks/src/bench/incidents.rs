@@ -7,11 +7,12 @@ use std::time::Instant;
 
 use super::REFERENCE;
 use super::generate::{Cluster, Shape};
+use crate::page::figure::{Figure, SYSTOLE};
 
 const INPUTS: usize = 4000;
 const SAMPLE: usize = 100;
 
-pub fn run(root: &Path) -> Result<bool, String> {
+pub fn figures(root: &Path) -> Result<Vec<Figure>, String> {
     let (ours, folder) =
         (test_support::program::binary(root)?, tempfile::tempdir().map_err(|error| error.to_string())?);
     let inputs = folder.path().join("pengine");
@@ -29,16 +30,13 @@ pub fn run(root: &Path) -> Result<bool, String> {
     let mut reference = 0.0;
     for number in 0..SAMPLE {
         reference += finish(
-            Command::new(REFERENCE).args(["-S", "-x"]).arg(inputs.join(format!("pe-input-{number}.bz2"))),
+            Command::new(REFERENCE).args(["-R", "-x"]).arg(inputs.join(format!("pe-input-{number}.bz2"))),
         )?;
     }
     reference *= (INPUTS / SAMPLE) as f64;
-    println!(
-        "ours: {own:.1} s, {:.0} MiB; the reference: {reference:.0} s; ratio {:.3}",
-        memory / 1024.0,
-        own / reference
-    );
-    Ok(true)
+    let memory = Figure::new("memory for that (MiB)", SYSTOLE, memory / 1024.0);
+    let row = "`systole incidents` on 4,000 scheduler inputs, or `crm_simulate` on each (s)";
+    Ok([&Figure::pair(row, own, reference)[..], &[memory]].concat())
 }
 
 /// A minute apart. In every fourth another resource has failed, and every tenth has another configuration.

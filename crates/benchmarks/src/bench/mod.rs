@@ -13,6 +13,8 @@ use std::process::{Command, ExitCode, Stdio};
 
 use generate::{Cluster, Shape};
 
+use crate::page::figure::{Figure, PACEMAKER, SYSTOLE};
+
 /// The reference's tool, from Debian's package pacemaker-cli-utils.
 const REFERENCE: &str = "/usr/sbin/crm_simulate";
 
@@ -111,6 +113,25 @@ fn measure_all(root: &Path, options: &Options) -> Result<(), String> {
         println!("{}", row(&cluster.name(), &own_runs, &reference_runs, options.limit));
     }
     Ok(())
+}
+
+/// For BENCHMARKS.md: five runs on two large clusters that have settled.
+pub fn scheduler_figures(root: &Path) -> Result<Vec<Figure>, String> {
+    let (ours, folder) =
+        (test_support::program::binary(root)?, tempfile::tempdir().map_err(|error| error.to_string())?);
+    let sides: [(_, _, &[&str]); 2] =
+        [(SYSTOLE, &*ours, &["crm_simulate"]), (PACEMAKER, Path::new(REFERENCE), &[])];
+    let (path, mut figures) = (folder.path().join("cib.xml"), Vec::new());
+    for (nodes, count) in [(16, 1000), (32, 2000)] {
+        let cluster = Cluster { shape: Shape::Primitives, nodes, remotes: 0, count, steady: true };
+        fs::write(&path, cluster.document()).map_err(|error| error.to_string())?;
+        for (side, program, words) in sides.repeat(5) {
+            let taken = run(program, words, &path, folder.path(), 120)?.ok_or("a run has timed out")?;
+            let row = format!("one scheduler run, {count} resources on {nodes} nodes (CPU s)");
+            figures.push(Figure::new(&row, side, taken.cpu));
+        }
+    }
+    Ok(figures)
 }
 
 /// One run; none if it took longer than the limit.

@@ -7,16 +7,18 @@ use system_tests::figures::median;
 use system_tests::lab::cluster::{Cluster, Programs, Stack, dummy};
 use test_support::packages;
 
+use crate::page::figure::Figure;
+
 /// Commands that wait for nothing. `{}` is the number of the run, so that each run changes something.
 const COMMANDS: [&str; 10] = [
     "pcs status",
+    "pcs resource meta r1 priority={}",
+    "crm configure show",
     "pcs resource config",
     "pcs constraint config",
-    "pcs resource meta r1 priority={}",
     "pcs resource create p{} ocf:pacemaker:Dummy --disabled",
     "pcs constraint order r0 then r{}",
     "crm status",
-    "crm configure show",
     "crm resource meta r2 set priority {}",
     "crm configure primitive c{} ocf:pacemaker:Dummy meta target-role=Stopped",
 ];
@@ -24,29 +26,24 @@ const COMMANDS: [&str; 10] = [
 const RESOURCES: usize = 100;
 const RUNS: usize = 5;
 
-/// Prints the table; `this` spares the release build.
-pub fn run(root: &Path, this: Option<&str>) -> Result<bool, String> {
+/// `this` spares the release build. Without `all`, only one command of each kind is timed.
+pub fn figures(root: &Path, this: Option<&str>, all: bool) -> Result<Vec<Figure>, String> {
     packages::install(&[&packages::REFERENCE[..], &["pcs", "crmsh"]].concat())?;
     let program: PathBuf = match this {
         Some(path) => std::fs::canonicalize(path).map_err(|error| format!("{path}: {error}"))?,
         None => test_support::program::binary(root)?,
     };
-    let of = |stack: Stack| measure(stack, &program).map_err(|error| format!("{}: {error}", stack.name()));
+    let lines = &COMMANDS[..if all { COMMANDS.len() } else { 3 }];
+    let of =
+        |stack: Stack| measure(stack, &program, lines).map_err(|error| format!("{}: {error}", stack.name()));
     let (own, reference) = (of(Stack::Systole)?, of(Stack::Reference)?);
-    println!("Two nodes, {RESOURCES} resources; medians of {RUNS} runs\n");
-    println!("| command | Systole | pcs, crmsh on Pacemaker | times as fast |\n| --- | --- | --- | --- |");
-    for ((line, own), reference) in COMMANDS.iter().zip(own).zip(reference) {
-        println!(
-            "| `{}` | {own:.1} ms | {reference:.0} ms | {:.0} |",
-            line.replace("{}", "1"),
-            reference / own
-        );
-    }
-    Ok(true)
+    let row = |line: &str| format!("`{}`, {RESOURCES} resources (ms)", line.replace("{}", "1"));
+    let pairs = lines.iter().zip(own).zip(reference);
+    Ok(pairs.flat_map(|((line, own), reference)| Figure::pair(&row(line), own, reference)).collect())
 }
 
 /// Milliseconds of each command, on a cluster that is at rest.
-fn measure(stack: Stack, program: &Path) -> io::Result<Vec<f64>> {
+fn measure(stack: Stack, program: &Path, lines: &[&str]) -> io::Result<Vec<f64>> {
     let cluster = Cluster::start(stack, Programs { own: program, other: None }, 2, &[])?;
     cluster.replace(
         "resources",
@@ -63,5 +60,5 @@ fn measure(stack: Stack, program: &Path) -> io::Result<Vec<f64>> {
         Ok(taken.as_secs_f64() * 1000.0)
     };
     let runs = |line: &&str| (1..=RUNS).map(|run| once(line, run)).collect::<io::Result<Vec<f64>>>();
-    COMMANDS.iter().map(|line| Ok(median(&runs(line)?))).collect()
+    lines.iter().map(|line| Ok(median(&runs(line)?))).collect()
 }

@@ -19,6 +19,8 @@ use test_support::report::Report;
 
 pub use series::Series;
 
+use crate::page::figure::{Figure, PACEMAKER, SYSTOLE};
+
 /// What is to be played.
 #[derive(Debug, Clone, Default)]
 pub struct Options {
@@ -163,7 +165,7 @@ fn ready(root: &Path, program: Option<&Path>, reference: bool) -> Result<PathBuf
 pub fn run(root: &Path, options: &Options) -> ExitCode {
     let mut report = Report::default();
     match ready(root, options.program.as_deref(), options.reference) {
-        Ok(binary) => play(&binary, options, &mut report),
+        Ok(binary) => drop(play(&binary, options, &mut report)),
         Err(why) if !test_support::is_root() => report.skip("lab", why),
         Err(why) => report.fail(format!("lab: {why}"), 1),
     }
@@ -189,7 +191,7 @@ pub fn reference_loop(binary: &Path, resources: usize, line: &str) -> io::Result
 type Figures = BTreeMap<(&'static str, Side), Vec<f64>>;
 
 /// Plays what is wanted: each scenario on each side in turn, as often as asked.
-pub fn play(binary: &Path, options: &Options, report: &mut Report) {
+fn play(binary: &Path, options: &Options, report: &mut Report) -> Figures {
     let mut figures = Figures::new();
     let mut order: Vec<&'static str> = Vec::new();
     // one cluster for all scenarios of a size; the sides alternate from run to run
@@ -210,6 +212,27 @@ pub fn play(binary: &Path, options: &Options, report: &mut Report) {
         }
     }
     print(&figures, &order, options);
+    figures
+}
+
+/// For BENCHMARKS.md: these scenarios on both stacks. `rows` has the scenario's name of each wanted figure, and the page's.
+pub fn figures(
+    root: &Path,
+    scenarios: &[&str],
+    rows: &[(&'static str, &str)],
+) -> Result<Vec<Figure>, String> {
+    let only = scenarios.iter().map(|name| known(name)).collect::<Result<_, _>>()?;
+    let options = Options { reference: true, only, runs: 3, ..Options::default() };
+    let measured = play(&ready(root, None, true)?, &options, &mut Report::default());
+    let mut figures = Vec::new();
+    for (what, row) in rows {
+        for (side, column) in [(Side::This, SYSTOLE), (Side::Reference, PACEMAKER)] {
+            let values = measured.get(&(what, side)).filter(|values| values.len() == options.runs);
+            let values = values.ok_or_else(|| format!("{column}: a run has failed: {what}"))?;
+            figures.extend(values.iter().map(|value| Figure::new(row, column, *value)));
+        }
+    }
+    Ok(figures)
 }
 
 fn on_one_cluster(

@@ -3,6 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
+/// A shorter time between two acknowledgements is the client's own pace.
+const SHORTEST_GAP: Duration = Duration::from_millis(300);
+
 /// The server wrote the record at some time between `sent` and `acknowledged`.
 #[derive(Clone)]
 pub struct Write {
@@ -43,13 +46,14 @@ impl Ledger {
         self.writes.iter().rfind(|write| write.client == client).is_some_and(|write| write.sent >= time)
     }
 
-    /// The longest time between two acknowledgements to this client that ended in this period.
+    /// The sum of the gaps between acknowledgements to this client that ended in this period.
     pub fn downtime(&self, client: &str) -> Duration {
         let (before, period) = self.writes.split_at(self.period);
         let is_own = |write: &&Write| write.client == client;
         let own: Vec<_> =
             before.iter().rfind(is_own).into_iter().chain(period.iter().filter(is_own)).collect();
-        own.windows(2).map(|pair| pair[1].acknowledged - pair[0].acknowledged).max().unwrap_or_default()
+        let pauses = own.windows(2).map(|pair| pair[1].acknowledged - pair[0].acknowledged);
+        pauses.filter(|pause| *pause >= SHORTEST_GAP).sum()
     }
 
     /// Fails if a write of any period is missing, or if there was none.
@@ -127,8 +131,8 @@ mod tests {
     }
 
     #[test]
-    fn downtime_is_the_longest_gap_of_the_period() {
-        let ledger = ledger(&[("a", 0, 1), ("a", 2, 30), CHECK, ("b", 31, 37), ("b", 38, 39)]);
-        assert_eq!(ledger.downtime("c"), Duration::from_secs(7));
+    fn downtime_is_the_sum_of_the_gaps_of_the_period() {
+        let ledger = ledger(&[("a", 0, 1), ("a", 2, 30), CHECK, ("b", 31, 37), ("b", 37, 37), ("b", 38, 39)]);
+        assert_eq!(ledger.downtime("c"), Duration::from_secs(9));
     }
 }
