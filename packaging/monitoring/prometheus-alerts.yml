@@ -37,6 +37,11 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations: { summary: "A service or node is not as configured: see systole status" }
+      - alert: SystoleWaitsForAdministrator
+        expr: max without (instance) (systole_waits_for_administrator) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "The cluster waits for an administrator: systole status names the remedy" }
       - alert: SystoleCannotFailOver
         expr: max without (instance) (systole_service_failover{state="blocked"}) == 1
         for: 15m
