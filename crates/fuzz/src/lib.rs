@@ -16,6 +16,7 @@ pub mod memory;
 pub mod minimize;
 pub mod mutate;
 pub mod nets;
+mod report;
 pub mod run;
 pub mod target;
 

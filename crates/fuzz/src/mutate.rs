@@ -9,8 +9,10 @@ use random::Random;
 /// A changed copy of one of `parents`.
 pub fn mutate(target: Target, parents: &[Vec<u8>], random: &mut Random) -> Vec<u8> {
     let parent = random.pick(parents).cloned().unwrap_or_default();
-    if target == Target::Crm {
-        return crate::crm::mutate(parents, random);
+    match target {
+        Target::Crm => return crate::crm::mutate(parents, random),
+        Target::Report => return crate::report::mutate(parents, random),
+        _ => {}
     }
     let tree_edits = if target == Target::Xml { random.below(4) == 0 } else { random.below(40) != 0 };
     match std::str::from_utf8(&parent).ok().and_then(|text| Document::parse(text).ok()) {

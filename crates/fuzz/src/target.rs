@@ -28,13 +28,16 @@ pub enum Target {
     Crm,
     /// What a cluster node and a remote host say to each other.
     Remote,
+    /// The logs and scheduler inputs of a report, and the incidents in them.
+    Report,
 }
 
 /// What an input brought to light, as short texts without its own names.
 pub type Features = BTreeSet<String>;
 
 impl Target {
-    pub const ALL: [Target; 5] = [Target::Xml, Target::Cib, Target::Plan, Target::Crm, Target::Remote];
+    pub const ALL: [Target; 6] =
+        [Target::Xml, Target::Cib, Target::Plan, Target::Crm, Target::Remote, Target::Report];
 
     pub fn name(self) -> &'static str {
         match self {
@@ -43,6 +46,7 @@ impl Target {
             Target::Plan => "plan",
             Target::Crm => "crm",
             Target::Remote => "remote",
+            Target::Report => "report",
         }
     }
 
@@ -57,6 +61,7 @@ impl Target {
             Target::Plan => feed_plan(input),
             Target::Crm => crate::crm::feed(input),
             Target::Remote => feed_remote(input),
+            Target::Report => crate::report::feed(input),
         }
     }
 }

@@ -31,6 +31,7 @@ cargo xtask COMMAND
   test --full [--ci]          also what is too slow for CI: release build, packages, all system tests and
                               console journeys, more seeds; resumes while the sources are unchanged
   release                     make the release that Cargo.toml names: samples, changelog, gate, packages, tag (root)
+  bench all                   measure the release build, and write the tables of BENCHMARKS.md (root, an idle machine)
   bench scheduler [--runs N] [--only TEXT] [--limit SECONDS]
                               one scheduler run of generated clusters, side by side with the reference
   bench incidents             a report with 4,000 scheduler inputs, beside the reference's crm_simulate on each
@@ -46,7 +47,7 @@ cargo xtask COMMAND
   compare --record [--reference PROGRAM]
                               record the generated scheduler cases again, with Pacemaker's answers
   fuzz TARGET [--seconds N] [--seed N] [--cuts]
-                              mutated inputs for xml, cib, plan or crm; 'fuzz --help' says more
+                              mutated inputs for the parsers and the scheduler; 'fuzz --help' says more
   soak [--minutes N] [--seeds N] [--first SEED]
                               generated scenarios of simulated clusters, going on where the last ones stopped;
                               a failure of a kind that is not among the known faults is an error

@@ -144,7 +144,7 @@ pub fn duration(milliseconds: u64) -> String {
         0..=99 => "0.1 s".to_owned(),
         100..=9_949 => format!("{:.1} s", milliseconds as f64 / 1000.0),
         9_950..=119_499 => format!("{} s", (milliseconds + 500) / 1000),
-        _ => format!("{} min", (milliseconds + 30_000) / 60_000),
+        _ => format!("{} min", milliseconds.saturating_add(30_000) / 60_000),
     }
 }
 
