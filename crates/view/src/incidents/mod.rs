@@ -99,9 +99,10 @@ impl Step {
 }
 
 impl Incident {
-    /// Whether it began in the period, or a service was still down then because of it.
+    /// Whether it began or went on in the period, or a service was still down then because of it.
     pub fn overlaps(&self, period: &std::ops::RangeInclusive<u64>) -> bool {
-        let end = self.outages.iter().map(|it| it.ended_ms.unwrap_or(u64::MAX)).chain([self.time_ms]).max();
+        let last_step = self.steps.last().map_or(0, |it| it.time_ms).max(self.time_ms);
+        let end = self.outages.iter().map(|it| it.ended_ms.unwrap_or(u64::MAX)).chain([last_step]).max();
         self.time_ms <= *period.end() && end >= Some(*period.start())
     }
 

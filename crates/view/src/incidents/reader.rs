@@ -14,6 +14,9 @@ use crate::preview::duration;
 /// Evidence is recorded at most so many milliseconds before its failure.
 const EVIDENCE_LEAD: u64 = 500;
 
+/// The cluster usually decides within so many milliseconds of a cause.
+const REACTION: u64 = 2000;
+
 /// Oldest first.
 pub fn incidents<'e>(events: impl IntoIterator<Item = &'e Event>, context: &'e Context) -> Vec<Incident> {
     let events = Vec::from_iter(events);
@@ -91,8 +94,13 @@ impl<'e> Reader<'e> {
         if self.is_of_other_side(event) {
             return;
         }
+        let cause = self.cause(event);
+        self.close_if_without_effect(event, cause.is_some() || self.is_decisive(event) && !is_cleanup(event));
+        if self.is_lost_again(event) {
+            self.close();
+        }
         let open = self.incidents.last().filter(|it| it.open).map(|it| it.failure);
-        match (self.cause(event), open) {
+        match (cause, open) {
             // a failure during planned work is an incident of its own
             (Some((kind, text)), None) => self.begin(event, kind, &text),
             (Some((kind, text)), Some(false)) if is_failure(kind) => self.begin(event, kind, &text),
@@ -122,6 +130,26 @@ impl<'e> Reader<'e> {
             }
         }
         self.advise(event);
+    }
+
+    /// A request or change that needs no action is not followed by "settled", and must not be blamed for later events.
+    fn close_if_without_effect(&mut self, event: &Event, is_cause: bool) {
+        let limit = if is_cause { REACTION } else { ATTRIBUTE_DELAY };
+        let last = self.incidents.last_mut().filter(|it| !it.failure && it.steps.is_empty());
+        last.filter(|it| it.time_ms + limit < event.time_ms).into_iter().for_each(|it| it.open = false);
+    }
+
+    /// Without the DC's record, the cluster may never seem idle between two losses of a node.
+    fn is_lost_again(&self, event: &Event) -> bool {
+        let last =
+            self.incidents.last().filter(|it| it.open && matches!(it.kind, Kind::LostNode | Kind::Split));
+        last.is_some_and(|it| {
+            event.field("lost").lines().any(|node| node == it.node && !self.outages.is_lost(node))
+        })
+    }
+
+    fn is_decisive(&self, event: &Event) -> bool {
+        event.what() == "attribute_changed" && self.context.is_decisive(event.field("name"))
     }
 
     /// What a node has recorded while the others had lost it only shows that it was running.
@@ -158,7 +186,7 @@ impl<'e> Reader<'e> {
             // the cluster has given up, but the node's services are still down
             "settled" if self.outages.awaits_fencing() && !self.fencing.is_empty() => {}
             "settled" => self.close(),
-            "attribute_changed" if is_cleanup(event) || self.context.is_decisive(event.field("name")) => {
+            "attribute_changed" if is_cleanup(event) || self.is_decisive(event) => {
                 self.attribute = Some(event)
             }
             "planned" => self.plan(event, is_open),

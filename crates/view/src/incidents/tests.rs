@@ -64,6 +64,31 @@ fn an_incident_lasts_until_a_failed_fencing_succeeds() {
 }
 
 #[test]
+fn a_request_without_effect_is_not_the_cause_of_a_later_change() {
+    let first_cause = |time: u64| {
+        summary(&format!(
+            "1000 requested
+            {time} cib_changed configuration=true user=ann
+            9000 operation_done action=start resource=web node=node1"
+        ))
+        .concat()
+    };
+    assert_eq!(first_cause(6000), "the configuration was changed by ann");
+    assert!(!first_cause(1100).contains("ann"));
+}
+
+#[test]
+fn each_loss_of_a_node_is_an_incident_that_lasts_until_its_last_step() {
+    let journal = "1000 view lost=node2
+        1100 fence_started id=f target=node2 action=off
+        4000 view came=node2
+        9000 view lost=node2";
+    assert_eq!(summary(journal), ["node2 was lost"; 2]);
+    let all = incidents(&from_text(journal), &Context::default());
+    assert_eq!([3000, 5000].map(|since| all[0].overlaps(&(since..=6000))), [true, false]);
+}
+
+#[test]
 fn a_node_that_returns_without_fencing_has_kept_its_services() {
     let journal = "1 operation_done action=start resource=web node=node2
         1000 view lost=node2
