@@ -1,5 +1,5 @@
 <script lang="ts">
-  // The actions on a resource other than start and stop, in the list and on its page.
+  // The actions on a resource other than start and stop. The rare ones look like links.
   import { go } from '../lib/address.svelte';
   import { nodeNames, shared } from '../lib/state.svelte';
   import type { ConfiguredObject } from '../lib/types';
@@ -42,17 +42,19 @@
     <small>Otherwise the move leaves no constraint. It finishes even if you close the browser.</small>
   </Form>
 {/if}
-<Form label="Ban" title="Ban {whole.id} from a node" {prepare} proposal={ban}>
-  <Choice label="Node" names={nodeNames()} bind:value={form.node} />
-  <Choice label="Duration" names={Object.keys(MINUTES)} none="until the ban is deleted" bind:value={form.lifetime} />
-  {#if promotable}<label class="check"><input type="checkbox" bind:checked={form.promoted} /> Only the promoted role</label>{/if}
-</Form>
-<Act label={isLeft ? 'Manage' : 'Maintenance'} title={isLeft ? `Manage ${resource}` : `Put ${resource} in maintenance`} wish={{ do: 'hands-off', resource, on: !isLeft }} />
 <Act label="Clean up" hint="Clear the failures" title="Clean up {resource}" wish={{ do: 'forget-failures', resource }} />
-<Form label="Refresh" hint="Clear the operation history and probe again" title="Refresh {resource}" {prepare} proposal={refresh}>
-  <Choice label="Node" names={nodeNames()} none="all nodes" bind:value={form.node} />
-</Form>
-<Form label="Rename" configures title="Rename {resource}" {prepare} proposal={rename} done={() => go('resources')}>
-  <label>New name <input bind:value={form.name} required pattern={ID} /></label>
-  <small>The resource must be stopped. Constraints, tags and fencing levels are updated; parameters and scripts that name it are not.</small>
-</Form>
+<div class="minor">
+  <Form label="Ban" title="Ban {whole.id} from a node" {prepare} proposal={ban}>
+    <Choice label="Node" names={nodeNames()} bind:value={form.node} />
+    <Choice label="Duration" names={Object.keys(MINUTES)} none="until the ban is deleted" bind:value={form.lifetime} />
+    {#if promotable}<label class="check"><input type="checkbox" bind:checked={form.promoted} /> Only the promoted role</label>{/if}
+  </Form>
+  <Act label={isLeft ? 'Manage' : 'Maintenance'} title={isLeft ? `Manage ${resource}` : `Put ${resource} in maintenance`} wish={{ do: 'hands-off', resource, on: !isLeft }} />
+  <Form label="Refresh" hint="Clear the operation history and probe again" title="Refresh {resource}" {prepare} proposal={refresh}>
+    <Choice label="Node" names={nodeNames()} none="all nodes" bind:value={form.node} />
+  </Form>
+  <Form label="Rename" configures title="Rename {resource}" {prepare} proposal={rename} done={() => go('resources')}>
+    <label>New name <input bind:value={form.name} required pattern={ID} /></label>
+    <small>The resource must be stopped. Constraints, tags and fencing levels are updated; parameters and scripts that name it are not.</small>
+  </Form>
+</div>
