@@ -33,6 +33,9 @@ const SELECTORS: [&str; 11] = [
 const SEARCHES: [&str; 4] =
     ["wide 1001 2000 --known kinds", "routine 1 300 --known kinds", "bugs 1 15", "stories"];
 
+/// The long parts that read neither the documents nor the system tests, by the beginning of their names.
+const ONLY_CODE: [&str; 3] = ["seeds", "console", "the oldest Rust"];
+
 pub struct Part<'a> {
     name: String,
     run: Box<dyn FnOnce(&mut Report) + 'a>,
@@ -64,7 +67,7 @@ pub fn run(root: &Path) -> Result<Report, String> {
         let name = format!("portable {}", arch.name);
         parts.push(part(name.clone(), move |report| test_portable(root, arch, &name, report)));
     }
-    with_system_tests(root, parts, system_tests(root, |_| true)?)
+    with_system_tests(root, parts, &SEARCHES, system_tests(root, |_| true)?)
 }
 
 /// The gate of a release, with some parts of its own.
@@ -76,6 +79,7 @@ pub fn gate<'a>(root: &'a Path, own: Vec<Part<'a>>) -> Result<Report, String> {
     with_system_tests(
         root,
         parts,
+        &SEARCHES,
         system_tests(root, |name| !BESIDE_THE_GATE.iter().any(|it| name.contains(it)))?,
     )
 }
@@ -92,10 +96,6 @@ fn common_parts<'a>(root: &'a Path, steps: &[&'static str]) -> Vec<Part<'a>> {
         Ok(()) => report.record("console journeys", succeed(&mut cargo(root, &["xtask", "console"]))),
         Err(why) => report.skip("console journeys", why),
     }));
-    parts.extend(
-        SEARCHES
-            .map(|search| part(format!("seeds {search}"), move |report| soak::record(root, search, report))),
-    );
     parts
 }
 
@@ -127,18 +127,62 @@ pub fn named(root: &Path, names: &[&str]) -> Result<Report, String> {
         }
         _ => names.iter().map(|name| system::find(&all, name)).collect::<Result<_, _>>()?,
     };
-    with_system_tests(root, Vec::new(), tests)
+    with_system_tests(root, Vec::new(), &[], tests)
 }
 
-fn with_system_tests<'a>(
-    root: &'a Path,
-    mut parts: Vec<Part<'a>>,
+/// The searches use the processor time that the lanes of tests leave over. The parts come last, because the fix of a test
+/// makes their passes void.
+fn with_system_tests(
+    root: &Path,
+    parts: Vec<Part>,
+    searches: &[&'static str],
     tests: Vec<String>,
 ) -> Result<Report, String> {
-    for name in tests {
-        parts.push(part(name.clone(), move |report| report.add(system::one(root, &name, "release"))));
+    let file = &program::target(root).join("full-tests.txt");
+    let run = |parts: Vec<Part>| resume(file, |part| fingerprint(root, part), parts);
+    let in_turn = |tests: Vec<String>| {
+        let test =
+            |name: String| part(name.clone(), move |report| report.add(system::one(root, &name, "release")));
+        run(tests.into_iter().map(test).collect())
+    };
+    let search = || {
+        let one = |&words: &&'static str| {
+            part(format!("seeds {words}"), move |report| soak::record(root, words, report))
+        };
+        run(searches.iter().map(one).collect())
+    };
+    // no test starts beside a compiler
+    program::built_with(root, "release")?;
+    if !searches.is_empty() {
+        program::example(root, "seeds")?;
     }
-    resume(&program::target(root).join("full-tests.txt"), |part| fingerprint(root, part), parts)
+    let ((lanes, alone), mut report) = (lanes(tests), Report::default());
+    std::thread::scope(|scope| {
+        let searches = scope.spawn(search);
+        for lane in lanes.map(|lane| scope.spawn(|| in_turn(lane))).into_iter().chain([searches]) {
+            report.add(lane.join().map_err(|_| "a lane of tests was aborted")??);
+        }
+        Ok::<_, String>(())
+    })?;
+    report.add(in_turn(alone)?);
+    report.add(run(parts)?);
+    Ok(report)
+}
+
+/// Most tests mostly wait, so four run at once. The lab's have short timeouts, and keep to one lane. The rest needs the machine.
+fn lanes(tests: Vec<String>) -> ([Vec<String>; 4], Vec<String>) {
+    let (mut lanes, mut alone, mut dealt) = (<[Vec<String>; 4]>::default(), Vec::new(), 0);
+    for test in tests {
+        if test == system::TWIN || BESIDE_THE_GATE.iter().any(|it| test.contains(it)) {
+            alone.push(test);
+        } else if test.starts_with("lab::") {
+            lanes[0].push(test);
+        } else {
+            lanes[1 + dealt % 3].push(test);
+            dealt += 1;
+        }
+    }
+    (lanes, alone)
 }
 
 /// Runs the parts that `file` does not list under their fingerprint, and adds those that pass without a skip. Runs at
@@ -186,6 +230,10 @@ fn resume(
     Ok(total)
 }
 
+fn is_beside_the_code(file: &str) -> bool {
+    file.ends_with(".md") || file.starts_with("crates/system-tests/")
+}
+
 /// A hash of the files that git does not ignore, the compiler, a given program and the [`SELECTORS`]. For a system test, the
 /// program takes the place of its sources.
 fn fingerprint(root: &Path, part: &str) -> Result<u64, String> {
@@ -198,8 +246,11 @@ fn fingerprint(root: &Path, part: &str) -> Result<u64, String> {
     let listed = listed.ok_or("'git ls-files' lists no sources: this run needs a git checkout")?;
     let is_system_test = part.contains("::");
     let program = if is_system_test { Some(program::built_with(root, "release")?) } else { program::given() };
-    let names =
-        listed.split_terminator('\0').filter(|name| !is_system_test || system::depends_on(root, part, name));
+    let counts = |name: &&str| match is_system_test {
+        true => system::depends_on(root, part, name),
+        false => !(ONLY_CODE.iter().any(|it| part.starts_with(it)) && is_beside_the_code(name)),
+    };
+    let names = listed.split_terminator('\0').filter(counts);
     let mut files: Vec<_> = names.map(|name| root.join(name)).chain(program).collect();
     files.sort();
     let mut hasher = DefaultHasher::new();
@@ -253,6 +304,15 @@ mod tests {
     }
 
     #[test]
+    fn tests_that_need_the_machine_share_no_lane() {
+        let tests =
+            ["lab::fail", "live::pcs", "vms::drbd", "lab::merge", "remote::node", "lab::idle", "twin::"];
+        let (lanes, alone) = lanes(tests.map(str::to_owned).to_vec());
+        assert_eq!(lanes, [&["lab::fail", "lab::merge"][..], &["live::pcs"], &["remote::node"], &[]]);
+        assert_eq!(alone, ["vms::drbd", "lab::idle", "twin::"]);
+    }
+
+    #[test]
     fn a_pass_in_a_concurrent_run_counts() {
         let file = tempfile::NamedTempFile::new().unwrap();
         let other =
@@ -274,5 +334,11 @@ mod tests {
         assert_eq!(after("touch built; git add source"), first);
         assert_ne!(after("echo 2 >source"), first);
         assert_ne!(after("echo 1 >source; touch new"), first);
+        let seeds = || fingerprint(folder.path(), "seeds stories").unwrap();
+        let (unit_before, seeds_before) = (after("true"), seeds());
+        assert_ne!(after("touch README.md"), unit_before);
+        assert_eq!(seeds(), seeds_before);
+        after("echo 3 >source");
+        assert_ne!(seeds(), seeds_before);
     }
 }
