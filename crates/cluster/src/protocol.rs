@@ -1,6 +1,6 @@
 //! How messages are written, and which forms of them the nodes of a cluster use.
 //!
-//! Nodes of two successive releases form one cluster. What that takes:
+//! Nodes of different releases form one cluster. What that takes:
 //!
 //! * A message is a short header that never changes, and JSON with a name for every field. Fields that a node does not know
 //!   are skipped; a message of a kind that it does not know is ignored and reported ([`Body::Unknown`]).
@@ -113,7 +113,7 @@ impl Feature {
             | ProblemAttributes
             | MonitorWithoutProbe
             | FencingLoops => 3,
-            // 0.4.0, still open
+            // 0.4.0
             ChangesWithQuorumWin
             | LimitsOnDelivery
             | UnusedAttributesDropped
