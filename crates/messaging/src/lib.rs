@@ -67,6 +67,10 @@ pub trait Engine: Send + Sync {
     fn dead_links(&self) -> Vec<(NodeId, u8)> {
         Vec::new()
     }
+    /// For how long a new membership has been forming, if that is much longer than usual. Never blocks.
+    fn stalled_for(&self) -> Option<std::time::Duration> {
+        None
+    }
     /// Of the ring of these hosts some are off, and need not be waited for. Never blocks.
     fn hurry(&self, _hosts: Vec<NodeId>, _without: Vec<NodeId>) {}
     /// Leaves the membership; no event follows.

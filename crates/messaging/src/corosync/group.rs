@@ -273,6 +273,7 @@ impl Member {
 
     fn tell_view(&mut self) {
         if let Some(view) = self.views.take_news() {
+            self.board.views.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
             self.tell(Event::View(view));
         }
     }

@@ -16,6 +16,7 @@ mod configuration;
 mod diagnosis;
 mod dlm;
 mod ffi;
+mod forming;
 mod fragments;
 mod group;
 mod hurry;
@@ -164,6 +165,8 @@ struct Shared {
     token: AtomicU64,
     /// See [`Engine::dead_links`].
     dead_links: Mutex<Vec<(NodeId, u8)>>,
+    /// Since when a membership may have been forming, and how long that may take: see [`Engine::stalled_for`].
+    forming: Mutex<Option<(Instant, Duration)>>,
     /// The end was told; nothing may follow it.
     ended: Arc<AtomicBool>,
 }
@@ -180,6 +183,7 @@ impl Shared {
             hurry: OnceLock::new(),
             token: AtomicU64::new(0),
             dead_links: Mutex::default(),
+            forming: Mutex::default(),
             ended: Arc::default(),
         })
     }
@@ -480,6 +484,11 @@ impl Engine for Corosync {
 
     fn dead_links(&self) -> Vec<(NodeId, u8)> {
         self.shared.dead_links.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    fn stalled_for(&self) -> Option<Duration> {
+        let (since, usual) = (*self.shared.forming.lock().unwrap_or_else(PoisonError::into_inner))?;
+        Some(since.elapsed()).filter(|time| *time > usual)
     }
 
     /// Waits for the last messages to be handed over, but not for a Corosync that does not take them.
