@@ -39,13 +39,7 @@ pub struct Arguments {
 }
 
 pub fn run(arguments: &Arguments) -> ExitCode {
-    match show(arguments) {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(problem) => {
-            eprintln!("systole incidents: {problem}");
-            ExitCode::from(problem.code)
-        }
-    }
+    crate::steps::finish("incidents", show(arguments))
 }
 
 fn show(arguments: &Arguments) -> Result<(), Problem> {

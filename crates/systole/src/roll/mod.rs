@@ -282,7 +282,7 @@ fn progress(roll: &Roll) -> Vec<String> {
 
 /// What the lines of the steps do not say.
 fn awaited(roll: &Roll, now: Option<&Snapshot>) -> Option<String> {
-    let Some(now) = now.filter(|it| it.has_joined()) else {
+    let Some(now) = now else {
         return Some(format!("the cluster is stopped on this node; {} leads the roll", roll.leader));
     };
     if !now.is_online(&roll.leader) {

@@ -6,6 +6,7 @@ use client::Client;
 use commands::roll::{Interruption, Roll, State, Step, Visit};
 use commands::watch::{Snapshot, Watch};
 use commands::{Problem, clock};
+use view::incidents::Fields;
 use view::preview::duration;
 
 use super::hosts;
@@ -25,16 +26,14 @@ struct Edge {
 
 impl Edge {
     fn of(event: &api::Event, is_promotable: bool) -> Option<Edge> {
-        let field = |name: &str| event.fields.get(name).map_or("", String::as_str);
-        let (began, failed) =
-            (event.time_ms.saturating_sub(field("executed").parse().unwrap_or(0)), field("failed") == "true");
-        let (at, was_up, is_up) = match (field("action"), is_promotable) {
+        let (began, failed) = (event.time_ms.saturating_sub(event.number("executed")), event.has_failed());
+        let (at, was_up, is_up) = match (event.field("action"), is_promotable) {
             ("start" | "migrate_from", false) | ("promote", true) => (event.time_ms, false, !failed),
             ("stop", false) | ("demote", true) => (began, true, false),
             ("monitor", false) if failed => (event.time_ms, true, false),
             _ => return None,
         };
-        Some(Edge { at, node: field("node").to_owned(), was_up, is_up })
+        Some(Edge { at, node: event.field("node").to_owned(), was_up, is_up })
     }
 }
 
@@ -74,10 +73,7 @@ pub fn measure(visit: &mut Visit, now: &Snapshot) {
     let (Some(began), Ok((events, _))) = (visit.began_ms, events) else { return };
     let mut by_service: BTreeMap<&str, Vec<&api::Event>> = BTreeMap::new();
     for event in events.iter().filter(|it| it.time_ms >= began && it.is("operation_done")) {
-        by_service
-            .entry(event.fields.get("resource").map_or("", |it| cib::base_name(it)))
-            .or_default()
-            .push(event);
+        by_service.entry(event.resource()).or_default().push(event);
     }
     let of_service = |it: &view::health::copies::Copies| {
         let events = by_service.get(&*it.service.id).into_iter().flatten();
