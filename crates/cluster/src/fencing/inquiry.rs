@@ -34,8 +34,6 @@ pub struct Inquiries {
     lists: BTreeMap<String, HostList>,
     /// Devices whose `list` never worked: `status` is asked instead.
     without_list: BTreeSet<String>,
-    /// Devices that worked here (a `list` or `status` succeeded) since they were started (rule 4.51.2).
-    worked: BTreeSet<String>,
     asking: BTreeMap<OperationId, Question>,
 }
 
@@ -160,7 +158,7 @@ impl Inquiries {
         }
         Some(Offer {
             device: device.id.clone(),
-            verified: around.started.contains(&device.id) || self.worked.contains(&device.id),
+            verified: around.started.contains(&device.id),
             automatic: on.is_some_and(|on| on.automatic || device.unfences),
             offers_on: on.is_some(),
             on_target,
@@ -270,16 +268,12 @@ impl Inquiries {
             Some(target) => {
                 // 2 is off: known as well (rule 4.7.4)
                 let knows = ran && matches!(result.exit_code, ExitCode::OK | ExitCode::POWER_OFF);
-                if knows {
-                    self.worked.insert(id.clone());
-                }
                 let about = |inquiry: &&mut Inquiry| inquiry.target == target;
                 for inquiry in self.open.iter_mut().filter(about) {
                     inquiry.answers.insert(id.clone(), knows);
                 }
             }
             None if ran && result.exit_code == ExitCode::OK => {
-                self.worked.insert(id.clone());
                 let hosts = parse_hosts(&result.stdout);
                 self.lists.insert(id.clone(), HostList { hosts, at: now.monotonic });
             }
@@ -309,11 +303,6 @@ impl Inquiries {
     pub fn devices_changed(&mut self) {
         self.lists.clear();
         self.without_list.clear();
-    }
-
-    /// A device was registered or is registered no more: it has to prove itself anew.
-    pub fn device_changed(&mut self, id: &str) {
-        self.worked.remove(id);
     }
 }
 

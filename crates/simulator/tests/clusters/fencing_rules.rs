@@ -97,6 +97,25 @@ fn rule_4_51_2_a_device_that_knows_its_targets_is_asked_once_a_minute_at_most() 
 }
 
 #[test]
+fn rule_4_51_2_a_device_is_used_where_it_is_started_also_if_the_owner_gets_its_list() {
+    let mut world = demo_cluster(202);
+    for part in [
+        "<resources><primitive id='lister' class='stonith' type='fence_list'/></resources>",
+        "<constraints><rsc_location id='at' rsc='lister' node='node2' score='INFINITY'/></constraints>",
+        "<fencing-topology><fencing-level id='l' target='node1' index='1' devices='fence,lister'/></fencing-topology>",
+    ] {
+        change(&mut world, "node2", modify(part));
+    }
+    settled(&mut world, 60_000);
+    active(&world, "lister", &["node2"]);
+    world.agents.durations.insert("fence:off".to_owned(), 3000);
+    let request = fence(&mut world, "node3", "node1", "off");
+    wait(&mut world, 30_000, |world| world.replies.contains_key(&request));
+    let Reply::Fenced(record) = &world.replies[&request] else { panic!("{:?}", world.replies[&request]) };
+    assert_eq!(record.executor.as_deref(), Some("node2"), "{}", world.timeline_text());
+}
+
+#[test]
 fn rule_4_54_1_a_base_delay_is_kept_and_does_not_hold_up_a_monitor() {
     let mut world = demo_cluster(203);
     device(&mut world, "pcmk_delay_base", "node1:7s;node2:1s");

@@ -51,13 +51,7 @@ impl OwnDevices {
 
     /// Registers a device or level, or forgets it.
     pub fn register(&mut self, change: RegistryChange) -> Result<(), String> {
-        let device = match &change {
-            RegistryChange::Device(device) => Some(device.id.clone()),
-            RegistryChange::NoDevice { id } => Some(id.clone()),
-            _ => None,
-        };
         self.registry.change(change)?;
-        device.iter().for_each(|device| self.inquiries.device_changed(device));
         self.renew();
         Ok(())
     }
