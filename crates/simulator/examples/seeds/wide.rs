@@ -28,7 +28,7 @@ seeds play FILE...       print scenario files with their traces
     --bug NAME           inject a bug, such as RandomActions; recovery is not checked then
     --every N            stories: only every Nth delivery
     --only WORD          stories: only the faults that begin with it, such as restart
-    --known runs         wide, routine: results must be those in tests/known-faults.txt (the default)
+    --known runs         wide, routine, bugs: results must be those in tests/known-faults.txt (the default)
     --known kinds        only a kind of failure that is not in that list is an error
     --known record       the same, and the list's runs are brought up to date";
 
@@ -202,7 +202,11 @@ impl Search {
                 let scenario = self.extended(&generate(seed));
                 let failure =
                     Failure::of(&scenario, Some(bug)).map_err(|fault| format!("{seed}: {fault}"))?;
-                self.count(&format!("{bug:?}-{seed}"), scenario, failure.filter(Failure::is_double_start));
+                let (name, failure) = (format!("{bug:?}-{seed}"), failure.filter(Failure::is_double_start));
+                if self.extra_lines.is_empty() {
+                    self.seeds.insert(name.clone(), failure.as_ref().map(Failure::kind));
+                }
+                self.count(&name, scenario, failure);
             }
         }
         Ok(())
