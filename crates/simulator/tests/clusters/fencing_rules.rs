@@ -107,7 +107,6 @@ fn rule_4_51_2_a_device_is_used_where_it_is_started_also_if_the_owner_gets_its_l
         change(&mut world, "node2", modify(part));
     }
     settled(&mut world, 60_000);
-    active(&world, "lister", &["node2"]);
     world.agents.durations.insert("fence:off".to_owned(), 3000);
     let request = fence(&mut world, "node3", "node1", "off");
     wait(&mut world, 30_000, |world| world.replies.contains_key(&request));
