@@ -115,8 +115,9 @@ fn starts(state: &Path) -> usize {
     std::fs::read(state.join("starts")).unwrap_or_default().len()
 }
 
+/// By the shell: a minimal Debian has no program `kill`.
 fn signal(name: &str, process: &str) {
-    assert!(Command::new("kill").arg(name).arg(process).status().unwrap().success());
+    assert!(Command::new("sh").args(["-c", "kill \"$@\"", "sh", name, process]).status().unwrap().success());
 }
 
 fn a_daemon_that_still_waits_is_ended_at_once() {
