@@ -27,8 +27,8 @@ fn a_dry_run_finds_an_invalid_backup() {
     let backup =
         serde_json::json!({ "format": 1, "cluster": "c", "corosync_conf": "", "keys": {}, "cib": cib });
     host.tools.write("backup", &backup.to_string());
-    host.tools.write("cib.xml", &cib);
-    says(&run(&host, "echo 1 >version.txt; tar cjf archive version.txt cib.xml"), 0, "");
+    let archive = commands::archive::bzip2_of(&[("version.txt", b"1\n"), ("cib.xml", cib.as_bytes())]);
+    std::fs::write(host.tools.path("archive"), archive.unwrap()).unwrap();
     for line in ["systole restore backup --dry-run", "pcs config restore archive --dry-run"] {
         says(&run(&host, line), 1, "the CIB in the backup is not valid");
     }
