@@ -1,5 +1,5 @@
 //! `cargo xtask test --full`: all steps, and what is too slow for CI. It takes hours, so it runs in parts, and remembers
-//! those that have passed: a system test with this program and script, and any other part on exactly these sources.
+//! those that have passed: a system test or a search with this program and script, and any other part on exactly these sources.
 
 use std::fs;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -32,6 +32,9 @@ const SELECTORS: [&str; 11] = [
 /// Arguments of the simulator's runner, beyond those of every test run.
 const SEARCHES: [&str; 4] =
     ["wide 1001 2000 --known kinds", "routine 1 300 --known kinds", "bugs 1 15", "stories"];
+
+/// The name of a search's part is this and its arguments.
+const SEARCH: &str = "seeds ";
 
 /// The long parts that read neither the documents nor the system tests, by the beginning of their names.
 const ONLY_CODE: [&str; 3] = ["seeds", "console", "the oldest Rust"];
@@ -145,11 +148,8 @@ fn with_system_tests(
             |name: String| part(name.clone(), move |report| report.add(system::one(root, &name, "release")));
         run(tests.into_iter().map(test).collect())
     };
-    let search = || {
-        let one = |&words: &&'static str| {
-            part(format!("seeds {words}"), move |report| soak::record(root, words, report))
-        };
-        run(searches.iter().map(one).collect())
+    let search = |words: &'static str| {
+        run(vec![part(format!("{SEARCH}{words}"), move |report| soak::record(root, words, report))])
     };
     // no test starts beside a compiler
     program::built_with(root, "release")?;
@@ -158,8 +158,8 @@ fn with_system_tests(
     }
     let ((lanes, alone), mut report) = (lanes(tests), Report::default());
     std::thread::scope(|scope| {
-        let searches = scope.spawn(search);
-        for lane in lanes.map(|lane| scope.spawn(|| in_turn(lane))).into_iter().chain([searches]) {
+        let searches = Vec::from_iter(searches.iter().map(|&words| scope.spawn(move || search(words))));
+        for lane in lanes.map(|lane| scope.spawn(|| in_turn(lane))).into_iter().chain(searches) {
             report.add(lane.join().map_err(|_| "a lane of tests was aborted")??);
         }
         Ok::<_, String>(())
@@ -234,8 +234,8 @@ fn is_beside_the_code(file: &str) -> bool {
     file.ends_with(".md") || file.starts_with("crates/system-tests/")
 }
 
-/// A hash of the files that git does not ignore, the compiler, a given program and the [`SELECTORS`]. For a system test, the
-/// program takes the place of its sources.
+/// A hash of the files that git does not ignore, the compiler, a given program and the [`SELECTORS`]. For a system test or a
+/// search, the program takes the place of its sources.
 fn fingerprint(root: &Path, part: &str) -> Result<u64, String> {
     let output = |name: &str, arguments: &[&str]| {
         let output = program::in_workspace(root, name).args(arguments).output().ok()?;
@@ -244,11 +244,13 @@ fn fingerprint(root: &Path, part: &str) -> Result<u64, String> {
     let listed = output("git", &["ls-files", "-z", "--cached", "--others", "--exclude-standard"])
         .filter(|list| !list.is_empty());
     let listed = listed.ok_or("'git ls-files' lists no sources: this run needs a git checkout")?;
-    let is_system_test = part.contains("::");
-    let program = if is_system_test { Some(program::built_with(root, "release")?) } else { program::given() };
-    let counts = |name: &&str| match is_system_test {
-        true => system::depends_on(root, part, name),
-        false => !(ONLY_CODE.iter().any(|it| part.starts_with(it)) && is_beside_the_code(name)),
+    let (program, counts): (_, &dyn Fn(&&str) -> bool) = if part.contains("::") {
+        (Some(program::built_with(root, "release")?), &|name| system::depends_on(root, part, name))
+    } else if part.starts_with(SEARCH) {
+        (Some(program::example(root, "seeds")?), &|name| name.starts_with("crates/simulator/tests/"))
+    } else {
+        let is_only_code = ONLY_CODE.iter().any(|it| part.starts_with(it));
+        (program::given(), &move |name| !(is_only_code && is_beside_the_code(name)))
     };
     let names = listed.split_terminator('\0').filter(counts);
     let mut files: Vec<_> = names.map(|name| root.join(name)).chain(program).collect();
@@ -334,7 +336,7 @@ mod tests {
         assert_eq!(after("touch built; git add source"), first);
         assert_ne!(after("echo 2 >source"), first);
         assert_ne!(after("echo 1 >source; touch new"), first);
-        let seeds = || fingerprint(folder.path(), "seeds stories").unwrap();
+        let seeds = || fingerprint(folder.path(), "seeds").unwrap();
         let (unit_before, seeds_before) = (after("true"), seeds());
         assert_ne!(after("touch README.md"), unit_before);
         assert_eq!(seeds(), seeds_before);
