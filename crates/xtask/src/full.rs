@@ -326,6 +326,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg_attr(not(has_git), ignore = "needs git")]
     fn the_fingerprint_follows_uncommitted_files_but_not_ignored_ones() {
         let folder = tempfile::tempdir().unwrap();
         let after = |script| {
