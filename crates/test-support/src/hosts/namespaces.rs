@@ -250,11 +250,12 @@ impl Namespaces {
 
     fn command_after(&self, name: &str, program: &str, first: &str) -> io::Result<Command> {
         let init = self.init(name)?;
+        // a login or sudo gives root supplementary groups, which a service does not have and agents would see
         let mut command = Command::new("sh");
         command
             .arg("-c")
             .arg(format!(
-                "echo $$ > {}/cgroup.procs; {first} exec nsenter -t {init} -n -m -u -i -p --wd=/ \"$@\"",
+                "echo $$ > {}/cgroup.procs; {first} exec setpriv --clear-groups nsenter -t {init} -n -m -u -i -p --wd=/ \"$@\"",
                 text(&self.cgroup(name))
             ))
             .arg("sh")
