@@ -203,7 +203,8 @@ impl Search {
                 let failure =
                     Failure::of(&scenario, Some(bug)).map_err(|fault| format!("{seed}: {fault}"))?;
                 let (name, failure) = (format!("{bug:?}-{seed}"), failure.filter(Failure::is_double_start));
-                if self.extra_lines.is_empty() {
+                // every double start is of a known kind, so only a listed run may pass
+                if self.extra_lines.is_empty() && self.known != Known::Kinds {
                     self.seeds.insert(name.clone(), failure.as_ref().map(Failure::kind));
                 }
                 self.count(&name, scenario, failure);
