@@ -42,7 +42,7 @@ pub struct Levels {
 
 impl Levels {
     /// Those of this release.
-    pub const OWN: Levels = Levels { oldest: 1, newest: 4 };
+    pub const OWN: Levels = Levels { oldest: 1, newest: 5 };
 }
 
 /// What members do differently from some level on. Level 1 is that of 0.1.0 (b948fccf).

@@ -14,7 +14,7 @@ seeds regressions [NAME...]  play tests/regressions at protocol level 2 and at t
 seeds injected [BUG...]  play each injected bug in its scenario of tests/injected-bugs";
 
 /// The last level without the interlock, and all later ones. A cluster speaks the older ones while it is upgraded.
-const LEVELS: [u16; 3] = [Levels::OWN.newest, 3, 2];
+const LEVELS: [u16; 4] = [Levels::OWN.newest, 4, 3, 2];
 
 /// What begins the comment that lists the bugs of a scenario.
 const EXPOSES: &str = "# exposes:";
