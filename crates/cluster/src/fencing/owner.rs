@@ -41,8 +41,8 @@ pub struct Context<'a> {
 pub struct FenceOperation {
     pub record: FenceRecord,
     pub request: FenceRequest,
-    /// Monotonic millisecond after which it fails.
-    pub deadline: u64,
+    /// Monotonic millisecond after which it fails. With levels, it only ends the repetition of failed ones.
+    deadline: u64,
     /// It is the cluster's unfencing of a node that is not there any more: no further device is switched on.
     pub has_lost_target: bool,
     /// The target is known to have left cleanly, which disarms its watchdog.
@@ -202,7 +202,8 @@ impl FenceOperation {
             }
             self.begin(context);
         }
-        let pick = self.walk.as_mut().and_then(|walk| walk.next(&self.offers, context.members));
+        let may_repeat = context.now < self.deadline;
+        let pick = self.walk.as_mut().and_then(|walk| walk.next(&self.offers, context.members, may_repeat));
         match pick {
             Some(pick) => match pick.executor {
                 Some(node) => self.order(&pick.device, &pick.action, node, context),
@@ -440,12 +441,19 @@ impl FenceOperation {
         awaited.until + if self.may_be_unarmed(awaited) { self.request.timeout } else { 0 }
     }
 
+    /// When the whole operation fails. With levels there is no such time, so that each of them is tried; every use of a device
+    /// has its own limit (rule 4.53.3).
+    #[must_use]
+    pub fn time_limit(&self) -> Option<u64> {
+        self.topology.is_empty().then_some(self.deadline)
+    }
+
     /// When something has to be given up or begun.
     #[must_use]
-    pub fn next_deadline(&self) -> u64 {
+    pub fn next_deadline(&self) -> Option<u64> {
         let gathering = (self.walk.is_none() && self.after.is_empty()).then_some(self.gather_until);
         let awaited = self.awaiting.as_ref().map(|awaited| self.end_of(awaited));
-        [Some(self.deadline), gathering, awaited].into_iter().flatten().min().unwrap_or(self.deadline)
+        [self.time_limit(), gathering, awaited].into_iter().flatten().min()
     }
 
     /// Whether all that counts was done: a reboot whose devices are off (rule 4.52.5).

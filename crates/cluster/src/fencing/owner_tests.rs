@@ -271,12 +271,39 @@ fn rule_4_52_3_a_device_that_takes_too_long_gives_up_its_level_at_once() {
     let scenario = Scenario::new(&two, "off", &[(1, "a b c"), (2, "a b c")]);
     let uses = ["a off node1 +5", "b off node1 +0"].map(str::to_owned).to_vec();
     assert_eq!(scenario.failing(&["~a"]).walk(), (uses, "done".to_owned()));
-    // where it only fails, another node may do it
-    let uses = ["a off node1 +5", "a off node2 +0", "c off node1 +0"].map(str::to_owned).to_vec();
-    let scenario = Scenario::new(&two, "off", &[(1, "a b c"), (2, "a b c")]);
-    assert_eq!(scenario.failing(&["a@1"]).walk(), (uses, "done".to_owned()));
     let scenario = Scenario::new(&levels(&[(1, "a")]), "off", &[(1, "a"), (2, "a")]);
     assert_eq!(scenario.failing(&["~a"]).walk(), (vec!["a off node1 +5".to_owned()], "2 broken".to_owned()));
+}
+
+#[test]
+fn rule_4_52_3_other_nodes_try_only_after_all_levels_have_failed() {
+    let two = levels(&[(1, "a,c"), (2, "b")]);
+    let walk = |fails| Scenario::new(&two, "off", &[(1, "a b c"), (2, "a b c")]).failing(fails).walk();
+    assert_eq!(walk(&["a"]).0, ["a off node1 +5", "b off node1 +0"]);
+    let (uses, end) = walk(&["c@1", "b"]);
+    assert_eq!(
+        uses,
+        ["a off node1 +5", "c off node1 +0", "b off node1 +0", "a off node1 +0", "c off node2 +0"]
+    );
+    assert_eq!(end, "done");
+    let (uses, end) = walk(&["~a", "b"]);
+    assert_eq!(uses, ["a off node1 +5", "b off node1 +0", "b off node2 +0"]);
+    assert_eq!(end, "4 broken");
+}
+
+#[test]
+fn rule_4_53_3_time_that_is_used_up_ends_only_the_repetitions() {
+    let scenario = Scenario::new(&levels(&[(1, "a"), (2, "b")]), "off", &[(1, "a b"), (2, "a b")]);
+    let mut operation = scenario.operation();
+    for (now, device) in [(0, "a"), (1_000_000, "b")] {
+        let Next::Order(order) = operation.next(&scenario.context(now)) else { panic!("no order") };
+        assert_eq!((order.device.as_str(), operation.time_limit()), (device, None));
+        operation.result(order.attempt, false, ExecutionStatus::Error, "broken");
+    }
+    assert_eq!(
+        operation.next(&scenario.context(1_000_000)),
+        Next::Failed(ExecutionStatus::Error, "broken".into())
+    );
 }
 
 #[test]
@@ -342,7 +369,7 @@ fn rule_4_53_2_an_executor_that_says_nothing_is_given_up() {
     let mut operation = scenario.operation();
     assert!(matches!(operation.next(&scenario.context(0)), Next::Order(_)));
     // 1.2 × 60 s + 1.2 × 5 s of requested delay
-    assert_eq!(operation.next_deadline(), 77_000);
+    assert_eq!(operation.next_deadline(), Some(77_000));
     assert_eq!(operation.expire(&scenario.context(77_999)), None);
     assert_eq!(operation.expire(&scenario.context(78_000)), Some(Verdict::GoOn));
     assert!(matches!(operation.next(&scenario.context(78_000)), Next::Order(_)));

@@ -139,11 +139,11 @@ impl Walk {
         Walk::Nodes(NodeWalk { action: action.to_owned(), ..NodeWalk::default() })
     }
 
-    /// The next use; nothing if all ways were tried.
-    pub fn next(&mut self, offers: &Offers, members: &[NodeId]) -> Option<Pick> {
+    /// The next use; nothing if all ways were tried. `may_repeat`: there is time to try failed levels from other nodes.
+    pub fn next(&mut self, offers: &Offers, members: &[NodeId], may_repeat: bool) -> Option<Pick> {
         match self {
             Walk::Nodes(walk) => walk.next(offers, members),
-            Walk::Levels(walk) => walk.next(offers, members),
+            Walk::Levels(walk) => walk.next(offers, members, may_repeat),
         }
     }
 
@@ -256,14 +256,19 @@ impl NodeWalk {
     }
 }
 
-/// One level after the other, in each one device after the other (rule 4.52.3).
+/// One level after the other, in each one device after the other. Only when all levels have failed do other nodes try them
+/// again (rule 4.52.3).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LevelWalk {
     levels: Vec<Vec<Step>>,
     level: usize,
     at: usize,
-    /// Nodes that tried the device of the current step.
-    tried: Vec<NodeId>,
+    /// The node of the last pick.
+    executor: Option<NodeId>,
+    /// The current level has just failed.
+    has_failed: bool,
+    /// Every level has failed once.
+    is_repeating: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -272,58 +277,81 @@ struct Step {
     action: FenceAction,
     /// Failures do not count: the `on` half of a reboot (rule 4.52.5).
     optional: bool,
+    failed_on: Vec<NodeId>,
+    /// Another node would not help: the device has timed out, or is the watchdog.
+    is_hopeless: bool,
+}
+
+impl Step {
+    fn pick(&self, offers: &Offers, members: &[NodeId]) -> Option<Pick> {
+        let pick = |executor| Pick { device: self.device.clone(), action: self.action.clone(), executor };
+        if self.is_hopeless {
+            return None;
+        }
+        if self.device == WATCHDOG_DEVICE {
+            return Some(pick(None));
+        }
+        let mut able = offers.executors(&self.device, &self.action, members);
+        // a node that was just switched off does not finish its own reboot
+        able.retain(|node| !self.optional || !offers.is_target(*node));
+        able.into_iter().find(|node| !self.failed_on.contains(node)).map(|node| pick(Some(node)))
+    }
 }
 
 impl LevelWalk {
     fn new(action: &FenceAction, levels: &[Vec<String>], offers: &Offers) -> LevelWalk {
         let levels = levels.iter().map(|level| steps(action, level, offers)).collect();
-        LevelWalk { levels, level: 0, at: 0, tried: Vec::new() }
+        LevelWalk { levels, level: 0, at: 0, executor: None, has_failed: false, is_repeating: false }
     }
 
-    fn next(&mut self, offers: &Offers, members: &[NodeId]) -> Option<Pick> {
+    fn next(&mut self, offers: &Offers, members: &[NodeId], may_repeat: bool) -> Option<Pick> {
         loop {
+            if self.has_failed {
+                self.choose_level(offers, members, may_repeat)?;
+            }
             let step = self.levels.get(self.level)?.get(self.at)?;
-            let (device, action) = (step.device.clone(), step.action.clone());
-            if device == WATCHDOG_DEVICE {
-                return Some(Pick { device, action, executor: None });
+            match step.pick(offers, members) {
+                Some(pick) => {
+                    self.executor = pick.executor;
+                    return Some(pick);
+                }
+                None if step.optional => self.at += 1,
+                None => self.has_failed = true,
             }
-            let mut able = offers.executors(&device, &action, members);
-            // a node that was just switched off does not finish its own reboot
-            able.retain(|node| !step.optional || !offers.is_target(*node));
-            if let Some(node) = able.into_iter().find(|node| !self.tried.contains(node)) {
-                self.tried.push(node);
-                return Some(Pick { device, action, executor: Some(node) });
-            }
-            self.give_up();
         }
     }
 
-    /// The device of the current step has failed for good, and with it the level, unless it was one more to switch on.
-    fn give_up(&mut self) {
-        let step = self.levels.get(self.level).and_then(|level| level.get(self.at));
-        self.tried.clear();
-        if step.is_some_and(|step| step.optional) {
-            self.at += 1;
-        } else {
-            self.level += 1;
-            self.at = 0;
+    /// Moves on after a failure: to the first untried level, or else to the next one that can still succeed.
+    fn choose_level(&mut self, offers: &Offers, members: &[NodeId], may_repeat: bool) -> Option<()> {
+        let count = self.levels.len();
+        self.is_repeating |= self.level + 1 == count;
+        let can_succeed = |level: &usize| {
+            self.levels[*level].iter().all(|step| step.optional || step.pick(offers, members).is_some())
+        };
+        let mut others = (1..=count).map(|distance| (self.level + distance) % count);
+        let level = others.find(|level| !self.is_repeating || may_repeat && can_succeed(level))?;
+        // the devices of another level may have undone what this one has done so far
+        if level != self.level {
+            (self.level, self.at) = (level, 0);
         }
+        self.has_failed = false;
+        Some(())
     }
 
-    /// Another node may succeed where one failed, but a device that takes too long does so for all: there is no time to
-    /// wait for it again (as without levels, rule 4.51.4).
+    /// Another node may succeed where one failed, but a device that takes too long does so for all (as without levels,
+    /// rule 4.51.4).
     fn result(&mut self, success: bool, timed_out: bool) -> Verdict {
-        if !success {
-            let step = self.levels.get(self.level).and_then(|level| level.get(self.at));
-            if step.is_some_and(|step| timed_out && !step.optional || step.device == WATCHDOG_DEVICE) {
-                self.give_up();
-            }
-            return Verdict::GoOn;
+        let Some(level) = self.levels.get_mut(self.level) else { return Verdict::Over };
+        if success {
+            self.at += 1;
+            return if self.at >= level.len() { Verdict::Done } else { Verdict::GoOn };
         }
-        self.at += 1;
-        self.tried.clear();
-        let is_done = self.levels.get(self.level).is_none_or(|level| self.at >= level.len());
-        if is_done { Verdict::Done } else { Verdict::GoOn }
+        if let Some(step) = level.get_mut(self.at) {
+            step.failed_on.extend(self.executor);
+            step.is_hopeless = timed_out && !step.optional || self.executor.is_none();
+            self.has_failed = !step.optional;
+        }
+        Verdict::GoOn
     }
 
     fn only_optional_left(&self) -> bool {
@@ -343,6 +371,8 @@ fn steps(action: &FenceAction, level: &[String], offers: &Offers) -> Vec<Step> {
         device: device.clone(),
         action: action.to_owned(),
         optional,
+        failed_on: Vec::new(),
+        is_hopeless: false,
     };
     if *action != FenceAction::Reboot || level.len() < 2 {
         return level.iter().map(|device| step(device, action, false)).collect();

@@ -151,7 +151,7 @@ impl Owned {
                 let has_restarted = !scene.is_about_latest_run(&operation.record);
                 operation.watch_target(target, scene.view, has_restarted, now);
             }
-            if operation.deadline <= now {
+            if operation.time_limit().is_some_and(|limit| limit <= now) {
                 let failure = (ExecutionStatus::TimedOut, "it took too long".to_owned());
                 let failure = Some(failure).filter(|_| !operation.only_optional_left());
                 steps.extend(self.end(&id, failure, scene));
@@ -203,7 +203,7 @@ impl Owned {
     }
 
     pub fn next_deadline(&self) -> Option<u64> {
-        self.operations.values().map(FenceOperation::next_deadline).min()
+        self.operations.values().filter_map(FenceOperation::next_deadline).min()
     }
 
     pub fn check(&self, history: &FenceHistory) {
