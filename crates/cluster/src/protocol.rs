@@ -96,6 +96,13 @@ pub enum Feature {
     Waits,
     /// [`Body::Checks`].
     HostChecks,
+
+    /// The end of a maintenance revokes the proofs of disconnected remote hosts too, and never those of a host that has left.
+    RevocationUntilDeparture,
+    /// Only changes by clients count as changes with quorum, and a blank configuration never wins a join round.
+    OwnWritesDoNotWin,
+    /// A daemon that survives its fencing cancels the proof; [`Body::FenceWasLate`] restores it.
+    FalseFencingIsNoProof,
 }
 
 impl Feature {
@@ -126,6 +133,8 @@ impl Feature {
             | ProbesAroundMaintenance
             | Waits
             | HostChecks => 4,
+            // 0.5.0
+            RevocationUntilDeparture | OwnWritesDoNotWin | FalseFencingIsNoProof => 5,
         };
         level >= first
     }

@@ -142,6 +142,11 @@ impl Gate {
         self.table.hosts.get(host).is_some_and(|it| it.standing == Standing::Closed)
     }
 
+    /// A member is connected to this remote host, which may have been closed before.
+    pub fn reopen(&mut self, host: &Host) {
+        self.table.record(host).standing = Standing::Open;
+    }
+
     /// K9: what the member `own` may save now.
     #[must_use]
     pub fn closed(&self, own: u32) -> Option<Closed> {

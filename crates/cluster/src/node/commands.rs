@@ -845,6 +845,7 @@ impl Node {
             self.interlock.take_refusals(Vec::new());
         }
         self.lost_instances.retain(|_, _| false);
+        self.forget_departures();
         for id in self.idle.set() {
             self.reply(id, Reply::Done, out);
         }

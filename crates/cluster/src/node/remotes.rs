@@ -441,6 +441,7 @@ impl Node {
         let name = &up.name;
         self.members.begin_run(AnyNode::Remote(name.clone()), up.run.clone());
         self.interlock.forget_checks(&AnyNode::Remote(name.clone()));
+        self.reopen_remote(name);
         let state = self.remote_state(name);
         // of what a lost member had under way there nobody will hear
         if up.taken_over && self.history.is_connected_by_another(name, from) {

@@ -1,6 +1,6 @@
-//! People start services by hand during maintenance. When it ends, the proofs of reachable hosts are revoked, so those are
-//! probed before anything starts; the same happens to a host that is about to leave. All members know what is in
-//! maintenance, so that a new DC notices its end too.
+//! People start services by hand during maintenance. When it ends, the proofs of all hosts that have neither left nor been
+//! fenced are revoked, so those are probed before anything starts; the same happens to a host that is about to leave. All
+//! members know what is in maintenance, so that a new DC notices its end too.
 
 use std::collections::BTreeSet;
 
@@ -45,6 +45,7 @@ impl Node {
             return false;
         }
         let hosts = &departures(planned) - &self.interlock.leaving;
+        let hosts = Vec::from_iter(hosts.into_iter().filter(|host| !self.has_departed(host)));
         let (_, _, policy) = self.admission();
         let is_probed = |host: &Host| {
             policy.is_reachable(host) && policy.node(host).is_some_and(|it| it.launcher.is_none())
@@ -55,6 +56,29 @@ impl Node {
             self.send(Body::Interlock(InterlockMessage::Leaving(hosts)), out);
         }
         has_any
+    }
+
+    /// Whether the host was fenced or has left. It may look reachable for a moment longer, but can no longer be probed.
+    fn has_departed(&self, host: &Host) -> bool {
+        // earlier levels do not reopen a remote host
+        self.interlock.gate().is_closed(host)
+            && (!host.is_remote() || self.has(Feature::RevocationUntilDeparture))
+    }
+
+    /// A member has connected to a remote host.
+    pub(in crate::node) fn reopen_remote(&mut self, name: &str) {
+        if self.has(Feature::RevocationUntilDeparture) {
+            let host = Host::Remote(name.into());
+            self.interlock.admission.gate_mut().reopen(&host);
+            self.interlock.leaving.remove(&host);
+        }
+    }
+
+    /// The cluster is idle, so a departure that was announced is over or has been called off.
+    pub(in crate::node) fn forget_departures(&mut self) {
+        if self.has(Feature::RevocationUntilDeparture) {
+            self.interlock.leaving.retain(|host| !host.is_remote());
+        }
     }
 
     pub(super) fn on_unmanaged(&mut self, now: Unmanaged) {
@@ -78,16 +102,21 @@ impl Node {
         }
     }
 
-    /// On one host, or on all that can be reached.
+    /// On one host, or on all where somebody may have acted. A lost cluster node has no proofs anyway.
     fn revoke(&mut self, unmanaged: &Unmanaged, only: Option<&Host>) {
         if *unmanaged == Unmanaged::default() || !self.has_interlock() {
             return;
         }
         let role = if self.has(Feature::ProbesAroundMaintenance) { Role::Promoted } else { Role::Active };
+        let until_departure = self.has(Feature::RevocationUntilDeparture);
         let (admission, escalation, policy) = self.admission();
         for (id, node) in &policy.limits.nodes {
             let host = Host::from(id.clone());
-            if only.map_or(!policy.is_reachable(&host), |only| *only != host) {
+            let is_exposed = match until_departure {
+                true => !admission.gate().is_closed(&host) || host.is_remote() && policy.is_reachable(&host),
+                false => only.is_some() || policy.is_reachable(&host),
+            };
+            if !is_exposed || only.is_some_and(|only| *only != host) {
                 continue;
             }
             escalation.retry(|it, _| *it == super::any_node(&host));

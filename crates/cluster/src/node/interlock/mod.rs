@@ -226,6 +226,10 @@ impl Node {
             without_daemon: bare.map(|id| id.0).collect(),
         };
         *gate = Gate::join(&summaries, &inventory, &policy);
+        if round.has(Feature::RevocationUntilDeparture) {
+            let connected = inventory.hosts.iter().filter(|it| it.is_remote() && policy.is_reachable(it));
+            connected.for_each(|host| gate.reopen(host));
+        }
         let unmanaged = accepted.iter().filter_map(|it| it.unmanaged.as_ref());
         self.interlock.unmanaged = unmanaged.fold(Unmanaged::default(), |all, one| all.with(one));
         if accepted.iter().any(|it| it.is_upgrading) && !summaries.values().any(|it| it.is_trusted()) {
