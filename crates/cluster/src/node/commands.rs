@@ -859,7 +859,7 @@ impl Node {
     }
 
     /// Refuses new work while leaving or before joining.
-    pub(super) fn is_leaving(&self) -> bool {
+    fn is_leaving(&self) -> bool {
         matches!(self.phase, Phase::ShuttingDown | Phase::Ended)
     }
 }

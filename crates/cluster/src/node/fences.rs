@@ -298,7 +298,8 @@ impl Node {
         }
     }
 
-    /// A client wants a node to be fenced (rule 4.50.1). That takes neither quorum (rule 4.50.4) nor a DC (rule 4.50.3).
+    /// A client wants a node to be fenced (rule 4.50.1). That takes neither quorum (rule 4.50.4) nor a DC (rule 4.50.3). A node
+    /// that is shutting down asks too: its stop may be waiting for that very fencing.
     pub(super) fn on_fence_request(
         &mut self,
         id: RequestId,
@@ -314,7 +315,7 @@ impl Node {
         let recent = self.fencing.history.recent_success(target, action, *tolerance, now).cloned();
         if let Some(record) = recent {
             self.reply(id, Reply::Fenced(record), out);
-        } else if self.may_fence() && !self.is_leaving() {
+        } else if self.may_fence() {
             let reason = format!("requested by {}", request.client);
             self.start_fence(request, asker.user, reason, Waiting::Client(id), out);
         } else {
