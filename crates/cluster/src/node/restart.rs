@@ -13,6 +13,7 @@ use super::commands::in_flight_key;
 use super::joining::Agreement;
 use crate::checkpoint::{Checkpoint, LONGEST_GAP, Resource, Shared, Tickets};
 use crate::executor::Job;
+use crate::fencing::UNFENCING_ATTRIBUTES;
 use crate::history::{Migration, ResourceHistory};
 use crate::join::Hello;
 use crate::message::{Body, Forget, ResultMessage, Task, Work};
@@ -50,12 +51,14 @@ pub(super) struct Restart {
 }
 
 /// What the cluster has done while a daemon was away.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-enum Outdated {
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct Outdated {
+    /// It has fenced the host, so nothing holds any more.
+    is_fenced: bool,
     /// It has started something, so the host's resources may run elsewhere.
-    History,
-    /// It has fenced the host, or tried to.
-    All,
+    missed_start: bool,
+    /// It has tried to fence the host, and may have cut it off from its storage. The cause of that fencing still holds.
+    needs_unfencing: bool,
 }
 
 impl Restart {
@@ -85,17 +88,18 @@ impl Restart {
 
 fn outdated(hello: &Hello, hellos: &BTreeMap<NodeId, Hello>) -> Option<Outdated> {
     let witnesses = || hellos.values().filter(|it| hello.resumes && it.quorum_round >= hello.quorum_round);
-    // a fencing without a success may still have cut the host off from its storage
     let has_tried = |witness: &Hello| {
         let mut records =
             witness.fencing.iter().filter(|it| it.target == hello.name && it.action != FenceAction::On);
         let is_recent = |at: i64| witness.now.saturating_mul(1000).abs_diff(at) <= LONGEST_GAP;
         records.any(|it| it.state.is_pending() || it.state == FenceState::Failed && is_recent(it.at))
     };
-    if witnesses().any(|it| it.ends.get(&hello.id) == Some(&true) || has_tried(it)) {
-        return Some(Outdated::All);
-    }
-    witnesses().any(|it| it.started_without.contains(&hello.id)).then_some(Outdated::History)
+    let outdated = Outdated {
+        is_fenced: witnesses().any(|it| it.ends.get(&hello.id) == Some(&true)),
+        missed_start: witnesses().any(|it| it.started_without.contains(&hello.id)),
+        needs_unfencing: witnesses().any(has_tried),
+    };
+    (outdated != Outdated::default()).then_some(outdated)
 }
 
 impl Node {
@@ -178,10 +182,13 @@ impl Node {
         let Some(outdated) = self.restart.outdated else { return hello };
         if let Some(histories) = hello.history.nodes.get_mut(&self.config.id.into()) {
             histories.retain(|name, it| {
-                !it.is_restored || outdated == Outdated::History && it.needs_recovery(name)
+                !it.is_restored || !outdated.is_fenced && (!outdated.missed_start || it.needs_recovery(name))
             });
         }
-        for name in self.restart.restored.iter().flatten().filter(|_| outdated == Outdated::All) {
+        let is_outdated = |name: &&String| {
+            outdated.is_fenced || outdated.needs_unfencing && UNFENCING_ATTRIBUTES.contains(&name.as_str())
+        };
+        for name in self.restart.restored.iter().flatten().filter(is_outdated) {
             hello.attributes.update(&AttributeUpdate::delete(&hello.name, name), &hello.name);
         }
         hello
@@ -198,8 +205,10 @@ impl Node {
         });
         let was_outdated = self.restart.outdated.take().is_some();
         self.restart.outdated = hellos.get(&self.config.id).and_then(|own| outdated(own, hellos));
-        if self.restart.outdated.is_some() {
-            self.executor.forget_restored();
+        if let Some(outdated) = self.restart.outdated {
+            if outdated.is_fenced || outdated.missed_start {
+                self.executor.forget_restored();
+            }
         } else if was_outdated || self.has_confirmed_quorum(decision) {
             self.restart.restored = None;
         }
