@@ -111,6 +111,12 @@ impl ConfigurationChange {
         (entry, is_change)
     }
 
+    /// The `admin_epoch` and `epoch` after it.
+    fn epochs(&self) -> [u32; 2] {
+        let mut numbers = self.version.split('.').map(|number| number.parse().unwrap_or(0));
+        [(); 2].map(|()| numbers.next().unwrap_or(0))
+    }
+
     /// A hook does not identify itself, but writes only well-known names.
     fn probable_hook(&self) -> Option<String> {
         let known: Vec<_> =
@@ -146,12 +152,19 @@ impl Changes {
 
     /// Removes the changes that a stored CIB of this version does not have, and returns them, newest first.
     pub fn remove_newer_than(&mut self, stored: cib::Version) -> Vec<Arc<ConfigurationChange>> {
-        let is_newer = |it: &&Arc<ConfigurationChange>| {
-            let epochs = it.version.split('.').take(2).map(|number| number.parse().unwrap_or(0));
-            epochs.gt([stored.admin_epoch, stored.epoch])
-        };
+        let is_newer = |it: &&Arc<ConfigurationChange>| it.epochs() > [stored.admin_epoch, stored.epoch];
         let count = self.entries.iter().rev().take_while(is_newer).count();
         self.entries.drain(self.entries.len() - count..).rev().collect()
+    }
+
+    /// See [`crate::join::Hello::changed_with_quorum`]. Epochs below another `admin_epoch` cannot be compared.
+    pub(crate) fn last_with_quorum(&self, admin_epoch: u32) -> Option<u32> {
+        let epochs = self.entries.iter().rev().map(|it| it.epochs()).filter(|[it, _]| *it == admin_epoch);
+        epochs.map(|[_, epoch]| epoch).find(|epoch| self.without_quorum_since.is_none_or(|it| *epoch <= it))
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.entries.is_empty()
     }
 
     #[must_use]

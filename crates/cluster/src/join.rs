@@ -129,6 +129,12 @@ pub struct Hello {
     /// The epoch after which its configuration was changed only without quorum.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub without_quorum_since: Option<u32>,
+    /// The epoch of the last change in its history that was made with quorum, or confirmed by one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub changed_with_quorum: Option<u32>,
+    /// Its configuration has only what the cluster itself has written.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_blank: bool,
     /// The nodes that it knows only as pending. They are not in `ends`.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub pending: BTreeSet<NodeId>,
@@ -201,6 +207,8 @@ impl Hello {
             resumes_recent: false,
             started_without: BTreeSet::new(),
             without_quorum_since: None,
+            changed_with_quorum: None,
+            is_blank: false,
             pending: BTreeSet::new(),
             irrevocable: BTreeSet::new(),
             tickets: None,
@@ -312,13 +320,9 @@ fn decide_among(hellos: &BTreeMap<NodeId, Hello>, out: &[&Hello]) -> Option<Deci
     let behind = members.iter().copied().filter(|id| informed.iter().all(|hello| hello.id != *id)).collect();
     let status_from =
         informed.into_iter().max_by_key(|hello| (hello.was_quorate, newest(hello))).map(|hello| hello.id);
-    // changes without quorum count only if the others have made none with quorum since (rule 4.23.7)
-    let knows_quorum = accepted().all(|hello| hello.has(Feature::ChangesWithQuorumWin));
     let winner = accepted().max_by_key(|hello| {
         let Version { admin_epoch, epoch, .. } = hello.version;
-        let with_quorum =
-            hello.without_quorum_since.filter(|_| knows_quorum).map_or(epoch, |it| it.min(epoch));
-        (admin_epoch, with_quorum, epoch, Some(hello.id) == status_from, newest(hello))
+        (admin_epoch, precedence(hello, accepted()), epoch, Some(hello.id) == status_from, newest(hello))
     })?;
     let has_other_history = |hello: &Hello| {
         winner.changes.is_some() && hello.changes.is_some() && hello.changes != winner.changes
@@ -337,6 +341,24 @@ fn decide_among(hellos: &BTreeMap<NodeId, Hello>, out: &[&Hello]) -> Option<Deci
         refused,
         being_fenced: BTreeMap::new(),
     })
+}
+
+/// What counts before the epoch of a configuration; the highest wins. Changes without quorum count only if the others have made
+/// none with quorum since (rule 4.23.7).
+fn precedence<'a>(hello: &Hello, mut members: impl Iterator<Item = &'a Hello> + Clone) -> u32 {
+    let all_have = |feature| members.clone().all(|it| it.has(feature));
+    let (epoch, since) = (hello.version.epoch, hello.without_quorum_since);
+    if all_have(Feature::OwnWritesDoNotWin) {
+        let is_overruled = since.is_some()
+            && members.any(|other| {
+                other.version.admin_epoch == hello.version.admin_epoch && other.changed_with_quorum > since
+            });
+        if hello.is_blank { 0 } else { 2 - u32::from(is_overruled) }
+    } else if all_have(Feature::ChangesWithQuorumWin) {
+        since.map_or(epoch, |it| it.min(epoch))
+    } else {
+        epoch
+    }
 }
 
 /// The members whose status has all that a partition with quorum has written: tickets, and what runs on nodes that are no members.
@@ -529,6 +551,22 @@ fn is_kept_out(hello: &Hello, hellos: &BTreeMap<NodeId, Hello>) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_changes_by_clients_beat_those_without_quorum() {
+        let winner = |all: &[&Hello]| {
+            let hellos = all.iter().map(|it| (it.id, Hello::clone(it))).collect();
+            decide(&hellos).map(|it| it.configuration_from.0)
+        };
+        let alone = Hello { without_quorum_since: Some(3), ..hello(1, "a", (0, 6, 0), "x") };
+        let own_writes = Hello { changed_with_quorum: Some(3), ..hello(2, "b", (0, 5, 0), "y") };
+        assert_eq!(winner(&[&alone, &own_writes]), Some(1));
+        let changed = Hello { changed_with_quorum: Some(4), ..own_writes };
+        assert_eq!(winner(&[&alone, &changed]), Some(2));
+        let blank = Hello { is_blank: true, ..hello(3, "c", (0, 9, 0), "z") };
+        assert_eq!(winner(&[&alone, &blank]), Some(1));
+        assert_eq!(winner(&[&alone, &changed, &blank]), Some(2));
+    }
 
     fn hello(id: u32, name: &str, version: (u32, u32, u32), digest: &str) -> Hello {
         let mut hello = Hello::new(&Config::plain(id, name, &[]));

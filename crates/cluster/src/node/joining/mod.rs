@@ -172,6 +172,8 @@ impl Node {
     pub(super) fn hello(&self) -> Hello {
         self.with_restart(Hello {
             without_quorum_since: self.changes.without_quorum_since,
+            changed_with_quorum: self.changes.last_with_quorum(self.replica.version().admin_epoch),
+            is_blank: self.changes.is_empty() && !self.has_resources(),
             started: self.started.unwrap_or(self.now.epoch_ms),
             kept_out: self.kept_out(),
             fresh: self.fresh,
