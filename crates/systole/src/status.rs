@@ -112,9 +112,7 @@ fn show(mut source: Source, sections: &Sections, as_json: bool) -> Result<Level,
     paragraphs.extend(commands::roll::summary(&configuration, &status).map(|it| it.0));
     paragraphs.extend(findings("Problems", &health.problems));
     let now = clock::now().timestamp();
-    let waits = health
-        .other_waits()
-        .map(|it| format!("\n  * {}\n    -> {}", view::plain::plain(&it.sentence(now)), it.advice));
+    let waits = health.other_waits().map(|it| item(&it.sentence(now), Some(&it.advice)));
     paragraphs
         .extend(Some(String::from_iter(waits)).filter(|it| !it.is_empty()).map(|it| format!("Waiting:{it}")));
     paragraphs.extend(findings("Cannot fail over", &health.failover_blocked));
@@ -200,11 +198,17 @@ fn colour_of(level: Level) -> colour::Colour {
 }
 
 fn findings(title: &str, all: &[Finding]) -> Option<String> {
-    let line = |it: &Finding| match it.resources.is_empty() {
-        true => it.cause.sentence(),
-        false => format!("{}: {}", it.names(), it.cause.sentence()),
+    let line = |it: &Finding| {
+        let names = if it.resources.is_empty() { String::new() } else { format!("{}: ", it.names()) };
+        let remedy = if let Cause::Waiting { advice, .. } = &it.cause { Some(&**advice) } else { None };
+        item(&(names + &it.cause.sentence()), remedy)
     };
-    list(title, all.iter().map(line).collect())
+    (!all.is_empty()).then(|| format!("{title}:{}", String::from_iter(all.iter().map(line))))
+}
+
+fn item(text: &str, remedy: Option<&str>) -> String {
+    let remedy = remedy.map(|it| format!("\n    -> {}", view::plain::plain(it))).unwrap_or_default();
+    format!("\n  * {}{remedy}", view::plain::plain(text))
 }
 
 fn warning(text: impl std::fmt::Display) -> String {
@@ -213,7 +217,7 @@ fn warning(text: impl std::fmt::Display) -> String {
 
 /// A paragraph of items under a title; none without items.
 fn list(title: &str, items: Vec<String>) -> Option<String> {
-    let lines: String = items.iter().map(|item| format!("\n  * {}", view::plain::plain(item))).collect();
+    let lines: String = items.iter().map(|text| item(text, None)).collect();
     (!items.is_empty()).then(|| format!("{title}:{lines}"))
 }
 
