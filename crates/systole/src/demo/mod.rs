@@ -6,7 +6,7 @@
 mod faults;
 mod screen;
 mod script;
-mod signals;
+pub mod signals;
 mod website;
 
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener, UdpSocket};

@@ -1,10 +1,14 @@
-//! Signals that end the demonstration: noted, so that everything it started is ended in order.
+//! Signals that end a command: noted, so that it can first undo what it has begun.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use tokio::signal::unix::{SignalKind, signal};
 
 static CAME: AtomicBool = AtomicBool::new(false);
+static IS_RELEASED: AtomicBool = AtomicBool::new(false);
+
+/// The exit code of a shell's command after Ctrl-C.
+const INTERRUPTED: i32 = 130;
 
 /// Whether an interrupt, a hang-up or a demand to end has come since [`note`] was called.
 pub fn came() -> bool {
@@ -28,9 +32,17 @@ pub fn note() -> std::io::Result<()> {
                     _ = terminate.recv() => {}
                     _ = hangup.recv() => {}
                 }
+                if IS_RELEASED.load(Ordering::Relaxed) {
+                    std::process::exit(INTERRUPTED);
+                }
                 CAME.store(true, Ordering::Relaxed);
             }
         });
     });
     Ok(())
+}
+
+/// From now on they end this process again.
+pub fn release() {
+    IS_RELEASED.store(true, Ordering::Relaxed);
 }

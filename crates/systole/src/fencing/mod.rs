@@ -1,6 +1,7 @@
 //! `systole fence`: how each node can be fenced, and the proof that it can.
 
 mod early;
+mod evacuation;
 mod outlook;
 mod setup;
 mod test;

@@ -11,9 +11,11 @@ use commands::fencing::observer::{Observer, VANISHES_WITHIN};
 use commands::fencing::record::{self, CHECKED, Proof};
 use commands::{Problem, Session};
 
+use super::evacuation::with_empty_node;
+
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Examples:\n  systole fence test node2                  fences node2 after confirmation, and checks that it goes down\n  systole fence test node2 --status-only    only queries its devices from this host\n  systole fence test node2 --dry-run        shows what the fencing would interrupt\n\nThe result is kept as a node attribute (fence-proven, fence-checked); 'systole fence status' shows it.\nExit codes: 0 passed, 1 failed, 105 no such node, 124 timeout."
+    after_help = "Examples:\n  systole fence test node2                  moves its services, fences node2, and checks that it goes down\n  systole fence test node2 --status-only    only queries its devices from this host\n  systole fence test node2 --dry-run        shows what the fencing would interrupt\n\nThe result is kept as a node attribute (fence-proven, fence-checked); 'systole fence status' shows it.\nExit codes: 0 passed, 1 failed, 105 no such node, 124 timeout."
 )]
 pub struct Arguments {
     /// The node to be fenced
@@ -54,7 +56,8 @@ pub(super) fn run(arguments: &Arguments) -> Result<ExitCode, Problem> {
     if !arguments.yes && !asked(&node, &arguments.action)? {
         return Err(Problem::new(1, "not confirmed: nothing was done"));
     }
-    prove(&mut session, &node, &arguments.action)?;
+    Observer::begin(&mut session, &node)?;
+    with_empty_node(&mut session, &node, |session| prove(session, &node, &arguments.action))?;
     super::early::offer(&mut session, !arguments.yes).map(|()| ExitCode::SUCCESS)
 }
 
@@ -81,7 +84,7 @@ fn warn(status: &api::Status, fences: &Fences, node: &str) {
 
 fn asked(node: &str, action: &str) -> Result<bool, Problem> {
     eprint!(
-        "This {} {node} for real, without stopping anything there first.\nType the node's name to continue: ",
+        "This {} {node} for real. Its services are moved first; those that cannot move are stopped.\nType the node's name to continue: ",
         if action == "off" { "switches off" } else { "resets" }
     );
     let _ = std::io::stderr().flush();
