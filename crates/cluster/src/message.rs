@@ -141,6 +141,13 @@ pub enum Body {
     /// The sender was announced as fenced, and yet it runs.
     FenceSurvived {
         operation: String,
+        /// Unless the device is meant to leave it running.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        survivor: Option<Survivor>,
+    },
+    /// The target that had survived this fencing was seen to go down shortly afterwards (rule 4.58.6).
+    FenceWasLate {
+        operation: String,
     },
     /// The sender asked the power devices of a living host (rule 4.64.4).
     PowerChecked(crate::fencing::power::PowerCheck),
@@ -354,4 +361,14 @@ impl Forget {
             by_administrator: false,
         }
     }
+}
+
+/// From a daemon whose fencing was false.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Survivor {
+    pub remains: interlock::Remains,
+    /// The kernel's boot id.
+    pub boot: Option<String>,
+    /// It stays in the view for a moment, in case the device acts late, and says the same again before it ends.
+    pub lingers: bool,
 }

@@ -41,6 +41,10 @@ impl Summary {
     }
 }
 
+/// What a daemon that has survived its fencing knows of its host, and of the guests there.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Remains(BTreeMap<Host, Record>);
+
 /// What a join round knows beside the summaries.
 #[derive(Clone, Debug, Default)]
 pub struct Inventory {
@@ -322,6 +326,31 @@ impl Gate {
         if let Some(fencing) = self.table.fencings.remove(id).filter(|_| succeeded) {
             self.table.fenced(&fencing);
             self.remove_member(&fencing.target);
+        }
+    }
+
+    /// For the member `own`, which has heard that it was fenced. `guests`: each with its launcher.
+    #[must_use]
+    pub fn remains(&self, own: u32, guests: &[(Host, &str)]) -> Remains {
+        let unknown = || Record::new(Standing::Open, Presence::UNKNOWN);
+        let record =
+            |host: Host| (host.clone(), self.table.hosts.get(&host).cloned().unwrap_or_else(unknown));
+        let mut all = BTreeMap::from([record(Host::Node(own))]);
+        while let Some((guest, _)) = guests.iter().find(|(guest, launcher)| {
+            !all.contains_key(guest) && all.values().any(|it| it.get(launcher) != Presence::ABSENT)
+        }) {
+            all.extend([record(guest.clone())]);
+        }
+        all.values_mut().for_each(|it| it.pending.clear());
+        Remains(all)
+    }
+
+    /// K4: a fencing was false, and has proved nothing. The daemon there has ended, so [`Gate::left`] may follow.
+    pub fn cancel_fencing(&mut self, remains: &Remains) {
+        for (host, known) in &remains.0 {
+            let record = self.table.record(host);
+            record.merge(known, Presence::weakest);
+            record.standing = Standing::Open;
         }
     }
 

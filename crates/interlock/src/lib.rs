@@ -16,7 +16,7 @@ mod table;
 
 pub use admission::{Admission, Decision};
 pub use closed::Closed;
-pub use gate::{Gate, Inventory, Summary, Verdict};
+pub use gate::{Gate, Inventory, Remains, Summary, Verdict};
 pub use host::Host;
 pub use policy::{Policy, Waiver};
 

@@ -58,11 +58,9 @@ impl FenceHistory {
     /// Takes a record in: one that is further on replaces one of the same id, never the reverse.
     /// True if it is news.
     pub fn take(&mut self, record: &FenceRecord) -> bool {
+        let progress = |it: &FenceRecord| (it.survived, it.survival, rank(it.state));
         match self.records.iter_mut().find(|known| known.id == record.id) {
-            Some(known) if known.survived && !record.survived => return false,
-            Some(known) if rank(known.state) >= rank(record.state) && known.survived == record.survived => {
-                return false;
-            }
+            Some(known) if progress(known) >= progress(record) => return false,
             Some(known) => {
                 let devices_changed = known.devices_changed || record.devices_changed;
                 *known = FenceRecord { devices_changed, ..record.clone() };
@@ -189,6 +187,17 @@ impl FenceHistory {
         awaited.filter(|record| !record.state.is_pending()).cloned().collect()
     }
 
+    /// The last operation that has taken this node down, or may still do so.
+    #[must_use]
+    pub fn latest_end(&self, target: &str) -> Option<&FenceRecord> {
+        self.records.iter().rfind(|it| {
+            it.target == target
+                && it.takes_down()
+                && it.merged_into.is_none()
+                && it.state != FenceState::Failed
+        })
+    }
+
     /// Failures in a row of a target (rule 4.55.2).
     #[must_use]
     pub fn failures(&self, target: &str) -> u32 {
@@ -227,6 +236,7 @@ impl FenceHistory {
         self.records.iter().rev().find(|record| {
             tolerance > 0
                 && record.state == FenceState::Done
+                && !record.is_false()
                 && record.target == target
                 && record.action == *action
                 && young(record)
@@ -264,6 +274,7 @@ mod tests {
             merged_into: None,
             target_incarnation: None,
             survived: false,
+            survival: None,
             devices_changed: false,
             target_was_online: false,
             cause: None,

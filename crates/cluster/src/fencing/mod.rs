@@ -71,6 +71,9 @@ pub struct FenceRecord {
     /// The target's daemon was heard after the operation had been announced as done: the device lies, or
     /// cuts off something else than power.
     pub survived: bool,
+    /// What that means, if the device was meant to stop the host.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub survival: Option<Survival>,
     /// Devices were reconfigured since it was requested, so it says nothing about them as they are now. Each node notes
     /// that by itself.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -88,6 +91,18 @@ impl FenceRecord {
     #[must_use]
     pub fn is_under_way(&self) -> bool {
         matches!(self.state, FenceState::Querying | FenceState::Executing)
+    }
+
+    /// Whether it has reported the end of a host that is known to have been running afterwards, and may still be.
+    #[must_use]
+    pub fn is_false(&self) -> bool {
+        matches!(self.survival, Some(Survival::Open | Survival::Lasting))
+    }
+
+    /// Whether the target has survived, and was not seen to go down shortly afterwards.
+    #[must_use]
+    pub fn left_running(&self) -> bool {
+        self.survived && self.survival != Some(Survival::Brief)
     }
 
     /// Epoch seconds of [`FenceRecord::at`].
@@ -108,6 +123,17 @@ impl FenceRecord {
     pub fn takes_down(&self) -> bool {
         self.action.takes_down()
     }
+}
+
+/// What has become of a target that was heard after its fencing (rule 4.58.6). The later value replaces the earlier one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Survival {
+    /// It may still go down. The fencing is no proof.
+    Open,
+    /// The device has only answered too early.
+    Brief,
+    /// It has kept running. The fencing is no proof.
+    Lasting,
 }
 
 /// How far a fencing operation is (rule 4.62.1).

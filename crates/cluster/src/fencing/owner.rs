@@ -127,15 +127,11 @@ impl FenceOperation {
         context: &Context<'_>,
     ) -> FenceOperation {
         let gather_until = context.now + 6 * request.timeout / 5;
-        let mut skipped = context.devices.skipped(&request.target, &request.client);
-        skipped.retain(|_| request.takes_down());
-        let mut topology = context.devices.topology(&request.target);
-        let has_levels = !topology.is_empty();
-        topology.retain(|level| level.iter().all(|device| !skipped.contains(device)));
-        FenceOperation {
-            has_no_level_left: has_levels && topology.is_empty(),
-            topology,
-            skipped,
+        let skipped = context.devices.skipped(&request.target, &request.client);
+        let mut operation = FenceOperation {
+            has_no_level_left: false,
+            topology: context.devices.topology(&request.target),
+            skipped: BTreeSet::new(),
             is_disarmed: false,
             was_out_of_reach: false,
             asked: context.members.to_vec(),
@@ -152,7 +148,17 @@ impl FenceOperation {
             after: Vec::new(),
             record,
             request,
-        }
+        };
+        operation.skip(skipped);
+        operation
+    }
+
+    /// Leaves out these devices, and the levels that need them, unless the target is to be switched on.
+    pub fn skip(&mut self, devices: BTreeSet<String>) {
+        self.skipped.extend(devices.into_iter().filter(|_| self.request.takes_down()));
+        let has_levels = !self.topology.is_empty();
+        self.topology.retain(|level| level.iter().all(|device| !self.skipped.contains(device)));
+        self.has_no_level_left |= has_levels && self.topology.is_empty();
     }
 
     /// A device is going to be used. `incarnation`: the latest known run of the target. Where several devices have to act

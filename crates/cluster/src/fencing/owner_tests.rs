@@ -88,6 +88,7 @@ impl<'a> Scenario<'a> {
             merged_into: None,
             target_incarnation: None,
             survived: false,
+            survival: None,
             devices_changed: false,
             target_was_online: false,
             cause: None,

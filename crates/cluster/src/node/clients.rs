@@ -356,6 +356,7 @@ impl Node {
         let mut problems = self.repeats.problems(self.now.monotonic, |key| self.name_of_any(&key.node));
         let waits = self.waits();
         problems.extend(self.interlock.refusals().iter().map(|it| it.with_advice(&waits)));
+        problems.extend(self.problems_of_survivors());
         problems.extend(self.problems_of_nodes());
         problems.extend(self.members.ids().filter_map(|id| self.refutation(id)));
         let pending = |(key, operation): (&InFlightKey, &InFlight)| PendingOperation {

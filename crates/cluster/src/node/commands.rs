@@ -53,7 +53,9 @@ impl Node {
             }
             Body::Proceed { without } => self.on_proceed(without, out),
             // the last word of a run that is no member any more because it was fenced
-            Body::FenceSurvived { operation } => self.on_fence_survived(from, &operation, out),
+            Body::FenceSurvived { operation, survivor } => {
+                self.on_fence_survived(from, &operation, survivor, out)
+            }
             Body::Unknown { kind } => self.on_unknown(from, kind, out),
             // senders wait for the end of the round; a member that a round went on without is not heard
             _ if !self.hears(from, &body) => {}
@@ -97,6 +99,7 @@ impl Node {
             }
             Body::FenceWithdrawn { operations } => self.on_fence_withdrawn(&operations, out),
             Body::FenceDone(record) => self.on_fence_done(record, out),
+            Body::FenceWasLate { operation } => self.on_late_fencing(from, &operation, out),
             Body::Interlock(message) => self.on_interlock(from, message, out),
             // the daemon stores them
             Body::PastEvents { .. } => {}

@@ -67,12 +67,17 @@ impl Node {
         self.dc.iter_mut().for_each(|dc| dc.abort(scope));
     }
 
+    pub(super) fn may_coordinate(&self) -> bool {
+        self.is_joined() && !self.awaits_objection()
+    }
+
     /// The DC's turn at the end of each step.
     pub(super) fn coordinate(&mut self, out: &mut Outbox) {
-        if !self.is_joined() {
+        if !self.may_coordinate() {
             return;
         }
         if self.dc.is_some() {
+            self.report_late_fencings(out);
             let change = self.distrust_change();
             // no plan is made before that is delivered
             let change = self.dc.as_mut().and_then(|dc| dc.idle_work().store_distrust(&self.replica, change));

@@ -3,11 +3,13 @@
 
 mod early;
 mod fenced;
+mod lingering;
 mod loops;
 mod own_devices;
 mod owned;
 mod scene;
 mod survivors;
+mod suspects;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +20,6 @@ use super::commands::refused;
 use crate::Incarnation;
 use crate::event::{Asker, EventKind, Severity};
 use crate::fencing::devices::Devices;
-use crate::fencing::distrust::FalseSuccess;
 use crate::fencing::executor::switched_on;
 use crate::fencing::owner::Waiting;
 use crate::fencing::{
@@ -32,9 +33,11 @@ use crate::operation::{ExecutionStatus, ExitCode, OperationResult};
 use crate::protocol::Feature;
 use crate::request::{FenceRequest, RefusalCode, Reply, RequestId};
 use early::Early;
+use lingering::Lingering;
 use own_devices::OwnDevices;
 use owned::{Owned, Step};
 use scene::{Host, Scene};
+use suspects::Suspects;
 
 /// Why a fencing operation was taken back.
 const NOT_WANTED: &str = "it is not wanted any more";
@@ -53,8 +56,8 @@ pub(super) struct Fencing {
     /// When this DC last planned a fencing that repeated the one before, in epoch milliseconds.
     #[serde(default)]
     repetitions: BTreeMap<crate::NodeName, i64>,
-    /// Until the DC has stored them in the configuration; each with whether this node had quorum when it learned of it.
-    false_successes: Vec<(FalseSuccess, bool)>,
+    suspects: Suspects,
+    lingering: Option<Lingering>,
 }
 
 impl Fencing {
@@ -67,7 +70,8 @@ impl Fencing {
             waiting: BTreeMap::new(),
             count: 0,
             repetitions: BTreeMap::new(),
-            false_successes: Vec::new(),
+            suspects: Suspects::default(),
+            lingering: None,
         }
     }
 
@@ -86,7 +90,7 @@ impl Fencing {
         let outcome = change(&mut self.devices);
         self.history.note_reconfiguration(&old, self.devices.all());
         self.early.outdate();
-        self.false_successes.retain(|(it, _)| it.attribute(self.devices.all()).is_some());
+        self.suspects.forget_settled(self.devices.all());
         outcome
     }
 
@@ -111,7 +115,7 @@ impl Fencing {
 
     /// Whether a node may still go down because of an operation, whoever owns it.
     pub fn is_under_way(&self) -> bool {
-        self.history.is_under_way()
+        self.history.is_under_way() || self.suspects.watched().next().is_some()
     }
 
     /// Forgets finished operations of a target, or of all.
@@ -127,7 +131,9 @@ impl Fencing {
     /// `may_fence`: this node takes part in fencing now.
     pub fn next_deadline(&self, may_fence: bool) -> Option<u64> {
         let owned = self.owned.next_deadline().filter(|_| may_fence);
-        owned.into_iter().chain(self.devices.next_deadline()).chain(self.early.next_deadline()).min()
+        let others =
+            [self.devices.next_deadline(), self.early.next_deadline(), self.suspects.next_deadline()];
+        others.into_iter().chain([owned]).flatten().min()
     }
 
     pub fn check(&self) {
@@ -155,6 +161,7 @@ impl Fencing {
             merged_into: None,
             target_incarnation: scene.latest_run(&request.target),
             survived: false,
+            survival: None,
             devices_changed: false,
             target_was_online: scene.is_online(&request.target),
             cause: None,
@@ -191,6 +198,7 @@ impl Fencing {
         if record.owner == scene.config.incarnation {
             let has_left = scene.has_left_cleanly(&record.target, &self.history);
             self.owned.begin(record.clone(), request, has_left, &scene, self.devices.all());
+            self.owned.skip(&record.id, self.suspects.skipped(record));
             self.owned.queue(record, &self.history);
         }
         let offers = self.devices.offer(record, timeout, &mut host, out);
@@ -448,6 +456,7 @@ impl Node {
     pub(super) fn check_fences(&mut self, out: &mut Outbox) {
         let may_fence = self.may_fence();
         let (fencing, around) = self.fencing_parts();
+        fencing.suspects.watch(&around.0, &fencing.history);
         let steps = fencing.check_limits(may_fence, around, out);
         self.take_steps(steps, out);
     }

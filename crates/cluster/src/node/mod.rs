@@ -253,9 +253,10 @@ impl Node {
     /// (work to hand out, a new plan) is thought of once.
     pub fn step_all(&mut self, now: Now, inputs: impl IntoIterator<Item = Input>, outbox: &mut Outbox) {
         self.now = now;
-        for input in inputs {
+        let mut inputs = inputs.into_iter();
+        while let Some(input) = inputs.next() {
             if self.phase == Phase::Ended {
-                return;
+                return std::iter::once(input).chain(inputs).for_each(|input| self.linger(input, outbox));
             }
             if self.started.is_none() {
                 self.begin(outbox);
@@ -354,9 +355,9 @@ impl Node {
     #[must_use]
     pub fn next_deadline(&self) -> Option<u64> {
         if self.phase == Phase::Ended {
-            return None;
+            return self.lingers_until();
         }
-        let dc = self.dc.as_ref().filter(|_| self.is_joined());
+        let dc = self.dc.as_ref().filter(|_| self.may_coordinate());
         [
             self.round.next_deadline(),
             self.dc_watch.next_deadline(),
@@ -521,11 +522,13 @@ impl Node {
         if is_of_view && self.round.awaited_fencing().is_some() {
             self.on_message_while_out(message.round, &message.body, out);
         }
-        let valid = is_of_view
-            && self.round.awaited_fencing().is_none()
-            // who was fenced may still be in a round that the others have left without it
-            && (message.round == self.round.number() || matches!(message.body, Body::FenceSurvived { .. }))
-            && self.view.members.contains(&message.from);
+        // who was fenced may still be in a view or round that the others have left without it
+        let is_current = match &message.body {
+            Body::FenceSurvived { survivor, .. } => is_of_view || survivor.is_some(),
+            _ => is_of_view && message.round == self.round.number(),
+        };
+        let valid =
+            is_current && self.round.awaited_fencing().is_none() && self.view.members.contains(&message.from);
         if !valid {
             return;
         }

@@ -206,6 +206,7 @@ impl Node {
                 Wait::new(WaitKind::Fencing, target, format!("{target} is being {what}"), remedies.collect());
             Wait { since: Some(record.seconds()), ..wait }.add_to(&mut all);
         }
+        self.waits_for_survivors().for_each(|wait| wait.add_to(&mut all));
         let slow =
             self.history.busy_operations().filter(|(_, it)| self.now.epoch() - it.entry.last_change >= SLOW);
         for (key, operation) in slow {
@@ -237,7 +238,7 @@ impl Node {
         all
     }
 
-    fn epoch_of(&self, monotonic: u64) -> i64 {
+    pub(super) fn epoch_of(&self, monotonic: u64) -> i64 {
         self.now.epoch().saturating_add_unsigned(monotonic.saturating_sub(self.now.monotonic).div_ceil(1000))
     }
 

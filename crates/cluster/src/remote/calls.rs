@@ -430,6 +430,7 @@ fn fence_record(entry: Element<'_>) -> FenceRecord {
         merged_into: None,
         target_incarnation: None,
         survived: false,
+        survival: None,
         devices_changed: false,
         target_was_online: false,
         cause: None,

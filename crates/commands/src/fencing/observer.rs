@@ -76,6 +76,12 @@ impl Observer {
                 Problem::new(1, "the operation is not in the history: its result is unknown")
             })?;
             let is_up = self.is_unchanged(&status, node);
+            let is_awaited = |it: &api::Wait| it.kind == "fencing" && it.nodes.contains(&record.target);
+            if record.survived && status.waiting.iter().any(is_awaited) && Instant::now() < deadline {
+                // the device may have answered before it acts
+                std::thread::sleep(POLL_INTERVAL);
+                continue;
+            }
             if record.survived || is_up && Instant::now() >= deadline {
                 if !record.survived && timeout >= VANISHES_WITHIN {
                     record::distrust(session, node, &record, &self.devices)?;
@@ -115,7 +121,8 @@ impl Observer {
             let distrusted = Fences::of(&session.cib()?).devices.distrusted(node);
             if record.devices.iter().any(|id| distrusted.contains(id)) {
                 return Ok(format!(
-                    "{text} The cluster does not use {devices} for {node} until its settings are corrected or a test passes"
+                    "{text} The cluster does not use {devices} for {node} until its settings are corrected or a test passes. \
+                     The cluster software on {node} has stopped: start it with 'pcs cluster start {node}'"
                 ));
             }
             std::thread::sleep(POLL_INTERVAL);

@@ -253,6 +253,7 @@ fn running(operation: cluster::RunningOperation) -> api::RunningOperation {
 }
 
 pub(super) fn fencing(record: cluster::FenceRecord) -> api::Fencing {
+    let is_survived = record.left_running();
     let state = match record.state {
         FenceState::Querying | FenceState::Executing | FenceState::Duplicate => "pending",
         FenceState::Done => "done",
@@ -277,7 +278,7 @@ pub(super) fn fencing(record: cluster::FenceRecord) -> api::Fencing {
         state: state.to_owned(),
         phase: phase.to_owned(),
         merged: record.merged_into.is_some(),
-        survived: record.survived,
+        survived: is_survived,
         target_was_online: record.target_was_online,
         devices_changed: record.devices_changed,
         cause: record.cause.as_ref().map(ToString::to_string),

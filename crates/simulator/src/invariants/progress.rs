@@ -175,7 +175,11 @@ fn has_cause(world: &World, model: &Model<'_>, wait: &Wait, resource: &str) -> b
     let connection = model.nodes.values().find(|it| *it.name == *host).and_then(|it| it.connection);
     match wait.kind {
         WaitKind::LeftNode | WaitKind::UnmanagedNode => {
-            world.watch.causes.as_ref().is_some_and(|it| it.fencings.has_left_in_maintenance(host))
+            world
+                .watch
+                .causes
+                .as_ref()
+                .is_some_and(|it| it.fencings.has_left_in_maintenance(host) || it.fencings.has_survived(host))
                 || (connection.into_iter().chain(connection.and_then(|it| model.resources[it].launcher)))
                     .any(|it| !model.resources[it].managed)
                     && world.connected_to(host).is_empty()

@@ -1,10 +1,11 @@
-//! Fence devices that report success while their target keeps running (rule 4.58.5).
+//! Fence devices that report success while their target keeps running (rules 4.58.5, 4.58.6).
 
 use cluster::fencing::distrust::{DISTRUSTED, TEST_CLIENT};
 use cluster::{FenceRecord, FenceRequest, FenceState, Reply, Request};
+use simulator::scenario::world_after;
 use simulator::{World, demo};
 
-use super::{change, configured, modify, settled, wait};
+use super::{active, change, configured, modify, settled, wait};
 
 const SECOND: &str = "<primitive id='pdu' class='stonith' type='fence_demo'/></resources>";
 const LEVELS: &str = "<fencing-topology><fencing-level id='l1' target='node3' index='1' devices='fence'/>\
@@ -104,4 +105,89 @@ fn it_is_stored_even_if_the_wrong_host_took_quorum_with_it() {
     world.power_off("node1");
     world.power_off("node3");
     wait(&mut world, 60_000, |world| world.node("node2").cib_text().contains(DISTRUSTED));
+}
+
+/// `app` runs on node3, whose device has just reported a false success. `more`: further configuration.
+fn with_survivor(more: &str) -> World {
+    let mut world = world_after(&format!(
+        "nodes node1 node2 node3\nprimitive pdu stonith:fence_pdu params pcmk_host_list=node1,node2,node3\n\
+         primitive app Dummy op monitor interval=10s\nlocation home app 100: node3\n{more}\nmessages take 20ms\nstart\n"
+    ))
+    .expect("the scenario is valid");
+    world.agents.fence_lies = true;
+    fence(&mut world, "node3", "pcs");
+    world.agents.fence_lies = false;
+    world
+}
+
+fn is_distrusted(world: &World) -> bool {
+    world.node("node2").cib_text().contains(DISTRUSTED)
+}
+
+#[test]
+fn the_status_says_what_may_still_run_and_what_runs_twice() {
+    let mut world = with_survivor("");
+    world.run(60_000);
+    active(&world, "app", &["node3"]);
+    for node in ["node1", "node2"] {
+        let problems = world.node(node).status().problems;
+        let expected = "node3 kept running after it was reported as fenced, and may still run app. Start";
+        assert!(problems.iter().any(|it| it.starts_with(expected)), "{problems:?}");
+    }
+
+    let mut world = with_survivor("property interlock=warn");
+    world.run(60_000);
+    let problems = world.node("node2").status().problems;
+    assert!(problems.iter().any(|it| it.contains("app (it may run twice: also on node")), "{problems:?}");
+}
+
+#[test]
+fn the_device_stays_in_use_only_if_its_target_goes_down_soon() {
+    for (delay, expected) in [(100, false), (8000, false), (12_000, true)] {
+        let mut world = with_survivor("");
+        world.run(delay);
+        world.power_off("node3");
+        world.run(60_000);
+        assert_eq!(is_distrusted(&world), expected, "{delay}\n{}", world.timeline_text());
+        assert_eq!(world.active_on("app").is_empty(), expected, "{delay}\n{}", world.timeline_text());
+        assert_eq!(successes(&world).len(), 1);
+    }
+}
+
+#[test]
+fn stopping_the_cluster_on_the_survivor_does_not_clear_the_device() {
+    let mut world = with_survivor("");
+    world.run(1000);
+    world.step(world.id("node3"), cluster::Input::Shutdown { escalate: false });
+    world.run(60_000);
+    assert!(is_distrusted(&world), "{}", world.timeline_text());
+    active(&world, "app", &["node3"]);
+}
+
+#[test]
+fn the_device_is_not_used_again_while_its_target_is_watched() {
+    let mut world = with_survivor("");
+    world.run(1000);
+    assert!(matches!(fence(&mut world, "node3", "pcs"), Reply::Refused(_)), "{}", world.timeline_text());
+}
+
+/// The wrong plug resets another host, so the objection arrives in or near a join round.
+#[test]
+fn the_objection_counts_whenever_another_node_restarts() {
+    for delay in (950..1200).step_by(10) {
+        let mut world = world_after(
+            "nodes node1 node2 node3 node4 node5\nprimitive pdu stonith:fence_pdu params pcmk_host_list=node3\n\
+             primitive app Dummy op monitor interval=10s\nlocation home app 100: node3\nmessages take 20ms\nstart\n",
+        )
+        .expect("the scenario is valid");
+        world.agents.fence_lies = true;
+        world.request("node2", Request::Fence(demo::fence("node3", "off")));
+        world.run(delay);
+        world.crash("node5");
+        world.run(50);
+        world.start("node5");
+        world.run(60_000);
+        assert!(world.violations.is_empty(), "{delay}: {:?}\n{}", world.violations, world.timeline_text());
+        active(&world, "app", &["node3"]);
+    }
 }

@@ -9,7 +9,7 @@ use crate::event::{Asker, EventKind, Severity};
 use crate::fencing::owner::Waiting;
 use crate::fencing::{FenceRecord, FenceState, UNFENCING_ATTRIBUTES};
 use crate::history::ResourceHistory;
-use crate::interface::{Outbox, Output};
+use crate::interface::Outbox;
 use crate::join::{Decision, Hello};
 use crate::membership::{AnyNode, NodeId};
 use crate::message::Body;
@@ -130,6 +130,7 @@ impl Node {
         if let Some(id) = target {
             // what that run still said before it died is void for everybody from here on
             self.members.remove(id);
+            self.await_objection(id, &record);
             self.as_dc(|dc, context| dc.on_member_lost(context.members));
         }
         self.take_proof_of_fencing(&record, down);
@@ -262,18 +263,6 @@ impl Node {
         let histories = owed.filter_map(|it| Some((it.id.to_string(), ResourceHistory::read(it)?)));
         let active = histories.filter(|(resource, history)| !history.has_ended(resource)).collect();
         self.lost_instances.add(node, active);
-    }
-
-    /// Others say this node was fenced, and yet it runs (rules 4.57.6, 4.58.2).
-    pub(in crate::node) fn on_own_fencing(&mut self, record: &FenceRecord, out: &mut Outbox) {
-        let reason = format!("fenced by {} on behalf of {}", record.origin, record.client);
-        if self.options().fencing_reaction_panic {
-            out.push(Output::Panic { reason: reason.clone() });
-        }
-        // the last word of this run: whoever relies on the device should know
-        self.flush_results(out);
-        self.broadcast(Body::FenceSurvived { operation: record.id.clone() }, out);
-        self.end(100, &reason, out);
     }
 
     /// Answers everybody on this node who waits for the operation.

@@ -1,7 +1,7 @@
 //! Fencing operations that this node owns: it has one device used after the other, and announces the one result
 //! (rules 4.51 to 4.54).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -52,6 +52,10 @@ impl Owned {
         operation.is_disarmed = has_left_cleanly;
         operation.was_out_of_reach = matches!(scene.node(&operation.record.target), AnyNode::Cluster(id) if !scene.view.hosts.contains(&id));
         self.operations.insert(id, operation);
+    }
+
+    pub fn skip(&mut self, id: &str, devices: BTreeSet<String>) {
+        self.operations.entry(id.to_owned()).and_modify(|operation| operation.skip(devices));
     }
 
     /// Lets a new operation wait for those that could undo it, or that it could undo.

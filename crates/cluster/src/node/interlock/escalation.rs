@@ -36,6 +36,8 @@ pub(super) struct Situation<'a> {
     pub name: &'a dyn Fn(&Host) -> NodeName,
     /// Whether the last fencing of this node still holds.
     pub is_fenced: &'a dyn Fn(&NodeName) -> bool,
+    /// The wait for a node whose last fencing was false.
+    pub wait_for_survivor: &'a dyn Fn(&NodeName) -> Option<Wait>,
     /// Whether `no-quorum-policy` allows a fencing, and whether quorum survives that of this host.
     pub has_quorum: bool,
     pub keeps_quorum: &'a dyn Fn(&Host) -> bool,
@@ -340,9 +342,14 @@ impl Situation<'_> {
             is_idle && policy.view.hosts.contains(&crate::NodeId(*id))
         };
         let may_run = format!("{resource} may be running on {node}");
-        let (kind, text, remedies) = match host {
+        if has_action("stonith") {
             // the plan has its own reason
-            _ if has_action("stonith") => return None,
+            return None;
+        }
+        if let Some(wait) = (self.wait_for_survivor)(&node) {
+            return Some(wait);
+        }
+        let (kind, text, remedies) = match host {
             Host::Node(id) if is_bare(id) => return Some(pending_node(&node)),
             Host::Remote(_) if is_connecting() => (
                 WaitKind::Connection,

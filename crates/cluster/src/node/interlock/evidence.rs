@@ -1,6 +1,8 @@
 //! Passes results, fencings and departures to the gate (K4).
 
-use interlock::{Host, Outcome, Policy, Role, Waiver};
+use std::collections::BTreeSet;
+
+use interlock::{Host, Outcome, Policy, Remains, Role, Waiver};
 
 use super::host;
 use crate::Scope;
@@ -10,7 +12,7 @@ use crate::message::ResultMessage;
 use crate::node::Node;
 use crate::node::trigger::Trigger;
 use crate::protocol::Feature;
-use crate::{AnyNode, ExecutionStatus, ExitCode, FenceRecord, NodeId, Op};
+use crate::{AnyNode, ExecutionStatus, ExitCode, FenceRecord, NodeId, Op, Outbox};
 
 /// `None` if it is of no interest to the gate.
 fn outcome(entry: &Entry) -> Option<Outcome> {
@@ -136,6 +138,55 @@ impl Node {
             self.check_guests(None);
             self.plan_second_probes(None);
         }
+    }
+
+    /// What may run on this host and in its guests.
+    pub(in crate::node) fn own_remains(&self) -> Remains {
+        let nodes = self.configured_limits().nodes.iter();
+        let guests = nodes.filter_map(|(id, it)| Some((Host::from(id.clone()), it.launcher.as_deref()?)));
+        self.interlock.gate().remains(self.config.id.0, &Vec::from_iter(guests))
+    }
+
+    /// A fenced daemon was heard. The gate that a join round is about to make knows nothing of that.
+    pub(in crate::node) fn cancel_proof_of_fencing(&mut self, node: NodeId, remains: Remains) {
+        self.take_remains(node, &remains);
+        if !self.is_joined() {
+            self.interlock.deferred_survivors.push((node, remains));
+        }
+    }
+
+    pub(super) fn take_remains(&mut self, node: NodeId, remains: &Remains) {
+        self.interlock.admission.gate_mut().cancel_fencing(remains);
+        self.note_departure(&node.into());
+        self.restart.note_shared_change();
+    }
+
+    /// The member `witness` has seen the target go down after all.
+    pub(in crate::node) fn restore_proof_of_fencing(
+        &mut self,
+        record: &FenceRecord,
+        witness: NodeId,
+        out: &mut Outbox,
+    ) {
+        self.await_proof_of_fencing(&record.id, witness);
+        self.take_proof_of_fencing(record, true);
+        self.restart.note_shared_change();
+        self.review_proofs(out);
+    }
+
+    /// The resources with a limit that were started or found on an absent node, or in its guests.
+    pub(in crate::node) fn remaining_services(&self, node: NodeId) -> Vec<&str> {
+        let (limits, used) = (self.configured_limits(), || self.interlock.gate().in_use());
+        let own = Host::Node(node.0);
+        let is_there = |host: &Host| {
+            let launcher =
+                limits.nodes.get(&String::from(host.clone())).and_then(|it| it.launcher.as_deref());
+            *host == own || launcher.is_some_and(|launcher| used().any(|it| it == (&own, launcher)))
+        };
+        let is_limited =
+            |resource: &str| limits.resources.get(resource).is_some_and(|it| it.copies.is_some());
+        let all = used().filter(|(host, resource)| is_there(host) && is_limited(resource));
+        Vec::from_iter(BTreeSet::from_iter(all.map(|(_, resource)| resource)))
     }
 
     /// A node is ordered to leave, or the connection to a remote node is stopped.

@@ -45,6 +45,8 @@ pub(super) struct Interlock {
     is_upgrading: bool,
     /// Fencings that were ordered during the join round, with their owners. The gate takes them at its end.
     deferred_fencings: Vec<(String, NodeId)>,
+    /// The same for false fencings.
+    deferred_survivors: Vec<(NodeId, interlock::Remains)>,
     /// As last announced by a DC.
     unmanaged: Unmanaged,
     /// The hosts whose proofs of that were revoked because they are about to leave.
@@ -166,6 +168,7 @@ impl Node {
                     fencing.records().iter().any(|it| it.target == *node && scene.proves_end(it))
                 },
                 has_quorum: view.quorate || policy.options.no_quorum_policy == NoQuorumPolicy::Ignore,
+                wait_for_survivor: &|node| self.wait_for_survivor(node),
                 keeps_quorum: &|host| scene.keeps_quorum_without(&any_node(host)),
             },
         );
@@ -234,6 +237,11 @@ impl Node {
         self.interlock.unmanaged = unmanaged.fold(Unmanaged::default(), |all, one| all.with(one));
         if accepted.iter().any(|it| it.is_upgrading) && !summaries.values().any(|it| it.is_trusted()) {
             self.import_status(&inventory);
+        }
+        for (id, remains) in std::mem::take(&mut self.interlock.deferred_survivors) {
+            if !self.members.contains(id) {
+                self.take_remains(id, &remains);
+            }
         }
         for (id, owner) in std::mem::take(&mut self.interlock.deferred_fencings) {
             if self.fencing.record(&id).is_some_and(|record| self.member_id(&record.target).is_none()) {

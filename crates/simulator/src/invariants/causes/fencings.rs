@@ -71,6 +71,8 @@ enum How {
     LeftInMaintenance,
     Fenced,
     Confirmed,
+    /// Its daemon has heard of the fencing or confirmation and has ended, and services still ran there with their storage.
+    Survived,
 }
 
 impl End {
@@ -124,6 +126,10 @@ impl Accounts {
         self.how(host) == Some(How::LeftInMaintenance)
     }
 
+    pub fn has_survived(&self, host: &str) -> bool {
+        self.how(host) == Some(How::Survived)
+    }
+
     pub(super) fn look_for_faults(&mut self, world: &World) {
         if daemons(world).next().is_none() || self.hosts.is_empty() {
             self.startup = Some(Startup::Begun);
@@ -158,6 +164,14 @@ impl Accounts {
             }
             EventKind::ShutdownRequested { node, .. } => {
                 self.of(node).leaving = Some(incarnation(world, world.id(node)).1)
+            }
+            EventKind::Ended { .. } => {
+                let host = &world.hosts[&id];
+                let has_services =
+                    host.powered && !host.active.is_empty() && !world.lacks_storage(&host.name);
+                let is_fenced =
+                    |end: &&mut End| matches!(end.how, How::Fenced | How::Confirmed) && has_services;
+                self.of(&host.name).end.iter_mut().filter(is_fenced).for_each(|end| end.how = How::Survived);
             }
             EventKind::CibChanged { .. } => {
                 self.was_ticket_lost |=
@@ -260,7 +274,7 @@ impl Accounts {
             Some(end) if is_repeat_allowed || !end.witnesses.contains(&incarnation(world, requester)) => {
                 return None;
             }
-            Some(End { how: How::LeftInMaintenance, .. }) => return None,
+            Some(End { how: How::LeftInMaintenance | How::Survived, .. }) => return None,
             Some(End { how: How::Left, .. }) => "has left cleanly",
             Some(End { how: How::Fenced | How::Confirmed, .. }) => "was fenced already",
         };
