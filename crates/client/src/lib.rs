@@ -156,6 +156,11 @@ impl Client {
         self.post("/nodes/services", &serde_json::json!({ "node": node, "running": running }))
     }
 
+    /// Adds an event on this node.
+    pub fn record_notice(&mut self, text: &str) -> Result<api::Done> {
+        self.post("/notices", &serde_json::json!({ "text": text }))
+    }
+
     /// Inspects or changes a systemd unit on the hosts.
     pub fn ask_units(&mut self, request: &api::UnitRequest) -> Result<api::UnitReport> {
         // a unit may take long to stop

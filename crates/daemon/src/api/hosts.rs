@@ -41,6 +41,22 @@ pub(super) struct ReportRequest {
     masks: Vec<String>,
 }
 
+#[derive(Deserialize, utoipa::ToSchema)]
+pub(super) struct HostNotice {
+    /// At most 1000 characters are kept.
+    text: String,
+}
+
+/// Adds an event on this node, as the host service does for a login.
+#[utoipa::path(post, path = "/v1/notices", request_body = HostNotice,
+    responses((status = 200, body = Done), (status = 403, body = Problem)))]
+pub(super) async fn notice(caller: Caller, Sent(notice): Sent<HostNotice>) -> Answer<Json<Done>> {
+    permit(&caller, !caller.client.restricted, "only root and hacluster may add an event")?;
+    let text: String = view::plain::plain(&notice.text).chars().take(1000).collect();
+    caller.context.journal.daemon(Severity::Notice, text);
+    Ok(Json(Done::default()))
+}
+
 /// Starts or stops the cluster services of another node, as `pcs cluster start` and `pcs cluster stop` do.
 #[utoipa::path(post, path = "/v1/nodes/services", request_body = NodeServices,
     responses((status = 200, body = Done), (status = 400, body = Problem), (status = 403, body = Problem),

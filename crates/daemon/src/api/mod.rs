@@ -192,6 +192,7 @@ interface! {
     post "/v1/attributes" => routes::change_attribute,
     post "/v1/operations" => routes::operate,
     post "/v1/nodes/services" => hosts::node_services,
+    post "/v1/notices" => hosts::notice,
     post "/v1/units" => hosts::units,
     post "/v1/report" => hosts::report,
     get "/v1/agents" => routes::list_agents,
