@@ -168,10 +168,34 @@ impl Roll {
             .into_owned()
     }
 
+    fn place(&self) -> String {
+        self.current().map_or_else(|| "finishing".to_owned(), |at| self.line(at, self.nodes[at].step))
+    }
+
+    /// The line for the status while no step can be recorded, and the roll can be neither resumed nor aborted.
+    pub fn without_quorum<'n>(&self, offline: impl Iterator<Item = &'n str>) -> String {
+        format!(
+            "A roll is waiting for quorum; its last recorded step is {}. {}",
+            self.place(),
+            quorum_advice(offline)
+        )
+    }
+
+    /// A note if the current node is online during a step that needs it stopped.
+    pub fn rejoined(&self, is_online: impl Fn(&str) -> bool) -> Option<String> {
+        let visit = &self.nodes[self.current()?];
+        (self.error.is_none() && matches!(visit.step, Step::Update | Step::Reboot) && is_online(&visit.node))
+            .then(|| {
+                let node = crate::plain(&visit.node);
+                format!(
+                    "{node} has rejoined; it is stopped again only if the other nodes have quorum without it"
+                )
+            })
+    }
+
     /// One line for the status.
     pub fn summary(&self, is_online: impl Fn(&str) -> bool) -> String {
-        let place =
-            self.current().map_or_else(|| "finishing".to_owned(), |at| self.line(at, self.nodes[at].step));
+        let place = self.place();
         let next = "'systole roll --resume' continues it, and 'systole roll --abort' ends it";
         let line = match &self.error {
             Some(error) => {
@@ -182,6 +206,17 @@ impl Roll {
         };
         crate::plain(&line).into_owned()
     }
+}
+
+/// How the cluster gets its quorum back during a roll, without a full stop.
+pub fn quorum_advice<'n>(offline: impl Iterator<Item = &'n str>) -> String {
+    let names = Vec::from_iter(offline).join(" ");
+    let hosts = if names.is_empty() { "--all".into() } else { crate::plain(&names) };
+    format!(
+        "A host that the roll has stopped rejoins by itself after its script or reboot, unless an administrator has \
+         stopped it or it has release 0.4.0. Power on the hosts that are down; 'pcs cluster start {hosts}' starts the \
+         cluster without waiting"
+    )
 }
 
 /// Whether a change only records how far a roll is.
@@ -196,7 +231,15 @@ pub fn is_progress(change: &api::Change) -> bool {
 pub fn summary(configuration: &Configuration, status: &view::status::Status) -> Option<(String, bool)> {
     let is_online = |node: &str| status.nodes.iter().any(|it| it.name == node && it.online);
     match Roll::of(configuration) {
-        Ok(roll) => roll.map(|it| (it.summary(is_online), it.error.is_some() || !is_online(&it.leader))),
+        Ok(Some(roll)) if !status.quorate => {
+            let remote = configuration.remote_node_names();
+            let offline = status.nodes.iter().filter(|it| !it.online && !remote.contains(&it.name));
+            Some((roll.without_quorum(offline.map(|it| &*it.name)), true))
+        }
+        Ok(roll) => roll.map(|it| {
+            let back = it.rejoined(is_online).map(|note| format!(". {note}")).unwrap_or_default();
+            (it.summary(is_online) + &back, it.error.is_some() || !is_online(&it.leader))
+        }),
         Err(problem) => Some((problem.message, true)),
     }
 }
@@ -218,6 +261,8 @@ mod tests {
         roll.write(&mut configuration);
         assert_eq!(Roll::of(&configuration), Ok(Some(roll.clone())));
         assert_eq!(roll.summary(|_| true), "A roll is in progress: n2 (2 of 11): rebooting");
+        let waiting = roll.without_quorum(["n2", "n3"].into_iter());
+        assert!(waiting.contains("'pcs cluster start n2 n3'") && !waiting.contains("--resume"), "{waiting}");
         Roll { format: FORMAT + 1, ..roll }.write(&mut configuration);
         assert!(Roll::of(&configuration).is_err());
         Roll::remove(&mut configuration);
