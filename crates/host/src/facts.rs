@@ -28,6 +28,8 @@ pub struct Facts {
     pub cluster: Option<Cluster>,
     /// The first number of the installed Corosync's version. Releases up to 0.3.0 do not report it.
     pub corosync_major: Option<u32>,
+    /// The second number. Releases up to 0.4.0 do not report it.
+    pub corosync_minor: Option<u32>,
     pub corosync_runs: bool,
     pub manager_runs: bool,
     /// The node as its manager sees it.
@@ -51,6 +53,8 @@ pub struct Facts {
     pub has_device_certificate: bool,
     /// Nodes of a restored backup whose attributes it keeps until they join.
     pub saved_nodes: Vec<String>,
+    /// It rejoins by itself after a step of a roll, which releases up to 0.4.0 do not.
+    pub rejoins: bool,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -113,6 +117,11 @@ impl Facts {
         Facts { clock_offset: (asked - self.clock).max(self.clock - answered).max(0), ..self }
     }
 
+    /// Whether its Corosync reads the key only when it starts. From 3.1 on, a reload reads it too.
+    pub fn keeps_old_key(&self) -> bool {
+        matches!((self.corosync_major, self.corosync_minor), (Some(..=2), _) | (Some(3), Some(0)))
+    }
+
     /// In a cluster that somebody would miss.
     pub fn is_member(&self) -> bool {
         self.cluster.as_ref().is_some_and(|cluster| !cluster.is_example)
@@ -123,14 +132,17 @@ impl Facts {
 pub fn gather(places: &Places, asked: &[String]) -> Facts {
     let (corosync_runs, manager_runs) = units::running();
     let has_remote_daemon = is_installed("pacemaker-remoted");
+    let version = corosync_version();
     Facts {
+        rejoins: true,
         release: env!("CARGO_PKG_VERSION").to_owned(),
         clock: now(),
         clock_offset: 0,
         saved_nodes: crate::saved_nodes::names(places),
         missing: missing(),
         cluster: cluster(places),
-        corosync_major: corosync_major(),
+        corosync_major: version.map(|it| it.0),
+        corosync_minor: version.map(|it| it.1),
         corosync_runs,
         manager_runs,
         node: if manager_runs { node() } else { None },
@@ -155,8 +167,13 @@ pub fn gather(places: &Places, asked: &[String]) -> Facts {
 
 /// The first number of the installed Corosync's version.
 pub fn corosync_major() -> Option<u32> {
+    corosync_version().map(|it| it.0)
+}
+
+fn corosync_version() -> Option<(u32, u32)> {
     let banner = crate::program::output(&["/usr/sbin/corosync", "-v"]).ok()?;
-    banner.split_once("version '")?.1.split('.').next()?.parse().ok()
+    let mut numbers = banner.split_once("version '")?.1.split(|it: char| !it.is_ascii_digit());
+    Some((numbers.next()?.parse().ok()?, numbers.next()?.parse().ok()?))
 }
 
 fn missing() -> Vec<String> {
@@ -221,7 +238,7 @@ fn is_example(whole: &Section) -> bool {
     members.len() == 1 && members[0].addresses.iter().all(is_local)
 }
 
-fn node() -> Option<NodeState> {
+pub(crate) fn node() -> Option<NodeState> {
     node_of(&mut client::Client::connect(client::Client::default_socket()).ok()?)
 }
 

@@ -13,7 +13,7 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 
-use crate::hosts::Host;
+use crate::hosts::{Host, Hosts};
 use crate::identity::Identity;
 use crate::tls::{self, Authority};
 use crate::wire::{self, Answer, Reason, Refusal, Reply, Request};
@@ -94,6 +94,12 @@ pub struct Fleet {
 impl Fleet {
     pub fn open(places: &Places) -> io::Result<Fleet> {
         Ok(Fleet { places: places.clone(), identity: Arc::new(Identity::load(places)?) })
+    }
+
+    /// The same with other known hosts, which are not stored.
+    pub(crate) fn with_hosts(mut self, hosts: Hosts) -> Fleet {
+        Arc::make_mut(&mut self.identity).trust.hosts = hosts;
+        self
     }
 
     pub fn identity(&self) -> &Identity {
@@ -209,7 +215,14 @@ pub fn look(address: &str, port: u16) -> Result<Met, Trouble> {
 }
 
 fn unknown(address: &str, port: u16) -> Host {
-    Host { changed: 0, removed: false, address: address.to_owned(), port, key: String::new() }
+    Host {
+        changed: 0,
+        removed: false,
+        address: address.to_owned(),
+        port,
+        key: String::new(),
+        was_remote: false,
+    }
 }
 
 fn block<T>(work: impl Future<Output = Result<T, Trouble>>) -> Result<T, Trouble> {

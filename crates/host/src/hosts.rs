@@ -20,6 +20,10 @@ pub struct Host {
     pub port: u16,
     /// Digest of its public key.
     pub key: String,
+    /// It was removed as a remote node, and can be added as one again without a login. Releases up to 0.4.0 drop this; as
+    /// the last field, it decides a merge with their copy.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub was_remote: bool,
 }
 
 impl Hosts {
@@ -75,8 +79,32 @@ impl Hosts {
     }
 
     pub fn remove(&mut self, name: &str, now: i64) -> bool {
-        let found = self.0.get_mut(name).filter(|host| !host.removed);
-        found.map(|host| (host.removed, host.changed) = (true, now.max(host.changed + 1))).is_some()
+        self.take_out(name, now, false)
+    }
+
+    /// Refuses the key of a remote node that was removed.
+    pub(crate) fn remove_remote(&mut self, name: &str, now: i64) {
+        self.take_out(name, now, true);
+    }
+
+    fn take_out(&mut self, name: &str, now: i64, was_remote: bool) -> bool {
+        let Some(host) = self.0.get_mut(name).filter(|host| !host.removed || host.was_remote) else {
+            return false;
+        };
+        (host.removed, host.was_remote, host.changed) = (true, was_remote, now.max(host.changed + 1));
+        true
+    }
+
+    pub fn former_remote(&self, name: &str) -> Option<&Host> {
+        self.0.get(name).filter(|host| host.was_remote)
+    }
+
+    /// Undoes [`Hosts::remove_remote`], and says whether there was anything to undo.
+    pub(crate) fn restore_remote(&mut self, name: &str, now: i64) -> bool {
+        let former = self.former_remote(name).cloned();
+        former
+            .map(|host| self.add(name, Host { changed: now, removed: false, was_remote: false, ..host }))
+            .is_some()
     }
 
     /// Takes over what the other list knows better. Equal times are settled by the rest of the entry, so that all
@@ -101,6 +129,7 @@ mod tests {
             address: "10.0.0.1".to_owned(),
             port: crate::PORT,
             key: key.to_owned(),
+            was_remote: false,
         }
     }
 

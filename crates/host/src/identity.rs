@@ -94,7 +94,7 @@ impl Identity {
     /// This host as the others are to know it.
     pub fn entry(&self, address: &str, port: u16) -> Host {
         let key = certificates::pin(self.certificate.bytes()).unwrap_or_default();
-        Host { changed: now(), removed: false, address: address.to_owned(), port, key }
+        Host { changed: now(), removed: false, address: address.to_owned(), port, key, was_remote: false }
     }
 
     /// Becomes one of other hosts, under the name that they have for it.
@@ -177,10 +177,10 @@ pub(crate) fn fingerprint(authority: &[u8]) -> String {
     crate::secret::digest(authority)[..32].to_owned()
 }
 
-/// The address under which a host is trusted. No host is asked, and no identity is created.
+/// The address under which a host is trusted, or was as a remote node. No host is asked, and no identity is created.
 pub fn known_address(places: &Places, name: &str) -> Option<String> {
     let identity = places.identity().exists().then(|| Identity::load(places))?.ok()?;
-    Some(identity.hosts().get(name)?.address.clone())
+    Some(identity.hosts().get(name).or_else(|| identity.hosts().former_remote(name))?.address.clone())
 }
 
 /// What this machine calls itself.

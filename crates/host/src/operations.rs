@@ -1,6 +1,7 @@
 //! What this host does when it is asked, by another host or by a command of its own.
 
 mod address;
+mod admission;
 mod firewall;
 mod leave;
 mod loaded;
@@ -17,26 +18,27 @@ use std::process::Command;
 use std::time::Duration;
 
 use crate::identity::Identity;
-use crate::wire::{Answer, File, Reason, Refusal, Reply, Request, Shared, THIS_HOST};
+use crate::wire::{Answer, File, Job, Reason, Refusal, Reply, Request, Shared, THIS_HOST};
 use crate::{Places, Secret, facts, files, online, secrets, units};
 
 /// Does it. Whoever may ask for it was decided before.
 pub fn perform(places: &Places, request: Request) -> Reply {
     request.check_guard()?;
+    if matches!(
+        request,
+        Request::Run(Job::StopManager | Job::StopCorosync | Job::Kill) | Request::Leave { .. }
+    ) {
+        crate::roll::rejoin::cancel(places)?;
+    }
     match request {
         Request::Enter { secret, name, host } => trust::enter(places, &secret, &name, host),
-        Request::Adopt { user, password, meeting } => {
-            trust::log_in(&user, &password).and_then(|()| trust::meet(places, meeting))
-        }
+        Request::Adopt { user, password, meeting } => trust::log_in(places, &user, &password, meeting),
         Request::Unite(trust) => {
             Identity::change(places, |identity| identity.adopt(trust, &identity.name.clone()))?;
             Ok(Answer::Done)
         }
         Request::Check { addresses } => Ok(Answer::Facts(Box::new(facts::gather(places, &addresses)))),
-        Request::Hosts(hosts) => {
-            let merged = Identity::change(places, |identity| identity.merge(&hosts))?;
-            Ok(Answer::Hosts(merged.trust.hosts))
-        }
+        Request::Hosts(hosts) => trust::merge(places, &hosts),
         Request::Fetch => Ok(Answer::Files(shared(places)?)),
         Request::Put { file, content, replaces } => put(places, file, &content, replaces.as_deref()),
         Request::PutCib(content) => put_cib(places, &content),
@@ -98,6 +100,14 @@ fn put(places: &Places, file: File, content: &Secret, replaces: Option<&str>) ->
     if replaces.is_some_and(|expected| old.as_ref().map(Secret::digest).as_deref() != Some(expected)) {
         let text = format!("{} was changed in the meantime", path.display());
         return Err(Refusal::new(Reason::Changed, text));
+    }
+    // the command has checked this, unless it is of an earlier release
+    if file == File::CorosyncKey
+        && old.is_some()
+        && units::running().0
+        && facts::gather(places, &[]).keeps_old_key()
+    {
+        return Err(Refusal::new(Reason::Failed, crate::cluster::KEY_NEEDS_STOP));
     }
     let (mode, group) = match file {
         File::CorosyncConf => (0o644, None),

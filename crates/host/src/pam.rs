@@ -126,8 +126,3 @@ pub fn groups(user: &str) -> Vec<String> {
         groups.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default();
     groups.split('\0').filter(|group| !group.is_empty()).map(str::to_owned).collect()
 }
-
-/// Whether the user may administer the cluster: root, or of the group `haclient`.
-pub fn is_administrator(user: &str) -> bool {
-    user == "root" || groups(user).iter().any(|group| group == "haclient")
-}

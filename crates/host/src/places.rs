@@ -76,6 +76,11 @@ impl Places {
         self.state().join("turn.json")
     }
 
+    /// The API of this host's daemon.
+    pub(crate) fn socket(&self) -> PathBuf {
+        self.at(&platform::Paths::system().socket.to_string_lossy())
+    }
+
     /// It does not survive a reboot.
     pub(crate) fn boot_mark(&self) -> PathBuf {
         self.at("run/systole-roll-reboot")

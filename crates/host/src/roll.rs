@@ -1,7 +1,9 @@
-//! A host's part in `systole roll` (`docs/internals/roll.md`): the update script, the reboot, and the process that leads a roll.
+//! A host's part in `systole roll` (`docs/internals/roll.md`): the update script, the reboot, the way back into the cluster,
+//! and the process that leads a roll.
 //!
 //! Each job can be asked for again, and then says how far it is. No job contains a command or a path.
 
+pub(crate) mod rejoin;
 mod script;
 
 use std::io;
@@ -14,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use crate::program::output;
 use crate::wire::{Answer, Reply};
 use crate::{Places, files};
+pub use rejoin::is_out;
 pub use script::{SCRIPTS, check_name};
 
 /// What root has ordered. The leader takes this from a file of root, and never from the CIB, which others may write.
@@ -44,6 +47,12 @@ pub enum Job {
     Reboot { key: String },
     /// Keep the record of a roll that has ended or stopped.
     Keep(String),
+    /// Stop the cluster, and rejoin if no step follows. This job and the next two need [`Facts::rejoins`](crate::facts::Facts).
+    Stop,
+    /// Rejoin only if the other nodes lack quorum.
+    Hold,
+    /// Put the node of this other host into standby, because it is about to rejoin.
+    Standby { host: String },
 }
 
 impl std::fmt::Display for Job {
@@ -54,6 +63,9 @@ impl std::fmt::Display for Job {
             Job::Update { script, .. } => write!(f, "run the update script {}", script.escape_default()),
             Job::Reboot { .. } => f.write_str("reboot"),
             Job::Keep(_) => f.write_str("store the report of a roll"),
+            Job::Stop => f.write_str("stop the cluster for a roll"),
+            Job::Hold => f.write_str("stay out of the cluster while it has quorum"),
+            Job::Standby { host } => write!(f, "keep {} in standby", host.escape_default()),
         }
     }
 }
@@ -141,19 +153,44 @@ pub(crate) fn perform(places: &Places, job: Job) -> Reply {
         Job::Check(_) if !has_systemd() => Err(io::Error::other("it does not run systemd")),
         Job::Check(order) => order.script.map(|name| script::find(places, &name)).transpose().map(|_| None),
         Job::Lead(order) => Files::of_host(places).lead(&order).map(|()| None),
-        Job::Update { script, key } => script::run(places, &script, &key),
-        Job::Reboot { key } => reboot(places, &key),
+        Job::Update { script, key } => rejoin::step(
+            places,
+            &format!("update-{key}"),
+            || script::is_new(places, &key),
+            || script::run(places, &script, &key),
+        ),
+        Job::Reboot { key } => rejoin::step(
+            places,
+            &format!("reboot-{key}"),
+            || is_new_reboot(places, &key),
+            || reboot(places, &key),
+        ),
+        Job::Stop => rejoin::stop(places).map(|()| None),
+        Job::Hold => rejoin::hold(places).map(|()| None),
+        Job::Standby { host } => rejoin::standby(places, &host).map(|()| None),
         Job::Keep(record) => Files::of_host(places).keep(&record).map(|()| None),
     };
     Ok(pending?.map_or(Answer::Done, Answer::Note))
 }
 
+fn reboot_path(places: &Places) -> PathBuf {
+    places.state().join("roll-reboot-1")
+}
+
+fn is_new_reboot(places: &Places, key: &str) -> io::Result<bool> {
+    Ok(files::read(&reboot_path(places))?.as_deref() != Some(key.as_bytes()))
+}
+
+fn is_shutting_down(places: &Places) -> bool {
+    places.boot_mark().exists() && reboot_path(places).exists()
+}
+
 /// The key is in two files, of which one does not survive the reboot.
 fn reboot(places: &Places, key: &str) -> io::Result<Option<String>> {
     let _lock = files::lock(&places.state())?;
-    let (lasting, volatile) = (places.state().join("roll-reboot-1"), places.boot_mark());
-    if files::read(&lasting)?.as_deref() == Some(key.as_bytes()) {
-        return Ok(volatile.exists().then(|| "it is still shutting down".to_owned()));
+    let (lasting, volatile) = (reboot_path(places), places.boot_mark());
+    if !is_new_reboot(places, key)? {
+        return Ok(is_shutting_down(places).then(|| "it is still shutting down".to_owned()));
     }
     for path in [&volatile, &lasting] {
         files::replace(path, key.as_bytes(), files::PRIVATE, None)?;

@@ -49,6 +49,8 @@ pub fn run(places: &Places, port: u16) -> io::Result<()> {
     if let Err(error) = crate::roll::continue_after_boot(places) {
         tracing::warn!(%error, "cannot continue the roll that this host was leading");
     }
+    let watched = places.clone();
+    std::thread::Builder::new().spawn(move || crate::roll::rejoin::watch(&watched))?;
     let runtime =
         tokio::runtime::Builder::new_current_thread().enable_all().max_blocking_threads(16).build()?;
     runtime.block_on(async {

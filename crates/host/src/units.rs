@@ -151,6 +151,11 @@ pub fn is_enabled(unit: &str) -> bool {
     crate::program::output(&["systemctl", "is-enabled", unit]).is_ok()
 }
 
+/// Whether the remote daemon runs, or starts at boot.
+pub fn is_remote_node() -> bool {
+    active(&[REMOTE])[0] || is_enabled(REMOTE)
+}
+
 /// Starts and enables the host service, unless the package has done so.
 ///
 /// # Errors

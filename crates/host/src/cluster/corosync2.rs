@@ -5,6 +5,22 @@ use std::net::Ipv6Addr;
 use change::corosync::{Crypto, Section, Setup, Transport};
 
 use super::preflight::{Looked, Problem, Weight};
+use crate::Secret;
+use crate::facts::Facts;
+use crate::wire::File;
+
+pub(crate) const KEY_NEEDS_STOP: &str = "Corosync is running, and before version 3.1 it reads its key only when it starts: \
+    run 'pcs cluster stop --all' first";
+
+/// Hosts that would go on with the old key if their file were replaced now. The first node to restart could not join them.
+pub(super) fn against_key(looked: &Looked, key: &Secret) -> Vec<Problem> {
+    // hosts of earlier releases do not report the whole version
+    let is_old = looked.values().any(Facts::keeps_old_key);
+    let has_other =
+        |facts: &Facts| facts.digests.get(&File::CorosyncKey).is_some_and(|it| *it != key.digest());
+    let running = looked.iter().filter(|(_, facts)| is_old && facts.corosync_runs && has_other(facts));
+    running.map(|(host, _)| Problem::new(host, Weight::Fatal, KEY_NEEDS_STOP)).collect()
+}
 
 /// Rewrites a setup in the terms of Corosync 2: encrypted, and on `udpu` in place of knet.
 ///
@@ -62,7 +78,6 @@ pub(super) fn problems(looked: &Looked, conf: &Section) -> Vec<Problem> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::facts::Facts;
 
     fn setup(addresses: &[&str]) -> Setup {
         let members = vec![("a".to_owned(), addresses.iter().map(|it| (*it).to_owned()).collect())];
@@ -80,6 +95,24 @@ mod tests {
             assert!(text.contains(line), "{text}");
         }
         assert!(!text.contains("knet") && !text.contains("interface"), "{text}");
+    }
+
+    #[test]
+    fn the_key_is_not_replaced_under_a_corosync_that_cannot_reload_it() {
+        let is_refused = |major, corosync_minor, corosync_runs, key: &str| {
+            let digests = [(File::CorosyncKey, Secret::from("old").digest())].into();
+            let facts = Facts {
+                corosync_major: Some(major),
+                corosync_minor,
+                corosync_runs,
+                digests,
+                ..Facts::default()
+            };
+            !against_key(&[("a".to_owned(), facts)].into(), &Secret::from(key)).is_empty()
+        };
+        assert!(is_refused(2, None, true, "new") && is_refused(3, Some(0), true, "new"));
+        assert!(!is_refused(3, Some(1), true, "new") && !is_refused(3, None, true, "new"));
+        assert!(!is_refused(2, Some(4), false, "new") && !is_refused(2, Some(4), true, "old"));
     }
 
     #[test]

@@ -28,6 +28,7 @@ use setup::{After, Draft};
 pub use address::{default_addresses, own_for_links as own_addresses};
 
 pub use crate::operations::shared;
+pub(crate) use corosync2::KEY_NEEDS_STOP;
 
 /// Milliseconds between Corosync's pings. Hosts hear each other once two were answered, which takes 2 s with its own
 /// choice, a quarter of the token's time.

@@ -4,7 +4,7 @@ use change::corosync::{self, Section};
 
 use super::preflight::{self, Looked, Problem, Weight};
 use super::turn::Turn;
-use super::{Command, Failure, Result, members, names, qdevice, setup, shared, text};
+use super::{Command, Failure, Result, corosync2, members, names, qdevice, setup, shared, text};
 use crate::fleet::Fleet;
 use crate::plan::Plan;
 use crate::wire::{File, Job, Request, Shared};
@@ -186,6 +186,9 @@ impl Command<'_> {
         let (hosts, mut plan) = (change.hosts(), qdevice::copy_certificate(&change.looked));
         let uncertified = plan.steps.first().map(|step| step.hosts.clone()).unwrap_or_default();
         for (file, content) in shared(self.places)?.iter().rev() {
+            if *file == File::CorosyncKey {
+                self.weigh(corosync2::against_key(&change.looked, content))?;
+            }
             members::write(&mut plan, &hosts, *file, content, &change.looked);
         }
         let secrets = secrets::read(self.places)?;
@@ -224,6 +227,7 @@ impl Command<'_> {
         let looked = self.look(&fleet, &self.nodes()?, Vec::new(), self.skip_offline)?;
         let hosts: Vec<String> = looked.keys().cloned().collect();
         let content = key.map_or_else(|| Secret::random(setup::KEY), Ok)?;
+        self.weigh(corosync2::against_key(&looked, &content))?;
         let mut plan = Plan::default();
         plan.then(&hosts, Request::Put { file: File::CorosyncKey, content, replaces: None });
         members::reload(&mut plan, &hosts, &looked);

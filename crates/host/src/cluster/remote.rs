@@ -2,11 +2,12 @@
 
 use super::preflight::{Looked, Problem, Weight};
 use super::{Command, Result, shared};
-use crate::Secret;
 use crate::facts::Facts;
 use crate::fleet::Fleet;
+use crate::hosts::Hosts;
 use crate::plan::Plan;
 use crate::wire::{File, Job, Request};
+use crate::{Secret, now};
 
 /// Bytes of a new key, as many as pcs takes.
 const KEY_LENGTH: usize = 256;
@@ -15,6 +16,9 @@ impl Command<'_> {
     /// Gives the host and all cluster nodes this node's key, a new one if there is none, and starts the remote daemon.
     pub fn prepare_remote(&mut self, name: &str) -> Result<Plan> {
         let fleet = Fleet::open(self.places)?;
+        let mut known = fleet.identity().hosts().clone();
+        let is_back = known.restore_remote(name, now());
+        let fleet = fleet.with_hosts(known.clone());
         let hosts = [self.nodes()?, vec![name.to_owned()]].concat();
         let looked = self.look(&fleet, &hosts, Vec::new(), self.skip_offline)?;
         let key = shared(self.places)?
@@ -23,17 +27,40 @@ impl Command<'_> {
         self.weigh(looked.get(name).and_then(|facts| objection(name, facts, &key)).into_iter().collect())?;
         let plan = plan(name, key, &looked);
         self.carry_out(&fleet, &plan)?;
+        if is_back {
+            self.announce(&fleet, known)?;
+        }
         Ok(plan)
     }
 
-    /// Stops the remote daemon there and removes the key.
+    /// Stops the remote daemon there and removes the key. The other hosts refuse its requests from then on, even if that fails.
     pub fn release_remote(&mut self, name: &str) -> Result<Plan> {
         let fleet = Fleet::open(self.places)?;
+        let mut known = fleet.identity().hosts().clone();
+        known.remove_remote(name, now());
+        self.announce(&fleet, known)?;
         let looked = self.look(&fleet, &[name.to_owned()], Vec::new(), self.skip_offline)?;
         let mut plan = Plan::default();
         plan.then(&Vec::from_iter(looked.into_keys()), Request::Run(Job::StopRemote));
         self.carry_out(&fleet, &plan)?;
         Ok(plan)
+    }
+
+    /// Gives a changed list of hosts to those on it. A host that is away gets it from the others later.
+    fn announce(&mut self, fleet: &Fleet, known: Hosts) -> Result<()> {
+        if self.dry_run {
+            return Ok(());
+        }
+        for (host, answer) in fleet.ask_all(&known.names(), &Request::Hosts(known.clone())) {
+            match answer {
+                Err(trouble) if host == fleet.identity().name => return Err(trouble.to_string().into()),
+                Err(trouble) => {
+                    self.voice.warn(&host, &format!("it still has the old list of hosts: {trouble}"))
+                }
+                Ok(_) => {}
+            }
+        }
+        Ok(())
     }
 }
 

@@ -1,8 +1,8 @@
 //! Hosts that come to trust each other, by an invitation or a password.
 
-use super::denied;
+use super::{admission, denied};
 use crate::fleet::{self, Fleet};
-use crate::hosts::Host;
+use crate::hosts::{Host, Hosts};
 use crate::identity::{Identity, Trust};
 use crate::invitation::{Invalid, redeem};
 use crate::wire::{Answer, Meeting, Reason, Refusal, Reply, Request};
@@ -29,6 +29,7 @@ pub fn enter(places: &Places, secret: &Secret, name: &str, host: Host) -> Reply 
         })
     })?;
     admit(places, name, host)
+        .inspect(|_| record(places, &format!("host {name} is now trusted, by an invitation")))
 }
 
 /// Makes a host one of the known ones, here and on the others.
@@ -41,8 +42,43 @@ fn admit(places: &Places, name: &str, host: Host) -> Reply {
     Ok(Answer::Trust(identity.trust))
 }
 
-pub fn log_in(user: &str, password: &Secret) -> Result<(), Refusal> {
-    if !pam::is_administrator(user) {
+/// Takes over what another host's list knows better.
+pub fn merge(places: &Places, hosts: &Hosts) -> Reply {
+    let before = Identity::load(places)?.trust.hosts;
+    let after = Identity::change(places, |identity| identity.merge(hosts))?.trust.hosts;
+    for (name, _) in after.members().filter(|(_, host)| before.owner(&host.key).is_none()) {
+        record(places, &format!("host {name} is now trusted, through another host"));
+    }
+    Ok(Answer::Hosts(after))
+}
+
+/// Adds an event if the cluster runs here. The log of this service has each request in any case.
+fn record(places: &Places, text: &str) {
+    let recorded = client::Client::connect_once(places.socket()).and_then(|mut client| {
+        client.set_timeout(std::time::Duration::from_secs(5));
+        client.record_notice(text)
+    });
+    if let Err(error) = recorded {
+        tracing::debug!(%error, "no event was recorded");
+    }
+}
+
+pub fn log_in(places: &Places, user: &str, password: &Secret, meeting: Meeting) -> Reply {
+    let (caller, user) =
+        (meeting.caller.clone(), cib::acl::User { name: user.to_owned(), groups: pam::groups(user) });
+    check_name(&caller)?;
+    check_password(&user.name, &user.groups, password)?;
+    if let Err(why) = admission::check(places, &user) {
+        record(places, &format!("a login from host {caller} was refused: {why}"));
+        return Err(denied(why));
+    }
+    meet(places, meeting).inspect(|_| {
+        record(places, &format!("host {caller} is now trusted, by the password of {}", user.name))
+    })
+}
+
+fn check_password(user: &str, groups: &[String], password: &Secret) -> Result<(), Refusal> {
+    if user != "root" && groups.iter().all(|group| group != "haclient") {
         return Err(denied(format!("user {user} is not in the group haclient there")));
     }
     pam::check(user, password).map_err(|why| match pam::has_password(user) {

@@ -65,14 +65,31 @@ pub(super) fn find(places: &Places, name: &str) -> io::Result<PathBuf> {
     }
 }
 
+fn run_path(places: &Places) -> PathBuf {
+    places.state().join("roll-update-1.json")
+}
+
+/// Whether it has not been started for this key.
+pub(super) fn is_new(places: &Places, key: &str) -> io::Result<bool> {
+    Ok(files::load::<Run>(&run_path(places))?.is_none_or(|last| last.key != key))
+}
+
+pub(super) fn is_running() -> io::Result<bool> {
+    Ok(!show(UNIT, "SubState")?.get("SubState").is_some_and(|state| has_ended(state)))
+}
+
+fn has_ended(sub_state: &str) -> bool {
+    matches!(sub_state, "exited" | "failed" | "dead")
+}
+
 /// Starts it unless that was done for this key. Gives its last line while it runs.
 pub(super) fn run(places: &Places, name: &str, key: &str) -> io::Result<Option<String>> {
     let _lock = files::lock(&places.state())?;
-    let (path, log) = (places.state().join("roll-update-1.json"), places.at(LOG));
+    let (path, log) = (run_path(places), places.at(LOG));
     let mut last: Run = files::load(&path)?.unwrap_or_default();
     let unit = show(UNIT, "LoadState,SubState,ExecMainStatus,ExecMainCode")?;
     let value = |name: &str| unit.get(name).map_or("", String::as_str);
-    if !matches!(value("SubState"), "exited" | "failed" | "dead") {
+    if !has_ended(value("SubState")) {
         return Ok(Some(tail(&log, 1)));
     }
     if last.key != key {

@@ -139,6 +139,39 @@ fn a_removed_host_is_refused_at_once_and_everywhere() {
     }
 }
 
+struct Silent;
+
+impl crate::plan::Voice for Silent {
+    fn begin(&mut self, _: &crate::plan::Step) {}
+    fn done(&mut self, _: &crate::plan::Step, _: &str) {}
+    fn note(&mut self, _: &str, _: &str) {}
+}
+
+#[test]
+fn a_removed_remote_node_is_refused_everywhere() {
+    let (a, b, remote) = (host("a"), host("b"), host("remote"));
+    b.join(&a.invite());
+    remote.join(&a.invite());
+    // it does not answer, so nothing is stopped on this machine
+    let closed = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+    Identity::change(&a.places, |identity| {
+        identity.trust.hosts.add("remote", Host { port: closed, ..remote.entry() });
+        Ok(())
+    })
+    .unwrap();
+    assert!(remote.ask("b", Request::Fetch).is_ok());
+    let (places, voice) = (&a.places, &mut Silent);
+    let mut command =
+        crate::cluster::Command { places, voice, force: false, skip_offline: true, dry_run: false };
+    command.release_remote("remote").unwrap();
+    for node in [&a, &b] {
+        assert_eq!(reason(remote.ask(node.name, Request::Fetch)), Some(Reason::Unknown));
+        assert!(crate::identity::known_address(&node.places, "remote").is_some(), "it can be added again");
+    }
+    assert!(crate::cluster::forget(&a.places, "remote").unwrap());
+    assert_eq!(crate::identity::known_address(&b.places, "remote"), None);
+}
+
 #[test]
 fn who_is_not_known_may_only_knock_and_not_often() {
     let (a, b) = (host("a"), host("b"));

@@ -108,12 +108,11 @@ pub fn forget(names: &[&str]) -> Result<ExitCode> {
     if names.contains(own) {
         eprintln!("Warning: '{own}' is this host, which always trusts itself");
     }
-    let unknown: Vec<String> = names
-        .iter()
-        .filter(|name| *name != own && !known.contains(name))
-        .map(|name| format!("'{name}'"))
-        .collect();
-    for name in names.iter().filter(|name| known.contains(name)) {
+    let is_known =
+        |name: &String| known.contains(name) || fleet.identity().hosts().former_remote(name).is_some();
+    let unknown: Vec<String> =
+        names.iter().filter(|name| *name != own && !is_known(name)).map(|name| format!("'{name}'")).collect();
+    for name in names.iter().filter(|name| is_known(name)) {
         host::cluster::forget(&places, name)?;
     }
     match unknown.is_empty() {

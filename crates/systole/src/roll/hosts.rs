@@ -65,6 +65,12 @@ pub fn ask(node: &str, asked: &Request) -> Result<Answer, Problem> {
     request(node, asked).map_err(|it| failed(explain(node, &it)))
 }
 
+/// Whether the host rejoins by itself after a step, and knows the jobs for that.
+pub fn rejoins(node: &str) -> Result<bool, Problem> {
+    let answer = ask(node, &Request::Check { addresses: Vec::new() })?;
+    Ok(matches!(answer, Answer::Facts(facts) if facts.rejoins))
+}
+
 /// What a job is waiting for. The host service may be restarting meanwhile.
 pub fn pending(node: &str, job: Job) -> Result<Option<String>, Problem> {
     match request(node, &Request::Roll(job)) {

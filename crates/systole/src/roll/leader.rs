@@ -85,6 +85,9 @@ impl Leader<'_> {
             }
             println!("{}", self.roll.line(index, step));
             self.perform(index, &node, step, &now)?;
+            if matches!(step, Step::Update | Step::Reboot) {
+                self.await_quorum_with(&node)?;
+            }
             self.roll.nodes[index].step =
                 self.roll.steps().into_iter().find(|it| *it > step).unwrap_or(Step::Done);
             report::measure(&mut self.roll.nodes[index], &self.watch.until(|_| Ok(None))?);
@@ -122,6 +125,9 @@ impl Leader<'_> {
             &format!("the cluster on {node} is not stopped"),
             busy.chain(judge::quorum(now, node)).collect(),
         )?;
+        if hosts::rejoins(node)? {
+            return hosts::ask(node, &Request::Roll(Job::Stop)).map(drop);
+        }
         for job in [wire::Job::StopManager, wire::Job::StopCorosync] {
             hosts::ask(node, &Request::Run(job))?;
         }
@@ -144,8 +150,30 @@ impl Leader<'_> {
                     Err(other) => problem.followed_by(&format!("The cluster does not start {other}")),
                 })
             }
-            other => other.and_then(|()| hosts::check_units(&self.watch.until(|_| Ok(None))?, node)),
+            Err(problem) => Err(problem),
+            Ok(()) => hosts::check_units(&self.watch.until(|_| Ok(None))?, node).inspect_err(|_| {
+                // if it joined with a second copy, the cluster would restart the first. A host of 0.4.0 stays out anyway
+                let _ = hosts::ask(node, &Request::Roll(Job::Hold));
+            }),
         }
+    }
+
+    /// The quorum may need the vote of this node. A host of 0.4.0 does not rejoin by itself.
+    fn await_quorum_with(&mut self, node: &str) -> Result<(), Problem> {
+        let mut is_settled = false;
+        let pending = |now: &Snapshot| {
+            if !now.live.quorate
+                && !is_settled
+                && let Ok(rejoins) = hosts::rejoins(node)
+            {
+                is_settled = true;
+                if !rejoins {
+                    start_cluster(node)?;
+                }
+            }
+            Ok((!now.live.quorate).then(|| "quorum".to_owned()))
+        };
+        self.watch.until(pending).map(drop)
     }
 
     fn await_job(&mut self, node: &str, job: &Job, what: &str) -> Result<(), Problem> {

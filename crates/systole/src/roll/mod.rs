@@ -74,8 +74,15 @@ fn permit(arguments: &Arguments) -> Result<(), Problem> {
 }
 
 fn act(arguments: &Arguments) -> Result<(), Problem> {
-    let mut session = Session::open(None)?.strict();
-    let live = session.client()?.status()?;
+    let mut session = Session::open(None).map_err(explain_absence)?.strict();
+    let live = session.client().map_err(explain_absence)?.status()?;
+    if !live.quorate && (arguments.abort || arguments.resume) {
+        let advice =
+            commands::roll::quorum_advice(live.members.iter().filter(|it| !it.online).map(|it| &*it.name));
+        let text =
+            format!("this node has no quorum, so nothing was done.\n{advice}. Then repeat this command.");
+        return Err(Problem::new(exit::UNSAFE, text));
+    }
     if !live.quorate || !live.members.iter().any(|it| it.name == live.node && it.joined && live.node_id != 0)
     {
         return Err(Problem::new(
@@ -90,6 +97,15 @@ fn act(arguments: &Arguments) -> Result<(), Problem> {
         Arguments { abort: true, .. } => abort(&mut watch, arguments),
         Arguments { resume: true, .. } => resume(&mut watch, arguments, live.node),
         _ => begin(&mut watch, arguments, live.node),
+    }
+}
+
+fn explain_absence(problem: Problem) -> Problem {
+    match !hosts::shares_machine() && host::roll::is_out(&host::Places::system()) {
+        true => problem.followed_by(
+            "A roll has stopped the cluster here. Run this on another node, or after 'pcs cluster start' here.",
+        ),
+        false => problem,
     }
 }
 
@@ -155,6 +171,8 @@ fn resume(watch: &mut Watch<'_>, arguments: &Arguments, node: String) -> Result<
             return Err(failed("the roll has changed in the meantime: nothing was done"));
         }
         (roll.leader, roll.token) = (node.clone(), token.clone());
+        let (had_stopped, drained) =
+            (roll.state != State::Running, crate::drain::mark::drained(configuration));
         (roll.state, roll.error, roll.ended) = (State::Running, None, None);
         roll.services.clear();
         roll.allow_differences |= arguments.options.allow_differences;
@@ -163,6 +181,8 @@ fn resume(watch: &mut Watch<'_>, arguments: &Arguments, node: String) -> Result<
         roll.nodes
             .iter_mut()
             .filter(|it| (Step::Drain..=Step::Update).contains(&it.step))
+            // a host that has run the script and rejoined is not stopped again: the quorum may need it
+            .filter(|it| had_stopped || it.step != Step::Update || !drained.contains(&it.node))
             .for_each(|it| it.step = Step::Drain);
         roll.write(configuration);
         Ok(roll)
@@ -216,7 +236,8 @@ fn put_back(watch: &mut Watch<'_>, roll: &Roll, index: usize) -> Result<(), Prob
         };
         if let Err(why) = started {
             eprintln!(
-                "Warning: {node} is offline ({why}). When it is ready, run 'pcs cluster start {node}'."
+                "Warning: {node} is offline ({why}). If it rejoins by itself, it is in standby: then run \
+                 'pcs node unstandby {node}'. Otherwise run 'pcs cluster start {node}' when it is ready."
             );
         }
     }
@@ -285,8 +306,16 @@ fn awaited(roll: &Roll, now: Option<&Snapshot>) -> Option<String> {
     let Some(now) = now else {
         return Some(format!("the cluster is stopped on this node; {} leads the roll", roll.leader));
     };
+    if !now.live.quorate {
+        return Some(
+            roll.without_quorum(now.live.members.iter().filter(|it| !it.online).map(|it| &*it.name)),
+        );
+    }
     if !now.is_online(&roll.leader) {
         return Some(roll.summary(|_| false));
+    }
+    if let Some(note) = roll.rejoined(|node| now.is_online(node)) {
+        return Some(note);
     }
     let visit =
         Some(&roll.nodes[roll.current()?]).filter(|it| it.step == Step::Undrain && now.live.settled)?;
