@@ -68,7 +68,8 @@ pub fn run(arguments: Arguments) -> ExitCode {
 fn start_state() -> daemon::StartState {
     match daemon::host_setting("node_start_state").as_deref() {
         Some("standby") => daemon::StartState::Standby,
-        Some("online") => daemon::StartState::Online,
+        // only the leader of a roll puts its node back
+        Some("online") if !host::roll::is_out(&host::Places::system()) => daemon::StartState::Online,
         _ => daemon::StartState::Default,
     }
 }
