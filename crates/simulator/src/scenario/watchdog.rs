@@ -6,9 +6,9 @@ use cluster::NodeId;
 
 use crate::world::World;
 
-/// For each armed watchdog: the incarnation that feeds it, and when it last did.
+/// For each armed watchdog, when it was last fed. Any healthy daemon of the host feeds it, also a restarted one.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Watchdogs(BTreeMap<NodeId, (u32, u64)>);
+pub(crate) struct Watchdogs(BTreeMap<NodeId, u64>);
 
 impl Watchdogs {
     /// Resets the hosts whose time is up, and returns their names.
@@ -16,17 +16,17 @@ impl Watchdogs {
         let Some(timeout) = world.watchdog_bound else { return Vec::new() };
         let mut expired = Vec::new();
         for host in world.hosts.values() {
-            let was_reset = self.0.get(&host.id).is_some_and(|(_, fed)| host.off_at >= Some(*fed));
+            let was_reset = self.0.get(&host.id).is_some_and(|fed| host.off_at >= Some(*fed));
             if was_reset || host.is_disarmed {
                 self.0.remove(&host.id);
             }
             if let Some(node) = &host.node {
-                let (run, fed) = self.0.entry(host.id).or_insert((host.runs, world.time));
-                if *run == host.runs && node.is_healthy() && !world.bus.frozen.contains(&host.id) {
+                let fed = self.0.entry(host.id).or_insert(world.time);
+                if node.is_healthy() && !world.bus.frozen.contains(&host.id) {
                     *fed = world.time;
                 }
             }
-            if self.0.get(&host.id).is_some_and(|(_, fed)| fed + timeout <= world.time) {
+            if self.0.get(&host.id).is_some_and(|fed| fed + timeout <= world.time) {
                 expired.push(host.name.clone());
             }
         }
