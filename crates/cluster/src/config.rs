@@ -100,6 +100,18 @@ pub struct Restored {
     /// What the last [`crate::Output::KeepSilences`] had.
     #[serde(default)]
     pub silences: crate::silences::Silences,
+    /// Set if an earlier run has left the watchdog armed: its last [`crate::Node::watchdog_duty`].
+    #[serde(default)]
+    pub watchdog: Option<WatchdogDuty>,
+}
+
+/// Whether a host needs quorum to feed its watchdog: it does if both fields are set. This lasts as long as the watchdog is armed,
+/// across restarts of the daemon (rule 4.59.10).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WatchdogDuty {
+    pub had_quorum: bool,
+    /// Watchdog fencing applies to the host. A successor's stored CIB may be too old to say so.
+    pub is_relied_on: bool,
 }
 
 /// An agent process that outlived the daemon that started it, and whose result nobody needs: a monitor, an operation on a remote

@@ -11,13 +11,13 @@ use cluster::{
     RequestId,
 };
 use messaging::{Engine, Event};
-use platform::watchdog::Watchdog;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::agent_runs::{Job, Task};
 use crate::alerts::Alerts;
 use crate::journal::Journal;
 use crate::recording::Recorder;
+use crate::watchdog::Watchdog;
 
 /// Most inputs of one step.
 const MOST_AT_ONCE: usize = 64;
@@ -124,13 +124,9 @@ impl Driver {
     /// Runs until the node leaves, fails, or wants its host down.
     pub(crate) async fn run(mut self, mut sources: Sources) -> Ending {
         let ending = self.work(&mut sources).await;
-        if let Some(watchdog) = self.watchdog.take() {
-            match ending {
-                Ending::Left { code: 0, .. } if self.node.may_disarm_watchdog() => watchdog.disarm(),
-                Ending::Left { .. } if self.node.is_untouched() => watchdog.disarm_unless_taken_over(),
-                // what runs here is not looked after any more: the device fires
-                _ => {}
-            }
+        // otherwise what runs here is not looked after any more, and the device fires
+        if matches!(ending, Ending::Left { code, .. } if self.node.may_disarm_watchdog(code)) {
+            self.watchdog.take().into_iter().for_each(Watchdog::disarm);
         }
         ending
     }
@@ -139,7 +135,7 @@ impl Driver {
         let mut inputs = Vec::new();
         loop {
             self.report_health();
-            let report = self.watchdog.as_ref().map(|watchdog| Duration::from_millis(watchdog.timing.report));
+            let report = self.watchdog.as_ref().map(Watchdog::report_interval);
             let report =
                 report.into_iter().chain(self.sbd.as_ref().map(|_| crate::sbd::REPORT_INTERVAL)).min();
             let recorder = self.recorder.as_ref().and_then(Recorder::next_deadline);
@@ -192,11 +188,7 @@ impl Driver {
         if let Some(sbd) = &mut self.sbd {
             sbd.report(&self.node, now_since(self.start));
         }
-        if let Some(watchdog) = &self.watchdog
-            && self.node.is_healthy()
-        {
-            watchdog.well();
-        }
+        self.watchdog.iter_mut().for_each(|watchdog| watchdog.report(&self.node));
     }
 
     fn bus_input(&mut self, event: Option<Event>) -> Option<Input> {
@@ -322,6 +314,8 @@ impl Driver {
             recorder.note(&self.node, now, inputs, &payloads);
         }
         self.node.step_all(now, inputs.drain(..), &mut outbox);
+        // a successor must know of quorum before anything is done with it
+        self.watchdog.iter_mut().for_each(|watchdog| watchdog.report(&self.node));
         let had_events = outbox.iter().any(|output| matches!(output, Output::Event(_)));
         if let Some(recorder) = &mut self.recorder {
             recorder.after_step(now.monotonic, had_events);

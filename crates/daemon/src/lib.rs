@@ -45,6 +45,7 @@ mod stalls;
 pub mod storage;
 mod supervisor;
 mod surroundings;
+mod watchdog;
 mod watchers;
 mod wire;
 

@@ -130,6 +130,7 @@ async fn serve(
         changes,
         silences: crate::silences::read(&paths.state),
         quorum_round: crate::storage::quorum_round(&paths.state),
+        watchdog: None,
     };
 
     let (commands_in, commands) = mpsc::channel(256);
@@ -179,7 +180,8 @@ async fn serve(
     let (own_engine, own_checkpoint) = (engine.clone(), checkpoint.clone());
     // on the node's own thread, last of all: whatever fails before leaves no watchdog armed
     let begin = move || {
-        let protection = watchdog::SelfFencing::of_host().begin();
+        let (protection, watchdog) = crate::watchdog::Watchdog::begin(&own_config.paths.running);
+        let restored = Restored { watchdog: watchdog.as_ref().and_then(|it| it.inherited), ..restored };
         let config = node_config(&own_config, &*own_engine, &protection);
         Driver {
             node: Node::new(config, restored, Box::new(cluster::SchedulerPlanner)),
@@ -199,7 +201,7 @@ async fn serve(
             waiting: BTreeMap::new(),
             next_request: 0,
             trimmer: Default::default(),
-            watchdog: protection.watchdog,
+            watchdog,
             sbd,
             pacemaker,
             complaints: BTreeMap::new(),

@@ -88,7 +88,7 @@ impl Supervision {
         let old = std::env::var(OLD_DAEMON).ok().and_then(|pid| pid.parse().ok());
         let mut found = Daemon::find(&self.paths, old);
         found.iter().for_each(|daemon| upgrade::release(&self.paths, daemon));
-        let mut upgrade = old.map(|_| Upgrade::begin(&self.paths));
+        let mut upgrade = old.map(|pid| Upgrade::begin(&self.paths, pid));
         let mut pause = Duration::ZERO;
         loop {
             let begun = Instant::now();

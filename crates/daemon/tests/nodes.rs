@@ -292,6 +292,10 @@ fn scenarios() -> ExitCode {
             fencing::a_node_that_lost_quorum_starves_its_watchdog,
         ),
         (
+            "a_restarted_daemon_feeds_its_watchdog_only_if_its_predecessor_would",
+            fencing::a_restarted_daemon_feeds_its_watchdog_only_if_its_predecessor_would,
+        ),
+        (
             "a_node_that_may_not_take_part_disarms_its_watchdog",
             fencing::a_node_that_may_not_take_part_disarms_its_watchdog,
         ),

@@ -39,6 +39,7 @@ mod restart;
 mod tools;
 mod trigger;
 mod waits;
+mod watchdog;
 mod watching;
 mod writers;
 
@@ -87,6 +88,7 @@ use restart::Restart;
 use serde::{Deserialize, Serialize};
 use tools::Tools;
 use waits::Waits;
+use watchdog::Watchdog;
 use writers::Writers;
 
 /// Most commands that may wait while a join round is under way; further client requests are refused.
@@ -160,6 +162,8 @@ pub struct Node {
     dc_watch: DcWatch,
     #[serde(default)]
     checks: checks::Checks,
+    #[serde(default)]
+    watchdog: Watchdog,
 }
 
 impl Node {
@@ -219,6 +223,7 @@ impl Node {
             waits: Waits::default(),
             dc_watch: DcWatch::default(),
             checks: checks::Checks::default(),
+            watchdog: Watchdog::new(restored.watchdog),
         };
         node.restore(restored.checkpoint, restored.away, restored.jobs);
         node
@@ -267,6 +272,7 @@ impl Node {
             }
             self.take(input, outbox);
             self.update_watched();
+            self.update_watchdog_duty();
         }
         self.check_fencing_configuration(outbox);
         self.check_deadlines(outbox);
@@ -446,19 +452,6 @@ impl Node {
     #[must_use]
     pub fn dc(&self) -> Option<&str> {
         self.members.dc().and_then(|dc| self.members.get(dc)).map(members::Member::name)
-    }
-
-    /// Whether this host may live: the others may take it for dead after a while when watchdog fencing applies
-    /// to it and its partition lost quorum (rule 4.60.3).
-    #[must_use]
-    pub fn is_healthy(&self) -> bool {
-        self.own_watchdog_wait().is_none() || self.view.quorate || !self.quorum.had()
-    }
-
-    /// Whether this run of the node has had nothing to do with any resource of its host.
-    #[must_use]
-    pub fn is_untouched(&self) -> bool {
-        self.executor.is_untouched()
     }
 
     /// Whether the last plan was carried out and nothing has happened since.

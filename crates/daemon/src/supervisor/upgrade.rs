@@ -14,6 +14,7 @@ use rustix::process::Signal;
 
 use super::process::Daemon;
 use crate::records::Records;
+use crate::watchdog::OldDaemon;
 use crate::{checkpoint, handover, logging};
 
 /// After this the old daemon stays.
@@ -35,6 +36,7 @@ pub(super) struct Upgrade<'a> {
     paths: &'a Paths,
     until: Instant,
     obstacle: String,
+    watchdog: Option<OldDaemon>,
 }
 
 #[derive(PartialEq, Eq)]
@@ -62,12 +64,13 @@ fn no_answer(error: impl std::fmt::Display) -> String {
 }
 
 impl Upgrade<'_> {
-    pub fn begin(paths: &Paths) -> Upgrade<'_> {
+    pub fn begin(paths: &Paths, daemon: u32) -> Upgrade<'_> {
         logging::stderr_line(&format!(
             "systole daemon: handing over to release {}",
             env!("CARGO_PKG_VERSION")
         ));
-        Upgrade { paths, until: Instant::now() + LIMIT, obstacle: String::new() }
+        let watchdog = OldDaemon::find(&paths.running, daemon);
+        Upgrade { paths, until: Instant::now() + LIMIT, obstacle: String::new(), watchdog }
     }
 
     pub fn advance(&mut self, daemon: &Daemon) -> Progress {
@@ -95,13 +98,14 @@ impl Upgrade<'_> {
         let _ = fs::write(self.paths.runtime.join("upgrade"), format!("{text}\n"));
     }
 
-    fn attempt(&self, daemon: &Daemon) -> Attempt<()> {
+    fn attempt(&mut self, daemon: &Daemon) -> Attempt<()> {
         let socket = &self.paths.socket;
         if UnixStream::connect(socket).is_err() {
             // it still waits for Corosync, so it has done nothing
             daemon.process.signal(Signal::KILL);
             return Ok(());
         }
+        self.check_watchdog()?;
         if daemon.is_old {
             idle_status(&mut self.connect(socket)?)?;
         } else {
@@ -113,10 +117,25 @@ impl Upgrade<'_> {
         std::thread::sleep(LAST_REQUESTS);
         let ended = if daemon.is_old { self.end_old(daemon) } else { self.request(handover::END) };
         match &ended {
-            Ok(()) => _ = fs::remove_file(hidden_socket(self.paths)),
+            Ok(()) => {
+                let _ = fs::remove_file(hidden_socket(self.paths));
+                self.watchdog.iter().for_each(|it| it.hand_over(&self.paths.running));
+            }
             Err(_) => release(self.paths, daemon),
         }
         ended
+    }
+
+    fn check_watchdog(&mut self) -> Attempt<()> {
+        if self.watchdog.is_none() {
+            return Ok(());
+        }
+        let now = platform::process::boot_time();
+        let is_quorate = self.connect(&self.paths.socket)?.status().map_err(no_answer)?.quorate;
+        match self.watchdog.as_mut().is_none_or(|it| it.is_healthy(is_quorate, now)) {
+            true => Ok(()),
+            false => Err("quorum, or the time of the watchdog".to_owned()),
+        }
     }
 
     fn request(&self, request: u8) -> Attempt<()> {

@@ -193,3 +193,61 @@ pub fn a_node_that_may_not_take_part_disarms_its_watchdog() {
     let state = || std::fs::read_to_string(cluster.state(1).join("watchdog")).unwrap_or_default();
     wait("the watchdog to be disarmed", || (state() == "disarmed\n").then_some(()));
 }
+
+fn watchdog_of(cluster: &Cluster, id: usize) -> String {
+    // the file is empty for a moment during each feeding
+    let read =
+        || std::fs::read_to_string(cluster.state(id).join("watchdog")).ok().filter(|it| !it.is_empty());
+    wait("the watchdog's file", read)
+}
+
+fn restart_daemon(cluster: &mut Cluster, id: usize) {
+    cluster.kill(id);
+    cluster.start(id);
+    wait("the new daemon to join", || cluster.status(id)?.dc);
+}
+
+/// For longer than one report lasts.
+fn await_steady_feeding(cluster: &Cluster, id: usize) {
+    std::thread::sleep(Duration::from_secs(2));
+    let before = watchdog_of(cluster, id);
+    wait("the watchdog to be fed", || (watchdog_of(cluster, id) != before).then_some(()));
+}
+
+/// Rule 4.59.10.
+pub fn a_restarted_daemon_feeds_its_watchdog_only_if_its_predecessor_would() {
+    let mut cluster = Cluster::with_watchdog(3, Some(2));
+    cluster.settle(&[1, 2, 3]);
+    let option = r#"<crm_config><cluster_property_set id="cib-bootstrap-options">
+        <nvpair id="w" name="stonith-watchdog-timeout" value="60s"/></cluster_property_set></crm_config>"#;
+    change(&mut cluster.client(3), CibOperation::Modify, "crm_config", option);
+    restart_daemon(&mut cluster, 3);
+    await_steady_feeding(&cluster, 3);
+
+    messaging::embedded::cut(&cluster.directory.path().join("bus"), "node3").unwrap();
+    wait("the loss of quorum", || cluster.status(3).filter(|it| !it.quorate));
+    std::thread::sleep(Duration::from_millis(1500));
+    let (last, paths) = (watchdog_of(&cluster, 3), Paths::below(&cluster.state(3)));
+    let stored = std::fs::read(paths.cib.join("cib.xml")).unwrap();
+    // the second daemon has lost its configuration, and the third all that was in /run
+    for lost in [None, Some(&paths.cib), Some(&paths.running)] {
+        cluster.kill(3);
+        std::fs::write(paths.cib.join("cib.xml"), &stored).unwrap();
+        let _ = std::fs::remove_file(paths.cib.join("cib.xml.sig"));
+        lost.into_iter().for_each(|directory| std::fs::remove_dir_all(directory).unwrap());
+        cluster.start(3);
+        wait("the new daemon to join", || cluster.status(3)?.dc);
+        std::thread::sleep(Duration::from_secs(1));
+        assert_eq!(watchdog_of(&cluster, 3), last, "{lost:?}");
+    }
+
+    // after the reset, the host waits for its first quorum
+    cluster.kill(3);
+    daemon::cut_power(&paths.state);
+    std::fs::remove_file(paths.state.join("watchdog")).unwrap();
+    cluster.start(3);
+    wait("the daemon to join", || cluster.status(3)?.dc);
+    restart_daemon(&mut cluster, 3);
+    await_steady_feeding(&cluster, 3);
+    assert!(!cluster.status(3).unwrap().quorate);
+}

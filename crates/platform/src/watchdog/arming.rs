@@ -12,15 +12,14 @@ const LONGEST: u64 = 600;
 pub(super) struct Armed {
     pub device: Box<dyn Device>,
     pub timing: WatchdogTiming,
-    /// It was armed already, by a daemon that ended without disarming it.
-    pub taken_over: bool,
 }
 
-/// Arms a watchdog. `bound`: milliseconds within which this host must be dead when it is not healthy.
+/// Arms a watchdog. `bound`: milliseconds within which this host must be dead when it is not healthy. `taken_over`: a daemon has
+/// ended without disarming it.
 ///
 /// # Errors
 /// Why it cannot be relied on, and what to do. It is disarmed then, unless it was armed before.
-pub(super) fn arm(port: &dyn Port, bound: u64) -> Result<Armed, String> {
+pub(super) fn arm(port: &dyn Port, bound: u64, taken_over: bool) -> Result<Armed, String> {
     WatchdogTiming::check_bound(bound)?;
     if port.stays_armed() {
         return Err(
@@ -29,10 +28,9 @@ pub(super) fn arm(port: &dyn Port, bound: u64) -> Result<Armed, String> {
                 .to_owned(),
         );
     }
-    let taken_over = port.is_armed();
     let mut device = port.open()?;
     match is_reliable(&*device).and_then(|()| fit(&*device, bound)) {
-        Ok(timing) => Ok(Armed { device, timing, taken_over }),
+        Ok(timing) => Ok(Armed { device, timing }),
         // whoever armed it left this host unwatched with all that runs on it: it may fire
         Err(problem) if taken_over => Err(problem),
         Err(problem) => Err(match device.disarm() {

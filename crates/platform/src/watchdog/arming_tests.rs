@@ -4,7 +4,7 @@ use super::double::Driver;
 
 /// The device's seconds, or why it is not used.
 fn armed(driver: &Driver, bound: u64) -> Result<u64, String> {
-    let found = arm(driver, bound)?;
+    let found = arm(driver, bound, driver.state().armed)?;
     assert!(driver.state().armed);
     assert_eq!(found.timing.device, driver.state().timeout * 1000);
     assert!(found.timing.device + found.timing.stale <= bound);
@@ -62,7 +62,7 @@ fn one_that_a_killed_daemon_left_armed_stays_so_when_it_cannot_be_used() {
     driver.state.lock().unwrap().armed = true;
     assert!(armed(&driver, 5000).is_err());
     assert!(driver.state().armed);
-    assert!(arm(&driver, 6000).unwrap().taken_over);
+    assert_eq!(armed(&driver, 6000), Ok(5));
 }
 
 #[test]

@@ -3,11 +3,13 @@
 use std::io;
 
 /// A watchdog that nobody has opened for us yet.
-pub(super) trait Port {
+pub(super) trait Port: Send {
     /// Whether it goes on counting whatever it is told once it is open (the kernel's `nowayout`).
     fn stays_armed(&self) -> bool;
-    /// Whether it counts already, because whoever had it last ended without disarming it.
-    fn is_armed(&self) -> bool;
+    /// Whether it counts already; `None` if that cannot be seen.
+    fn is_armed(&self) -> Option<bool>;
+    /// Whether another program may have it open.
+    fn may_be_busy(&self) -> bool;
     /// Arms it.
     ///
     /// # Errors
@@ -15,7 +17,8 @@ pub(super) trait Port {
     fn open(&self) -> Result<Box<dyn Device>, String>;
 }
 
-/// A watchdog that is open, and resets the host when it is not fed.
+/// A watchdog that is open, and resets the host when it is not fed. Setting its timeout feeds it too, and so does closing it,
+/// also by the death of the process.
 pub(super) trait Device: Send {
     fn abilities(&self) -> io::Result<Abilities>;
     /// Seconds after which it fires.

@@ -26,6 +26,9 @@ pub(super) struct State {
     /// It will reset the host unless it is fed.
     pub armed: bool,
     pub timeout: u64,
+    pub is_open: bool,
+    /// How often its timer has begun again.
+    pub feedings: u64,
 }
 
 impl Driver {
@@ -56,8 +59,12 @@ impl Port for Driver {
         self.stays_armed
     }
 
-    fn is_armed(&self) -> bool {
-        self.state().armed
+    fn is_armed(&self) -> Option<bool> {
+        Some(self.state().armed)
+    }
+
+    fn may_be_busy(&self) -> bool {
+        self.busy
     }
 
     fn open(&self) -> Result<Box<dyn Device>, String> {
@@ -65,7 +72,7 @@ impl Port for Driver {
             return Err("sbd (process 7) is using it: only one program can feed it".to_owned());
         }
         let mut state = self.state.lock().unwrap();
-        (state.opened, state.armed) = (true, true);
+        (state.opened, state.armed, state.is_open) = (true, true, true);
         Ok(Box::new(Open { driver: self.clone(), said_goodbye: false }))
     }
 }
@@ -94,12 +101,14 @@ impl Device for Open {
             return Err(io::ErrorKind::InvalidInput.into());
         }
         let taken = seconds.next_multiple_of(self.driver.step);
-        self.driver.state.lock().unwrap().timeout = taken;
+        let mut state = self.driver.state.lock().unwrap();
+        (state.timeout, state.feedings) = (taken, state.feedings + 1);
         Ok(taken)
     }
 
     fn feed(&mut self) -> io::Result<()> {
         self.said_goodbye = false;
+        self.driver.state.lock().unwrap().feedings += 1;
         Ok(())
     }
 
@@ -113,8 +122,8 @@ impl Device for Open {
 impl Drop for Open {
     fn drop(&mut self) {
         let stops = self.said_goodbye || !self.driver.abilities.outlives_daemon;
-        if stops && !self.driver.stays_armed {
-            self.driver.state.lock().unwrap().armed = false;
-        }
+        let mut state = self.driver.state.lock().unwrap();
+        state.armed = !stops || self.driver.stays_armed;
+        (state.is_open, state.feedings) = (false, state.feedings + 1);
     }
 }

@@ -15,18 +15,26 @@ impl Port for FilePort {
         false
     }
 
-    fn is_armed(&self) -> bool {
-        std::fs::read_to_string(&self.path).is_ok_and(|text| text.starts_with("fed "))
+    fn is_armed(&self) -> Option<bool> {
+        // it is empty for a moment during each feeding
+        let text = std::fs::read_to_string(&self.path).ok().filter(|text| !text.is_empty())?;
+        Some(text.starts_with("fed "))
+    }
+
+    fn may_be_busy(&self) -> bool {
+        false
     }
 
     fn open(&self) -> Result<Box<dyn Device>, String> {
-        Ok(Box::new(FileDevice { path: self.path.clone(), count: 0 }))
+        let text = std::fs::read_to_string(&self.path).unwrap_or_default();
+        let count = text.strip_prefix("fed ").and_then(|count| count.trim().parse().ok()).unwrap_or(0);
+        Ok(Box::new(FileDevice { path: self.path.clone(), count }))
     }
 }
 
-pub(super) struct FileDevice {
-    pub path: PathBuf,
-    pub count: u64,
+struct FileDevice {
+    path: PathBuf,
+    count: u64,
 }
 
 impl Device for FileDevice {

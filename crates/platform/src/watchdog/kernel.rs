@@ -45,13 +45,20 @@ impl Port for KernelPort {
         self.attribute("nowayout").as_deref() == Some("1")
     }
 
-    fn is_armed(&self) -> bool {
-        self.attribute("state").as_deref() == Some("active")
+    fn is_armed(&self) -> Option<bool> {
+        self.attribute("state").map(|state| state == "active")
+    }
+
+    fn may_be_busy(&self) -> bool {
+        holder().is_some()
     }
 
     fn open(&self) -> Result<Box<dyn Device>, String> {
         let file = File::options().write(true).open(&self.path).map_err(|error| match error.kind() {
-            ErrorKind::ResourceBusy => format!("{} is using it: only one program can feed it", holder()),
+            ErrorKind::ResourceBusy => {
+                let holder = holder().unwrap_or_else(|| "another program".to_owned());
+                format!("{holder} is using it: only one program can feed it")
+            }
             ErrorKind::NotFound => {
                 "there is no such device: load the driver of this host's watchdog, or 'softdog' \
                                     where the hardware has none"
@@ -64,18 +71,17 @@ impl Port for KernelPort {
 }
 
 /// The program that holds a watchdog open, as far as this can be seen.
-fn holder() -> String {
+fn holder() -> Option<String> {
     let is_watchdog = |link: &Path| link.to_str().is_some_and(|path| path.starts_with("/dev/watchdog"));
     let holds = |process: &PathBuf| {
         let files = std::fs::read_dir(process.join("fd")).into_iter().flatten().flatten();
         files.filter_map(|file| std::fs::read_link(file.path()).ok()).any(|link| is_watchdog(&link))
     };
     let mut processes = std::fs::read_dir("/proc").into_iter().flatten().flatten().map(|entry| entry.path());
-    let found = processes.find(holds).and_then(|process| {
+    processes.find(holds).and_then(|process| {
         let name = std::fs::read_to_string(process.join("comm")).ok()?;
         Some(format!("{} (process {})", name.trim(), process.file_name()?.to_str()?))
-    });
-    found.unwrap_or_else(|| "another program".to_owned())
+    })
 }
 
 struct KernelDevice(File);

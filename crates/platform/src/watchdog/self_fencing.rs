@@ -37,12 +37,12 @@ impl SelfFencing {
     }
 
     /// Arms the daemon's own watchdog, if that is what this host has. One that cannot be used keeps the node out only
-    /// where others would rely on it.
-    pub fn begin(self) -> Protection {
+    /// where others would rely on it. `inherited`: see [`Watchdog::arm`].
+    pub fn begin(self, inherited: Option<u64>) -> Protection {
         let nothing =
             |bound, problem| Protection { watchdog: None, is_there: false, bound, problem: Some(problem) };
         match self {
-            SelfFencing::Own { device, bound } => match Watchdog::arm(&device, bound) {
+            SelfFencing::Own { device, bound } => match Watchdog::arm(&device, bound, inherited) {
                 Ok(watchdog) => {
                     Protection { watchdog: Some(watchdog), is_there: true, bound: Some(bound), problem: None }
                 }

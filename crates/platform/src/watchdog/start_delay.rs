@@ -21,7 +21,7 @@ pub fn parse(text: &str, timeout: u64) -> Result<Duration, String> {
 /// Waits for the delay. It counts from the start of Corosync, as sbd's does, so a restart of the daemon is not delayed.
 pub fn wait() {
     // an armed watchdog would fire meanwhile
-    if super::own_device().is_none_or(|device| super::port(&device).is_armed()) {
+    if super::own_device().is_none_or(|device| super::port(&device).is_armed() == Some(true)) {
         return;
     }
     let delay = configured().inspect_err(|problem| tracing::warn!("{problem}; the start is not delayed"));

@@ -1,69 +1,95 @@
-use super::*;
-use file::FileDevice;
+use std::time::Duration;
 
-fn wait(path: &Path, is: impl Fn(&str) -> bool) -> String {
-    loop {
-        let text = std::fs::read_to_string(path).unwrap_or_default();
-        if is(&text) {
-            return text;
-        }
+use super::double::Driver;
+use super::*;
+use crate::process::boot_time;
+
+fn wait(mut is_done: impl FnMut() -> bool) {
+    let end = boot_time() + 60_000;
+    while !is_done() {
+        assert!(boot_time() < end);
         std::thread::sleep(Duration::from_millis(5));
     }
 }
 
-fn keeping(path: &Path, stale: u64) -> Watchdog {
-    let timing = WatchdogTiming { bound: 0, device: 0, stale, feed: 5, report: 1 };
-    let device = Box::new(FileDevice { path: path.to_owned(), count: 0 });
-    Watchdog::keeping(TimeoutAction::NONE, || Ok(Armed { device, timing, taken_over: false })).unwrap()
+fn start(driver: &Driver, bound: u64, inherited: Option<u64>) -> Watchdog {
+    Watchdog::start(Box::new(driver.clone()), TimeoutAction::NONE, bound, inherited).unwrap()
+}
+
+fn left_armed() -> Driver {
+    let driver = Driver::softdog();
+    driver.state.lock().unwrap().armed = true;
+    driver
+}
+
+fn report_until_fed(watchdog: &Watchdog, driver: &Driver) {
+    let before = driver.state().feedings;
+    wait(|| {
+        watchdog.well();
+        driver.state().feedings > before && driver.state().is_open
+    });
 }
 
 #[test]
-fn it_is_fed_while_the_node_says_that_all_is_well_and_disarmed_at_an_orderly_end() {
+fn a_file_is_fed_and_disarmed_at_an_orderly_end() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("watchdog");
-    let watchdog = keeping(&path, u64::MAX);
-    wait(&path, |text| text.starts_with("fed "));
-    watchdog.well();
+    let text = || std::fs::read_to_string(&path).unwrap_or_default();
+    let watchdog = Watchdog::arm(&path, 600_000, None).unwrap();
+    wait(|| text() == "fed 1\n");
+    assert!(!watchdog.taken_over);
     watchdog.disarm();
-    assert_eq!(std::fs::read_to_string(&path).unwrap(), "disarmed\n");
+    assert_eq!(text(), "disarmed\n");
+}
+
+/// Otherwise the death of the daemon would close it, and so feed it after the deadline.
+#[test]
+fn it_is_closed_while_it_starves() {
+    let driver = Driver::softdog();
+    let watchdog = start(&driver, 6000, None);
+    wait(|| !driver.state().is_open);
+    let starving = driver.state();
+    wait(|| boot_time() > watchdog.deadline() + 1000);
+    assert!(starving.armed && driver.state() == starving);
+    report_until_fed(&watchdog, &driver);
+    watchdog.disarm();
+    assert!(!driver.state().armed);
 }
 
 #[test]
-fn it_starves_without_a_young_word() {
-    let directory = tempfile::tempdir().unwrap();
-    let path = directory.path().join("watchdog");
-    let watchdog = keeping(&path, 20);
-    // on a busy machine one report may be stale before the feeding thread runs
-    let report_until_fed = |before: &str| {
-        wait(&path, |text| {
-            watchdog.well();
-            text.starts_with("fed ") && text != before
-        })
-    };
-    report_until_fed("");
-    // no word: after a while the count stands still, however long one looks
-    let last = loop {
-        let before = std::fs::read_to_string(&path).unwrap();
-        std::thread::sleep(Duration::from_millis(100));
-        if std::fs::read_to_string(&path).unwrap() == before {
-            break before;
-        }
-    };
-    report_until_fed(&last);
+fn a_successor_keeps_the_deadline() {
+    let (driver, deadline) = (left_armed(), boot_time() + 100_000);
+    let watchdog = start(&driver, 600_000, Some(deadline));
+    assert!(watchdog.taken_over && driver.state().is_open);
+    assert_eq!(watchdog.deadline(), deadline);
+    watchdog.disarm();
+    // somebody has disarmed it meanwhile
+    let watchdog = start(&driver, 600_000, Some(0));
+    assert!(!watchdog.taken_over && driver.state().armed && watchdog.deadline() > deadline);
     watchdog.disarm();
 }
 
 #[test]
-fn a_node_that_ends_before_it_did_anything_disarms_only_what_it_armed() {
-    let directory = tempfile::tempdir().unwrap();
-    let path = directory.path().join("watchdog");
-    for (before, after) in [("disarmed\n", "disarmed\n"), ("fed 7\n", "fed ")] {
-        std::fs::write(&path, before).unwrap();
-        let watchdog = Watchdog::arm(&path, 600_000).unwrap();
-        wait(&path, |text| text == "fed 1\n");
-        watchdog.disarm_unless_taken_over();
-        assert!(std::fs::read_to_string(&path).unwrap().starts_with(after));
+fn a_successor_with_a_past_or_unknown_deadline_waits_for_a_report() {
+    for inherited in [Some(boot_time()), None] {
+        let driver = left_armed();
+        let watchdog = start(&driver, 5000, inherited);
+        std::thread::sleep(Duration::from_millis(600));
+        assert!(watchdog.taken_over && !driver.state().opened);
+        report_until_fed(&watchdog, &driver);
+        watchdog.disarm();
     }
+    let driver = left_armed();
+    start(&driver, 5000, None).disarm();
+    assert!(!driver.state().armed);
+}
+
+#[test]
+fn the_watchdog_of_another_program_is_not_taken_over() {
+    let busy = Box::new(Driver { busy: true, ..left_armed() });
+    assert!(
+        Watchdog::start(busy, TimeoutAction::NONE, 5000, None).is_err_and(|it| it.contains("is using it"))
+    );
 }
 
 #[test]
@@ -72,7 +98,7 @@ fn what_is_no_watchdog_is_refused_in_words() {
     assert!(starved("/nonexistent/watchdog").is_err());
     assert!(starved("/proc/self/stat").is_err_and(|text| text.contains("not a watchdog device")));
     assert!(starved("/dev/null").is_err_and(|text| text.contains("timeout cannot be set")));
-    let armed = |path: &str| Watchdog::arm(Path::new(path), 5000).err().unwrap_or_default();
+    let armed = |path: &str| Watchdog::arm(Path::new(path), 5000, None).err().unwrap_or_default();
     assert!(armed("/dev/null").contains("not a watchdog"));
     // no file is made there that would be believed
     let missing = "/dev/no-such-watchdog";

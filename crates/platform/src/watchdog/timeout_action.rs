@@ -1,7 +1,5 @@
 //! `SBD_TIMEOUT_ACTION`: what happens to an unhealthy host just before its watchdog would reset it (rule 4.60.11).
 
-use super::device::Device;
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum End {
     Reboot,
@@ -61,20 +59,19 @@ impl TimeoutAction {
         }
     }
 
-    /// Called shortly before the watchdog fires. It still does if this fails, and stays open because closing feeds it.
-    pub(super) fn perform(self, device: Box<dyn Device>) {
+    /// Called shortly before the watchdog fires. It still does if this fails.
+    pub(super) fn perform(self, disarm: impl FnOnce()) {
         let Ok(mut trigger) = std::fs::File::options().write(true).open("/proc/sysrq-trigger") else {
-            return std::mem::forget(device);
+            return;
         };
         let mut press = |key: &str| std::io::Write::write_all(&mut trigger, key.as_bytes());
         if self.end == End::Crashdump {
-            // a reset would interrupt the dump; the watchdog stops when it is closed
-            let _ = { device }.disarm();
+            // a reset would interrupt the dump
+            disarm();
             let _ = press(self.key());
             let _ = press(TimeoutAction::DEFAULT.key());
         } else {
             let _ = press(self.key());
-            std::mem::forget(device);
         }
     }
 

@@ -17,7 +17,7 @@ impl Watchdogs {
         let mut expired = Vec::new();
         for host in world.hosts.values() {
             let was_reset = self.0.get(&host.id).is_some_and(|fed| host.off_at >= Some(*fed));
-            if was_reset || host.is_disarmed {
+            if was_reset || host.watchdog.is_none() {
                 self.0.remove(&host.id);
             }
             if let Some(node) = &host.node {

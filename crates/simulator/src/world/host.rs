@@ -43,8 +43,8 @@ pub struct Host {
     pub(super) inbox: Vec<(u64, u32, Input)>,
     /// How the daemon ended, if it did so by itself.
     pub ended: Option<(i32, String)>,
-    /// It disarmed the watchdog then.
-    pub is_disarmed: bool,
+    /// Set while its watchdog is armed: what the last daemon has recorded for a successor.
+    pub watchdog: Option<cluster::WatchdogDuty>,
     /// When power comes back by itself, and when the daemon is started then.
     pub returns_at: Option<u64>,
     /// When the membership notices that it is gone.
@@ -87,7 +87,7 @@ impl Host {
             processes: Vec::new(),
             inbox: Vec::new(),
             ended: None,
-            is_disarmed: false,
+            watchdog: None,
             returns_at: None,
             lost_at: None,
             off_at: None,
@@ -155,7 +155,7 @@ impl World {
             return;
         }
         host.runs += 1;
-        (host.ended, host.is_disarmed) = (None, false);
+        host.ended = None;
         host.known_active.clear();
         host.without_quorum_since = None;
         host.has_view = false;
@@ -181,8 +181,17 @@ impl World {
             planner = planted.planner(planner);
         }
         let (cib, changes, quorum_round) = (host.disk.cib.clone(), host.changes.clone(), host.quorum_round);
-        let restored =
-            Restored { cib, leftovers, jobs, checkpoint, away, changes, quorum_round, ..Restored::default() };
+        let restored = Restored {
+            cib,
+            leftovers,
+            jobs,
+            checkpoint,
+            away,
+            changes,
+            quorum_round,
+            watchdog: host.watchdog,
+            ..Restored::default()
+        };
         let levels = if let Some(level) = self.level {
             Levels { oldest: level, newest: level }
         } else if self.next_release.contains(&id) {
@@ -194,6 +203,7 @@ impl World {
         };
         let node = Node::new(config, restored, planner).speaking(levels);
         host.deadline = node.next_deadline();
+        host.watchdog = self.watchdog_bound.map(|_| node.watchdog_duty());
         host.node = Some(node);
         host.lost_at = None;
         self.bus.frozen.remove(&id);
@@ -249,6 +259,7 @@ impl World {
         host.lose_all();
         host.processes.clear();
         host.records = Records::default();
+        host.watchdog = None;
         self.note(name, "power off");
         if self.losses_noticed_after == 0 {
             self.notice_loss(name);

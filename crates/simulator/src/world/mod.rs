@@ -249,6 +249,7 @@ impl World {
             None => node.step_all(now, inputs, &mut outbox),
         }
         host.deadline = node.next_deadline();
+        host.watchdog = host.watchdog.map(|_| node.watchdog_duty());
         invariants::bounds::after_step(&outbox, self.bus.longest_queue(), &mut self.violations);
         for output in outbox {
             if self.dies_here(id) {
@@ -484,7 +485,9 @@ impl World {
 
     fn take_end(&mut self, id: NodeId, code: i32, reason: String) {
         let Some(host) = self.hosts.get_mut(&id) else { return };
-        host.is_disarmed = host.node.take().is_some_and(|node| code == 0 && node.may_disarm_watchdog());
+        if host.node.take().is_some_and(|node| node.may_disarm_watchdog(code)) {
+            host.watchdog = None;
+        }
         host.inbox.clear();
         host.records.end_daemon(self.time);
         host.records.checkpoint.take_if(|_| matches!(code, 0 | 100));
