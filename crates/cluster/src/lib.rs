@@ -49,7 +49,7 @@ pub use alerts::AlertRun;
 pub use changes::{Changes, ConfigurationChange};
 pub use checkpoint::Checkpoint;
 pub use cluster_types::{NodeName, Scope, membership, ring};
-pub use config::{Config, Leftover, Peer, Restored, StartState};
+pub use config::{Config, Leftover, Peer, Restored, StartState, WatchdogDuty};
 pub use event::{Asker, Event, EventId, EventKind, Severity};
 pub use executor::Job;
 pub use fencing::watchdog::Timing as WatchdogTiming;

@@ -14,6 +14,9 @@ pub const SHORTEST_BOUND: u64 = 2_000;
 pub const LEFT_RUNNING: &str = "This disarms the watchdog. If all other nodes restart meanwhile, they assume that it has fired and \
     start those resources again: start the cluster on this node first";
 
+/// The same for a node that has lost quorum.
+pub const LEFT_ARMED: &str = "This node has lost quorum, so the watchdog stays armed and will reset the host";
+
 /// What a bound means, all in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {

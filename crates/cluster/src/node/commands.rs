@@ -544,8 +544,8 @@ impl Node {
         let active = self.executor.leave(out);
         if !active.is_empty() {
             let mut text = format!("leaving with resources that stay active: {}", active.join(", "));
-            if self.own_watchdog_wait().is_some() {
-                text = format!("{text}. {}", crate::fencing::watchdog::LEFT_RUNNING);
+            if let Some(warning) = self.watchdog_warning() {
+                text = format!("{text}. {warning}");
             }
             self.notice(Severity::Warning, text, out);
         }

@@ -570,13 +570,6 @@ impl Node {
             .filter(|_| self.fencing.devices().watchdog_applies_to(&self.config.name))
     }
 
-    /// For a node that has ended with code 0. If the others were not told, they wait for the watchdog and then recover its
-    /// resources, so it has to fire (rule 4.59.9).
-    #[must_use]
-    pub fn may_disarm_watchdog(&self) -> bool {
-        self.leaving.is_ordered() || self.own_watchdog_wait().is_none() || !self.fresh && self.is_untouched()
-    }
-
     /// Says once what is wrong with the configuration of fencing; a host that would live longer than others
     /// believe leaves (rule 4.59.3).
     pub(super) fn check_fencing_configuration(&mut self, out: &mut Outbox) {
