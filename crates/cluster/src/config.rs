@@ -100,6 +100,9 @@ pub struct Restored {
     /// What the last [`crate::Output::KeepSilences`] had.
     #[serde(default)]
     pub silences: crate::silences::Silences,
+    /// An earlier run in this boot has ended without leaving the cluster, whether or not it has left a checkpoint.
+    #[serde(default)]
+    pub is_successor: bool,
     /// Set if an earlier run has left the watchdog armed: its last [`crate::Node::watchdog_duty`].
     #[serde(default)]
     pub watchdog: Option<WatchdogDuty>,

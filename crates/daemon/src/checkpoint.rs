@@ -68,6 +68,24 @@ pub(crate) fn remove(directory: &Path) {
     let _ = fs::remove_file(path(directory));
 }
 
+/// An empty file, so that it can be created when there is no room for a checkpoint.
+fn mark(directory: &Path) -> PathBuf {
+    directory.join("unfinished")
+}
+
+/// Whether a daemon has taken part in the cluster, and has not left it.
+pub(crate) fn is_unfinished(directory: &Path) -> bool {
+    mark(directory).exists() || exists(directory)
+}
+
+/// For a daemon that is about to take part. Returns whether it has a predecessor that has not left.
+pub(crate) fn mark_unfinished(directory: &Path) -> bool {
+    let is_successor = is_unfinished(directory);
+    // the checkpoint usually says the same
+    let _ = File::create(mark(directory));
+    is_successor
+}
+
 /// What the predecessor has left.
 #[derive(Default)]
 pub(crate) struct Found {
@@ -207,7 +225,12 @@ impl Writer {
             let (update, asked) = (work.update.take(), work.asked);
             update.iter().flat_map(|it| &it.finished).for_each(|key| _ = work.unrecorded.remove(key));
             let is_void = work.is_discarded || !work.unrecorded.is_empty();
+            let has_left = work.is_discarded;
             drop(work);
+            if has_left {
+                // it may be gone already
+                let _ = fs::remove_file(mark(directory));
+            }
             if let Some(update) = &update {
                 heartbeat = if checkpoint.is_none() { Instant::now() + QUICK } else { heartbeat };
                 checkpoint.get_or_insert_default().apply(update);

@@ -117,6 +117,11 @@ impl Pulse {
         matches!(self.last, Answer::Alive | Answer::Silent(_))
     }
 
+    /// Whether the node's thread has answered the last question. The daemon handles signals by then.
+    pub(crate) fn has_answered(&self) -> bool {
+        self.last == Answer::Alive
+    }
+
     /// The time until the next question.
     pub(crate) fn pause(&self) -> Duration {
         match self.last {

@@ -99,6 +99,7 @@ async fn serve(
     let agents = Arc::new(surroundings::agents(paths, &config.log, surroundings::Role::Member));
     let (results_in, results) = mpsc::channel(1024);
     let unusable = |source| DaemonError::File { path: paths.runtime.clone(), source };
+    let is_successor = checkpoint::mark_unfinished(&paths.running);
     let before = checkpoint::take(&paths.running);
     let is_restart = before.checkpoint.is_some();
     let checkpoint = checkpoint::Writer::start(paths.running.clone(), &before).map_err(unusable)?;
@@ -130,6 +131,7 @@ async fn serve(
         changes,
         silences: crate::silences::read(&paths.state),
         quorum_round: crate::storage::quorum_round(&paths.state),
+        is_successor,
         watchdog: None,
     };
 

@@ -8,6 +8,8 @@
 //! After an upgrade, SIGUSR2 makes the supervisor execute the new program, which then replaces the daemon. The process id
 //! stays, so systemd sees neither a failure nor a restart.
 //!
+//! A request to stop outlives the daemon: if that ends without having left the cluster, a successor joins and leaves.
+//!
 //! The supervisor writes only to `/run`, and logs through a queue, so that no disk holds it up:
 //!
 //! ```text
@@ -37,11 +39,17 @@ use self::signals::{OLD_DAEMON, Signals};
 use self::upgrade::{Progress, Upgrade};
 use crate::logging::{self, stderr_line};
 use crate::pulse::Pulse;
-use crate::{DaemonError, PanicAction, end, handover};
+use crate::{DaemonError, PanicAction, checkpoint, end, handover};
 
 /// A daemon that lived shorter than this is started again with a pause that grows to the longest.
 const LIVED: Duration = Duration::from_secs(10);
 const LONGEST_PAUSE: Duration = Duration::from_secs(2);
+
+/// How long a request to stop waits for a restarted daemon to connect to Corosync.
+const CONNECTING: Duration = Duration::from_secs(5);
+
+/// So many daemons are started to complete a request to stop.
+const MOST_STARTS_TO_LEAVE: u32 = 3;
 
 /// Codes with which a daemon ends for good (rules 4.34.5 and 4.38.3): left as told, stay down, brought its host down.
 pub(crate) const FINAL: [i32; 3] = [0, 100, PANICKED];
@@ -50,6 +58,15 @@ pub(crate) const FINAL: [i32; 3] = [0, 100, PANICKED];
 const PANICKED: i32 = 101;
 
 const LOCK_FILE: &str = "supervisor.lock";
+
+/// Why a daemon has ended, as far as the supervisor had a part in it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Cause {
+    Upgrade,
+    /// It was to leave the cluster, and has not connected in time.
+    NoConnection,
+    Other,
+}
 
 /// What the supervisor needs to know.
 #[derive(Debug, Clone)]
@@ -89,16 +106,27 @@ impl Supervision {
         let mut found = Daemon::find(&self.paths, old);
         found.iter().for_each(|daemon| upgrade::release(&self.paths, daemon));
         let mut upgrade = old.map(|pid| Upgrade::begin(&self.paths, pid));
-        let mut pause = Duration::ZERO;
+        let (mut pause, mut starts_to_leave) = (Duration::ZERO, 0);
         loop {
+            starts_to_leave += u32::from(signals.asked());
+            let is_successor = checkpoint::is_unfinished(&self.paths.running);
+            let must_leave = || {
+                checkpoint::is_unfinished(&self.paths.running)
+                    && starts_to_leave < MOST_STARTS_TO_LEAVE
+                    && !signals.is_escalated()
+            };
             let begun = Instant::now();
             let problem = match found.take().map_or_else(|| self.start(), Ok) {
                 Ok(daemon) => {
-                    let is_replaced = self.watch(&daemon, upgrade.take(), signals);
+                    signals.forward_to(daemon.process.pid(), is_successor);
+                    let cause = self.watch(&daemon, upgrade.take(), signals);
+                    signals.forward_to(None, false);
                     let ended = daemon.status();
-                    let is_replaced = is_replaced || ended.code() == Some(handover::EXIT_CODE);
+                    let is_replaced = cause == Cause::Upgrade || ended.code() == Some(handover::EXIT_CODE);
+                    let goes_on =
+                        is_replaced || cause == Cause::Other && self.fail_fast.is_none() && must_leave();
                     // a stop that came too late for the old daemon goes to the new one
-                    if let Some(code) = last_word(ended, signals.asked() && !is_replaced) {
+                    if let Some(code) = last_word(ended, signals.asked() && !goes_on) {
                         return code;
                     }
                     if is_replaced {
@@ -121,8 +149,8 @@ impl Supervision {
                 pause = Duration::ZERO;
             }
             stderr_line(&format!("systole daemon: {problem}: restarting it"));
-            std::thread::sleep(pause);
-            if signals.asked() {
+            std::thread::sleep(if signals.asked() { Duration::ZERO } else { pause });
+            if signals.asked() && !must_leave() {
                 return 0;
             }
             pause = (pause * 2).clamp(Duration::from_millis(50), LONGEST_PAUSE);
@@ -162,15 +190,16 @@ impl Supervision {
         Ok(Daemon::started(spawn(&arguments)?.id(), &self.paths))
     }
 
-    /// Until the daemon has ended, or has been killed because it hung (rule 4.38.4). Returns whether an upgrade has ended it.
-    fn watch(&self, daemon: &Daemon, mut upgrade: Option<Upgrade<'_>>, signals: &Signals) -> bool {
-        signals.forward_to(daemon.process.pid());
+    /// Until the daemon has ended, or has been killed because it hung (rule 4.38.4).
+    fn watch(&self, daemon: &Daemon, mut upgrade: Option<Upgrade<'_>>, signals: &Signals) -> Cause {
         let mut pulse = Pulse::of(daemon.process.identity.pid, &daemon.directory);
-        let (mut pause, mut is_replaced) = (Duration::ZERO, false);
+        let (mut pause, mut cause) = (Duration::ZERO, Cause::Other);
+        let (begun, mut has_connected) = (Instant::now(), false);
         while !daemon.process.has_ended(pause) {
             match upgrade.as_mut().filter(|_| !signals.asked()).map(|it| it.advance(daemon)) {
                 Some(Progress::Waiting) => {}
-                progress => (upgrade, is_replaced) = (None, is_replaced || progress == Some(Progress::Done)),
+                Some(Progress::Done) => (upgrade, cause) = (None, Cause::Upgrade),
+                Some(Progress::GivenUp) | None => upgrade = None,
             }
             if let Err(reason) = pulse.feel() {
                 stderr_line(&format!("systole daemon: {reason}: killing it"));
@@ -179,11 +208,19 @@ impl Supervision {
             }
             if pulse.is_listening() {
                 mark_supervised(&self.paths);
+                has_connected = true;
+            }
+            if pulse.has_answered() {
+                signals.release();
+            } else if !has_connected && begun.elapsed() > CONNECTING && signals.asked() && signals.release() {
+                stderr_line(
+                    "systole daemon: no connection to the cluster: stopping without leaving it, so resources may still run",
+                );
+                cause = Cause::NoConnection;
             }
             pause = if upgrade.is_some() { pulse.pause().min(upgrade::PAUSE) } else { pulse.pause() };
         }
-        signals.forward_to(None);
-        is_replaced
+        cause
     }
 }
 
@@ -203,7 +240,8 @@ fn spawn(arguments: &[String]) -> io::Result<Child> {
     program::again()?.args(arguments).stdin(Stdio::null()).env_remove(OLD_DAEMON).process_group(0).spawn()
 }
 
-/// The supervisor's own exit code, unless the daemon is to be started again. `asked`: both were told to end.
+/// The supervisor's own exit code, unless the daemon is to be started again. `asked`: both were told to end, and no successor has to
+/// leave the cluster.
 fn last_word(ended: ExitStatus, asked: bool) -> Option<i32> {
     match (ended.code(), ended.signal()) {
         (Some(code), _) => (asked || FINAL.contains(&code)).then_some(code),

@@ -121,7 +121,18 @@ fn signal(name: &str, process: &str) {
 }
 
 fn a_daemon_that_still_waits_is_ended_at_once() {
+    stop_while_waiting(tempfile::tempdir().unwrap());
+}
+
+/// Rule 4.34.7.
+fn a_stop_ends_if_the_successor_finds_no_corosync() {
     let state = tempfile::tempdir().unwrap();
+    let running = Paths::below(state.path()).running;
+    std::fs::create_dir(&running).and_then(|()| std::fs::write(running.join("unfinished"), "")).unwrap();
+    stop_while_waiting(state);
+}
+
+fn stop_while_waiting(state: tempfile::TempDir) {
     let _guard = guard(&[state.path().to_path_buf()]);
     let mut command = Command::new(std::env::current_exe().unwrap());
     command.arg("supervisor").arg(state.path()).arg("waits").arg(state.path());
@@ -266,6 +277,12 @@ fn scenarios() -> ExitCode {
         ("a_change_that_is_not_stored_gets_a_warning", disks::a_change_that_is_not_stored_gets_a_warning),
         ("the_history_survives_a_kill_and_is_folded", disks::the_history_survives_a_kill_and_is_folded),
         ("operations_outlive_a_crash_and_an_upgrade", restarts::operations_outlive_a_crash_and_an_upgrade),
+        (
+            "a_stop_during_a_restart_stops_the_resources",
+            restarts::a_stop_during_a_restart_stops_the_resources,
+        ),
+        ("a_stop_outlives_a_crash", restarts::a_stop_outlives_a_crash),
+        ("a_stop_ends_if_the_successor_finds_no_corosync", a_stop_ends_if_the_successor_finds_no_corosync),
         ("a_failure_during_a_restart_counts", restarts::a_failure_during_a_restart_counts),
         (
             "an_operation_whose_shim_is_killed_is_not_trusted",

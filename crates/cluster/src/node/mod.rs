@@ -218,7 +218,7 @@ impl Node {
             repeats: Repeats::default(),
             idle: Idle::default(),
             journal: Journal::default(),
-            restart: Restart::default(),
+            restart: Restart::new(restored.is_successor),
             announced: problems::Announced::default(),
             waits: Waits::default(),
             dc_watch: DcWatch::default(),
@@ -663,6 +663,9 @@ impl Node {
         if self.incompatible.take_due(now) {
             self.resolve_incompatible(out);
         }
+        if self.leaving.is_wanted() && self.has_nothing_to_leave() {
+            return self.end(0, "shutdown requested before joining", out);
+        }
         if self.leaving.is_overdue(now) {
             self.end(0, "the shutdown timed out: leaving with resources running", out);
         }
@@ -695,7 +698,7 @@ impl Node {
 
     /// `asker`: who wants it, if it is not this host.
     fn on_shutdown(&mut self, escalate: bool, asker: Option<Asker>, out: &mut Outbox) {
-        if escalate || self.fresh {
+        if escalate || self.has_nothing_to_leave() {
             let reason =
                 if escalate { "immediate shutdown requested" } else { "shutdown requested before joining" };
             self.end(0, reason, out);
@@ -706,9 +709,19 @@ impl Node {
             if self.phase == Phase::Joined {
                 self.phase = Phase::ShuttingDown;
             }
+            if self.fresh {
+                let text = "the shutdown waits until this node has joined, so that it can leave in order";
+                self.notice(Severity::Info, text.to_owned(), out);
+            }
             self.restart.note_shared_change();
             self.send(Body::ShutdownRequested { node, asker, at }, out);
         }
+    }
+
+    /// No resource was left to this daemon, and no other one can take its hello and expect it to stay (rule 4.34.7).
+    fn has_nothing_to_leave(&self) -> bool {
+        let is_outside = self.view.members.len() < 2 || self.round.awaited_fencing().is_some();
+        self.fresh && !self.restart.is_successor() && is_outside
     }
 
     /// Asks for the configuration to be made durable if it has changed and no write is under way.

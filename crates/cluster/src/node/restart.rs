@@ -29,6 +29,9 @@ const SHORTEST_HOLD: u64 = 3_000;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Restart {
+    /// See [`crate::Restored::is_successor`].
+    #[serde(default)]
+    is_successor: bool,
     /// What the driver has; `None` before the first update.
     saved: Option<Checkpoint>,
     /// A message was delivered since.
@@ -62,6 +65,14 @@ struct Outdated {
 }
 
 impl Restart {
+    pub fn new(is_successor: bool) -> Restart {
+        Restart { is_successor, ..Restart::default() }
+    }
+
+    pub fn is_successor(&self) -> bool {
+        self.is_successor
+    }
+
     pub fn note_delivery(&mut self) {
         self.may_differ = true;
     }
@@ -345,7 +356,7 @@ impl Node {
     /// What a restart of this daemon would interrupt now (rule 4.38.10).
     #[must_use]
     pub fn restart_waits_for(&self) -> Option<String> {
-        if self.fresh {
+        if self.fresh && !self.leaving.is_wanted() {
             return None;
         }
         if self.phase != Phase::Joined {

@@ -4,7 +4,6 @@ use std::io;
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::Command;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
 use platform::program;
@@ -18,9 +17,25 @@ use crate::logging;
 pub(super) const OLD_DAEMON: &str = "SYSTOLE_OLD_DAEMON";
 
 #[derive(Clone, Default)]
-pub(super) struct Signals {
-    asked: Arc<AtomicBool>,
-    target: Arc<Mutex<Option<Pid>>>,
+pub(super) struct Signals(Arc<Mutex<State>>);
+
+#[derive(Default)]
+struct State {
+    /// How often the node was asked to stop. The second request means at once.
+    stops: u32,
+    target: Option<Pid>,
+    /// A request to stop is kept from the target, which it would kill.
+    is_held: bool,
+}
+
+impl State {
+    fn forward(&self) {
+        // it may have ended in this moment
+        let _ = self
+            .target
+            .filter(|_| self.stops > u32::from(self.is_held))
+            .map(|pid| kill_process(pid, Signal::TERM));
+    }
 }
 
 impl Signals {
@@ -43,31 +58,43 @@ impl Signals {
     }
 
     fn take(&self, is_stop: bool) {
-        let was_stopping = self.asked.fetch_or(is_stop, Ordering::SeqCst);
         // while this is locked, no other daemon is started
-        match *lock(&self.target) {
-            Some(pid) if is_stop => _ = kill_process(pid, Signal::TERM),
-            Some(pid) if !was_stopping => {
-                logging::flush();
-                logging::stderr_line(&format!(
-                    "systole daemon: cannot run the new program: {}",
-                    upgrade(pid)
-                ));
-            }
-            _ => {}
+        let mut state = lock(&self.0);
+        if is_stop {
+            state.stops = state.stops.saturating_add(1);
+            state.forward();
+        } else if let Some(pid) = state.target.filter(|_| state.stops == 0) {
+            logging::flush();
+            logging::stderr_line(&format!("systole daemon: cannot run the new program: {}", upgrade(pid)));
         }
     }
 
     /// Whether the node is to stop.
     pub fn asked(&self) -> bool {
-        self.asked.load(Ordering::SeqCst)
+        lock(&self.0).stops > 0
     }
 
-    /// The daemon that gets the signals from now on.
-    pub fn forward_to(&self, daemon: Option<Pid>) {
-        *lock(&self.target) = daemon;
+    /// Whether it is to stop at once.
+    pub fn is_escalated(&self) -> bool {
+        lock(&self.0).stops > 1
+    }
+
+    /// The daemon that gets the signals from now on. `is_held`: a first request to stop waits for [`release`](Self::release).
+    pub fn forward_to(&self, daemon: Option<Pid>, is_held: bool) {
+        let mut state = lock(&self.0);
+        (state.target, state.is_held) = (daemon, is_held);
         // asked before there was anybody to ask
-        let _ = daemon.filter(|_| self.asked()).map(|pid| kill_process(pid, Signal::TERM));
+        state.forward();
+    }
+
+    /// False if requests were not being held.
+    pub fn release(&self) -> bool {
+        let mut state = lock(&self.0);
+        let was_held = std::mem::take(&mut state.is_held);
+        if was_held {
+            state.forward();
+        }
+        was_held
     }
 }
 

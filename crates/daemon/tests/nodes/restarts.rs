@@ -200,3 +200,45 @@ pub fn tools_get_their_answer_during_restarts() {
         Vec::from_iter((0..count).filter(|number| !found.iter().any(|it| it.name == format!("a{number}"))));
     assert!(count > 0 && lost.is_empty(), "{lost:?} of {count}");
 }
+
+impl Node {
+    fn running() -> Node {
+        let node = Node::starting();
+        node.release("start");
+        assert_eq!(node.settled_calls(), "start start-done");
+        node
+    }
+
+    fn stop(&self) {
+        signal("-TERM", &self.supervisor.id().to_string());
+    }
+}
+
+/// Rule 4.34.7.
+pub fn a_stop_during_a_restart_stops_the_resources() {
+    for is_upgrade in [true, false] {
+        let mut node = Node::running();
+        let old = node.daemon();
+        if is_upgrade {
+            signal("-USR2", &node.supervisor.id().to_string())
+        } else {
+            signal("-KILL", &old)
+        }
+        wait("the old daemon to end", || (!Path::new("/proc").join(&old).exists()).then_some(()));
+        node.stop();
+        assert_eq!(end(&mut node.supervisor), Some(0));
+        assert_eq!(node.calls(), "start start-done stop stop-done");
+    }
+}
+
+/// Rule 4.34.7.
+pub fn a_stop_outlives_a_crash() {
+    let mut node = Node::running();
+    node.hold("stop");
+    node.stop();
+    node.await_calls("start start-done stop");
+    node.restart("-KILL", &node.daemon());
+    node.release("stop");
+    assert_eq!(end(&mut node.supervisor), Some(0));
+    assert_eq!(node.calls(), "start start-done stop stop-done");
+}

@@ -43,6 +43,8 @@ pub struct Host {
     pub(super) inbox: Vec<(u64, u32, Input)>,
     /// How the daemon ended, if it did so by itself.
     pub ended: Option<(i32, String)>,
+    /// A daemon has started since the boot, and has not left the cluster.
+    pub(super) is_unfinished: bool,
     /// Set while its watchdog is armed: what the last daemon has recorded for a successor.
     pub watchdog: Option<cluster::WatchdogDuty>,
     /// When power comes back by itself, and when the daemon is started then.
@@ -87,6 +89,7 @@ impl Host {
             processes: Vec::new(),
             inbox: Vec::new(),
             ended: None,
+            is_unfinished: false,
             watchdog: None,
             returns_at: None,
             lost_at: None,
@@ -189,6 +192,7 @@ impl World {
             away,
             changes,
             quorum_round,
+            is_successor: std::mem::replace(&mut host.is_unfinished, true),
             watchdog: host.watchdog,
             ..Restored::default()
         };
@@ -259,7 +263,7 @@ impl World {
         host.lose_all();
         host.processes.clear();
         host.records = Records::default();
-        host.watchdog = None;
+        (host.is_unfinished, host.watchdog) = (false, None);
         self.note(name, "power off");
         if self.losses_noticed_after == 0 {
             self.notice_loss(name);

@@ -321,6 +321,13 @@ impl World {
         true
     }
 
+    /// Runs until one more message, view or packet has reached a host, at most so many milliseconds. True if it has.
+    pub fn run_to_delivery(&mut self, most: u64) -> bool {
+        self.awaits_delivery = true;
+        self.run_while(most, |world| !world.awaits_delivery);
+        !std::mem::take(&mut self.awaits_delivery)
+    }
+
     /// Lets the next thing happen.
     fn advance(&mut self, next: u64) {
         self.take_next(next);
@@ -490,7 +497,8 @@ impl World {
         }
         host.inbox.clear();
         host.records.end_daemon(self.time);
-        host.records.checkpoint.take_if(|_| matches!(code, 0 | 100));
+        host.is_unfinished = !matches!(code, 0 | 100);
+        host.records.checkpoint.take_if(|_| !host.is_unfinished);
         host.ended = Some((code, reason.clone()));
         let name = host.name.clone();
         self.note(&name, &format!("daemon ended with {code}: {reason}"));

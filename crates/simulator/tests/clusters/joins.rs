@@ -1,10 +1,14 @@
 //! Views, join rounds, the choice of the DC and of the CIB.
 
+use cluster::{Input, Levels};
 use simulator::bus::Loss;
-use simulator::demo;
 use simulator::invariants::{group_runs_once, replicas_agree, stays_at_rest};
+use simulator::scenario::world_after;
+use simulator::{World, demo};
 
-use super::{active, change, configured, demo_cluster, dummies, modify, settled, started};
+use super::{
+    active, change, configured, demo_cluster, dummies, loaded, modify, planner, settled, started, wait,
+};
 
 /// Rules 4.21.1, 4.22.1 and 4.22.5.
 #[test]
@@ -135,4 +139,92 @@ fn a_configuration_change_survives_a_split_in_which_both_sides_went_on() {
         assert!(world.node(name).cib_text().contains("made-by-the-majority"), "{}", world.timeline_text());
     }
     group_runs_once(&world, &demo::RESOURCES).expect("running once");
+}
+
+/// Stops a node at each delivery of the join that `begin` causes. It has to leave empty, and without being fenced.
+fn stop_at_each_delivery(name: &str, level: u16, begin: impl Fn(&mut World)) {
+    let mut joining = world_after(&format!(
+        "protocol {level}\nnodes node1 node2 node3\n\
+         primitive pdu stonith:fence_pdu params pcmk_host_list=node1,node2,node3\n\
+         primitive app Dummy op monitor interval=10s\nlocation home app 100: {name}\nmessages take 3ms\nstart\n"
+    ))
+    .unwrap();
+    begin(&mut joining);
+    for deliveries in 0.. {
+        let mut world = joining.clone();
+        world.step(world.id(name), Input::Shutdown { escalate: false });
+        wait(&mut world, 10_000, |world| world.host(name).ended.is_some());
+        let is_empty = world.host(name).active.is_empty();
+        world.run(60_000);
+        let is_clean = is_empty && world.hosts.values().all(|host| host.off_at.is_none());
+        let works = world.active_on("app").len() == 1 && world.violations.is_empty();
+        assert!(
+            is_clean && works,
+            "{name}, level {level}, {deliveries} deliveries:\n{}",
+            world.timeline_text()
+        );
+        if deliveries > 0 && joining.is_settled() {
+            return assert!(deliveries > 10);
+        }
+        assert!(joining.run_to_delivery(60_000));
+    }
+}
+
+/// Rule 4.34.7.
+#[test]
+fn a_node_that_is_stopped_while_it_joins_leaves_in_order() {
+    for (name, level) in [("node1", Levels::OWN.newest), ("node3", Levels::OWN.newest), ("node3", 3)] {
+        stop_at_each_delivery(name, level, |world| {
+            world.step(world.id(name), Input::Shutdown { escalate: false });
+            wait(world, 10_000, |world| world.host(name).ended.is_some());
+            world.run(10_000);
+            world.start(name);
+        });
+    }
+}
+
+/// Rule 4.34.7.
+#[test]
+fn a_restarted_daemon_that_is_stopped_while_it_joins_stops_its_resources() {
+    for (name, level) in [("node1", Levels::OWN.newest), ("node3", Levels::OWN.newest), ("node3", 3)] {
+        for loses_checkpoints in [false, true] {
+            stop_at_each_delivery(name, level, |world| {
+                world.loses_checkpoints = loses_checkpoints;
+                world.crash(name);
+                world.run(200);
+                world.start(name);
+            });
+        }
+    }
+}
+
+/// Rule 4.34.7.
+#[test]
+fn a_stop_ends_at_once_when_there_is_nobody_to_join() {
+    let mut world = World::new(3, 1, planner);
+    world.start("node1");
+    world.step(world.id("node1"), Input::Shutdown { escalate: false });
+    assert!(world.host("node1").ended.is_some());
+
+    // the only peer hangs, and then goes away
+    world.start("node2");
+    world.freeze("node2");
+    world.start("node1");
+    world.run(1000);
+    world.step(world.id("node1"), Input::Shutdown { escalate: false });
+    assert!(world.host("node1").ended.is_none());
+    world.kill("node2");
+    wait(&mut world, 100, |world| world.host("node1").ended.is_some());
+}
+
+/// Rule 4.34.7.
+#[test]
+fn a_restarted_daemon_that_is_alone_stops_its_resources() {
+    let mut world = loaded(started(1, 1), &dummies(&["a"], ""));
+    active(&world, "a", &["node1"]);
+    world.crash("node1");
+    world.start("node1");
+    world.step(world.id("node1"), Input::Shutdown { escalate: false });
+    wait(&mut world, 5000, |world| world.host("node1").ended.is_some());
+    active(&world, "a", &[]);
 }
