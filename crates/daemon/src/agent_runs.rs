@@ -66,13 +66,14 @@ impl AgentRuns {
         directory: &Path,
         checkpoint: Option<crate::checkpoint::Writer>,
     ) -> AgentRuns {
+        let records = Arc::new(Records::open(directory));
         AgentRuns {
             watchers: Arc::new(Watchers::new(&agents, directory.to_owned(), results.clone())),
             agents,
             links: Links::new(results.clone()),
             results,
-            records: Arc::new(Records::open(directory)),
-            operations: Arc::new(Operations::new(directory, checkpoint)),
+            operations: Arc::new(Operations::new(directory, checkpoint, records.clone())),
+            records,
             cancels: Arc::default(),
             past: Arc::default(),
         }
@@ -144,7 +145,7 @@ impl AgentRuns {
                     let outcome = if operation.interval == 0 && operation.action != Op::Monitor {
                         operations.run(&agents, &operation, run, process_list).await
                     } else {
-                        run_monitor(&agents, run, Record::of(&operation), &records, cancelled).await
+                        records.run(&agents, run, Record::of(&operation), Some(cancelled)).await
                     };
                     let outcome =
                         metadata::mask_private(&agents, &run.agent, &run.resource, &run.parameters, outcome)
@@ -232,26 +233,6 @@ fn run_of(operation: &AgentRun) -> Result<agents::Run, agents::NameError> {
         interval: Duration::from_millis(operation.interval),
         spare_group: operation.spare_group,
     })
-}
-
-/// Without a shim: the next daemon only kills it.
-async fn run_monitor(
-    agents: &Agents,
-    run: &agents::Run,
-    record: Record,
-    records: &Arc<Records>,
-    cancelled: oneshot::Receiver<()>,
-) -> Outcome {
-    let (noted, noting) = (Arc::new(Mutex::new(None)), records.clone());
-    let remember = noted.clone();
-    let started = Box::new(move |pid| {
-        noting.add(record.of_process(pid));
-        *lock(&remember) = Some(pid);
-    });
-    let control = Control { started: Some(started), cancelled: Some(cancelled), ..Control::default() };
-    let outcome = agents.run(run, control).await;
-    lock(&noted).iter().for_each(|pid| records.remove(*pid));
-    outcome
 }
 
 /// Of a resource whose agent cannot even be named (rule 4.10.10).

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use agents::shim::{self, Record, Stage};
@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::agent_runs::{lock, milliseconds};
 use crate::checkpoint;
+use crate::records::{self, Records};
 
 const FORMAT: u32 = 1;
 const PREFIX: &str = "operation-";
@@ -37,6 +38,8 @@ pub(crate) struct Note {
 pub(crate) struct Operations {
     directory: PathBuf,
     checkpoint: Option<checkpoint::Writer>,
+    /// For operations without a record of their own.
+    records: Arc<Records>,
     /// The predecessor's, by transition key, until the node asks for them.
     inherited: Mutex<BTreeMap<String, (Record, Note)>>,
     /// By resource: agents that could not be killed.
@@ -54,7 +57,7 @@ pub(crate) fn release(directory: &Path, key: &str) {
 
 /// Whether a successor has to know of the operation.
 fn matters(record: &Record, note: &Note) -> bool {
-    let is_running = record.is_locked();
+    let is_running = record.is_locked() || record.progress().is_ok_and(|it| it.agent().is_some());
     let is_news = |it: shim::Progress| {
         // an old success says less than a probe
         it.stage != Stage::Ordered
@@ -64,11 +67,21 @@ fn matters(record: &Record, note: &Note) -> bool {
         && (is_running || note.job.is_some() && record.progress().is_ok_and(is_news))
 }
 
+/// Whether the action may run without a record. Any other could activate the resource after a successor has found it stopped.
+fn may_run_unrecorded(action: &Op) -> bool {
+    matches!(action, Op::Stop | Op::Demote | Op::Notify)
+}
+
 impl Operations {
-    pub fn new(directory: &Path, checkpoint: Option<checkpoint::Writer>) -> Operations {
+    pub fn new(
+        directory: &Path,
+        checkpoint: Option<checkpoint::Writer>,
+        records: Arc<Records>,
+    ) -> Operations {
         Operations {
             directory: directory.to_owned(),
             checkpoint,
+            records,
             inherited: Mutex::default(),
             survivors: Mutex::default(),
         }
@@ -174,17 +187,26 @@ impl Operations {
             job: operation.job.as_deref().cloned(),
         };
         let create = || std::future::ready(Record::create(path(&self.directory, &key), &note));
-        let record = process::retry(run.timeout / 2, create).await.inspect_err(|error| {
-            tracing::warn!(%error, resource = run.resource, "cannot record the {}: it runs without a shim", run.action);
-            self.checkpoint.iter().for_each(|it| it.suspend(&key));
-        });
-        let control = Control { record: record.as_ref().ok().cloned(), process_list, ..Control::default() };
-        let outcome = agents.run(run, control).await;
-        if let Ok(record) = record {
-            self.note_survivor(operation, &record);
-            if operation.job.is_none() {
-                record.remove();
+        let record = match process::retry(run.timeout / 2, create).await {
+            Ok(record) => record,
+            Err(error) if may_run_unrecorded(&operation.action) => {
+                tracing::warn!(%error, resource = run.resource, "cannot record the {}: it runs without a shim", run.action);
+                self.checkpoint.iter().for_each(|it| it.suspend(&key));
+                return self.records.run(agents, run, records::Record::of(operation), None).await;
             }
+            Err(error) => {
+                let (action, directory) = (&run.action, self.directory.display());
+                let reason = format!(
+                    "The {action} was not run, because it cannot be recorded in {directory}: {error}"
+                );
+                return Outcome::plain(Status::Error, agents::exit_code::ERROR, reason);
+            }
+        };
+        let control = Control { record: Some(record.clone()), process_list, ..Control::default() };
+        let outcome = agents.run(run, control).await;
+        self.note_survivor(operation, &record);
+        if operation.job.is_none() {
+            record.remove();
         }
         outcome
     }

@@ -283,6 +283,10 @@ fn scenarios() -> ExitCode {
         ),
         ("a_stop_outlives_a_crash", restarts::a_stop_outlives_a_crash),
         ("a_stop_ends_if_the_successor_finds_no_corosync", a_stop_ends_if_the_successor_finds_no_corosync),
+        (
+            "without_a_record_a_stop_runs_and_a_start_is_refused",
+            restarts::without_a_record_a_stop_runs_and_a_start_is_refused,
+        ),
         ("a_failure_during_a_restart_counts", restarts::a_failure_during_a_restart_counts),
         (
             "an_operation_whose_shim_is_killed_is_not_trusted",

@@ -51,7 +51,10 @@ pub(crate) async fn execute(spec: &Spec, record: &Record, process_list: Option<P
         tracing::warn!(end = ?ended.end, "the shim has not started its agent");
     }
     record.set_stage(Stage::Begun);
-    process::run(&Spec { timeout: left(), ..spec.clone() }, None, left(), Control::default()).await
+    // a successor gets no result, and has to end the agent before it recovers the resource
+    let own = record.clone();
+    let control = Control { started: Some(Box::new(move |pid| own.set_agent(pid))), ..Control::default() };
+    process::run(&Spec { timeout: left(), ..spec.clone() }, None, left(), control).await
 }
 
 /// Waits for the shim of an earlier daemon. `deadline`: the agent's, in milliseconds since boot. `None` if it has begun nothing.
@@ -79,4 +82,38 @@ async fn conclude(record: &Record, spare_group: bool, is_overdue: bool) -> Ended
         let _ = tokio::time::timeout(KILL_GRACE, process::end_of(agent)).await;
     }
     Ended::without_output(if is_overdue { End::TimedOut } else { End::Unknown }, Duration::ZERO)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_successor_ends_an_agent_that_runs_without_a_shim() {
+        let directory = tempfile::tempdir().unwrap();
+        let record = Record::create(directory.path().join("record"), &()).unwrap();
+        let spec = crate::Agents::default().spec(
+            "/bin/sleep".into(),
+            vec!["20".into()],
+            Duration::from_secs(30),
+            false,
+        );
+        // the order cannot be added, as on a full file system
+        let holder = record.open().unwrap();
+        rustix::fs::flock(&holder, rustix::fs::FlockOperation::LockShared).unwrap();
+        let successor = async {
+            let end = boot_time() + 10_000;
+            while record.progress().unwrap().agent().is_none() && boot_time() < end {
+                tokio::time::sleep(PAUSE).await;
+            }
+            wait(&record, u64::MAX, false).await
+        };
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+        let (own, inherited) =
+            runtime.block_on(async { tokio::join!(execute(&spec, &record, None), successor) });
+        assert!(
+            matches!((&own.end, inherited.map(|it| it.end)), (End::Signalled(_), Some(End::Unknown))),
+            "{own:?}"
+        );
+    }
 }

@@ -158,9 +158,17 @@ impl Record {
     }
 
     pub(crate) fn set_stage(&self, stage: Stage) {
-        if let Err(error) =
-            self.open().and_then(|file| Progress { stage, ..Progress::default() }.write(&file))
-        {
+        self.set_progress(Progress { stage, ..Progress::default() });
+    }
+
+    /// For an agent that runs without a shim.
+    pub(super) fn set_agent(&self, pid: u32) {
+        let agent = Identity::of(pid).map(|it| (it.pid, it.started));
+        self.set_progress(Progress { stage: Stage::Begun, agent, ..Progress::default() });
+    }
+
+    fn set_progress(&self, progress: Progress) {
+        if let Err(error) = self.open().and_then(|file| progress.write(&file)) {
             tracing::warn!(%error, path = %self.0.display(), "cannot update the record of an operation");
         }
     }

@@ -242,3 +242,20 @@ pub fn a_stop_outlives_a_crash() {
     assert_eq!(end(&mut node.supervisor), Some(0));
     assert_eq!(node.calls(), "start start-done stop stop-done");
 }
+
+/// Rule 4.38.8. No record can be created while the directory is away.
+pub fn without_a_record_a_stop_runs_and_a_start_is_refused() {
+    let node = Node::running();
+    let (running, away) = (Paths::below(&node.cluster.state(1)).running, node.file("away"));
+    fs::rename(&running, &away).unwrap();
+    node.standby();
+    node.await_calls("start start-done stop stop-done");
+    assert_eq!(node.settled_calls(), "start start-done stop stop-done");
+    node.client().operate(&Operation::Standby { node: None, on: false, until_restart: true }).unwrap();
+    node.await_calls("start start-done stop stop-done stop stop-done");
+    let reason = format!(
+        "The start was not run, because it cannot be recorded in {}: No such file",
+        running.display()
+    );
+    assert!(node.cib().contains(&reason), "{}", node.cib());
+}
