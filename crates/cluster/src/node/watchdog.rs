@@ -46,10 +46,15 @@ impl Node {
     /// resources, so it has to fire.
     #[must_use]
     pub fn may_disarm_watchdog(&self, code: i32) -> bool {
+        let WatchdogDuty { had_quorum, is_relied_on } = self.watchdog_duty();
         // otherwise a host whose node is refused would be reset at each boot
         let is_unused = !self.watchdog.is_taken_over && self.executor.is_untouched();
+        // after any other code a successor follows, which has to inherit the duty
+        let is_final = matches!(code, 0 | 100);
         let is_planned = self.leaving.is_ordered() && !self.needs_reset();
-        is_unused || code == 0 && (is_planned || !self.watchdog_duty().is_relied_on)
+        is_unused && (is_final || !is_relied_on)
+            || !had_quorum && !self.may_run_resources()
+            || code == 0 && (is_planned || !is_relied_on)
     }
 
     /// The warning for a planned leave while resources stay active.
@@ -60,11 +65,14 @@ impl Node {
 
     /// A partition with quorum does not hear of this node's leave, and starts its resources after the watchdog's time.
     fn needs_reset(&self) -> bool {
+        !self.is_healthy() && self.may_run_resources()
+    }
+
+    fn may_run_resources(&self) -> bool {
         let mut own = self.history.nodes.get(&self.config.id.into()).into_iter().flatten();
         // fence devices and connections end with the daemon
-        !self.is_healthy()
-            && own.any(|(name, it)| {
-                it.agent.class != "stonith" && !is_connection(&it.agent) && it.highest_role(name).is_some()
-            })
+        own.any(|(name, it)| {
+            it.agent.class != "stonith" && !is_connection(&it.agent) && it.highest_role(name).is_some()
+        })
     }
 }

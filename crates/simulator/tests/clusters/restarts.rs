@@ -267,3 +267,14 @@ fn an_upgrade_waits_for_a_fencing_but_not_for_a_local_agent() {
     world.run(1_000);
     assert_eq!(world.node("node2").restart_waits_for().as_deref(), Some("the fencing of node3"));
 }
+
+/// Rule 4.59.9.
+#[test]
+fn the_loss_of_corosync_leaves_the_watchdog_armed_only_after_quorum() {
+    for (events, is_armed) in [("start", true), ("primitive app Dummy\nstart node1\nrestart node1", false)] {
+        let setup = "nodes node1 node2 node3\nwatchdog 5s\nproperty stonith-watchdog-timeout=10s";
+        let mut world = world_after(&format!("{setup}\n{events}\n")).unwrap();
+        world.step(world.id("node1"), Input::MessagingLost { reason: "killed".to_owned() });
+        assert_eq!(world.host("node1").watchdog.is_some(), is_armed, "{events}");
+    }
+}
