@@ -66,14 +66,13 @@ impl AgentRuns {
         directory: &Path,
         checkpoint: Option<crate::checkpoint::Writer>,
     ) -> AgentRuns {
-        let records = Arc::new(Records::open(directory));
         AgentRuns {
             watchers: Arc::new(Watchers::new(&agents, directory.to_owned(), results.clone())),
             agents,
             links: Links::new(results.clone()),
             results,
-            operations: Arc::new(Operations::new(directory, checkpoint, records.clone())),
-            records,
+            records: Arc::new(Records::open(directory)),
+            operations: Arc::new(Operations::new(directory, checkpoint)),
             cancels: Arc::default(),
             past: Arc::default(),
         }
@@ -145,7 +144,7 @@ impl AgentRuns {
                     let outcome = if operation.interval == 0 && operation.action != Op::Monitor {
                         operations.run(&agents, &operation, run, process_list).await
                     } else {
-                        records.run(&agents, run, Record::of(&operation), Some(cancelled)).await
+                        run_monitor(&agents, run, Record::of(&operation), &records, cancelled).await
                     };
                     let outcome =
                         metadata::mask_private(&agents, &run.agent, &run.resource, &run.parameters, outcome)
@@ -233,6 +232,26 @@ fn run_of(operation: &AgentRun) -> Result<agents::Run, agents::NameError> {
         interval: Duration::from_millis(operation.interval),
         spare_group: operation.spare_group,
     })
+}
+
+/// Without a shim: the next daemon only kills it.
+async fn run_monitor(
+    agents: &Agents,
+    run: &agents::Run,
+    record: Record,
+    records: &Arc<Records>,
+    cancelled: oneshot::Receiver<()>,
+) -> Outcome {
+    let (noted, noting) = (Arc::new(Mutex::new(None)), records.clone());
+    let remember = noted.clone();
+    let started = Box::new(move |pid| {
+        noting.add(record.of_process(pid));
+        *lock(&remember) = Some(pid);
+    });
+    let control = Control { started: Some(started), cancelled: Some(cancelled), ..Control::default() };
+    let outcome = agents.run(run, control).await;
+    lock(&noted).iter().for_each(|pid| records.remove(*pid));
+    outcome
 }
 
 /// Of a resource whose agent cannot even be named (rule 4.10.10).

@@ -36,6 +36,7 @@ pub mod recording;
 mod records;
 mod remote;
 mod remoted;
+mod reserve;
 mod saving;
 mod sbd;
 mod setup;

@@ -2,8 +2,9 @@
 //! that the next daemon can take over (rules 4.38.8, 4.38.9). Monitors and probes are in [`crate::records`].
 
 use std::collections::BTreeMap;
+use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use agents::shim::{self, Record, Stage};
@@ -15,7 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::agent_runs::{lock, milliseconds};
 use crate::checkpoint;
-use crate::records::{self, Records};
+use crate::reserve::Reserve;
 
 const FORMAT: u32 = 1;
 const PREFIX: &str = "operation-";
@@ -38,8 +39,7 @@ pub(crate) struct Note {
 pub(crate) struct Operations {
     directory: PathBuf,
     checkpoint: Option<checkpoint::Writer>,
-    /// For operations without a record of their own.
-    records: Arc<Records>,
+    reserve: Reserve,
     /// The predecessor's, by transition key, until the node asks for them.
     inherited: Mutex<BTreeMap<String, (Record, Note)>>,
     /// By resource: agents that could not be killed.
@@ -73,15 +73,11 @@ fn may_run_unrecorded(action: &Op) -> bool {
 }
 
 impl Operations {
-    pub fn new(
-        directory: &Path,
-        checkpoint: Option<checkpoint::Writer>,
-        records: Arc<Records>,
-    ) -> Operations {
+    pub fn new(directory: &Path, checkpoint: Option<checkpoint::Writer>) -> Operations {
         Operations {
             directory: directory.to_owned(),
             checkpoint,
-            records,
+            reserve: Reserve::open(directory),
             inherited: Mutex::default(),
             survivors: Mutex::default(),
         }
@@ -186,13 +182,13 @@ impl Operations {
             spare_group: operation.spare_group,
             job: operation.job.as_deref().cloned(),
         };
-        let create = || std::future::ready(Record::create(path(&self.directory, &key), &note));
+        let create = || std::future::ready(self.create(&key, &note));
         let record = match process::retry(run.timeout / 2, create).await {
             Ok(record) => record,
             Err(error) if may_run_unrecorded(&operation.action) => {
                 tracing::warn!(%error, resource = run.resource, "cannot record the {}: it runs without a shim", run.action);
                 self.checkpoint.iter().for_each(|it| it.suspend(&key));
-                return self.records.run(agents, run, records::Record::of(operation), None).await;
+                return agents.run(run, Control::default()).await;
             }
             Err(error) => {
                 let (action, directory) = (&run.action, self.directory.display());
@@ -209,6 +205,22 @@ impl Operations {
             record.remove();
         }
         outcome
+    }
+
+    /// The reserve is for operations that cannot be refused. Another process may take the room that it frees.
+    fn create(&self, key: &str, note: &Note) -> io::Result<Record> {
+        let create = || Record::create(path(&self.directory, key), note);
+        self.reserve.refill();
+        match create() {
+            Err(error)
+                if error.kind() == io::ErrorKind::StorageFull
+                    && may_run_unrecorded(&note.action)
+                    && self.reserve.release() =>
+            {
+                create()
+            }
+            result => result,
+        }
     }
 
     fn note_survivor(&self, operation: &AgentRun, record: &Record) {

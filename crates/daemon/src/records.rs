@@ -1,28 +1,20 @@
-//! Monitors and probes that are running, written down so that the next daemon can end them (rule 4.38.5). Operations for which
-//! `/run` had no room are here too, and all those of releases before 0.4.0; these are waited for.
+//! Monitors and probes that are running, written down so that the next daemon can end them (rule 4.38.5). Releases before 0.4.0
+//! have their other operations here too; those are waited for.
 
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Mutex, MutexGuard};
 use std::time::SystemTime;
 
-use agents::{Agents, Control, Outcome, Run};
-use cluster::{AgentRun, Leftover, Op, OperationId};
+use cluster::{AgentRun, Leftover, OperationId};
 use platform::process::{Identity, boot_time};
-use rustix::fs::{FallocateFlags, fallocate};
 use serde::{Deserialize, Serialize};
-use tokio::sync::oneshot;
-
-use crate::agent_runs::lock;
 
 /// Bytes of a slot of the file.
 const SLOT: u64 = 1024;
-
-/// So many slots can be written even when the file system has become full.
-const RESERVED_SLOTS: u64 = 256;
 
 /// A running agent.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -35,7 +27,7 @@ pub(crate) struct Record {
     latest: u64,
     resource: String,
     action: String,
-    /// Until when a successor waits for it, in milliseconds since 1970-01-01 UTC.
+    /// Of releases before 0.4.0, in milliseconds since 1970-01-01 UTC.
     #[serde(default)]
     deadline: u64,
     pub spare_group: bool,
@@ -50,11 +42,7 @@ impl Record {
             latest: 0,
             resource: operation.resource.clone(),
             action: operation.action.to_string(),
-            deadline: if operation.action == Op::Monitor {
-                0
-            } else {
-                epoch().saturating_add(operation.timeout)
-            },
+            deadline: 0,
             spare_group: operation.spare_group,
         }
     }
@@ -115,31 +103,7 @@ impl Records {
         if let Err(error) = &file {
             tracing::warn!(%error, path = %path.display(), "cannot record running agents");
         }
-        if let Ok(file) = &file {
-            // a write that fails for lack of it is logged
-            let _ = fallocate(file, FallocateFlags::KEEP_SIZE, 0, RESERVED_SLOTS * SLOT);
-        }
         Records { file: file.ok(), slots: Mutex::default() }
-    }
-
-    /// Runs an agent without a shim, and records its process meanwhile.
-    pub(crate) async fn run(
-        self: &Arc<Records>,
-        agents: &Agents,
-        run: &Run,
-        record: Record,
-        cancelled: Option<oneshot::Receiver<()>>,
-    ) -> Outcome {
-        let (noted, noting) = (Arc::new(Mutex::new(None)), self.clone());
-        let remember = noted.clone();
-        let started = Box::new(move |pid| {
-            noting.add(record.of_process(pid));
-            *lock(&remember) = Some(pid);
-        });
-        let outcome =
-            agents.run(run, Control { started: Some(started), cancelled, ..Control::default() }).await;
-        lock(&noted).iter().for_each(|pid| self.remove(*pid));
-        outcome
     }
 
     fn slots(&self) -> MutexGuard<'_, Slots> {
