@@ -20,6 +20,7 @@ pub(crate) mod recovery;
 mod replay;
 mod replicas;
 mod rest;
+pub mod second_copy;
 mod ticket;
 pub mod transitions;
 mod whereabouts;
@@ -68,6 +69,8 @@ pub struct Watch {
     pub transitions: Option<transitions::Transitions>,
     /// Only in some runs: it takes several times as long.
     pub replays: Option<Replays>,
+    /// The run goes on after any violation that does not mean a second copy.
+    pub only_second_copies: bool,
 }
 
 /// Looks at an agent that is about to be run. `is_instance`: of a clone.

@@ -14,7 +14,7 @@ use super::setup::{Beginning, Checks};
 use super::trace::Narrator;
 use super::watchdog::Watchdogs;
 use crate::demo;
-use crate::invariants::{Promises, copies};
+use crate::invariants::{Promises, copies, second_copy};
 use crate::sabotage::Sabotage;
 use crate::world::World;
 
@@ -210,7 +210,7 @@ impl Player {
         self.tell();
         self.fire_watchdogs();
         if self.world.planted.is_some() && self.trace.len() > MOST_LINES_WITH_BUG {
-            self.world.violations.push("the injected bug keeps the cluster in a loop".to_owned());
+            self.world.violations.push(second_copy::ENDLESS.to_owned());
         }
         self.trace.len() > before
     }
@@ -260,6 +260,7 @@ impl Player {
                 self.say(self.world.time, &text);
             }
         }
+        second_copy::forget_other_violations(&mut self.world);
         if let Some(violation) = self.world.violations.first() {
             let text = format!("MUST NEVER HAPPEN: {violation}");
             self.say(self.world.time, &text);

@@ -332,6 +332,7 @@ impl World {
     fn advance(&mut self, next: u64) {
         self.take_next(next);
         invariants::copies::after_step(self);
+        invariants::second_copy::forget_other_violations(self);
     }
 
     fn take_next(&mut self, next: u64) {
@@ -341,7 +342,7 @@ impl World {
         }
         self.steps_at_once += 1;
         if self.steps_at_once > MOST_STEPS_AT_ONCE {
-            self.violations.push("the cluster does not become idle: too many steps at one moment".to_owned());
+            self.violations.push(invariants::second_copy::STALLED.to_owned());
             return;
         }
         // nodes that are busy take several deliveries in one step
