@@ -22,10 +22,9 @@ const EXPOSES: &str = "# exposes:";
 type Outcome<T> = Result<T, Box<dyn Error>>;
 
 /// The texts of a folder's scenarios, by name.
-fn scenarios(folder: &str) -> Outcome<BTreeMap<String, String>> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests").join(folder);
+fn scenarios(folder: &Path) -> Outcome<BTreeMap<String, String>> {
     let mut found = BTreeMap::new();
-    for entry in fs::read_dir(&folder).map_err(|error| format!("{}: {error}", folder.display()))? {
+    for entry in fs::read_dir(folder).map_err(|error| format!("{}: {error}", folder.display()))? {
         let path = entry?.path();
         let name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
         found.insert(name, fs::read_to_string(&path)?);
@@ -43,8 +42,8 @@ fn select<T>(mut all: BTreeMap<String, T>, names: &[&str]) -> Outcome<BTreeMap<S
 }
 
 /// True if no check fails.
-pub fn regressions(names: &[&str]) -> Outcome<bool> {
-    let (all, mut failed) = (select(scenarios("regressions")?, names)?, 0);
+pub fn regressions(names: &[&str], tests: &Path) -> Outcome<bool> {
+    let (all, mut failed) = (select(scenarios(&tests.join("regressions"))?, names)?, 0);
     for (name, text) in &all {
         for level in LEVELS {
             // in place of the first line, a comment, so that errors have the file's line numbers
@@ -62,15 +61,9 @@ pub fn regressions(names: &[&str]) -> Outcome<bool> {
     Ok(failed == 0 && !all.is_empty())
 }
 
-/// `check constraints` reports a second copy before it is counted.
-fn is_second_copy(failure: &Failure) -> bool {
-    failure.is_double_start()
-        || [" while it may be ", " while it is active "].iter().any(|it| failure.0.contains(it))
-}
-
 /// True if each bug is caught or refused. A bug in plans or status must not get a second copy past the interlock.
-pub fn injected_bugs(names: &[&str]) -> Outcome<bool> {
-    let scenarios = scenarios("injected-bugs")?;
+pub fn injected_bugs(names: &[&str], tests: &Path) -> Outcome<bool> {
+    let scenarios = scenarios(&tests.join("injected-bugs"))?;
     let bugs = select(Sabotage::ALL.iter().map(|bug| (format!("{bug:?}"), *bug)).collect(), names)?;
     let (mut caught, mut refused) = (0, 0);
     for (name, bug) in &bugs {
@@ -81,8 +74,14 @@ pub fn injected_bugs(names: &[&str]) -> Outcome<bool> {
         let found = scenarios.iter().find(|(_, text)| lists_bug(text));
         let (file, text) = found.ok_or_else(|| format!("no scenario has '{EXPOSES} {name}'"))?;
         let is_guarded = Sabotage::in_plans_or_status().any(|guarded| guarded == *bug);
-        match Detection::of(text, *bug).map_err(|fault| format!("{file}: {fault}"))? {
-            Detection::Caught(failure) if is_guarded && is_second_copy(&failure) => {
+        let mut detection = Detection::of(text, *bug).map_err(|fault| format!("{file}: {fault}"))?;
+        // the check that catches the bug ends the run, perhaps before a double start
+        if is_guarded && matches!(detection, Detection::Caught(_)) {
+            let later = Failure::of(text, Some(*bug)).map_err(|fault| format!("{file}: {fault}"))?;
+            detection = later.filter(Failure::is_double_start).map_or(detection, Detection::Caught);
+        }
+        match detection {
+            Detection::Caught(failure) if is_guarded && failure.is_double_start() => {
                 println!("error: {name} gets past the interlock in {file}: {}", failure.0);
             }
             Detection::Caught(Failure(problem)) => {

@@ -1,4 +1,4 @@
-//! The simulator's long runs, optimised. [`folders::USAGE`] and [`wide::USAGE`] list them.
+//! The simulator's long runs. [`folders::USAGE`] and [`wide::USAGE`] list them.
 
 #![allow(
     clippy::disallowed_macros,
@@ -7,8 +7,11 @@
 )]
 
 mod folders;
+#[cfg(test)]
+mod tests;
 mod wide;
 
+use std::error::Error;
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -22,17 +25,22 @@ const PAUSE: Duration = Duration::from_secs(5);
 fn main() -> ExitCode {
     let words: Vec<String> = std::env::args().skip(1).collect();
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
-    let outcome = match &words[..] {
-        _ if !cfg!(debug_assertions) => {
-            Err("this build has no assertions: build it with --profile tested".into())
-        }
-        ["regressions", names @ ..] => folders::regressions(names),
-        ["injected", names @ ..] => folders::injected_bugs(names),
-        ["wide" | "inspect" | "routine" | "bugs" | "stories" | "play", ..] => return wide::main(&words),
-        _ => Err(format!("usage:\n{}\n{}", folders::USAGE, wide::USAGE).into()),
-    };
+    let outcome = run(&words, wide::Sources::default());
     outcome.map(|has_passed| ExitCode::from(u8::from(!has_passed))).unwrap_or_else(|error| {
         eprintln!("seeds: {error}");
         ExitCode::from(2)
     })
+}
+
+/// True if the search has passed.
+fn run(words: &[&str], sources: wide::Sources) -> Result<bool, Box<dyn Error>> {
+    match words {
+        _ if !cfg!(debug_assertions) => {
+            Err("this build has no assertions: build it without --release".into())
+        }
+        ["regressions", names @ ..] => folders::regressions(names, &sources.folder),
+        ["injected", names @ ..] => folders::injected_bugs(names, &sources.folder),
+        ["wide" | "inspect" | "routine" | "bugs" | "stories" | "play", ..] => wide::run(words, sources),
+        _ => Err(format!("usage:\n{}\n{}", folders::USAGE, wide::USAGE).into()),
+    }
 }

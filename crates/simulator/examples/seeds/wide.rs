@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use std::error::Error;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Instant;
 
@@ -29,8 +28,8 @@ seeds play FILE...       print scenario files with their traces
     --every N            stories: only every Nth delivery
     --only WORD          stories: only the faults that begin with it, such as restart
     --known runs         wide, routine, bugs: results must be those in tests/known-faults.txt (the default)
-    --known kinds        only a kind of failure that is not in that list is an error
-    --known record       the same, and the list's runs are brought up to date";
+    --known kinds        only a second copy, or a kind of failure that is not in that list, is an error
+    --known record       the same, and the list's other runs are brought up to date";
 
 /// After this many attempts a scenario is written as it is; `seeds play FILE --out FOLDER` shrinks it further.
 const SHRINK_ATTEMPTS: usize = 300;
@@ -46,11 +45,27 @@ enum Known {
     Record,
 }
 
+/// Where the scenarios and the known faults come from.
+pub struct Sources {
+    /// The folder with `known-faults.txt` and the folders of scenarios.
+    pub folder: PathBuf,
+    pub wide: fn(u64) -> String,
+    pub routine: fn(u64) -> String,
+}
+
+impl Default for Sources {
+    fn default() -> Sources {
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests");
+        Sources { folder, wide: generate, routine: without_faults }
+    }
+}
+
 #[derive(Default)]
 struct Search {
+    sources: Sources,
     known: Known,
-    /// The kind of failure of each seed, by its name among the known faults.
-    seeds: BTreeMap<String, Option<String>>,
+    /// The failure of each seed, by its name among the known faults.
+    seeds: BTreeMap<String, Option<Failure>>,
     out: Option<PathBuf>,
     extra_lines: String,
     bug: Option<Sabotage>,
@@ -63,15 +78,9 @@ struct Search {
     failures: BTreeMap<String, (String, Vec<String>)>,
 }
 
-pub fn main(arguments: &[&str]) -> ExitCode {
-    run(arguments).unwrap_or_else(|error| {
-        eprintln!("seeds: {error}");
-        ExitCode::from(2)
-    })
-}
-
-fn run(mut arguments: &[&str]) -> Outcome<ExitCode> {
-    let mut search = Search::default();
+/// True if the search has passed.
+pub fn run(mut arguments: &[&str], sources: Sources) -> Outcome<bool> {
+    let mut search = Search { sources, ..Search::default() };
     while let [rest @ .., option, value] = arguments
         && option.starts_with("--")
     {
@@ -103,12 +112,12 @@ fn run(mut arguments: &[&str]) -> Outcome<ExitCode> {
             search.seeds(number(first)?, number(count)?)?;
         }
         ["bugs", first, count] => search.bugs(number(first)?, number(count)?)?,
-        ["routine", seed] => search.show(seed, &without_faults(number(seed)?))?,
+        ["routine", seed] => search.show(seed, &(search.sources.routine)(number(seed)?))?,
         ["inspect", file] => {
             let text = timeline(&read(Path::new(file))?, search.bug, save_input);
             println!("{}", text.map_err(|fault| format!("{file}: {fault}"))?);
         }
-        ["wide", seed] => search.show(seed, &generate(number(seed)?))?,
+        ["wide", seed] => search.show(seed, &(search.sources.wide)(number(seed)?))?,
         ["stories", names @ ..] => search.stories(names)?,
         ["play", files @ ..] if !files.is_empty() => {
             for file in files.iter().map(Path::new) {
@@ -118,8 +127,7 @@ fn run(mut arguments: &[&str]) -> Outcome<ExitCode> {
         _ => return Err(format!("usage:\n{USAGE}").into()),
     }
     search.report()?;
-    let has_passed = if search.seeds.is_empty() { search.failures.is_empty() } else { search.compare()? };
-    Ok(ExitCode::from(u8::from(!has_passed)))
+    if search.seeds.is_empty() { Ok(search.failures.is_empty()) } else { search.compare() }
 }
 
 fn save_input(input: &cluster::PlanInput) {
@@ -163,13 +171,13 @@ impl Search {
     }
 
     fn seeds(&mut self, first: u64, count: usize) -> Outcome<()> {
-        let generate = if self.is_routine { without_faults } else { generate };
+        let generate = if self.is_routine { self.sources.routine } else { self.sources.wide };
         for seed in (first..).take(count) {
-            let kind = self.play(&seed.to_string(), &generate(seed))?;
+            let failure = self.play(&seed.to_string(), &generate(seed))?;
             // with other lines or a bug it is not the run that the list means
             if self.extra_lines.is_empty() && self.bug.is_none() {
                 self.seeds
-                    .insert(format!("{}-{seed}", if self.is_routine { "routine" } else { "wide" }), kind);
+                    .insert(format!("{}-{seed}", if self.is_routine { "routine" } else { "wide" }), failure);
             }
         }
         Ok(())
@@ -177,18 +185,21 @@ impl Search {
 
     /// Whether the seeds' results agree with the known faults.
     fn compare(&self) -> Outcome<bool> {
-        let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/known-faults.txt");
+        let file = self.sources.folder.join("known-faults.txt");
         let text = read(&file)?;
         let known = KnownFaults::parse(&text).map_err(|error| format!("{}: {error}", file.display()))?;
         if self.known == Known::Record {
             fs::write(&file, known.record(&text, &self.seeds))?;
         }
-        let counts = |kind: &Option<String>| {
-            self.known == Known::Runs || kind.as_ref().is_some_and(|it| !known.has_kind(it))
+        let counts = |failure: &Option<Failure>| {
+            self.known == Known::Runs || failure.as_ref().is_some_and(|it| !known.excuses(it))
         };
-        let results = self.seeds.iter().filter(|(_, kind)| counts(kind));
-        let errors: Vec<String> =
-            results.filter_map(|(name, kind)| known.check(name, kind.as_deref()).err()).collect();
+        let results = self.seeds.iter().filter(|(_, failure)| counts(failure));
+        let errors: Vec<String> = results
+            .filter_map(|(name, failure)| {
+                known.check(name, failure.as_ref().map(Failure::kind).as_deref()).err()
+            })
+            .collect();
         errors.iter().for_each(|error| eprintln!("error: {error}"));
         eprintln!("{} results differ from {}", errors.len(), file.display());
         Ok(errors.is_empty())
@@ -199,13 +210,12 @@ impl Search {
         let mut seeds = first..;
         for bug in Sabotage::in_plans_or_status() {
             for seed in seeds.by_ref().take(count) {
-                let scenario = self.extended(&generate(seed));
+                let scenario = self.extended(&(self.sources.wide)(seed));
                 let failure =
                     Failure::of(&scenario, Some(bug)).map_err(|fault| format!("{seed}: {fault}"))?;
-                let (name, failure) = (format!("{bug:?}-{seed}"), failure.filter(Failure::is_double_start));
-                // every double start is of a known kind, so only a listed run may pass
-                if self.extra_lines.is_empty() && self.known != Known::Kinds {
-                    self.seeds.insert(name.clone(), failure.as_ref().map(Failure::kind));
+                let (name, failure) = (format!("{bug:?}-{seed}"), failure.filter(Failure::is_second_copy));
+                if self.extra_lines.is_empty() {
+                    self.seeds.insert(name.clone(), failure.clone());
                 }
                 self.count(&name, scenario, failure);
             }
@@ -213,17 +223,15 @@ impl Search {
         Ok(())
     }
 
-    /// Returns the kind of failure.
-    fn play(&mut self, name: &str, scenario: &str) -> Outcome<Option<String>> {
+    fn play(&mut self, name: &str, scenario: &str) -> Outcome<Option<Failure>> {
         let scenario = self.extended(scenario);
         let failure = self.judge(&scenario).map_err(|fault| format!("{name}: {fault}"))?;
-        let kind = failure.as_ref().map(Failure::kind);
-        self.count(name, scenario, failure);
-        Ok(kind)
+        self.count(name, scenario, failure.clone());
+        Ok(failure)
     }
 
     fn stories(&mut self, names: &[&str]) -> Outcome<()> {
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/stories");
+        let folder = self.sources.folder.join("stories");
         let mut files: Vec<PathBuf> =
             names.iter().map(|name| folder.join(format!("{name}.scenario"))).collect();
         if files.is_empty() {

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::scenario::Failure;
+
 #[derive(Clone, Debug, Default)]
 pub struct KnownFaults {
     /// By name: the kind of failure with which each fault's scenario ends.
@@ -47,9 +49,14 @@ impl KnownFaults {
         Ok(known)
     }
 
-    #[must_use]
-    pub fn has_kind(&self, kind: &str) -> bool {
+    fn has_kind(&self, kind: &str) -> bool {
         self.scenarios.values().any(|it| it == kind)
+    }
+
+    /// Whether a run that is not listed may fail in this way, because a known fault does. A second copy never may.
+    #[must_use]
+    pub fn excuses(&self, failure: &Failure) -> bool {
+        !failure.is_second_copy() && self.has_kind(&failure.kind())
     }
 
     /// Compares the kind of failure of a scenario or a generated run with the list. `None`: it has passed.
@@ -64,12 +71,16 @@ impl KnownFaults {
         }
     }
 
-    /// The list's `text` with these results in place of the listed ones. Runs with a new kind of failure are left out.
+    /// The list's `text` with these results in place of the listed ones. It adds only failures that the list [excuses](Self::excuses).
     #[must_use]
-    pub fn record(&self, text: &str, results: &BTreeMap<String, Option<String>>) -> String {
+    pub fn record(&self, text: &str, results: &BTreeMap<String, Option<Failure>>) -> String {
         let kept = self.runs.iter().filter(|(name, _)| !results.contains_key(*name));
-        let failed = results.iter().filter_map(|(name, kind)| Some((name, kind.as_ref()?)));
-        let runs: BTreeSet<_> = kept.chain(failed).map(|(name, kind)| (kind, name.len(), name)).collect();
+        let failed = results.iter().filter_map(|(name, failure)| {
+            let (failure, listed) = (failure.as_ref()?, self.runs.get(name));
+            Some((name, failure.kind())).filter(|(_, kind)| self.excuses(failure) || listed == Some(kind))
+        });
+        let runs = kept.map(|(name, kind)| (name, kind.clone())).chain(failed);
+        let runs: BTreeSet<_> = runs.map(|(name, kind)| (kind, name.len(), name)).collect();
         let section = |section: &str| {
             let mut lines: Vec<String> =
                 section.lines().filter(|line| !line.starts_with(RUNS)).map(str::to_owned).collect();
@@ -89,6 +100,12 @@ mod tests {
     const LIST: &str =
         "# top\n\n[slow]\nturtle: It is slow.\nruns: wide-1 wide-2\n\n[late]\nowl: It is late.\n";
 
+    fn recorded(list: &str, results: &[(&str, Option<&str>)]) -> String {
+        let results =
+            results.iter().map(|(name, text)| ((*name).to_owned(), text.map(|it| Failure(it.to_owned()))));
+        KnownFaults::parse(list).unwrap().record(list, &results.collect())
+    }
+
     #[test]
     fn only_the_listed_result_passes() {
         let known = KnownFaults::parse(LIST).unwrap();
@@ -102,9 +119,14 @@ mod tests {
     #[test]
     fn recording_changes_only_the_runs_that_were_played_and_adds_no_kind() {
         let results = [("wide-1", None), ("wide-3", Some("late")), ("wide-4", Some("new"))];
-        let results = results.map(|(name, kind)| (name.to_owned(), kind.map(str::to_owned))).into();
-        let recorded = KnownFaults::parse(LIST).unwrap().record(LIST, &results);
-        assert_eq!(recorded, LIST.replace("wide-1 ", "") + "runs: wide-3\n");
+        assert_eq!(recorded(LIST, &results), LIST.replace("wide-1 ", "") + "runs: wide-3\n");
+    }
+
+    #[test]
+    fn recording_keeps_a_listed_double_start_and_adds_none() {
+        let list = "[too many copies]\ntwins: It runs twice.\nruns: wide-1\n";
+        let failure = Some("too many copies of web: a, b; the limit is 1");
+        assert_eq!(recorded(list, &[("wide-1", failure), ("wide-2", failure)]), list);
     }
 
     #[test]
