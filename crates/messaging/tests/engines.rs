@@ -13,6 +13,7 @@ use std::time::{Duration, Instant};
 
 use messaging::embedded;
 use messaging::{Choice, Event};
+use rustix::process::{Pid, Signal, kill_process};
 use system_tests::cluster::{Cluster, SYSTOLE};
 use system_tests::corosync::Settings;
 use test_support::harness::{self, Trial};
@@ -155,17 +156,17 @@ impl Member {
         }
     }
 
-    fn signal(&self, name: &str) {
-        let pid = self.pid().to_string();
-        assert!(Command::new("kill").args([name, &pid]).status().unwrap().success());
+    fn signal(&self, signal: Signal) {
+        let send = |pid: u32, signal| kill_process(Pid::from_raw(pid.try_into().unwrap()).unwrap(), signal);
+        send(self.pid(), signal).unwrap();
         // the command that brought it into its host stops with it, and must be told to go on by itself
-        if name != "-STOP" && self.pid() != self.child.id() {
-            let _ = Command::new("kill").args(["-CONT", &self.child.id().to_string()]).status();
+        if signal != Signal::STOP && self.pid() != self.child.id() {
+            let _ = send(self.child.id(), Signal::CONT);
         }
     }
 
     fn kill(&mut self) {
-        self.signal("-KILL");
+        self.signal(Signal::KILL);
         self.child.wait().unwrap();
         while let Ok(line) = self.lines.recv() {
             self.note(&line);
@@ -243,7 +244,7 @@ impl Member {
 impl Drop for Member {
     fn drop(&mut self) {
         if self.child.try_wait().is_ok_and(|ended| ended.is_none()) {
-            self.signal("-KILL");
+            self.signal(Signal::KILL);
         }
         let _ = self.child.wait();
     }
@@ -465,11 +466,11 @@ fn a_border_divides_and_heals(world: &World) {
 fn a_process_that_is_stopped_and_goes_on_keeps_the_order(world: &World) {
     let mut members = world.three();
     // the one that carries the switch, if there is one
-    members[0].signal("-STOP");
+    members[0].signal(Signal::STOP);
     members[1].send("while it is stopped");
     members[1].until_message("while it is stopped");
     members[2].until_message("while it is stopped");
-    members[0].signal("-CONT");
+    members[0].signal(Signal::CONT);
     members.iter_mut().for_each(|member| member.until_view("1,2,3"));
     members[0].send("back again");
     members.iter_mut().for_each(|member| member.until_message("back again"));
@@ -546,13 +547,13 @@ fn an_orderly_leave_of_corosync_keeps_the_last_words() {
 fn a_switch_that_is_stopped_is_deposed_and_comes_back() {
     let world = World::embedded();
     let mut members = world.three();
-    members[0].signal("-STOP");
+    members[0].signal(Signal::STOP);
     members[1].send("into the void or not");
     members[1].until_view("2,3");
     members[2].until_view("2,3");
     members[2].send("without the first");
     members[1].until_message("without the first");
-    members[0].signal("-CONT");
+    members[0].signal(Signal::CONT);
     members.iter_mut().for_each(|member| member.until_view("1,2,3"));
     members[0].send("back again");
     members.iter_mut().for_each(|member| member.until_message("back again"));
