@@ -35,6 +35,18 @@ pub(crate) async fn read(
     tokio::time::timeout(timeout, values).await.ok()?
 }
 
+/// The names and values of all stashed parameters below `directory`, so that texts can be masked. It blocks on the disk.
+pub fn stashed_values(directory: &Path) -> Vec<(String, String)> {
+    let folders = fs::read_dir(directory).into_iter().flatten().flatten();
+    let files = folders.flat_map(|folder| fs::read_dir(folder.path()).into_iter().flatten().flatten());
+    files
+        .map(|file| file.path())
+        .filter(|path| path.extension().is_none_or(|it| it != "sign"))
+        .filter_map(|path| Some((path.file_name()?.to_str()?.to_owned(), fs::read_to_string(&path).ok()?)))
+        .map(|(name, text)| (name, text.trim_end().to_owned()))
+        .collect()
+}
+
 fn read_one(directory: &Path, resource: &str, parameter: &str) -> Option<String> {
     if [resource, parameter].iter().any(|part| part.contains('/') || part.starts_with('.')) {
         return None;

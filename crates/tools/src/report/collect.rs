@@ -76,7 +76,9 @@ pub fn node(
     no_search: bool,
 ) -> Result<(), Problem> {
     fs::create_dir_all(folder).map_err(|error| Problem::new(73, format!("{}: {error}", folder.display())))?;
-    Store::of_this_host().values().iter().for_each(|(name, value)| mask.add_value(name, value));
+    agents::stashed_values(&Store::of_this_host().directory)
+        .iter()
+        .for_each(|(name, value)| mask.add_value(name, value));
     let mut collector = Collector { folder, window, mask, agents: BTreeSet::new(), notes: Vec::new() };
     // all secrets are learned first, because any text may quote them
     let cib = collector.cib();

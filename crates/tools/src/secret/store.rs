@@ -57,20 +57,6 @@ impl Store {
         }
         Ok(())
     }
-
-    /// All values, so that a report can leave them out.
-    pub fn values(&self) -> Vec<(String, String)> {
-        let folders = fs::read_dir(&self.directory).into_iter().flatten().flatten();
-        let files = folders.flat_map(|folder| fs::read_dir(folder.path()).into_iter().flatten().flatten());
-        files
-            .map(|file| file.path())
-            .filter(|path| path.extension().is_none_or(|it| it != "sign"))
-            .filter_map(|path| {
-                Some((path.file_name()?.to_str()?.to_owned(), fs::read_to_string(&path).ok()?))
-            })
-            .map(|(name, text)| (name, text.trim_end().to_owned()))
-            .collect()
-    }
 }
 
 pub fn digest_of(value: &str) -> String {
