@@ -585,6 +585,11 @@ impl Event {
         self.fields.get("what").is_some_and(|it| it == what)
     }
 
+    /// Whether it quotes a failed service or its processes. Only users who may write the whole CIB get such an event.
+    pub fn is_evidence(&self) -> bool {
+        self.fields.get("topic").is_some_and(|it| it == "evidence")
+    }
+
     /// Whether this is the notice with the timeline of a finished failover.
     pub fn is_failover_summary(&self) -> bool {
         self.fields.get("topic").map_or_else(|| legacy::is_failover_summary(self), |it| it == "failover")

@@ -1,6 +1,6 @@
 //! Carries out what the node wants of agents and remote hosts, beside the node's thread, and hands the results back.
 
-mod evidence;
+pub(crate) mod evidence;
 pub(crate) mod metadata;
 
 use std::collections::BTreeMap;

@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::SystemTime;
 
 use api::{Event, PlanTimes, Severity};
+use cluster::event::Topic;
 use cluster::{Asker, EventKind, Sight};
 use tokio::sync::{Notify, watch};
 use view::plain::plain;
@@ -83,6 +84,10 @@ impl Content {
 
     fn is_plan(&self) -> bool {
         matches!(self, Content::Event { kind: EventKind::Planned { .. }, .. })
+    }
+
+    fn is_evidence(&self) -> bool {
+        matches!(self, Content::Event { kind: EventKind::Notice { topic: Some(Topic::Evidence), .. }, .. })
     }
 
     fn message(&self) -> String {
@@ -303,6 +308,8 @@ impl Journal {
     fn add(&self, severity: Severity, logged: Severity, kind: &'static str, content: Content, time_ms: u64) {
         // an entry is a line, whatever an attribute's value or an agent says
         match logged {
+            // more users can read the log than a unit's journal
+            _ if content.is_evidence() => {}
             Severity::Error => tracing::error!(kind, "{}", plain(&content.message())),
             Severity::Warning => tracing::warn!(kind, "{}", plain(&content.message())),
             Severity::Debug => tracing::debug!(kind, "{}", plain(&content.message())),

@@ -51,8 +51,7 @@ pub fn timeline(scene: &Scene, is_wanted: impl Fn(&Event) -> bool) -> Vec<Line> 
 /// What is on record about some resources, but for monitors that went well.
 pub fn log(scene: &Scene, is_own: impl Fn(&str) -> bool) -> Vec<Line> {
     let is_evidence = |it: &Event| {
-        it.field("topic") == "evidence"
-            && it.message.lines().take(1).flat_map(|it| it.split([' ', ',', ':'])).any(&is_own)
+        it.is_evidence() && it.message.lines().take(1).flat_map(|it| it.split([' ', ',', ':'])).any(&is_own)
     };
     let is_result = |it: &Event| it.what() == "operation_done" && !it.is_routine() && is_own(it.resource());
     lines(scene, |it| is_result(it) || is_evidence(it)).take(100).collect()

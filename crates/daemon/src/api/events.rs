@@ -7,6 +7,7 @@ use std::time::Duration;
 use api::{EventQuery, Problem};
 use axum::response::IntoResponse;
 use axum::response::sse::{Event as SseEvent, KeepAlive, Sse};
+use cib::acl::Rights;
 use cluster::Sight;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
@@ -35,7 +36,9 @@ pub(super) async fn events(
     let (sender, receiver) = mpsc::channel(16);
     tokio::spawn(async move {
         let _place = place;
-        Reader { caller, sight: None, looked: false, sender }.read(after, !query.no_follow).await;
+        Reader { caller, sight: None, gets_evidence: true, looked: false, sender }
+            .read(after, !query.no_follow)
+            .await;
     });
     let keep_alive = KeepAlive::new().interval(Duration::from_secs(15));
     Ok(Sse::new(ReceiverStream::new(receiver)).keep_alive(keep_alive))
@@ -46,6 +49,7 @@ struct Reader {
     caller: Caller,
     /// What is told, if not everything.
     sight: Option<Sight>,
+    gets_evidence: bool,
     /// Whether that is known.
     looked: bool,
     sender: mpsc::Sender<Result<SseEvent, Infallible>>,
@@ -84,6 +88,9 @@ impl Reader {
     /// False if nobody listens any more.
     async fn send(&self, entry: &Entry) -> bool {
         let Some(told) = self.caller.context.journal.tell(entry, self.sight.as_ref()) else { return true };
+        if told.is_evidence() && !self.gets_evidence {
+            return true;
+        }
         let event = SseEvent::default().id(told.sequence.to_string()).event(&told.kind);
         match event.json_data(&told) {
             Ok(event) => self.sender.send(Ok(event)).await.is_ok(),
@@ -95,7 +102,9 @@ impl Reader {
     async fn look(&mut self, entries: &[Arc<Entry>]) -> Result<(), Failure> {
         let is_known = self.looked && !entries.iter().any(|entry| entry.may_change_rights());
         if self.caller.client.restricted && !is_known {
-            self.sight = sight(&self.caller).await?;
+            let rights = super::rights::of(&self.caller).await?;
+            self.gets_evidence = super::rights::may_read_evidence(rights.as_ref());
+            self.sight = sight(&self.caller, rights);
             self.looked = true;
         }
         Ok(())
@@ -103,8 +112,7 @@ impl Reader {
 }
 
 /// What a user may read of the journal; nothing for one who may read everything.
-async fn sight(caller: &Caller) -> Result<Option<Sight>, Failure> {
-    let rights = super::rights::of(caller).await?;
+fn sight(caller: &Caller, rights: Option<Rights>) -> Option<Sight> {
     let peers = caller.context.engine.as_ref().map(|engine| engine.peers()).unwrap_or_default();
-    Ok(Sight::new(rights, peers.iter().map(|peer| (peer.id.to_string(), peer.name.clone())).collect()))
+    Sight::new(rights, peers.iter().map(|peer| (peer.id.to_string(), peer.name.clone())).collect())
 }

@@ -21,6 +21,11 @@ pub(super) async fn rights(caller: Caller) -> Answer<Json<api::Rights>> {
     Ok(Json(api::Rights { read_all: rights.reads_all(), write_some: rights.writes_some(), write_all }))
 }
 
+/// Whether a user with these rights gets evidence. It quotes what only root can read, but such a user can run agents as root.
+pub(super) fn may_read_evidence(rights: Option<&Rights>) -> bool {
+    rights.is_none_or(|it| it.reads_all() && Part::Root.is_open(it, Mode::Writable, &[]))
+}
+
 /// Refuses a caller from whom any part of the CIB is hidden.
 pub(super) async fn check_reads_all(caller: &Caller) -> Answer<()> {
     match of(caller).await?.is_none_or(|rights| rights.reads_all()) {

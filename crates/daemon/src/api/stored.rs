@@ -10,7 +10,7 @@ use axum::extract::Path;
 use tokio::sync::Semaphore;
 
 use super::caller::Caller;
-use super::rights::check_reads_all;
+use super::rights::{self, check_reads_all};
 use super::routes::{Answer, Xml, xml};
 
 /// How long a request waits for the disk.
@@ -24,8 +24,11 @@ static DISK_THREADS: Semaphore = Semaphore::const_new(4);
     responses((status = 200, body = Vec<api::Event>), (status = 403, body = Problem)))]
 pub(super) async fn stored_events(caller: Caller) -> Answer<Json<Vec<api::Event>>> {
     check_reads_all(&caller).await?;
+    let gets_evidence = rights::may_read_evidence(rights::of(&caller).await?.as_ref());
     let paths = caller.context.paths;
-    Ok(Json(from_disk(move || crate::event_log::read(&paths.state)).await?))
+    let mut events = from_disk(move || crate::event_log::read(&paths.state)).await?;
+    events.retain(|it| gets_evidence || !it.is_evidence());
+    Ok(Json(events))
 }
 
 /// The CIB from which this node calculated a transition when it was DC. Events of the kind `plan-input` name the files.

@@ -14,6 +14,7 @@ use cluster::{CibQuery, Client, Reply, Request};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
+use crate::agent_runs::evidence;
 use crate::alerts::Alerts;
 use crate::api::Context;
 use child::Child;
@@ -117,7 +118,7 @@ async fn on_disk<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -
 async fn send_evidence(context: Context, record: Arc<Record>) {
     loop {
         record.has_evidence.notified().await;
-        for text in record.take_evidence() {
+        for text in evidence::masked(&context, record.take_evidence()).await {
             let _ = timeout(PATIENCE, ask(&context, Request::Checks(CheckRequest::Evidence(text)))).await;
         }
     }

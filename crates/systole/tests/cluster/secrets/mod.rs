@@ -1,6 +1,7 @@
 //! Searches everything that a user can get from a cluster for marked secrets.
 
 mod commands;
+mod evidence;
 mod reports;
 mod routes;
 
