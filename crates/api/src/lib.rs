@@ -12,6 +12,7 @@ mod failover;
 mod legacy;
 mod secret;
 mod session;
+mod shell;
 mod units;
 
 use std::collections::BTreeMap;
@@ -28,6 +29,7 @@ pub use secret::{
     MASKED, STASHED, SecretValues, is_masked, mask_urls, sounds_secret, stands_for, url_passwords,
 };
 pub use session::{Rights, SESSION_HEADER, Session, SignIn};
+pub use shell::shell_word;
 pub use units::{UnitAction, UnitOnHost, UnitReport, UnitRequest};
 
 /// Path prefix of this version of the interface.

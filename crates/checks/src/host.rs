@@ -8,7 +8,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use agents::{Agent, Class, SearchPath};
-use api::{ComparedItem, HostIssue, Impact};
+use api::{ComparedItem, HostIssue, Impact, shell_word};
 use platform::users::{CLUSTER_USER, Users};
 
 use crate::config::{self, Filter, MAX_BYTES};
@@ -150,9 +150,11 @@ impl Host {
             return self.path(need, Path::new(name), |_, data| match is_executable(data) {
                 true => present(need, Vec::new()),
                 false if need.optional => missing(need),
-                false => {
-                    failed(need, format!("the program {name} is not executable"), format!("chmod +x {name}"))
-                }
+                false => failed(
+                    need,
+                    format!("the program {name} is not executable"),
+                    format!("chmod +x {}", shell_word(name)),
+                ),
             });
         }
         let has = |directory: &PathBuf| matches!(self.find(&directory.join(name)), Place::Here(_, data) if is_executable(&data));
@@ -166,7 +168,7 @@ impl Host {
             Some(path) if path.exists() => failed(
                 need,
                 format!("the agent {} is not executable", need.subject),
-                format!("chmod +x {}", path.display()),
+                format!("chmod +x {}", shell_word(&path.to_string_lossy())),
             ),
             _ => missing(need),
         };
@@ -183,7 +185,7 @@ impl Host {
                     &agent.kind,
                     Impact::Risk,
                     text,
-                    format!("systemctl disable {}", agent.kind),
+                    format!("systemctl disable {}", shell_word(&agent.kind)),
                 ));
             }
             found
@@ -233,9 +235,10 @@ impl Host {
         };
         match self.find(Path::new(path)) {
             Place::Missing => issue("is missing", "install it".to_owned()),
-            Place::Here(_, data) if !may_run(&data) => {
-                issue(&format!("is not executable for {CLUSTER_USER}"), format!("chmod a+rx {path}"))
-            }
+            Place::Here(_, data) if !may_run(&data) => issue(
+                &format!("is not executable for {CLUSTER_USER}"),
+                format!("chmod a+rx {}", shell_word(path)),
+            ),
             _ => Found::default(),
         }
     }
@@ -303,7 +306,7 @@ impl Host {
                 subject,
                 Impact::Doubt,
                 text,
-                format!("mkdir -p {subject}"),
+                format!("mkdir -p {}", shell_word(subject)),
             ));
         }
         let mounts_at_boot = |line: &str| match Vec::from_iter(line.split_whitespace())[..] {
@@ -430,6 +433,24 @@ mod tests {
         assert_eq!(impacts(&host, Kind::MountPoint, &data.join("inner")), []);
         fs::create_dir(&data).unwrap();
         assert_eq!(impacts(&host, Kind::MountPoint, &data), []);
+    }
+
+    #[test]
+    fn a_shell_runs_the_remedies_for_any_path() {
+        let (root, host) = (tempfile::tempdir().unwrap(), Host::new(&Input::default(), &Wanted::default()));
+        for (kind, name) in [
+            (Kind::MountPoint, "R&D data $(id)"),
+            (Kind::Alert, "it's an alert;x.sh"),
+            (Kind::Program, "a;b'`c`"),
+        ] {
+            let path = root.path().join(name);
+            if kind != Kind::MountPoint {
+                fs::write(&path, "").unwrap();
+            }
+            let fix = host.check(&Need::new(kind, path.to_str().unwrap(), false)).issues.remove(0).fix;
+            std::process::Command::new("sh").args(["-c", &fix]).current_dir(&root).status().unwrap();
+            assert_eq!(impacts(&host, kind, &path), [], "{fix}");
+        }
     }
 
     #[test]

@@ -24,7 +24,7 @@ pub(crate) fn check(host: &Host, kind: &str) -> Option<Found> {
         fs::read_link(Path::new(directory).join(name)).is_ok_and(|it| it == Path::new("/dev/null"))
     };
     if DIRECTORIES.iter().any(is_masked) {
-        let fix = format!("systemctl unmask {name}");
+        let fix = format!("systemctl unmask {}", api::shell_word(name));
         return Some(Found::issue(HostIssue::new(
             "agent",
             name,
@@ -73,7 +73,13 @@ pub(crate) fn at_boot(kind: &str) -> Found {
         return Found::default();
     }
     let text = format!("{name} is enabled, so it also starts at boot");
-    Found::issue(HostIssue::new("boot", name, Impact::Risk, text, format!("systemctl disable {name}")))
+    Found::issue(HostIssue::new(
+        "boot",
+        name,
+        Impact::Risk,
+        text,
+        format!("systemctl disable {}", api::shell_word(name)),
+    ))
 }
 
 /// The values of a setting. An empty one resets the list.

@@ -9,7 +9,6 @@ mod connection;
 mod events;
 pub mod invocation;
 mod restart;
-mod shell;
 mod stand_in;
 mod unstored;
 
@@ -19,10 +18,10 @@ use std::time::Duration;
 use connection::Connection;
 use restart::Repeatable;
 
+pub use api::shell_word;
 pub use connection::{called, trace};
 pub use events::Events;
 pub use restart::supervision_mark;
-pub use shell::shell_word;
 pub use stand_in::{StandIn, pause, stand_in};
 
 /// Where a node's socket is unless told otherwise.

@@ -137,10 +137,14 @@ fn check(hosts: &[UnitOnHost], request: &UnitRequest) -> Result<(), Problem> {
         "not-found" => {
             Some(format!("the unit {unit} is not installed: install it, and run 'systemctl daemon-reload'"))
         }
-        "masked" => Some(format!("the unit {unit} is masked: run 'systemctl unmask {unit}'")),
-        state => {
-            Some(format!("the unit {unit} cannot be loaded ({state}): 'systemctl status {unit}' shows why"))
-        }
+        "masked" => Some(format!(
+            "the unit {unit} is masked: run 'systemctl unmask {unit}'",
+            unit = api::shell_word(unit)
+        )),
+        state => Some(format!(
+            "the unit {unit} cannot be loaded ({state}): 'systemctl status {unit}' shows why",
+            unit = api::shell_word(unit)
+        )),
     };
     let of_address = |it: &UnitOnHost| match (&it.address_owner, it.prefix) {
         _ if address.is_empty() || it.error.is_some() => None,
@@ -171,9 +175,13 @@ fn warnings(report: &UnitReport, request: &UnitRequest) -> Vec<String> {
         format!("{node} is not a known host, and was not checked: stop and disable {} there", request.unit)
     });
     let triggers = report.hosts.iter().flat_map(|host| {
-        host.triggers
-            .iter()
-            .map(|it| format!("on {}, {it} can start it too: run 'systemctl disable --now {it}'", host.node))
+        host.triggers.iter().map(|it| {
+            format!(
+                "on {}, {it} can start it too: run 'systemctl disable --now {it}'",
+                host.node,
+                it = api::shell_word(it)
+            )
+        })
     });
     unknown.chain(triggers).collect()
 }

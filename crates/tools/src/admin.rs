@@ -181,7 +181,7 @@ fn identity<'a>(element: xml::Element<'a>) -> Option<(&'a str, &'a str)> {
 
 fn node(kind: &str, name: &str, id: &str, export: bool, out: &mut Output) {
     out.line(if export {
-        format!("export {name}={id}")
+        format!("export {}", api::shell_word(&format!("{name}={id}")))
     } else if out.quiet {
         name.to_owned()
     } else {

@@ -222,7 +222,13 @@ fn empty(given: &Given, out: &mut Output) -> Result<String, Problem> {
 fn activate(name: &str, what: &str, given: &Given, out: &mut Output) -> Result<u8, Problem> {
     let shell = std::env::var("SHELL").ok().filter(|shell| !shell.is_empty() && !given.has("batch"));
     let Some(shell) = shell else {
-        instruct(&format!("{what}, enter the following into your shell:\n\texport CIB_shadow={name}"), out);
+        instruct(
+            &format!(
+                "{what}, enter the following into your shell:\n\texport CIB_shadow={name}",
+                name = api::shell_word(name)
+            ),
+            out,
+        );
         return Ok(0);
     };
     out.info("Setting up shadow instance");

@@ -209,11 +209,12 @@ fn warn_of_loss(ticket: &str, out: &mut Output) {
     out.error(format!(
         "Revoking '{ticket}' can trigger the specified 'loss-policy'(s) relating to '{ticket}'.\n\n\
          You can check that with:\n\
-         crm_ticket --ticket {ticket} --constraints\n\n\
+         crm_ticket --ticket {word} --constraints\n\n\
          Otherwise before revoking '{ticket}', you may want to make '{ticket}'standby with:\n\
-         crm_ticket --ticket {ticket} --standby\n\n\
+         crm_ticket --ticket {word} --standby\n\n\
          If you really want to revoke '{ticket}' from this site now, and you know what you are doing,\n\
-         please specify --force."
+         please specify --force.",
+        word = api::shell_word(ticket)
     ));
 }
 

@@ -156,7 +156,8 @@ fn self_fencing(method: &str, parameters: &[&str], restart: bool, own: Run) -> R
     };
     if let Some(disk) = disks.iter().find(|disk| !is_prepared(disk)) {
         return refuse(&format!(
-            "sbd cannot read {disk}: install sbd, and run 'pcs stonith sbd device setup device={disk}'"
+            "sbd cannot read {disk}: install sbd, and run 'pcs stonith sbd device setup device={disk}'",
+            disk = api::shell_word(disk)
         ));
     }
     if !disks.is_empty() && agents::SearchPath::installed().fence_agent("fence_sbd").is_none() {
@@ -184,8 +185,12 @@ type Run = fn(&str, &[&str]) -> Result<(), Problem>;
 
 /// Leaves out the values of parameters, which may be secret.
 fn announce(command: &str, values: &[&str]) -> Result<(), Problem> {
-    let shown =
-        |word: &&str| word.split_once('=').map_or(format!(" {word}"), |(name, _)| format!(" {name}=..."));
+    let shown = |word: &&str| {
+        word.split_once('=').map_or_else(
+            || format!(" {}", api::shell_word(word)),
+            |(name, _)| format!(" {}=...", api::shell_word(name)),
+        )
+    };
     println!("Would run: systole {command}{}", String::from_iter(values.iter().map(shown)));
     Ok(())
 }

@@ -275,7 +275,7 @@ fn admin_address(call: &Call) -> Done {
 fn step(call: &Call, command: &str, values: &[&str]) -> Done {
     let words: Vec<&str> = command.split(' ').chain(values.iter().copied()).collect();
     if call.is_dry() {
-        println!("  systole {}", words.join(" "));
+        println!("  systole {}", Vec::from_iter(words.iter().map(|it| api::shell_word(it))).join(" "));
         return Ok(());
     }
     ended(own::run(words[0], &words[1..]))
