@@ -106,7 +106,11 @@ impl Machine<'_> {
         let unreadable =
             || (self.ask)(&["sbd", "-d", disk, "dump"]).is_none().then(|| "sbd cannot read it".to_owned());
         let missing = package.or_else(unreadable).or_else(|| self.watchdog_problem());
-        Offer { what: "a shared disk for sbd".to_owned(), setup: format!("sbd device={disk}"), missing }
+        Offer {
+            what: "a shared disk for sbd".to_owned(),
+            setup: format!("sbd device={}", api::shell_word(disk)),
+            missing,
+        }
     }
 
     fn watchdog(&self, has_majority: bool) -> Option<Offer> {

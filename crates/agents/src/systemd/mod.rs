@@ -341,7 +341,7 @@ impl Systemd {
             }
             _ => "was not started, since a condition in its unit file is not met".to_owned(),
         };
-        let reason = format!("{name} {why} (see 'systemctl status {name}')");
+        let reason = format!("{name} {why} (see 'systemctl status {}')", api::shell_word(name));
         Ok(Outcome::plain(Status::Done, exit_code::ERROR, reason))
     }
 
@@ -356,7 +356,8 @@ impl Systemd {
         }
         let name = unit.name();
         let reason = format!(
-            "{name} is active again after its stop: something else starts it, see 'TriggeredBy' in 'systemctl status {name}'"
+            "{name} is active again after its stop: something else starts it, see 'TriggeredBy' in 'systemctl status {word}'",
+            word = api::shell_word(name)
         );
         Ok(Outcome::plain(Status::Done, exit_code::ERROR, reason))
     }
@@ -518,6 +519,7 @@ fn missing(kind: &str, task: Task) -> Outcome {
 }
 
 fn masked(unit: &Unit) -> Outcome {
-    let reason = format!("systemd unit {} is masked: systemctl unmask {}", unit.kind(), unit.name());
+    let reason =
+        format!("systemd unit {} is masked: systemctl unmask {}", unit.kind(), api::shell_word(unit.name()));
     Outcome::plain(Status::NotInstalled, exit_code::INSTALLED, reason)
 }
