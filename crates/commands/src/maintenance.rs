@@ -35,7 +35,8 @@ pub fn check(configuration: &Configuration, name: &str, is_node: bool, now: Cloc
     let cause = match is_node {
         true => format!(
             "another value of its attribute '{NAME}' takes precedence. Remove a transient one with \
-             'crm_attribute -N {name} -n {NAME} -l reboot -D'"
+             'crm_attribute -N {name} -n {NAME} -l reboot -D'",
+            name = api::shell_word(name)
         ),
         false => format!("another value of the meta attribute '{NAME}' takes precedence. Remove it first"),
     };
@@ -71,7 +72,8 @@ pub fn remaining(configuration: &Configuration, name: &str, now: Clock) -> Vec<S
         }
         let of_node = (node_is_on(model, name) == Some(true)).then(|| {
             format!(
-                "{name} is still in maintenance; end a transient one with 'crm_attribute -N {name} -n {NAME} -l reboot -D'"
+                "{name} is still in maintenance; end a transient one with 'crm_attribute -N {name} -n {NAME} -l reboot -D'",
+                name = api::shell_word(name)
             )
         });
         let of_resources = primitives(model, name).filter(|it| !it.internal).filter_map(|it| {

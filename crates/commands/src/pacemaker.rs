@@ -146,9 +146,9 @@ fn replace(text: &str, from: &str, to: &str) -> String {
     let rewritten = |mut rest: &str| {
         let mut new = to.to_owned();
         for literal in literals.clone() {
-            let (word, after) = rest.split_at(
-                rest.find([' ', '\'', '"', ',', ';', ')', '\n', '\\', '\x1b']).unwrap_or(rest.len()),
-            );
+            let quoted = rest.strip_prefix('\'').and_then(|inner| Some(inner.find('\'')? + 2));
+            let plain = || rest.find([' ', '\'', '"', ',', ';', ')', '\n', '\\', '\x1b']);
+            let (word, after) = rest.split_at(quoted.or_else(plain).unwrap_or(rest.len()));
             (new, rest) = (new.replacen("{}", word, 1), after.strip_prefix(literal)?);
         }
         Some(new + rest)
@@ -169,6 +169,7 @@ mod tests {
             "run 'stonith_admin --list a' or 'stonith_admin --reboot b'; pcs resource meta web {ACCEPTED}=config:/etc/x"
         );
         assert_eq!(reword(text), expected);
+        assert_eq!(reword("systole fence test 'a b' --status-only"), "stonith_admin --list 'a b'");
         assert_eq!(reword("run 'systole verify web'"), "run 'systole verify web'");
     }
 }

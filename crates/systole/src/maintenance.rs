@@ -108,8 +108,10 @@ fn on(name: &str, reason: &str, time: Option<i64>) -> Result<(), Problem> {
     Session::open(None)?.edit("systole", |configuration: &mut Configuration| {
         effective::begin(configuration, name, reason, until.as_deref(), now.into())
     })?;
-    let end =
-        until.map_or_else(|| format!("'systole maintenance off {name}' ends it"), |it| format!("until {it}"));
+    let end = until.map_or_else(
+        || format!("'systole maintenance off {name}' ends it", name = api::shell_word(name)),
+        |it| format!("until {it}"),
+    );
     println!("{name} is in maintenance; {end}");
     Ok(())
 }

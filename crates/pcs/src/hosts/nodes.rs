@@ -79,7 +79,11 @@ pub fn rename_in_corosync(options: &Options, old: &str, new: &str) -> Result<Exi
         eprintln!("Warning: '{old}' stays in use as an address; 'pcs cluster link update' changes that");
     }
     if super::carry_out(options, |command| command.rename_node(old, new))? {
-        eprintln!("Start the cluster, then run 'pcs cluster node rename-cib {old} {new}'");
+        eprintln!(
+            "Start the cluster, then run 'pcs cluster node rename-cib {old} {new}'",
+            old = api::shell_word(old),
+            new = api::shell_word(new)
+        );
     }
     Ok(ExitCode::SUCCESS)
 }

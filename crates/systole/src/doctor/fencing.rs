@@ -92,7 +92,7 @@ fn untested(node: &str, reason: Unproven, distrusted: &[String]) -> Finding {
             }
         },
         why: "a wrong password or plug shows only when the node is lost".to_owned(),
-        command: format!("systole fence test {node}"),
+        command: format!("systole fence test {node}", node = api::shell_word(node)),
         risk: Risk::Interrupts,
     }
 }

@@ -124,9 +124,11 @@ fn examine(mut source: Source) -> Result<Vec<Finding>, Problem> {
     found.extend(live.iter().filter(|it| it.quorum.is_some()).filter_map(|_| shutdown::finding()));
     found.extend(mistakes(&configuration));
     for it in found.iter_mut().filter(|_| source.is_pacemaker) {
-        let subject = it.command.strip_prefix("systole maintenance off ").and_then(|it| it.split(' ').next());
-        let of_node =
-            subject.filter(|it| configuration.has_node(it)).map(|it| format!("pcs node unmaintenance {it}"));
+        let subject =
+            it.command.strip_prefix("systole maintenance off ").map(|it| it.trim_end_matches(" --dry-run"));
+        let of_node = subject
+            .filter(|it| configuration.has_node(it.trim_matches('\'')))
+            .map(|it| format!("pcs node unmaintenance {it}"));
         it.command = of_node.unwrap_or_else(|| commands::pacemaker::reword(&it.command));
         it.why = commands::pacemaker::reword(&it.why);
     }
@@ -157,7 +159,7 @@ fn in_maintenance(it: &change::maintenance::Rest) -> Finding {
         why: "the cluster neither monitors nor recovers it".to_owned(),
         command: match it.of.as_str() {
             maintenance::CLUSTER => "pcs property set maintenance-mode=false --dry-run".to_owned(),
-            name => format!("systole maintenance off {name} --dry-run"),
+            name => format!("systole maintenance off {name} --dry-run", name = api::shell_word(name)),
         },
         risk: Risk::Safe,
     }

@@ -79,7 +79,10 @@ pub fn quorum(now: &Snapshot, node: &str) -> Option<String> {
 
 fn of_cluster(now: &Snapshot, node: &str) -> Vec<String> {
     if !now.is_online(node) {
-        return vec![format!("it is offline: 'systole why {node}' says what to do")];
+        return vec![format!(
+            "it is offline: 'systole why {node}' says what to do",
+            node = api::shell_word(node)
+        )];
     }
     if !now.live.quorate {
         return vec!["the cluster has no quorum".to_owned()];

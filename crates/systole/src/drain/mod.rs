@@ -103,7 +103,8 @@ fn take_out(watch: &mut Watch<'_>, node: &str, options: &Options) -> Result<(), 
     match was_drained {
         true => println!("Nothing to do: {node} is drained already."),
         false => println!(
-            "{node} is drained, and can be updated or rebooted. 'systole undrain {node}' puts it back."
+            "{node} is drained, and can be updated or rebooted. 'systole undrain {node}' puts it back.",
+            node = api::shell_word(node)
         ),
     }
     Ok(())
@@ -114,7 +115,8 @@ fn put_back(watch: &mut Watch<'_>, node: &str, options: &Options) -> Result<(), 
     match Mark::of(&now.configuration, node) {
         None if mark::is_standby(&now.configuration, node) => {
             let text = format!(
-                "{node} was not drained, but put into standby: 'pcs node unstandby {node}' ends that"
+                "{node} was not drained, but put into standby: 'pcs node unstandby {node}' ends that",
+                node = api::shell_word(node)
             );
             return Err(Problem::new(exit::ERROR, text));
         }

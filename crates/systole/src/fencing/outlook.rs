@@ -175,12 +175,17 @@ fn proofs(overview: &Overview<'_>, one: &NodeOutlook, history: &[Fencing]) -> St
     match (proven, checked) {
         (Ok(proven), _) => format!("tested at {}", text(proven)),
         (Err(Unproven::DevicesChanged), _) => {
-            format!("not tested since its devices were changed: 'systole fence test {}'", one.node)
+            format!(
+                "not tested since its devices were changed: 'systole fence test {}'",
+                api::shell_word(&one.node)
+            )
         }
         (Err(Unproven::Failed), _) => "its last test or fencing FAILED".to_owned(),
         (Err(Unproven::Never), Some(checked)) => {
             format!("never tested; its devices answered at {}", text(checked))
         }
-        (Err(Unproven::Never), None) => format!("never tested: 'systole fence test {}'", one.node),
+        (Err(Unproven::Never), None) => {
+            format!("never tested: 'systole fence test {}'", api::shell_word(&one.node))
+        }
     }
 }

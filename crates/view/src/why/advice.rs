@@ -84,11 +84,13 @@ impl Cause {
                     ""
                 } else {
                     "stop the loop with 'pcs property set fencing-loop-action=keep-out', and "
-                }
+                },
+                node = api::shell_word(node)
             ),
             Cause::Recovering { resource, node, unlimited_failures: Some(count), .. } => format!(
                 "{resource} has failed {count} times on {node} and will never move by itself, because no \
-                 migration-threshold applies. Fix the cause, or move it with 'pcs resource ban {resource} {node}'"
+                 migration-threshold applies. Fix the cause, or move it with 'pcs resource ban {resource} {node}'",
+                node = api::shell_word(node)
             ),
             Cause::QuorumUnknown => "run 'systole survive' to check this with corosync.conf".to_owned(),
             Cause::Waiting { advice, .. } => advice.clone(),
@@ -129,7 +131,8 @@ impl Cause {
             }
             Cause::Fencing { node, needed: true, .. } => format!(
                 "fix the fence device, then run 'pcs stonith fence {node}'. Confirming the fencing by hand corrupts data \
-                 unless {node} is powered off (docs/trouble.md)"
+                 unless {node} is powered off (docs/trouble.md)",
+                node = api::shell_word(node)
             ),
             Cause::Banned { promoted: true, constraint, node, .. }
             | Cause::Banned { guard: Some(Guard::Replica), constraint, node, .. }
@@ -183,11 +186,17 @@ fn repair_fencing(node: &str, trouble: &FenceTrouble) -> String {
         FenceTrouble::Distrusted { devices } => format!(
             "correct the address or plug of {} with 'pcs stonith update', or repair the device. Then start the cluster on \
              {node} and run 'systole fence test {node}', which resets the node",
-            list(devices)
+            list(devices),
+            node = api::shell_word(node)
         ),
         FenceTrouble::Failed { .. } => {
-            format!("fix the fence device, then run 'systole fence test {node}', which resets the node")
+            format!(
+                "fix the fence device, then run 'systole fence test {node}', which resets the node",
+                node = api::shell_word(node)
+            )
         }
-        FenceTrouble::Unverified => format!("run 'systole fence test {node} --status-only'"),
+        FenceTrouble::Unverified => {
+            format!("run 'systole fence test {node} --status-only'", node = api::shell_word(node))
+        }
     }
 }

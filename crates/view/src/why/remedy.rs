@@ -1,5 +1,7 @@
 //! What mends a cause: the command to type, and the same as a change of the CIB, so that it can be tried on a copy.
 
+use api::shell_word;
+
 use super::cause::NodeTrouble;
 
 /// One thing that an administrator can do.
@@ -120,21 +122,28 @@ impl Remedy {
             Remedy::ConfirmFenced { node } => await_fencing(node),
             Remedy::Cleanup { resource, .. } => format!("pcs resource cleanup {resource}"),
             Remedy::Capacity { node, attribute, more } => {
-                format!("pcs node utilization {node} {attribute}=…, {more} more than now")
+                format!(
+                    "pcs node utilization {node} {attribute}=…, {more} more than now",
+                    node = shell_word(node),
+                    attribute = shell_word(attribute)
+                )
             }
             Remedy::RemoveConstraint { constraint, ban: Some((resource, node)) }
                 if constraint.starts_with("cli-") =>
             {
-                format!("pcs resource clear {resource} {node}")
+                format!("pcs resource clear {resource} {node}", node = shell_word(node))
             }
             Remedy::RemoveConstraint { constraint, .. } => format!("pcs constraint delete {constraint}"),
             Remedy::Allow { resource, node, exclusive: false } => {
-                format!("pcs constraint location {resource} prefers {node}=0")
+                format!("pcs constraint location {resource} prefers {node}=0", node = shell_word(node))
             }
             Remedy::Allow { resource, node, exclusive: true } => format!(
-                "pcs constraint location add {resource}-on-{node} {resource} {node} 0 resource-discovery=exclusive"
+                "pcs constraint location add {resource}-on-{node} {resource} {node} 0 resource-discovery=exclusive",
+                node = shell_word(node)
             ),
-            Remedy::Avoid { resource, node } => format!("pcs constraint location {resource} avoids {node}"),
+            Remedy::Avoid { resource, node } => {
+                format!("pcs constraint location {resource} avoids {node}", node = shell_word(node))
+            }
             Remedy::Health { node, attributes } => format!(
                 "fix the problem on {node} that is reported in {}; resources return when it is green again",
                 super::words::list(attributes)
@@ -180,9 +189,22 @@ fn bring_back(node: &str, state: NodeTrouble) -> String {
             format!("start the daemon on {node} if it is not starting: systemctl start systole there")
         }
         NodeTrouble::Leaving => format!("wait until it is down, then start {node} again"),
-        NodeTrouble::Standby => format!("pcs node unstandby {node}"),
-        NodeTrouble::StandbyOnFail => format!("pcs resource cleanup node={node}"),
-        NodeTrouble::Maintenance => format!("pcs node unmaintenance {node}"),
+        NodeTrouble::Standby => format!("pcs node unstandby {node}", node = shell_word(node)),
+        NodeTrouble::StandbyOnFail => format!("pcs resource cleanup node={node}", node = shell_word(node)),
+        NodeTrouble::Maintenance => format!("pcs node unmaintenance {node}", node = shell_word(node)),
         NodeTrouble::Unclean | NodeTrouble::Failed => await_fencing(node),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Unlike an id, the name of a node may be any text.
+    #[test]
+    fn the_name_of_a_node_is_one_word() {
+        let (resource, node) = ("web".to_owned(), "a;b".to_owned());
+        assert_eq!(bring_back(&node, NodeTrouble::Standby), "pcs node unstandby 'a;b'");
+        assert_eq!(Remedy::Avoid { resource, node }.command(), "pcs constraint location web avoids 'a;b'");
     }
 }
