@@ -1,6 +1,7 @@
 //! Where a demonstration lives: one directory with the bus and a subdirectory for each node.
 
 use std::fs;
+use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -37,7 +38,8 @@ impl Place {
     }
 
     pub fn at(directory: &Path) -> Place {
-        Place { directory: directory.to_path_buf() }
+        // a last slash would make a link look like a directory
+        Place { directory: directory.components().collect() }
     }
 
     /// The demonstration whose node this process talks to, if any (told by `SYSTOLE_SOCKET`).
@@ -56,7 +58,7 @@ impl Place {
     /// This user's demonstration, if it runs and this process was not told whom to talk to.
     pub fn unused() -> Option<Place> {
         let place = std::env::var_os(client::SOCKET_VARIABLE).is_none().then(Place::usual)?;
-        NODES.iter().any(|name| place.is_running(name)).then_some(place)
+        (place.check_private().is_ok() && NODES.iter().any(|name| place.is_running(name))).then_some(place)
     }
 
     /// The node that `SYSTOLE_SOCKET` names.
@@ -99,8 +101,43 @@ impl Place {
         }
     }
 
-    /// Makes a fresh directory; refuses while another demonstration runs there.
+    /// Refuses a directory whose files another user may have written. A missing one passes.
+    pub fn check_private(&self) -> Result<(), Problem> {
+        match self.own_mode()? {
+            Some(mode) if mode & 0o022 != 0 => Err(Problem::new(
+                1,
+                format!(
+                    "other users can write to {}; if you trust its files, run: chmod 700 {}",
+                    self.directory.display(),
+                    quoted(&self.directory)
+                ),
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    /// The directory's mode, if it exists. Anybody can take its name in the temporary directory first, so a link and another
+    /// owner are errors.
+    fn own_mode(&self) -> Result<Option<u32>, Problem> {
+        let shown = self.directory.display();
+        let fault = match fs::symlink_metadata(&self.directory) {
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
+            Err(error) => return Err(failed(&format!("cannot use {shown}"), error)),
+            Ok(it) if it.is_symlink() => "is a symbolic link".to_owned(),
+            Ok(it) if it.uid() != rustix::process::geteuid().as_raw() => {
+                format!("belongs to another user (uid {})", it.uid())
+            }
+            Ok(it) => return Ok(Some(it.mode())),
+        };
+        Err(Problem::new(
+            1,
+            format!("{shown} {fault}, so the demo does not use it; name another directory with --dir"),
+        ))
+    }
+
+    /// Makes a fresh directory that only this user can enter; refuses while another demonstration runs there.
     pub fn make_fresh(&self) -> Result<(), Problem> {
+        let is_there = self.own_mode()?.is_some();
         if NODES.iter().any(|node| self.is_running(node)) {
             return Err(Problem::new(
                 1,
@@ -111,7 +148,7 @@ impl Place {
                 ),
             ));
         }
-        if self.directory.exists() {
+        if is_there {
             if !self.exists() {
                 return Err(Problem::new(
                     1,
@@ -124,11 +161,13 @@ impl Place {
             fs::remove_dir_all(&self.directory)
                 .map_err(|error| failed("cannot remove the old demonstration", error))?;
         }
-        for node in NODES {
-            fs::create_dir_all(self.node(node))
-                .map_err(|error| failed("cannot create the demonstration's directory", error))?;
-        }
-        Ok(())
+        let create = || {
+            self.directory.parent().map_or(Ok(()), fs::create_dir_all)?;
+            // this fails if somebody has taken the name meanwhile
+            fs::DirBuilder::new().mode(0o700).create(&self.directory)?;
+            NODES.iter().try_for_each(|node| fs::create_dir(self.node(node)))
+        };
+        create().map_err(|error| failed("cannot create the demonstration's directory", error))
     }
 
     /// The program's path for the fence agent's power-on; for other terminals its links under all the names
@@ -142,17 +181,26 @@ impl Place {
         for name in ["systole"].iter().chain(commands) {
             std::os::unix::fs::symlink(&binary, links.join(name)).map_err(cannot)?;
         }
-        let text = format!(
-            "export {}={}\nexport PATH={}:$PATH\n",
+        crate::replace_private_file(&self.settings(), &self.shell_settings())
+    }
+
+    /// The shell commands that point a terminal at this demonstration.
+    pub fn shell_settings(&self) -> String {
+        format!(
+            "export {}={}\nexport PATH={}:\"$PATH\"\n",
             client::SOCKET_VARIABLE,
             quoted(&self.socket(ASKED)),
-            quoted(&links)
-        );
-        fs::write(self.settings(), text).map_err(cannot)
+            quoted(&self.directory.join("bin"))
+        )
+    }
+
+    /// The command that reads those settings. It works also if the program is not in `PATH`.
+    pub fn use_command(&self) -> String {
+        format!(". {}", quoted(&self.settings()))
     }
 
     /// The file of shell settings for other terminals.
-    pub fn settings(&self) -> PathBuf {
+    fn settings(&self) -> PathBuf {
         self.directory.join("use")
     }
 

@@ -159,7 +159,7 @@ impl From<client::Error> for Problem {
     fn from(mut error: client::Error) -> Problem {
         if let client::Error::NotRunning { hint, .. } = &mut error {
             if let Some(demo) = Place::unused() {
-                *hint = format!("to connect to the running demo, run: . {}", demo.settings().display());
+                *hint = format!("to connect to the running demo, run: {}", demo.use_command());
             } else if crate::pacemaker::is_running() {
                 BESIDE_PACEMAKER.clone_into(hint);
             }

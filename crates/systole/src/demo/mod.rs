@@ -9,6 +9,7 @@ mod script;
 pub mod signals;
 mod website;
 
+use std::io::IsTerminal;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener, UdpSocket};
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -20,7 +21,7 @@ use commands::place::{NODES, Place};
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Examples:\n  systole demo             start three nodes and watch them\n  systole demo --script    the same unattended, with failures; exit 0 if the website survives\n  systole demo kill node1  (another terminal) SIGKILL to a node's daemon\n  systole demo start node1 and bring it back\n  systole demo cut node2   cut it off: the others fence it; 'heal', then 'start' bring it back\n  systole demo stop        stop everything, wherever it was started"
+    after_help = "Examples:\n  systole demo             start three nodes and watch them\n  systole demo --script    the same unattended, with failures; exit 0 if the website survives\n  eval \"$(systole demo env)\"   (another terminal) point all commands at the demo\n  systole demo kill node1  SIGKILL to a node's daemon\n  systole demo start node1 and bring it back\n  systole demo cut node2   cut it off: the others fence it; 'heal', then 'start' bring it back\n  systole demo stop        stop everything, wherever it was started"
 )]
 pub struct Arguments {
     /// Run unattended: inject failures one after the other and check that the website survives
@@ -35,6 +36,9 @@ pub struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
+    /// Print the shell settings that point all commands at the demo
+    #[command(after_help = "Examples:\n  eval \"$(systole demo env)\"")]
+    Env,
     /// Kill a node's daemon with SIGKILL, as a crash would
     #[command(after_help = "Examples:\n  systole demo kill node2")]
     Kill { node: String },
@@ -56,31 +60,44 @@ pub fn run(arguments: Arguments) -> ExitCode {
     // a terminal with the demonstration's settings means that one
     let current = || arguments.command.as_ref().and_then(|_| Place::of_environment());
     let place = arguments.dir.as_deref().map(Place::at).or_else(current).unwrap_or_else(Place::usual);
-    let outcome = match arguments.command {
-        Some(_) if !place.exists() => {
-            Err(Problem::new(1, format!("no demonstration is running: '{}' starts one", place.command())))
+    let outcome = match &arguments.command {
+        Some(command) => act(&place, command),
+        None => unattended_or_shown(&place, arguments.script),
+    };
+    outcome.unwrap_or_else(|problem| {
+        eprintln!("systole demo: {problem}");
+        if matches!(arguments.command, Some(Command::Env)) && !std::io::stdout().is_terminal() {
+            // `eval` of nothing succeeds, and a script would go on with the real cluster
+            println!("false");
         }
-        Some(Command::Kill { node }) => {
-            faults::kill(&place, &node).map(|()| said(&format!("{node}: its daemon is killed")))
+        ExitCode::from(problem.code)
+    })
+}
+
+fn act(place: &Place, command: &Command) -> Result<ExitCode, Problem> {
+    place.check_private()?;
+    if !place.exists() {
+        return Err(Problem::new(
+            1,
+            format!("no demonstration is running: '{}' starts one", place.command()),
+        ));
+    }
+    match command {
+        Command::Env => Ok(said(place.shell_settings().trim_end())),
+        Command::Kill { node } => {
+            faults::kill(place, node).map(|()| said(&format!("{node}: its daemon is killed")))
         }
-        Some(Command::Start { node }) => place.start(&node).map(|()| said(&format!("{node}: started"))),
-        Some(Command::Cut { node }) => {
-            faults::set_cut(&place, &node, true).map(|()| said(&format!("{node}: cut off")))
+        Command::Start { node } => place.start(node).map(|()| said(&format!("{node}: started"))),
+        Command::Cut { node } => {
+            faults::set_cut(place, node, true).map(|()| said(&format!("{node}: cut off")))
         }
-        Some(Command::Heal { node }) => faults::set_cut(&place, &node, false)
-            .map(|()| said(&format!("{node}: {}", connected(&place, &node)))),
-        Some(Command::Stop) => {
+        Command::Heal { node } => {
+            faults::set_cut(place, node, false).map(|()| said(&format!("{node}: {}", connected(place, node))))
+        }
+        Command::Stop => {
             place.mark_stopped();
             place.stop_all();
             Ok(said("all nodes are stopped"))
-        }
-        None => unattended_or_shown(&place, arguments.script),
-    };
-    match outcome {
-        Ok(code) => code,
-        Err(problem) => {
-            eprintln!("systole demo: {problem}");
-            ExitCode::from(problem.code)
         }
     }
 }
@@ -142,7 +159,7 @@ impl Demo {
 
     fn load_configuration(&self) -> Result<(), Problem> {
         let text = include_str!("configuration.xml")
-            .replace("@DIRECTORY@", &self.place.directory().to_string_lossy())
+            .replace("@DIRECTORY@", &xml::escape_attribute(&self.place.directory().to_string_lossy()))
             .replace("@ADDRESS@", &self.website.ip().to_string())
             .replace("@PORT@", &self.website.port().to_string());
         let mut change = api::CibChange::new(api::CibOperation::Replace);

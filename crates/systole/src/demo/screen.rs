@@ -128,7 +128,7 @@ fn commands(place: &Place, console: &str) -> Commands {
         "systole events -f",
     ];
     Commands {
-        title: format!("Try in another terminal, after:  . {}", place.settings().display()),
+        title: format!("Try in another terminal, after:  {}", place.use_command()),
         list: std::iter::once(console).chain(list).map(str::to_owned).collect(),
     }
 }

@@ -1,8 +1,11 @@
 //! Commands in a terminal that is pointed at the demonstration.
 
 use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::process::Stdio;
 
-use crate::host::{Answer, Tools, answer};
+use crate::changes::says;
+use crate::host::{Answer, Tools, answer, wait};
 
 /// The directories of a demonstration whose nodes do not run.
 fn beside_demo() -> Tools {
@@ -74,4 +77,58 @@ fn reading_commands_leave_the_cib_unchanged() {
         let answer = run(&tools, &format!("{} -f cib.xml", help.example));
         assert!(answer.code <= 2 && cib() == before, "{}: {answer:?}", help.example);
     }
+}
+
+/// With the usual directory in the folder of `tools`.
+fn as_newcomer(tools: &Tools, line: &str) -> std::process::Command {
+    let mut command = tools.command(line);
+    command
+        .env_remove("SYSTOLE_SOCKET")
+        .env("TMPDIR", tools.path("R&D $x"))
+        .env("S", env!("CARGO_BIN_EXE_systole"));
+    command
+}
+
+#[test]
+fn its_directory_is_private_and_both_ways_lead_a_terminal_to_it() {
+    let tools = Tools::new();
+    let mut demo = as_newcomer(&tools, "umask 0; exec $S demo").stdout(Stdio::null()).spawn().unwrap();
+    let run = |line| answer(as_newcomer(&tools, line));
+    let by_eval = r#"eval "$($S demo env)" && systole status"#;
+    wait("the website", || {
+        (run(by_eval).out.contains("Website") || demo.try_wait().unwrap().is_some()).then_some(())
+    });
+    let answers = [by_eval, r#". "$TMPDIR"/systole-demo-*/use && systole status"#].map(run);
+    let modes = run(r#"stat -c %a "$TMPDIR"/systole-demo-* "$TMPDIR"/systole-demo-*/use"#);
+    says(&run("$S demo stop"), 0, "");
+    demo.wait().unwrap();
+    answers.iter().for_each(|it| says(it, 0, "Website"));
+    assert_eq!(modes.out, "700\n600\n");
+}
+
+/// No command starts a demo in `directory`, writes there, or points a terminal at it.
+fn assert_refused(tools: &Tools, directory: &str, reason: &str) {
+    for command in ["--script", "stop", "start node1", "cut node1"] {
+        says(&run(tools, &format!("$S demo --dir {directory} {command}")), 1, reason);
+    }
+    says(&run(tools, &format!(r#"eval "$($S demo env --dir {directory})""#)), 1, reason);
+    assert_eq!(fs::read_dir(tools.path(directory)).unwrap().count(), 1);
+}
+
+#[test]
+fn a_link_and_a_directory_that_others_can_write_to_are_refused() {
+    let tools = Tools::new();
+    says(&run(&tools, "mkdir -p real/bus && ln -s real link"), 0, "");
+    assert_refused(&tools, "link", "is a symbolic link");
+    assert_refused(&tools, "link/", "is a symbolic link");
+    fs::set_permissions(tools.path("real"), fs::Permissions::from_mode(0o775)).unwrap();
+    says(&run(&tools, "$S demo env --dir real"), 1, "other users can write");
+}
+
+#[test]
+#[ignore = "needs root"]
+fn the_directory_of_another_user_is_refused() {
+    let tools = Tools::new();
+    says(&run(&tools, "mkdir -p theirs/bus && chown 65534 theirs"), 0, "");
+    assert_refused(&tools, "theirs", "belongs to another user");
 }

@@ -84,7 +84,7 @@ const MANNERS: &[Manner] = &[
     Manner { page: "README.md", begins: "cargo ", hosts: &[HERE], ..PLAIN },
     Manner { page: "README.md", begins: "apt install", hosts: ALL, at_once: true, ..PLAIN },
     Manner { page: "README.md", begins: "systole demo", says: Some("WEB"), ..PLAIN },
-    Manner { page: "README.md", begins: ". /tmp/systole-demo", beside: true, ..PLAIN },
+    Manner { page: "README.md", begins: "eval \"$(systole demo env)", beside: true, ..PLAIN },
     Manner { page: "README.md", begins: "systole cluster join", hosts: &["node2", "node3"], ..PLAIN },
     Manner { page: "README.md", begins: "systole fence setup none", after: &[SETTLED, SERVED], ..PLAIN },
     Manner { page: "README.md", begins: "systole roll", answers: "y\n", after: &[SERVED, BACK], ..PLAIN },
