@@ -4,8 +4,8 @@ use std::fmt;
 
 use host::guard::{Guard, Reason};
 
-use crate::copies;
 use crate::place::Place;
+use crate::{Problem, copies, exit, remote_cib};
 
 /// The most that a command may do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -58,6 +58,10 @@ impl Effect {
         }
     }
 
+    fn changes_hosts(self) -> bool {
+        matches!(self, Effect::ChangesHost | Effect::ChangesHostByPlan | Effect::StartsOrStopsNodes)
+    }
+
     /// Whether a dry run gives a preview of the cluster's reaction.
     pub fn has_preview(self) -> bool {
         matches!(self, Effect::ChangesCib | Effect::ActsOnCluster)
@@ -91,20 +95,26 @@ impl Declared {
     /// `is_on_file`: an option names a file to use instead of the host.
     ///
     /// # Errors
-    /// The command cannot run on the copy that is in use, or in the demo.
-    pub fn admit(&self, has_dry_run: bool, is_on_file: bool) -> Result<Option<Guard>, String> {
+    /// The command cannot run on the copy that is in use, or in the demo; or it would change hosts while a remote CIB is meant.
+    pub fn admit(&self, has_dry_run: bool, is_on_file: bool) -> Result<Option<Guard>, Problem> {
         let dry_run = self.effect.dry_run();
         if copies::are_used() && dry_run != DryRun::OnCopy {
-            return Err(self.no_dry_run());
+            return Err(Problem::new(exit::ERROR, self.no_dry_run()));
+        }
+        if self.effect.changes_hosts() && !is_on_file {
+            remote_cib::refuse()?;
         }
         if has_dry_run && dry_run == DryRun::ShowsPlan {
             return Ok(Some(Guard::new(Reason::DryRun)));
         }
         if !self.effect.works_in_demo() && !is_on_file && Place::shown().is_some() {
-            return Err(format!(
-                "'{}' would act on this real host, but this terminal is set up for the demo: nothing was done. \
+            return Err(Problem::new(
+                exit::ERROR,
+                format!(
+                    "'{}' would act on this real host, but this terminal is set up for the demo: nothing was done. \
                  'systole demo --help' lists the commands for its nodes; for the real host, use another terminal",
-                self.name
+                    self.name
+                ),
             ));
         }
         if self.effect == Effect::ReadsHost && !is_on_file && Place::shown().is_some() {

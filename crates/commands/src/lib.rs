@@ -35,6 +35,7 @@ pub mod picture;
 pub mod place;
 mod problem;
 pub mod progress;
+pub mod remote_cib;
 mod replace;
 pub mod roll;
 pub mod service;

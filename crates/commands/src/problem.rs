@@ -19,10 +19,18 @@ pub struct Problem {
 pub enum Cause {
     /// No daemon answers.
     NotRunning,
+    /// The environment names the CIB of another host. Nothing of this host may stand in for it.
+    RemoteCib,
     /// The file that stands for the cluster cannot be read.
     UnreadableFile,
     Refused(RefusalCode),
     Other,
+}
+
+impl Cause {
+    fn is_failed_connection(self) -> bool {
+        matches!(self, Cause::NotRunning | Cause::RemoteCib)
+    }
 }
 
 /// The parts of a message for which Pacemaker has a shorter one, which scripts match.
@@ -38,6 +46,8 @@ struct Classic {
 }
 
 const NO_CIB: &str = "Could not connect to the CIB";
+
+const NOT_CONNECTED: &str = "Transport endpoint is not connected";
 
 const BESIDE_PACEMAKER: &str = "Pacemaker runs here, and Systole only reads beside it: use status, why, doctor, incidents, survive, verify, \
     metrics, console or --dry-run. 'systole adopt' assesses a migration";
@@ -65,6 +75,14 @@ impl Problem {
     pub(crate) fn unreadable_file(code: RefusalCode, details: &str) -> Problem {
         let problem = Problem::refused(code, format!("{}: {details}", code.text()));
         Problem { cause: Cause::UnreadableFile, ..problem }.context(NO_CIB)
+    }
+
+    pub(crate) fn remote_cib(message: &str) -> Problem {
+        Problem { cause: Cause::RemoteCib, ..Problem::new(exit::NOT_CONNECTED, message) }.with_classic(
+            NOT_CONNECTED,
+            message,
+            "",
+        )
     }
 
     fn with_classic(self, reason: &'static str, details: &str, after: &str) -> Problem {
@@ -104,7 +122,7 @@ impl Problem {
         let line = if self.message.is_empty() { line.to_owned() } else { format!("\n{line}") };
         self.message.push_str(&line);
         match &mut self.classic {
-            Some(classic) if self.cause == Cause::NotRunning => classic.details.push_str(&line),
+            Some(classic) if self.cause.is_failed_connection() => classic.details.push_str(&line),
             Some(classic) => classic.after.push_str(&line),
             None => {}
         }
@@ -114,7 +132,7 @@ impl Problem {
     /// Some of Pacemaker's tools have this other text for a cluster that is not running.
     #[must_use]
     pub fn into_connection_refused(mut self) -> Problem {
-        if let Some(classic) = self.classic.as_mut().filter(|_| self.cause == Cause::NotRunning) {
+        if let Some(classic) = self.classic.as_mut().filter(|_| self.cause.is_failed_connection()) {
             classic.reason = "Connection refused";
         }
         self
@@ -139,7 +157,7 @@ impl Problem {
         let Some(Classic { context, reason, details, after }) = self.classic.as_deref() else { return self };
         details.lines().for_each(|line| self.explain(line.trim_start()));
         let brief = Problem::new(self.code, format!("{context}{reason}{after}"));
-        if self.cause == Cause::NotRunning && context.is_empty() { brief.context(NO_CIB) } else { brief }
+        if self.cause.is_failed_connection() && context.is_empty() { brief.context(NO_CIB) } else { brief }
     }
 }
 
@@ -168,7 +186,7 @@ impl From<client::Error> for Problem {
         match &error {
             client::Error::NotRunning { .. } => {
                 Problem { cause: Cause::NotRunning, ..Problem::new(code, &message) }.with_classic(
-                    "Transport endpoint is not connected",
+                    NOT_CONNECTED,
                     &message,
                     "",
                 )

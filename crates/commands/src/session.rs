@@ -10,7 +10,7 @@ use xml::Document;
 
 use crate::Problem;
 use crate::files::{parse, read_cib_file, well_formed};
-use crate::{conflicts, copies, pacemaker};
+use crate::{conflicts, copies, pacemaker, remote_cib};
 
 /// Where the CIB of this command is.
 enum Source {
@@ -32,6 +32,14 @@ impl Session {
     /// The file that is named, else `CIB_file`, else the shadow copy `CIB_shadow`, else the live cluster. A dry run
     /// beside Pacemaker gets a copy of its CIB.
     pub fn open(file: Option<&str>) -> Result<Session, Problem> {
+        if file.is_none() {
+            remote_cib::refuse()?;
+        }
+        Session::open_locally(file)
+    }
+
+    /// The same for a tool that asks a local daemon under Pacemaker, and so ignores the variables of a remote CIB.
+    pub fn open_locally(file: Option<&str>) -> Result<Session, Problem> {
         if let Some(path) = file.map(PathBuf::from).or_else(file_from_environment) {
             return Ok(Session::new(Source::File(copies::instead_of(path)?)));
         }
@@ -48,6 +56,7 @@ impl Session {
         if let Some(path) = variable("CIB_file") {
             return Ok(Session::new(Source::File(copies::instead_of(path.into())?)));
         }
+        remote_cib::refuse_regardless_of_files()?;
         let client = Client::connect(Client::default_socket())?;
         Ok(Session::new(Source::Live(Box::new(client))))
     }
@@ -290,7 +299,7 @@ fn tell(warnings: &[String], edited: &Configuration) {
 }
 
 /// A variable of the environment; an empty one counts as unset.
-fn variable(name: &str) -> Option<String> {
+pub(crate) fn variable(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.is_empty())
 }
 

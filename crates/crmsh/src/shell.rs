@@ -366,7 +366,7 @@ impl Shell {
         }
         let has_dry_run = given.words.iter().any(|word| word.text == "--dry-run");
         let declared = level.declaration(command.name, command.effect);
-        let _guard = declared.admit(has_dry_run, false).map_err(Trouble::general)?;
+        let _guard = declared.admit(has_dry_run, false).map_err(|it| Trouble::general(it.message))?;
         if given.words.len() < command.least || given.words.len() > command.most() {
             return Err(Trouble::new(format!("{path}: usage: {}", levels::usage(level, command))));
         }

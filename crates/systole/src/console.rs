@@ -91,6 +91,9 @@ fn fingerprint() -> Result<(), Problem> {
 }
 
 fn link(cib: Option<PathBuf>, port: u16) -> Result<(), Problem> {
+    if cib.is_none() {
+        commands::remote_cib::refuse()?;
+    }
     let source = match cib {
         Some(path) => Source::File(path),
         None if commands::pacemaker::is_running() && Client::connect(Client::default_socket()).is_err() => {

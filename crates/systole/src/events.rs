@@ -66,6 +66,7 @@ fn colour(event: &api::Event) -> Option<Colour> {
 }
 
 fn show(arguments: &Arguments) -> Result<(), Problem> {
+    commands::remote_cib::refuse()?;
     let connect = || Client::connect(Client::default_socket());
     let mut listing = Listing {
         arguments,

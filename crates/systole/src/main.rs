@@ -280,7 +280,7 @@ fn own(name: &str, rest: &[String]) -> ExitCode {
         Ok(guard) => guard,
         Err(refusal) => {
             eprintln!("{refusal}");
-            return ExitCode::from(commands::exit::ERROR);
+            return ExitCode::from(refusal.code);
         }
     };
     match arguments.command {

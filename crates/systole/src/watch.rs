@@ -29,6 +29,7 @@ pub fn run() -> ExitCode {
 
 /// The live view. A node that ends while it is watched is waited for.
 fn show() -> Result<(), Problem> {
+    commands::remote_cib::refuse()?;
     let socket = Client::default_socket();
     let status = Client::connect(&socket)?.status()?;
     let cluster = status.cluster.map(|name| format!("{name} ")).unwrap_or_default();
@@ -49,6 +50,7 @@ fn first(sockets: &[PathBuf]) -> Result<Client, Problem> {
 
 /// Not on a terminal: the whole status each time.
 fn print() -> Result<(), Problem> {
+    commands::remote_cib::refuse()?;
     print_once()?;
     loop {
         let client = Client::connect(Client::default_socket())?;

@@ -133,6 +133,7 @@ fn remove(given: &Given, out: &mut Output) -> Result<(), Problem> {
             "The supplied command is considered dangerous.  To prevent accidental destruction of the cluster, the --force flag is required in order to proceed.",
         ));
     }
+    commands::remote_cib::refuse().map_err(Problem::in_brief)?;
     let asked = given.value("remove").unwrap_or_default();
     let mut client = connect()?;
     let name = match asked.parse::<u32>() {

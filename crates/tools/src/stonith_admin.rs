@@ -141,7 +141,7 @@ fn found(count: usize, noun: &str, out: &mut Output) {
 /// What this node can use: the devices of the CIB and those that were registered with the node alone.
 fn fences() -> Result<Fences, Problem> {
     let mut session =
-        Session::open(None).map_err(|problem| problem.context("Could not connect to fencer"))?;
+        Session::open_locally(None).map_err(|problem| problem.context("Could not connect to fencer"))?;
     Fences::in_use(&mut session)
 }
 

@@ -181,6 +181,7 @@ fn install_command() -> &'static str {
 }
 
 fn look() -> Result<Seen, String> {
+    commands::remote_cib::refuse().map_err(|it| it.message)?;
     let pacemaker = pacemaker_nodes()?;
     let manager = match Session::open(None) {
         Ok(_) => Manager::Systole,

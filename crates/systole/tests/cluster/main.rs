@@ -20,6 +20,7 @@ mod mistakes;
 mod notices;
 mod own_agents;
 mod remedies;
+mod remote_cib;
 mod replay;
 mod restore;
 mod secrets;

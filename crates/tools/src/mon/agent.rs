@@ -46,6 +46,10 @@ pub fn detach(words: &[String], pid_file: Option<&str>) -> ExitCode {
 
 /// Runs `program` for each operation that ends (and each fencing, if wanted), for ever.
 pub fn watch(program: &str, recipient: &str, fencing: bool, write: impl Fn()) -> ExitCode {
+    if let Err(problem) = commands::remote_cib::refuse() {
+        eprintln!("crm_mon: Connection to cluster failed: {problem}");
+        return ExitCode::from(problem.code);
+    }
     loop {
         write();
         let connected = Client::connect(Client::default_socket())
