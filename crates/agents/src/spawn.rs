@@ -64,7 +64,9 @@ impl Environment {
         static INHERITED: OnceLock<Environment> = OnceLock::new();
         let read = || {
             let mut environment = Environment::default();
-            for (name, value) in std::env::vars_os() {
+            // with these, the tools that agents call would refuse to work on this node
+            let is_local = |name: &std::ffi::OsStr| name != "CIB_server" && name != "CIB_port";
+            for (name, value) in std::env::vars_os().filter(|(name, _)| is_local(name)) {
                 environment.add(&[name.as_bytes()], value.as_bytes());
             }
             environment
