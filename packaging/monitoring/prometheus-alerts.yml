@@ -43,7 +43,7 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "The cluster waits for an administrator: systole status names the remedy" }
       - alert: SystoleCannotFailOver
-        expr: max without (instance) (systole_service_failover{state="blocked"}) == 1
+        expr: max without (instance) (systole_service_failover{state="blocked"} unless ignoring (state) systole_service_bound == 1) == 1
         for: 15m
         labels: { severity: warning }
         annotations: { summary: "{{ $labels.service }} cannot fail over: see systole why {{ $labels.service }}" }

@@ -120,9 +120,13 @@ fn services(page: &mut Page, health: &Health) {
             page.sample(
                 "service_failover",
                 &[("service", &it.id), ("state", state)],
-                u8::from(it.failover.name() == Some(state)),
+                u8::from(it.failover.actual().name() == Some(state)),
             );
         }
+    }
+    page.metric("service_bound");
+    for it in health.services.iter().filter(|it| it.is_up()) {
+        page.sample("service_bound", &[("service", &it.id)], u8::from(it.bound_to.is_some()));
     }
     let blocked = health.services.iter().filter(|it| matches!(it.failover, Readiness::Blocked(_)));
     page.single("failover_blocked", blocked.count());

@@ -11,9 +11,14 @@ pub const METRICS: &[(&str, &[&str], &str)] = &[
         "1 for a running service's readiness to fail over: ready, unknown or blocked.",
     ),
     (
+        "service_bound",
+        &["service"],
+        "1 if a running service is bound to one host, and is not meant to fail over.",
+    ),
+    (
         "failover_blocked",
         &[],
-        "Number of running services that cannot fail over. A standby raises this, but not the number of problems.",
+        "Number of running services that cannot fail over, without the bound ones. A standby raises this, but not the number of problems.",
     ),
     (
         "service_check",

@@ -132,7 +132,7 @@ pub fn overview(scene: &Scene, user: Option<String>, time_ms: u64) -> Overview {
 fn failover(scene: &Scene, id: &str) -> Option<(&'static str, String)> {
     let parts = scene.health.services.iter().filter(|it| it.top == id || it.id == id);
     let worst = parts.map(|it| &it.failover).max_by_key(|it| match it {
-        Readiness::NotApplicable => 0,
+        Readiness::NotApplicable | Readiness::Bound(_) => 0,
         Readiness::Ready => 1,
         Readiness::Unknown(_) => 2,
         Readiness::Blocked(_) => 3,

@@ -163,3 +163,25 @@ fn apply_warns_of_a_value_that_was_changed_since() {
     says(&apply("site=b own-guard=0"), 0, "own-guard is left unchanged");
     says(&apply("site=b drbd-fenced_r0=0"), 0, "written by DRBD's fence-peer handler");
 }
+
+#[test]
+fn a_bound_service_has_a_failover_state_but_is_no_finding() {
+    let text = "primitive a DUMMY; location l a -inf: node2; primitive b DUMMY meta accepted-findings=bound; \
+        colocation c inf: b a; primitive free DUMMY meta accepted-findings=bound";
+    let saved = Saved::new(DELAY, text);
+    let json = |line| serde_json::from_str::<Value>(&saved.run(line).out).unwrap();
+    let (status, metrics) = (json("systole status --json"), saved.run("systole metrics").out);
+    for (id, is_blocked) in [("a", true), ("b", true), ("free", false)] {
+        let service = status["services"].as_array().unwrap().iter().find(|it| it["id"] == id).unwrap();
+        let state = service["failover"]["state"].as_str().unwrap();
+        assert!(service["bound_to"].is_string() && (state == "blocked") == is_blocked, "{service}");
+        for series in [
+            format!("failover{{service=\"{id}\",state=\"{state}\"}} 1"),
+            format!("bound{{service=\"{id}\"}} 1"),
+        ] {
+            assert!(metrics.contains(&series), "{series}: {metrics}");
+        }
+    }
+    assert!(json("systole why a --json").to_string().contains(r#""state":"blocked""#));
+    assert!(status["can_fail_over"] != false && metrics.contains("systole_failover_blocked 0"), "{status}");
+}

@@ -29,8 +29,14 @@ pub(super) fn assess(run: &Run<'_>, evidence: &Evidence, services: &mut [Service
     for (index, service) in services.iter_mut().enumerate() {
         let is_intended =
             || service.hosts.first().filter(|_| accepts(&run.model, service.instances[0], "bound")).cloned();
-        service.bound_to = bound(&service.id).or_else(is_intended);
-        let instances = service.instances.iter().filter(|_| service.is_up() && service.bound_to.is_none());
+        let only_host = bound(&service.id);
+        service.bound_to = only_host.clone().or_else(is_intended);
+        if let Some(node) = only_host.filter(|_| service.is_up()) {
+            let obstacle = here(Cause::Bound { resource: service.id.clone(), node });
+            service.failover = Readiness::Bound(Box::new(Readiness::Blocked(vec![obstacle])));
+            continue;
+        }
+        let instances = service.instances.iter().filter(|_| service.is_up());
         for host in instances.filter_map(|it| service::serves_on(run, *it)) {
             by_host.entry(host).or_default().insert(index);
         }
@@ -56,8 +62,9 @@ pub(super) fn assess(run: &Run<'_>, evidence: &Evidence, services: &mut [Service
         let standby =
             super::standby::missing(run, &service.instances).filter(|_| service.obstacles.is_empty());
         let stale = super::storage::stale_copies(run, &service.instances);
+        let actual = Readiness::of(obstacles.into_iter().chain(standby.into_iter().chain(stale).map(here)));
         service.failover =
-            Readiness::of(obstacles.into_iter().chain(standby.into_iter().chain(stale).map(here)));
+            if service.bound_to.is_some() { Readiness::Bound(Box::new(actual)) } else { actual };
     }
 }
 

@@ -81,5 +81,6 @@ pub fn shortfall(it: Shortfall) -> &'static str {
 
 /// Its state and obstacles; null for a service that is not up.
 pub fn readiness(it: &Readiness) -> Value {
+    let it = it.actual();
     json!(it.name().map(|state| json!({ "state": state, "obstacles": obstacles(it.obstacles()) })))
 }

@@ -5,8 +5,10 @@ use super::Obstacle;
 /// What would happen if a host of the service were lost now.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Readiness {
-    /// It is not up, is bound to its host, or was not assessed.
+    /// It is not up, or was not assessed.
     NotApplicable,
+    /// It belongs to its host on purpose, so its readiness is not a finding. Only JSON and metrics show it.
+    Bound(Box<Readiness>),
     Ready,
     Unknown(Vec<Obstacle>),
     Blocked(Vec<Obstacle>),
@@ -23,17 +25,22 @@ impl Readiness {
         }
     }
 
+    /// The readiness, whether or not the service is meant to fail over.
+    pub fn actual(&self) -> &Readiness {
+        if let Readiness::Bound(actual) = self { actual } else { self }
+    }
+
     pub fn obstacles(&self) -> &[Obstacle] {
         match self {
             Readiness::Unknown(all) | Readiness::Blocked(all) => all,
-            Readiness::NotApplicable | Readiness::Ready => &[],
+            Readiness::NotApplicable | Readiness::Bound(_) | Readiness::Ready => &[],
         }
     }
 
     /// `ready`, `unknown` or `blocked`.
     pub fn name(&self) -> Option<&'static str> {
         match self {
-            Readiness::NotApplicable => None,
+            Readiness::NotApplicable | Readiness::Bound(_) => None,
             Readiness::Ready => Some("ready"),
             Readiness::Unknown(_) => Some("unknown"),
             Readiness::Blocked(_) => Some("blocked"),

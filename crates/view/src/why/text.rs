@@ -123,7 +123,7 @@ fn obstacle(it: &Obstacle, before: &str, out: &mut Lines) {
 
 fn failover(readiness: &Readiness, out: &mut Lines) {
     match readiness {
-        Readiness::NotApplicable => {}
+        Readiness::NotApplicable | Readiness::Bound(_) => {}
         Readiness::Ready => out.push((Style::Good, "  it can fail over".to_owned())),
         Readiness::Unknown(all) => all.iter().for_each(|it| obstacle(it, "failover is not verified: ", out)),
         Readiness::Blocked(all) => all.iter().for_each(|it| obstacle(it, "it cannot fail over: ", out)),
