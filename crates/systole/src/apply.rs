@@ -34,7 +34,7 @@ pub struct Arguments {
     /// Exit with 3 if there was nothing to do
     #[arg(long)]
     exit_code: bool,
-    /// Refuse missing agents, and unknown, missing or duplicate parameters; the default at a terminal
+    /// Refuse missing agents, and unknown, missing or duplicate parameters; the default at a terminal, or with SYSTOLE_APPLY=strict
     #[arg(long)]
     strict: bool,
     /// Only warn about those, even with --strict or at a terminal
@@ -47,12 +47,41 @@ pub struct Arguments {
 }
 
 impl Arguments {
-    fn is_strict(&self) -> bool {
-        !self.force && (self.strict || std::io::stdin().is_terminal() && std::io::stderr().is_terminal())
+    fn is_strict(&self, modes: Modes) -> bool {
+        let is_terminal = std::io::stdin().is_terminal() && std::io::stderr().is_terminal();
+        !self.force && (self.strict || modes.strict || is_terminal)
     }
 
     fn unusable(&self, reason: String) -> Problem {
         Problem::new(exit::DATA, format!("{}: {reason}; nothing was changed", self.file))
+    }
+}
+
+/// What `SYSTOLE_APPLY` asks for. Release 0.3.0 always behaves so and rejects `--strict`, so a script for both needs a variable.
+#[derive(Clone, Copy, Default)]
+struct Modes {
+    strict: bool,
+    /// `target-role`, `is-managed` and `maintenance` stay even if `apply` has set them.
+    keep_state: bool,
+}
+
+impl Modes {
+    fn of_environment() -> Result<Modes, Problem> {
+        let (text, mut modes) = (std::env::var_os("SYSTOLE_APPLY").unwrap_or_default(), Modes::default());
+        for word in text.to_string_lossy().split([',', ' ']) {
+            match word {
+                "" => {}
+                "strict" => modes.strict = true,
+                "keep-state" => modes.keep_state = true,
+                _ => {
+                    let text = format!(
+                        "SYSTOLE_APPLY has the unknown word {word:?}: use strict, keep-state, or both with a comma"
+                    );
+                    return Err(Problem::new(exit::USAGE, text));
+                }
+            }
+        }
+        Ok(modes)
     }
 }
 
@@ -93,6 +122,7 @@ impl Outcome {
 }
 
 fn apply(arguments: &Arguments) -> Result<Outcome, Problem> {
+    let modes = Modes::of_environment()?;
     let text = read_file(Path::new(&arguments.file))?;
     if text.trim().is_empty() && !arguments.prune {
         eprintln!("Warning: {} is empty", arguments.file);
@@ -102,12 +132,13 @@ fn apply(arguments: &Arguments) -> Result<Outcome, Problem> {
         let history = Session::open(None)?.history();
         let origins = arguments.agent_values.origins(&history);
         let preserve = Preserve { agents: origins.as_ref(), state: !arguments.prune, cluster: true };
-        edit(arguments, &text, preserve, &history, configuration)
+        edit(arguments, modes, &text, preserve, &history, configuration)
     })
 }
 
 fn edit(
     arguments: &Arguments,
+    modes: Modes,
     text: &str,
     preserve: Preserve<'_>,
     history: &[api::Change],
@@ -122,15 +153,15 @@ fn edit(
         .map_err(|refusal| arguments.unusable(refusal.message))?;
     reach(after, &wanted, arguments.prune).map_err(|text| arguments.unusable(text))?;
     let mut warnings = cib::fit::fit(&before.document, &mut after.document);
-    let kept =
-        preserve.restore(&own_state::without_own_state(&before.document, history), &mut after.document);
+    let of_others = (!modes.keep_state).then(|| own_state::without_own_state(&before.document, history));
+    let kept = preserve.restore(of_others.as_ref().unwrap_or(&before.document), &mut after.document);
     if after.document == before.document {
         return Ok(Outcome { changes: None, kept, warnings });
     }
-    if history.is_empty() {
+    if history.is_empty() && !modes.keep_state {
         own_state::mark(&before.document, after);
     }
-    warnings.extend(check(&before, after, !arguments.is_strict())?);
+    warnings.extend(check(&before, after, !arguments.is_strict(modes))?);
     let changes = differences(&before.document, &after.document);
     warnings.extend(overwritten::warnings(&changes, history));
     Ok(Outcome { changes: Some(changes), kept, warnings })

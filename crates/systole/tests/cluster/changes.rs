@@ -146,6 +146,23 @@ fn apply_refuses_a_doubtful_resource_only_when_strict_or_at_a_terminal() {
 }
 
 #[test]
+fn a_variable_makes_apply_behave_as_in_release_0_3_0() {
+    let host = Host::start(CONFIGURATION);
+    let apply =
+        |modes: &str, words: &str| run(&host, &format!("SYSTOLE_APPLY={modes} systole apply {words}"));
+    host.tools.write("typo", "primitive B ocf:pacemaker:Dummy params fkae=1\n");
+    host.tools.write("stopped", "primitive B ocf:pacemaker:Dummy meta target-role=Stopped\n");
+    host.tools.write("plain", "primitive B ocf:pacemaker:Dummy\n");
+    says(&apply("strict", "typo"), 78, "use --force");
+    says(&apply("strict,keep-state", "typo --dry-run"), 78, "use --force");
+    says(&apply("strict", "typo --force --dry-run"), 0, "");
+    says(&apply("strikt", "typo"), 64, "unknown word \"strikt\"");
+    says(&apply("", "stopped"), 0, "");
+    says(&apply("strict,keep-state", "plain"), 0, "target-role=Stopped is left unchanged");
+    says(&apply("strict", "plain"), 0, "target-role removed");
+}
+
+#[test]
 fn maintenance_has_a_reason_and_an_end() {
     let host = Host::start(CONFIGURATION);
     says(
