@@ -370,10 +370,13 @@ fn save(arguments: &Arguments, outcome: &Outcome) -> Result<(), Problem> {
         commands::replace_private_file(Path::new(path), text)
             .map_err(|problem| Problem::new(exit::IO, problem.message))
     };
-    for (path, text) in [(&arguments.save_graph, &outcome.graph), (&arguments.save_dotfile, &outcome.dot)] {
-        if let (Some(path), Some(text)) = (path, text) {
-            put(path, text)?;
-        }
+    if let (Some(path), Some(text)) = (&arguments.save_graph, &outcome.graph) {
+        put(path, text)?;
+    }
+    // it has no parameters
+    if let (Some(path), Some(text)) = (&arguments.save_dotfile, &outcome.dot) {
+        commands::replace_file(Path::new(path), text)
+            .map_err(|problem| Problem::new(exit::IO, problem.message))?;
     }
     let documents = [(&arguments.save_input, &outcome.input), (&arguments.save_output, &outcome.output)];
     for (path, document) in documents {

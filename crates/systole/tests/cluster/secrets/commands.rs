@@ -98,3 +98,11 @@ fn a_stashed_value_leaves_the_history() {
     says(&run(&host, &undo), 0, "");
     says(&run(&host, "! crm_resource -r db -q | grep op_sleep && cibsecret get db fake"), 0, "H1DD-2");
 }
+
+#[test]
+fn only_the_drawing_of_crm_simulate_is_readable_by_others() {
+    let host = crate::host::Host::start(crate::changes::CONFIGURATION);
+    let line = "umask 022; crm_simulate -LS -I in -O out -G graph -D dot >&2; \
+        stat -c %a in out graph dot";
+    assert_eq!(run(&host, line).out, "600\n600\n600\n644\n");
+}
