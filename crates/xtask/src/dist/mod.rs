@@ -22,8 +22,8 @@ const PACKAGES: [Package; 7] = [
         name: "systole",
         stands_in_for: None,
         summary: "high-availability cluster resource manager that replaces Pacemaker",
-        control: "Depends: corosync (>= 3), pacemaker-common (>= 2.1), dbus, libc6 (>= @LIBC@)\n\
-            Recommends: libgnutls30 | libgnutls30t64, pacemaker-resource-agents, resource-agents, fence-agents\n\
+        control: "Depends: corosync (>= 3), pacemaker-common (>= 2.1), pacemaker-resource-agents, dbus, libc6 (>= @LIBC@)\n\
+            Recommends: libgnutls30 | libgnutls30t64, resource-agents, fence-agents\n\
             Provides: pacemaker (= 2.1.5), pacemaker-cli-utils (= 2.1.5)\n\
             Conflicts: pacemaker (<< 1:0), pacemaker-cli-utils (<< 1:0), pacemaker-remote (<< 1:0)\n\
             Replaces: pacemaker (<< 1:0), pacemaker-cli-utils (<< 1:0)\n",
@@ -34,8 +34,8 @@ const PACKAGES: [Package; 7] = [
         name: "systole-remote",
         stands_in_for: None,
         summary: "daemon and tools for remote, guest and bundle nodes of Systole or Pacemaker",
-        control: "Depends: pacemaker-common (>= 2.1), libgnutls30 | libgnutls30t64, libc6 (>= @LIBC@)\n\
-            Recommends: pacemaker-resource-agents, resource-agents, dbus\n\
+        control: "Depends: pacemaker-common (>= 2.1), pacemaker-resource-agents, libgnutls30 | libgnutls30t64, libc6 (>= @LIBC@)\n\
+            Recommends: resource-agents, dbus\n\
             Provides: pacemaker-remote (= 2.1.5), pacemaker-cli-utils (= 2.1.5)\n\
             Conflicts: systole, pacemaker (<< 1:0), pacemaker-cli-utils (<< 1:0), pacemaker-remote (<< 1:0)\n\
             Replaces: pacemaker-cli-utils (<< 1:0), pacemaker-remote (<< 1:0)\n",
