@@ -17,28 +17,35 @@ use three_nodes::Cluster;
 /// Starts a cluster from a sample, once after a clean stop and once after a crash. `check` also gets the folder with what the
 /// old release showed.
 fn with_archive(archive: &Path, check: impl Fn(&Cluster, &Path)) {
-    let directory = unpacked(archive);
+    with_folder(unpacked(archive), check);
+}
+
+fn with_folder(directory: tempfile::TempDir, check: impl Fn(&Cluster, &Path)) {
     let expected = directory.path().join("expected");
     for state in [directory.path().to_owned(), directory.path().join("crashed")] {
-        let plans = fs::read_dir(state.join("node1/pengine")).unwrap().map(|file| file.unwrap().file_name());
-        let plans: Vec<String> =
-            plans.map(|name| name.into_string().unwrap()).filter(|name| name.ends_with(".bz2")).collect();
+        // they are on the nodes that have been DC
+        let folders =
+            (1..=3).filter_map(|number| fs::read_dir(state.join(format!("node{number}/pengine"))).ok());
+        let files = folders.flatten().map(|file| file.unwrap().path());
+        let plans = Vec::from_iter(files.filter(|it| it.extension().is_some_and(|it| it == "bz2")));
         assert!(!plans.is_empty());
         let cluster = Cluster::start(&state);
         let saved = fs::read_to_string(expected.join("cib-live.xml")).unwrap();
         assert_eq!(configuration(&cluster.run("cibadmin --query")), configuration(&saved));
         for plan in plans {
-            assert!(
-                cluster.run(&format!("crm_simulate -x node1/pengine/{plan}")).contains("node1"),
-                "{plan}"
-            );
+            let plan = plan.strip_prefix(&state).unwrap().display();
+            assert!(cluster.run(&format!("crm_simulate -x {plan}")).contains("node1"), "{plan}");
         }
         check(&cluster, &expected);
     }
 }
 
 fn with_sample(name: &str, check: impl Fn(&Cluster, &Path)) {
-    with_archive(&test_data::shared(&format!("state/{name}/state-{name}.tar.gz")), check);
+    with_folder(shared_sample(name), check);
+}
+
+fn shared_sample(name: &str) -> tempfile::TempDir {
+    unpacked(&test_data::shared(&format!("state/{name}/state-{name}.tar.gz")))
 }
 
 fn unpacked(archive: &Path) -> tempfile::TempDir {
@@ -121,11 +128,14 @@ fn record(newest: &Path, file: &Path) {
     assert!(packed.unwrap().success());
 }
 
-/// The lines of the configuration, without the properties that describe the running DC.
 fn configuration(cib: &str) -> Vec<&str> {
     let section = cib.split_once("<configuration>").unwrap().1.split_once("</configuration>").unwrap().0;
-    section
-        .lines()
+    lasting_lines(section)
+}
+
+/// Without the properties that describe the running DC.
+fn lasting_lines(text: &str) -> Vec<&str> {
+    text.lines()
         .filter(|line| !["dc-version", "have-watchdog"].iter().any(|name| line.contains(name)))
         .collect()
 }
@@ -180,18 +190,84 @@ test_data::needs_shared!(
     "needs ../shared: saved state of release 0.3.0",
     #[test]
     fn release_0_3_0_opens_with_agents_changes_and_a_large_undo() {
-        with_sample("8add5814", |cluster, expected| {
-            let saved = |name: &str| fs::read_to_string(expected.join(name)).unwrap();
-            assert_eq!(json(&cluster.run("history --all --json -n 500")), json(&saved("history-all.json")));
-            check_history_events_maintenance_and_recordings(cluster, expected);
+        with_sample("8add5814", check_agents_changes_and_a_large_undo);
+    }
+);
 
-            let tags = || cluster.run("cibadmin --query").matches("<tag ").count();
-            let before = tags();
-            cluster.run("undo -y 11");
-            assert_eq!(tags(), before + 110);
+test_data::needs_shared!(
+    "needs ../shared: saved state of release 0.4.0",
+    #[test]
+    fn release_0_4_0_opens_with_incidents_a_roll_and_accepted_findings() {
+        with_sample("a9bda2c3", |cluster, expected| {
+            let saved = |name: &str| fs::read_to_string(expected.join(name)).unwrap();
+            assert_eq!(lasting_lines(&cluster.run("pcs config")), lasting_lines(&saved("pcs-config.txt")));
+            check_incidents(&cluster.run("incidents --all --json"), &saved("incidents.json"));
+            assert_eq!(object(&answer(cluster, "roll --watch --json")), object(&saved("roll.json")));
+            let failed_start = "Picky on node2: the last start of Picky failed";
+            three_nodes::wait(failed_start, || answer(cluster, "verify --passive").contains(failed_start));
+            check_agents_changes_and_a_large_undo(cluster, expected);
+
+            let is_reported = || {
+                let all = json(&answer(cluster, "doctor --json"));
+                all.iter().any(|it| it["number"] == 36 && it.to_string().contains("Legacy"))
+            };
+            assert!(!is_reported());
+            cluster.run("cibadmin --delete --xpath //nvpair[@name='accepted-findings'][@value='36']");
+            assert!(is_reported());
         });
     }
 );
+
+test_data::needs_shared!(
+    "needs ../shared: saved state of release 0.4.0",
+    #[test]
+    fn the_checkpoints_of_release_0_4_0_are_taken_over_in_the_same_boot() {
+        let sample = shared_sample("a9bda2c3");
+        let state = sample.path().join("crashed");
+        let boot = fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap();
+        for number in 1..=3 {
+            let path = state.join(format!("node{number}/running/checkpoint"));
+            let text = fs::read_to_string(&path).unwrap();
+            fs::write(path, text.replacen("00000000-0000-0000-0000-000000000000", boot.trim(), 1)).unwrap();
+        }
+        let cluster = Cluster::start(&state);
+        three_nodes::wait("the fail count", || {
+            answer(&cluster, "crm_failcount --query --resource Broken --node node2").contains("value=1\n")
+        });
+    }
+);
+
+fn check_agents_changes_and_a_large_undo(cluster: &Cluster, expected: &Path) {
+    let saved = |name: &str| fs::read_to_string(expected.join(name)).unwrap();
+    assert_eq!(json(&cluster.run("history --all --json -n 500")), json(&saved("history-all.json")));
+    check_history_events_maintenance_and_recordings(cluster, expected);
+
+    let tags = || cluster.run("cibadmin --query").matches("<tag ").count();
+    let before = tags();
+    cluster.run("undo -y 11");
+    assert_eq!(tags(), before + 110);
+}
+
+/// The failures of the sample are still there, with their evidence. The new run may add its own.
+fn check_incidents(now: &str, saved: &str) {
+    let failures = |text: &str| {
+        let all = object(text);
+        let failures = all["incidents"].as_array().unwrap().iter().filter(|it| it["kind"] == "failure");
+        Vec::from_iter(failures.map(|it| ["time_ms", "cause", "evidence"].map(|key| it[key].to_string())))
+    };
+    let (now, saved) = (failures(now), failures(saved));
+    assert!(saved.len() == 3 && saved[0][2].contains("the start of Hangs"), "{saved:?}");
+    assert!(now.starts_with(&saved), "{now:?}");
+}
+
+/// The output of a command whose exit code reports findings.
+fn answer(cluster: &Cluster, arguments: &str) -> String {
+    String::from_utf8(cluster.command(arguments).output().unwrap().stdout).unwrap()
+}
+
+fn object(text: &str) -> Value {
+    serde_json::from_str(text).unwrap()
+}
 
 #[test]
 fn a_node_that_was_down_has_the_events_of_that_time() {
