@@ -33,6 +33,7 @@ mod replay;
 mod roll;
 mod schemas;
 mod service;
+mod signals;
 mod simulate;
 mod status;
 mod steps;

@@ -6,7 +6,6 @@
 mod faults;
 mod screen;
 mod script;
-pub mod signals;
 mod website;
 
 use std::io::IsTerminal;
@@ -18,6 +17,8 @@ use std::time::{Duration, Instant};
 use clap::{Args, Subcommand};
 use commands::Problem;
 use commands::place::{NODES, Place};
+
+use crate::signals;
 
 #[derive(Debug, Args)]
 #[command(

@@ -9,9 +9,10 @@ use client::Client;
 use commands::Problem;
 use commands::place::{NODES, Place};
 
+use super::Demo;
 use super::website::Visitor;
-use super::{Demo, signals};
 use crate::live::{self, Commands, Feed, Frame, Message, Source, Timeline};
+use crate::signals;
 
 pub fn run(place: &Place) -> Result<ExitCode, Problem> {
     let demo = Demo::start(place, |line| println!("{line}"))?;

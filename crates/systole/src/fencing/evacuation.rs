@@ -8,7 +8,7 @@ use api::{AttributeChange, AttributeQuery};
 use commands::watch::{Snapshot, Watch};
 use commands::{Problem, Session, exit};
 
-use crate::demo::signals;
+use crate::signals;
 
 const STANDBY: &str = "standby";
 
