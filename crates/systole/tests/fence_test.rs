@@ -11,20 +11,34 @@ use std::process::Command;
 
 use three_nodes::{Cluster, PROGRAM, wait};
 
-/// Its reboot is done by the test, which then removes the file `rebooting`. While the file `lying` exists, it does nothing.
+/// Its reboot is done by the test, which then removes the file `rebooting`. While the file `lying` exists, it does nothing, and
+/// with `failing` it fails.
 const AGENT: &str = r#"#!/bin/sh
 file=$(dirname "$0")/rebooting
 case "$* $(cat)" in
 *metadata*) echo '<resource-agent name="fence_slow"><parameters/><actions><action name="reboot"/></actions></resource-agent>' ;;
-*action=reboot*) [ -e "$(dirname "$0")/lying" ] && exit; touch "$file"; while [ -e "$file" ]; do sleep 0.05; done ;;
+*action=reboot*) [ -e "$(dirname "$0")/failing" ] && exit 1; [ -e "$(dirname "$0")/lying" ] && exit; touch "$file"; while [ -e "$file" ]; do sleep 0.05; done ;;
+esac
+"#;
+
+/// It runs on a node while the file of that name exists beside it.
+const SERVICE: &str = r#"#!/bin/sh
+file=$(dirname "$0")/$OCF_RESKEY_CRM_meta_on_node
+case $1 in
+meta-data) echo '<resource-agent name="file"><parameters/><actions/></resource-agent>' ;;
+start) touch "$file" ;;
+stop) rm -f "$file" ;;
+monitor) [ -e "$file" ] || exit 7 ;;
 esac
 "#;
 
 fn cluster(directory: &Path) -> Cluster {
-    let agent = directory.join("agents/sbin/fence_slow");
-    fs::create_dir_all(agent.parent().unwrap()).unwrap();
-    fs::write(&agent, AGENT).unwrap();
-    fs::set_permissions(&agent, fs::Permissions::from_mode(0o755)).unwrap();
+    for (name, text) in [("sbin/fence_slow", AGENT), ("ocf/resource.d/test/file", SERVICE)] {
+        let agent = directory.join("agents").join(name);
+        fs::create_dir_all(agent.parent().unwrap()).unwrap();
+        fs::write(&agent, text).unwrap();
+        fs::set_permissions(&agent, fs::Permissions::from_mode(0o755)).unwrap();
+    }
     let bus = Command::new(PROGRAM)
         .args("bus create bus test node1 node2 node3".split(' '))
         .current_dir(directory)
@@ -113,4 +127,63 @@ fn a_device_that_failed_its_test_is_skipped_until_it_passes_one() {
     cluster.wait_for_members(1, 2);
     fs::remove_file(rebooting).unwrap();
     assert!(test.wait().unwrap().success() && is_proven(&cluster));
+}
+
+fn copies(directory: &Path) -> Vec<&'static str> {
+    let runs = |node: &&str| directory.join("agents/ocf/resource.d/test").join(node).exists();
+    ["node1", "node2", "node3"].into_iter().filter(runs).collect()
+}
+
+fn with_service_on_node3(directory: &Path) -> Cluster {
+    let cluster = cluster(directory);
+    cluster.run("pcs resource create app ocf:test:file --disabled");
+    cluster.run("pcs constraint location app prefers node3=100 node1=50");
+    cluster.run("pcs resource enable app --wait");
+    assert_eq!(copies(directory), ["node3"]);
+    cluster
+}
+
+#[test]
+fn a_test_moves_the_services_first_and_leaves_no_standby() {
+    let directory = tempfile::tempdir().unwrap();
+    let (path, mut cluster) = (directory.path(), with_service_on_node3(directory.path()));
+    let (failing, rebooting) = (path.join("agents/sbin/failing"), path.join("agents/sbin/rebooting"));
+    fs::write(&failing, "").unwrap();
+    let (code, text) = outcome(&cluster, "fence test node3 --yes");
+    assert!(code == Some(1) && text.contains("Moving the services off node3: app"), "{code:?}: {text}");
+    wait("the service to return", || copies(path) == ["node3"]);
+    fs::remove_file(failing).unwrap();
+
+    cluster.run("crm_resource --wait");
+    let mut test = cluster.command("fence test node3 --yes").spawn().unwrap();
+    wait("the fence agent", || rebooting.exists());
+    assert_eq!(copies(path), ["node1"]);
+    cluster.kill_node(3);
+    fs::remove_file(&rebooting).unwrap();
+    assert!(test.wait().unwrap().success());
+    cluster.start_node(3);
+    wait("the service to return", || copies(path) == ["node3"]);
+
+    cluster.run("pcs constraint location app avoids node1 node2 --force");
+    let mut test = cluster.command("fence test node3 --yes").spawn().unwrap();
+    wait("the fence agent", || rebooting.exists());
+    assert!(copies(path).is_empty(), "a service that cannot move is stopped");
+    cluster.kill_node(3);
+    fs::remove_file(rebooting).unwrap();
+    assert!(test.wait().unwrap().success());
+}
+
+#[test]
+fn after_a_false_fencing_the_status_names_the_service_and_the_remedy() {
+    let directory = tempfile::tempdir().unwrap();
+    let cluster = with_service_on_node3(directory.path());
+    fs::write(directory.path().join("agents/sbin/lying"), "").unwrap();
+    cluster.run("pcs stonith fence node3");
+    wait("the wait for an administrator", || cluster.run("status").contains("-> bring node3 back"));
+    let status = cluster.run("status");
+    assert!(
+        status.contains("node3 kept running after it was reported as fenced, and may still run app"),
+        "{status}"
+    );
+    assert_eq!(copies(directory.path()), ["node3"]);
 }
