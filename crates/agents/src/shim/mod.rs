@@ -98,9 +98,7 @@ mod tests {
             Duration::from_secs(30),
             false,
         );
-        // the order cannot be added, as on a full file system
-        let holder = record.open().unwrap();
-        rustix::fs::flock(&holder, rustix::fs::FlockOperation::LockShared).unwrap();
+        // this test program does not serve as a shim, so the agent is run directly
         let successor = async {
             let end = boot_time() + 10_000;
             while record.progress().unwrap().agent().is_none() && boot_time() < end {
