@@ -1,10 +1,13 @@
-//! Sets `cfg(has_shared)` if `../shared` is beside the checkout, and `cfg(has_dbus)` if `dbus-daemon` is installed. The test harness can only
-//! ignore a test at compile time.
+//! Sets `cfg(has_shared)` if `../shared` is beside the checkout, and writes `needs_program!` for the programs that are installed. The
+//! test harness can only ignore a test at compile time.
 
 use std::error::Error;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
+
+/// The programs that tests need, and that a minimal system lacks.
+const PROGRAMS: [&str; 3] = ["dbus-daemon", "git", "python3"];
 
 fn main() -> Result<(), Box<dyn Error>> {
     let shared = Path::new(&env::var("CARGO_MANIFEST_DIR")?).join("../../../shared");
@@ -18,16 +21,24 @@ fn main() -> Result<(), Box<dyn Error>> {
         watch_for(&shared, "shared")?
     };
     println!("cargo::rerun-if-changed={}", watched.display());
-    println!("cargo::rustc-check-cfg=cfg(has_dbus)");
-    let dbus = Path::new("/usr/bin/dbus-daemon");
-    let watched = if dbus.exists() {
-        println!("cargo::rustc-cfg=has_dbus");
-        dbus.to_owned()
-    } else {
-        watch_for(dbus, "dbus")?
+    let rules = PROGRAMS.into_iter().map(rule).collect::<Result<String, _>>()?;
+    let head =
+        "/// Marks a test that starts a program. It is ignored if that is not installed.\n#[macro_export]";
+    let file = Path::new(&env::var("OUT_DIR")?).join("needs_program.rs");
+    Ok(fs::write(file, format!("{head}\nmacro_rules! needs_program {{\n{rules}}}\n"))?)
+}
+
+/// The rule of `needs_program!` for one program.
+fn rule(program: &str) -> Result<String, Box<dyn Error>> {
+    let usual = Path::new("/usr/bin").join(program);
+    let folders = env::var_os("PATH").unwrap_or_default();
+    let others = env::split_paths(&folders).map(|folder| folder.join(program));
+    let (attribute, watched) = match std::iter::once(usual.clone()).chain(others).find(|it| it.is_file()) {
+        Some(found) => (String::new(), found),
+        None => (format!("#[ignore = \"needs {program}\"]"), watch_for(&usual, program)?),
     };
     println!("cargo::rerun-if-changed={}", watched.display());
-    Ok(())
+    Ok(format!("    ({program:?}, $test:item) => {{ {attribute} $test }};\n"))
 }
 
 /// A folder that cargo sees as changed once `absent` exists. Watching a missing path would rebuild on every run, but cargo skips

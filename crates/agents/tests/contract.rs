@@ -128,13 +128,17 @@ fn rule_4_2_1_every_agent_starts_in_the_same_surroundings() {
         assert_eq!(line("stdin ") == "/dev/null", number < 2, "{text}");
         // the shell itself has its script open as 10
         assert!(text.contains("\n0 1 2 \n") || text.contains("\n0 1 10 2 \n"), "{text}");
-        assert!(text.contains("\n0\n"), "{text}");
+        // only root can undo the priority of `nice cargo test`
+        let own = rustix::process::getpriority_process(None).unwrap();
+        let is_kept =
+            own > 0 && !rustix::process::geteuid().is_root() && text.contains(&format!("\n{own}\n"));
+        assert!(text.contains("\n0\n") || is_kept, "{text}");
     }
     drop(inherited);
 }
 
 #[test]
-#[ignore = "needs root"]
+#[ignore = "needs root and --include-ignored"]
 fn rule_4_2_1_a_daemon_that_was_made_nice_runs_ordinary_agents() {
     let host = Host::new();
     host.script("ocf/x/it", "sleep 0.2; nice");

@@ -5,6 +5,7 @@ use std::process::Command;
 
 test_data::needs_shared!(
     "needs ../shared: recorded answers of pcs",
+    program = "python3",
     #[test]
     fn only_the_listed_command_lines_differ() {
         let total = test_data::read(&test_data::shared("conformance/pcs/cases.jsonl")).lines().count();

@@ -2,6 +2,9 @@
 //!
 //! Some of it is in `../shared` beside the checkout, which a clone does not have. A test that reads it is declared with
 //! [`needs_shared!`]: it is reported as ignored if the folder is absent, and fails if the folder is there without its data.
+//!
+//! A test that starts a program beyond a minimal Debian's is declared with `needs_program!("git", ...)`, or with
+//! `needs_shared!(REASON, program = "python3", ...)`. `build.rs` lists these programs.
 
 pub mod archive;
 pub mod scheduler;
@@ -16,6 +19,9 @@ pub const HAS_SHARED: bool = cfg!(has_shared);
 #[cfg(has_shared)]
 #[macro_export]
 macro_rules! needs_shared {
+    ($reason:literal, program = $program:tt, $test:item) => {
+        $crate::needs_program!($program, $test);
+    };
     ($reason:literal, $test:item) => {
         $test
     };
@@ -25,30 +31,13 @@ macro_rules! needs_shared {
 #[cfg(not(has_shared))]
 #[macro_export]
 macro_rules! needs_shared {
-    ($reason:literal, $test:item) => {
+    ($reason:literal, $(program = $program:tt,)? $test:item) => {
         #[ignore = $reason]
         $test
     };
 }
 
-/// Marks a test that starts `dbus-daemon`.
-#[cfg(has_dbus)]
-#[macro_export]
-macro_rules! needs_dbus {
-    ($test:item) => {
-        $test
-    };
-}
-
-/// Marks a test that starts `dbus-daemon`.
-#[cfg(not(has_dbus))]
-#[macro_export]
-macro_rules! needs_dbus {
-    ($test:item) => {
-        #[ignore = "needs dbus-daemon"]
-        $test
-    };
-}
+include!(concat!(env!("OUT_DIR"), "/needs_program.rs"));
 
 /// The path of a file or folder in `../shared`.
 ///

@@ -33,6 +33,14 @@ pub fn test_if<T: 'static>(
     })
 }
 
+/// The requirement of tests that need root, like `#[ignore = "needs root"]`: a plain `cargo test` ignores them for root too.
+pub fn as_root() -> Result<(), String> {
+    match crate::is_root() && Arguments::from_args().include_ignored {
+        true => Ok(()),
+        false => Err("needs root and --include-ignored".to_owned()),
+    }
+}
+
 /// The requirement of system tests that need no root.
 pub fn wanted() -> Result<(), String> {
     match std::env::var(crate::LIVE).as_deref() {

@@ -81,7 +81,8 @@ async fn end_job(from: &Connection, to: Option<&str>, result: &str) {
     emit(from, to, signal, &(1u32, ObjectPath::try_from("/job/1").unwrap(), "web.service", result)).await;
 }
 
-test_data::needs_dbus!(
+test_data::needs_program!(
+    "dbus-daemon",
     #[test]
     fn only_the_current_owner_of_systemds_name_is_believed() {
         on_private_bus(async |address| {
@@ -111,7 +112,8 @@ test_data::needs_dbus!(
     }
 );
 
-test_data::needs_dbus!(
+test_data::needs_program!(
+    "dbus-daemon",
     #[test]
     fn only_logind_announces_a_shutdown() {
         on_private_bus(async |address| {
@@ -138,7 +140,8 @@ test_data::needs_dbus!(
     }
 );
 
-test_data::needs_dbus!(
+test_data::needs_program!(
+    "dbus-daemon",
     #[test]
     fn a_new_logind_is_asked_for_the_lock_and_a_new_systemd_for_its_signals() {
         on_private_bus(async |address| {

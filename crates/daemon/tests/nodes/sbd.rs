@@ -6,9 +6,7 @@ use super::*;
 const CRM_MON: &str = "/usr/sbin/crm_mon";
 
 pub fn requirements() -> Result<(), String> {
-    if !test_support::is_root() {
-        return Err("needs root".to_owned());
-    }
+    harness::as_root()?;
     test_support::packages::install_only(&["pacemaker-cli-utils"])
 }
 

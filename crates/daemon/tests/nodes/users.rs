@@ -39,14 +39,14 @@ fn as_user(user: &str, group: &str, program: &str, arguments: &[&str]) -> Comman
 
 /// The number of the group whose members may use the cluster, or why tests cannot act as other users here.
 pub fn members() -> Result<String, String> {
+    harness::as_root()?;
     let perl = Command::new("perl").args(["-MIO::Socket::UNIX", "-e", "1"]).stderr(Stdio::null()).status();
     let groups = std::fs::read_to_string("/etc/group").unwrap_or_default();
     let group = groups.lines().find_map(|line| line.strip_prefix("haclient:")?.split(':').nth(1));
-    let can = rustix::process::getuid().is_root() && perl.is_ok_and(|status| status.success());
     group
-        .filter(|_| can)
+        .filter(|_| perl.is_ok_and(|status| status.success()))
         .map(str::to_owned)
-        .ok_or_else(|| "needs root, perl and the group haclient".to_owned())
+        .ok_or_else(|| "needs perl and the group haclient".to_owned())
 }
 
 /// A node whose socket all users can reach.

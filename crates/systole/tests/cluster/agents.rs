@@ -307,7 +307,7 @@ fn rule_4_13_2_the_shell_library_takes_this_for_a_cluster() {
 }
 
 #[test]
-#[ignore = "needs root, to install resource-agents"]
+#[ignore = "needs root, --include-ignored and resource-agents"]
 fn rule_4_13_2_the_shell_library_asks_the_cluster_for_the_name_of_the_node() {
     let line = "HA_SBIN_DIR=$TOOLS OCF_ROOT=/usr/lib/ocf; . /usr/lib/ocf/lib/heartbeat/ocf-shellfuncs; ocf_local_nodename";
     assert_eq!(agent(&Host::start(CONFIGURATION), line).out, "node1\n");

@@ -179,7 +179,7 @@ fn every_tool_says_that_the_cluster_does_not_run_and_how_to_start_it() {
 }
 
 #[test]
-#[ignore = "needs root"]
+#[ignore = "needs root and --include-ignored"]
 fn every_tool_says_who_may_use_the_cluster() {
     let host = prepared();
     // as for an installed node: anybody may knock

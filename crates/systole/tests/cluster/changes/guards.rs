@@ -141,7 +141,7 @@ fn forced_commits_and_clearing_are_checked_too() {
 }
 
 #[test]
-#[ignore = "needs root"]
+#[ignore = "needs root and --include-ignored"]
 fn a_restored_archive_keeps_the_guards_of_the_stored_cib() {
     let host = Host::start(CONFIGURATION);
     prepare(&host, true);
