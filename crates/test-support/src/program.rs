@@ -8,17 +8,9 @@ use std::sync::OnceLock;
 /// Cargo's profile for this process; `release` unless it is set.
 static PROFILE: OnceLock<&str> = OnceLock::new();
 
-/// The crates whose own tests take longer to optimise than to run unoptimised.
-pub const UNOPTIMISED_PACKAGES: [&str; 3] = ["--package=cib", "--package=scheduler", "--package=cluster"];
-
-/// The others. Every build in the profile `tested` selects exactly these: another selection has other features, and would be
-/// built again.
-pub const TESTED_PACKAGES: [&str; 4] =
-    ["--workspace", "--exclude=cib", "--exclude=scheduler", "--exclude=cluster"];
-
-/// From now on only what decides is optimised, which is built much sooner. Not for figures or packages.
+/// From now on the program is the one that `cargo test` builds. Not for figures or packages.
 pub fn build_for_tests() {
-    PROFILE.get_or_init(|| "tested");
+    PROFILE.get_or_init(|| "dev");
 }
 
 /// Builds the program and says where it is; `SYSTOLE_TEST_BINARY` names one that is there already.
@@ -31,7 +23,7 @@ pub fn built_with(root: &Path, profile: &str) -> Result<PathBuf, String> {
     match given() {
         Some(given) if given.is_file() => Ok(given),
         Some(given) => Err(format!("SYSTOLE_TEST_BINARY: {} is not a file", given.display())),
-        None if profile == "tested" => Ok(build_tested(root, "seeds")?.join("systole")),
+        None if profile == "dev" => Ok(build_as_for_tests(root, &["--bin", "systole"])?.join("systole")),
         None => Ok(build(root, profile, &["--package", "systole"])?.join("systole")),
     }
 }
@@ -43,12 +35,12 @@ pub fn given() -> Option<PathBuf> {
 
 /// Builds an example such as `seeds`, always with assertions and overflow checks, and says where it is.
 pub fn example(root: &Path, name: &str) -> Result<PathBuf, String> {
-    Ok(build_tested(root, name)?.join("examples").join(name))
+    Ok(build_as_for_tests(root, &["--example", name])?.join("examples").join(name))
 }
 
-/// The program and an example, which brings the features of the tests.
-fn build_tested(root: &Path, example: &str) -> Result<PathBuf, String> {
-    build(root, "tested", &[&TESTED_PACKAGES[..], &["--example", example, "--bin", "systole"]].concat())
+/// Selects all crates, as `cargo test` does: another selection has other features, and would be built again.
+fn build_as_for_tests(root: &Path, targets: &[&str]) -> Result<PathBuf, String> {
+    build(root, "dev", &[&["--workspace"], targets].concat())
 }
 
 /// The cargo that runs this process, in the workspace.
@@ -93,7 +85,7 @@ pub fn target(root: &Path) -> PathBuf {
 /// The folder in which these targets are then.
 fn build(root: &Path, profile: &str, targets: &[&str]) -> Result<PathBuf, String> {
     succeed(cargo(root, &["build", "--profile", profile]).args(targets))?;
-    Ok(target(root).join(profile))
+    Ok(target(root).join(if profile == "dev" { "debug" } else { profile }))
 }
 
 #[cfg(test)]

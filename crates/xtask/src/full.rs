@@ -29,9 +29,8 @@ const SELECTORS: [&str; 11] = [
     "RUSTFLAGS",
 ];
 
-/// Arguments of the simulator's runner, beyond those of every test run.
-const SEARCHES: [&str; 4] =
-    ["wide 1001 2000 --known kinds", "routine 1 300 --known kinds", "bugs 1 15", "stories"];
+/// Arguments of the simulator's runner, beyond those of every test run. The known faults list each failing run by its seed.
+const SEARCHES: [&str; 4] = ["wide 1001 2000", "routine 1 300", "bugs 1 15", "stories"];
 
 /// The name of a search's part is this and its arguments.
 const SEARCH: &str = "seeds ";
@@ -326,22 +325,30 @@ mod tests {
     }
 
     #[test]
-    #[cfg_attr(not(has_git), ignore = "needs git")]
-    fn the_fingerprint_follows_uncommitted_files_but_not_ignored_ones() {
-        let folder = tempfile::tempdir().unwrap();
-        let after = |script| {
-            succeed(program::in_workspace(folder.path(), "sh").args(["-ec", script])).unwrap();
-            fingerprint(folder.path(), "unit").unwrap()
-        };
-        let first = after("git init -q; echo built >.gitignore; echo 1 >source");
-        assert_eq!(after("touch built; git add source"), first);
-        assert_ne!(after("echo 2 >source"), first);
-        assert_ne!(after("echo 1 >source; touch new"), first);
-        let seeds = || fingerprint(folder.path(), "seeds").unwrap();
-        let (unit_before, seeds_before) = (after("true"), seeds());
-        assert_ne!(after("touch README.md"), unit_before);
-        assert_eq!(seeds(), seeds_before);
-        after("echo 3 >source");
-        assert_ne!(seeds(), seeds_before);
+    fn the_gate_excuses_no_failure_by_its_kind() {
+        let all = SEARCHES.iter().chain(soak::TEST.iter().copied().flatten());
+        assert_eq!(all.filter(|search| search.contains("--known")).collect::<Vec<_>>(), [&""; 0]);
     }
+
+    test_data::needs_program!(
+        "git",
+        #[test]
+        fn the_fingerprint_follows_uncommitted_files_but_not_ignored_ones() {
+            let folder = tempfile::tempdir().unwrap();
+            let after = |script| {
+                succeed(program::in_workspace(folder.path(), "sh").args(["-ec", script])).unwrap();
+                fingerprint(folder.path(), "unit").unwrap()
+            };
+            let first = after("git init -q; echo built >.gitignore; echo 1 >source");
+            assert_eq!(after("touch built; git add source"), first);
+            assert_ne!(after("echo 2 >source"), first);
+            assert_ne!(after("echo 1 >source; touch new"), first);
+            let seeds = || fingerprint(folder.path(), "seeds").unwrap();
+            let (unit_before, seeds_before) = (after("true"), seeds());
+            assert_ne!(after("touch README.md"), unit_before);
+            assert_eq!(seeds(), seeds_before);
+            after("echo 3 >source");
+            assert_ne!(seeds(), seeds_before);
+        }
+    );
 }

@@ -1,27 +1,41 @@
 //! Turns the output of `cargo test` into a report. It reads both libtest and libtest-mimic.
 
+use std::fs;
 use std::io::{self, BufRead, BufReader};
+use std::path::Path;
 use std::process::{Command, ExitStatus};
 use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
 
 use test_support::report::Report;
 
+/// How the line begins that `.ci/run` appends to the output of `cargo test`.
+const EXIT: &str = "exit status: ";
+
 /// Runs a `cargo test` and shows its output. It is a failure if it selects no test.
 pub fn run(command: Command) -> Report {
     let mut reader = Reader::default();
-    let status = reader.follow(command);
-    let mut report = reader.report;
-    match status {
-        Err(error) => report.fail(format!("cargo test: {error}"), 1),
-        // a program that crashes prints no counts
-        Ok(status) if !status.success() => {
-            report.fail(format!("cargo test: {status}"), u64::from(report.failed == 0))
+    let outcome = match reader.follow(command) {
+        Ok(status) if status.success() => Ok(()),
+        Ok(status) => Err(status.to_string()),
+        Err(error) => Err(error.to_string()),
+    };
+    reader.finish(outcome)
+}
+
+/// The same for the saved output of a `cargo test`, followed by a line with its exit status.
+pub fn read_log(log: &Path) -> Report {
+    let mut reader = Reader::default();
+    let outcome = fs::read(log).map_err(|error| format!("{}: {error}", log.display())).and_then(|bytes| {
+        let text = String::from_utf8_lossy(&bytes);
+        text.lines().for_each(|line| reader.read(line));
+        match text.lines().last().and_then(|line| line.strip_prefix(EXIT)) {
+            Some("0") => Ok(()),
+            Some(code) => Err(format!("{EXIT}{code}")),
+            None => Err(format!("{} does not end with a line '{EXIT}CODE'", log.display())),
         }
-        Ok(_) if report.passed == 0 && report.skipped.is_empty() => report.fail("cargo test ran no test", 1),
-        Ok(_) => {}
-    }
-    report
+    });
+    reader.finish(outcome)
 }
 
 /// The test program and the test, from a name in the report.
@@ -40,6 +54,19 @@ struct Reader {
 }
 
 impl Reader {
+    fn finish(self, outcome: Result<(), String>) -> Report {
+        let mut report = self.report;
+        match outcome {
+            // a program that crashes prints no counts
+            Err(why) => report.fail(format!("cargo test: {why}"), u64::from(report.failed == 0)),
+            Ok(()) if report.passed == 0 && report.skipped.is_empty() => {
+                report.fail("cargo test ran no test", 1)
+            }
+            Ok(()) => {}
+        }
+        report
+    }
+
     fn follow(&mut self, mut command: Command) -> io::Result<ExitStatus> {
         // cargo names the test programs on stderr
         let (output, input) = io::pipe()?;
@@ -116,7 +143,8 @@ impl Reader {
 
 /// The name in `Running tests/NAME.rs (target/debug/deps/NAME-HASH)` or `Doc-tests NAME`.
 fn program(line: &str) -> Option<&str> {
-    let built = || Some(line.split_once("Running")?.1.rsplit_once("/deps/")?.1.rsplit_once('-')?.0);
+    let built =
+        || Some(line.split_once("Running")?.1.strip_suffix(')')?.rsplit_once('/')?.1.rsplit_once('-')?.0);
     line.trim().strip_prefix("Doc-tests ").or_else(built)
 }
 
@@ -155,6 +183,20 @@ mod tests {
             ]
         );
         assert_eq!((report.passed, report.failed, &*report.failures[0]), (1, 1, "system/lab::bcd"));
+    }
+
+    #[test]
+    fn a_log_passes_only_if_it_ends_with_success() {
+        let log = tempfile::NamedTempFile::new().unwrap();
+        let output = "     Running unittests examples/seeds/main.rs (target/debug/examples/seeds-12ab)\n\
+                      test one ... ignored, needs git\ntest result: ok. 3 passed; 0 failed; 1 ignored\n";
+        for (end, failed) in [("exit status: 0\n", 0), ("exit status: 101\n", 1), ("", 1)] {
+            fs::write(&log, format!("{output}{end}")).unwrap();
+            let report = read_log(log.path());
+            assert_eq!((report.passed, report.failed), (3, failed), "{end}");
+            assert_eq!(report.skipped, [("seeds/one".to_owned(), "needs git".to_owned())]);
+        }
+        assert_eq!(read_log(&log.path().with_extension("missing")).failed, 1);
     }
 
     #[test]

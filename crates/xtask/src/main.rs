@@ -28,6 +28,8 @@ cargo xtask COMMAND
   check                       the quick check: tidy, format, lint, and unit, golden and scenario tests
   test [--ci] [--only STEP]   run everything that must pass; --ci: a skip is a failure
                               steps: tidy, fmt, lint, clippy, unit, seeds, demo, console, live
+  test [--ci] --after LOG     the same without repeating 'cargo test', whose output is in LOG (see .ci/run)
+  prepare                     install the Debian packages without which tests are skipped (root)
   test --full [--ci]          also what is too slow for CI: release build, packages, all system tests and
                               console journeys, more seeds; resumes while the sources are unchanged
   release                     make the release that Cargo.toml names: samples, changelog, gate, packages, tag (root)
@@ -50,7 +52,7 @@ cargo xtask COMMAND
                               mutated inputs for the parsers and the scheduler; 'fuzz --help' says more
   soak [--minutes N] [--seeds N] [--first SEED]
                               generated scenarios of simulated clusters, going on where the last ones stopped;
-                              a failure of a kind that is not among the known faults is an error
+                              a second copy, or a kind of failure that is not among the known faults, is an error
   soak NAME...                these system tests of 'test --full' (root); 'live' is all but the lab's, 'vms' those on VMs
   lab [--short] [--reference] [--only SCENARIO] [--runs N]
                               clusters on hosts made on this machine that really fail (root);
@@ -108,6 +110,7 @@ fn run(words: &[&str]) -> Result<ExitCode, String> {
         }
         ["check"] => test::check(root),
         ["test", options @ ..] => test::run(root, &test::Options::parse(options)?),
+        ["prepare"] => done(unit::prepare()),
         ["release"] => report::exit(release::run(root)),
         ["tidy"] => test::run(root, &test::Options::parse(&["--only", "tidy"])?),
         ["golden"] => replace_with(&mut golden(root)),

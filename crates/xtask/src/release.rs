@@ -9,7 +9,7 @@ use test_support::report::Report;
 
 use crate::full::{self, part};
 use crate::tools;
-use crate::unit::{Build, cargo_test};
+use crate::unit::cargo_test;
 
 /// The last release that has no tag.
 const UNTAGGED: &str = "8add5814";
@@ -75,11 +75,8 @@ fn prepare(root: &Path, version: &str, sample: &Path) -> Result<(), String> {
         Ok(text.replacen(&format!("version = \"{version}-dev\""), &format!("version = \"{version}\""), 1))
     })?;
     succeed(&mut cargo(root, &["update", "--workspace", "--offline"]))?;
-    succeed(cargo_test(root, Build::Tested, &["--test", "clusters", "releases::"]).env("UPDATE", "1"))?;
-    succeed(
-        cargo_test(root, Build::Tested, &["--test", "saved_state", "the_sample_of_each"])
-            .env("RECORD_STATE", sample),
-    )?;
+    succeed(cargo_test(root, &["--test", "clusters", "releases::"]).env("UPDATE", "1"))?;
+    succeed(cargo_test(root, &["--test", "saved_state", "the_sample_of_each"]).env("RECORD_STATE", sample))?;
     git(root, &["add", "--all"])?;
     let body = "The version, the changelog's date, and samples of what this release stores and sends, which later releases must read.";
     git(root, &["commit", "--message", &format!("Release {version}"), "--message", body]).map(drop)
@@ -104,7 +101,7 @@ fn previous_commands(root: &Path, previous: &str) -> Result<(), String> {
     let archive = folder.path().join("cases.tar");
     git(root, &["archive", "--output", &archive.to_string_lossy(), previous, GOLDEN])?;
     succeed(Command::new("tar").arg("-xf").arg(&archive).current_dir(&folder))?;
-    let mut test = cargo_test(root, Build::Tested, &["--test", "golden"]);
+    let mut test = cargo_test(root, &["--test", "golden"]);
     succeed(
         test.env("PREVIOUS", folder.path().join(GOLDEN))
             .env("SYSTOLE_TEST_BINARY", program::built_with(root, "release")?),

@@ -27,7 +27,7 @@ const DECIDING: [&str; 10] = [
 ];
 
 /// The runner's arguments in every test run, in two lanes that run side by side.
-const TEST: [&[&str]; 2] = [&["injected", "regressions", "wide 1 250"], &["wide 251 750"]];
+pub const TEST: [&[&str]; 2] = [&["injected", "regressions", "wide 1 250"], &["wide 251 750"]];
 
 /// `soak` looks at the clock after so many seeds.
 const BATCH: u64 = 100;
@@ -60,12 +60,13 @@ impl Options {
 /// Runs seeds that were not run before until the time is over.
 pub fn run(root: &Path, options: &Options) -> ExitCode {
     let soaked = Tally::read(root).and_then(|mut tally| {
-        let before = tally.broken.len();
+        let runner = program::example(root, "seeds").map_err(Error::other)?;
         tally.next = options.first.unwrap_or(tally.next);
         let last = tally.next.saturating_add(options.seeds);
-        soak(root, &mut tally, last, Duration::from_secs(options.minutes.saturating_mul(60)))?;
+        let time = Duration::from_secs(options.minutes.saturating_mul(60));
+        let has_passed = soak(&runner, &mut tally, last, time)?;
         println!("since the last change of what decides: {}", tally.text());
-        Ok(tally.broken.len() == before)
+        Ok(has_passed)
     });
     report::exit(soaked.map_err(|error| format!("soak: {error}")))
 }
@@ -100,7 +101,7 @@ struct Tally {
     sources: String,
     next: u64,
     seeds: u64,
-    /// The first seed of each batch with an unknown kind of failure.
+    /// The first seed of each batch with a second copy or an unknown kind of failure.
     broken: BTreeSet<u64>,
 }
 
@@ -134,20 +135,20 @@ impl Tally {
     }
 }
 
-/// Runs seeds up to `last`, or until the time is over; building the runner does not count.
-fn soak(root: &Path, tally: &mut Tally, last: u64, time: Duration) -> Result<()> {
-    let runner = program::example(root, "seeds").map_err(Error::other)?;
-    let begun = Instant::now();
+/// Runs seeds up to `last`, or until the time is over. True if all batches have passed.
+fn soak(runner: &Path, tally: &mut Tally, last: u64, time: Duration) -> Result<bool> {
+    let (begun, mut has_passed) = (Instant::now(), true);
     while begun.elapsed() < time && tally.next < last {
         let count = BATCH.min(last - tally.next);
-        if !play(&runner, &format!("wide {} {count} --known kinds", tally.next))? {
+        if !play(runner, &format!("wide {} {count} --known kinds", tally.next))? {
             tally.broken.insert(tally.next);
+            has_passed = false;
         }
         tally.next += count;
         tally.seeds += count;
         tally.write()?;
     }
-    Ok(())
+    Ok(has_passed)
 }
 
 /// Whether the runner exits with 0. It has the lowest priority, so that tests on hosts keep their times.
@@ -175,4 +176,26 @@ fn digest_folder(folder: &Path, hasher: &mut DefaultHasher) -> Result<()> {
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failing_batch_fails_the_soak_also_when_it_is_repeated() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let mut tally = Tally {
+            file: file.path().into(),
+            sources: String::new(),
+            next: 1,
+            seeds: 0,
+            broken: BTreeSet::new(),
+        };
+        for (runner, expected) in [("true", true), ("false", false), ("false", false)] {
+            tally.next = 1;
+            assert_eq!(soak(Path::new(runner), &mut tally, 2, Duration::MAX).unwrap(), expected);
+        }
+        assert_eq!(tally.broken, [1].into());
+    }
 }

@@ -7,7 +7,7 @@ use test_support::report::Report;
 use test_support::{LIVE, packages, program};
 
 use crate::libtest;
-use crate::unit::{Build, cargo_test};
+use crate::unit::cargo_test;
 
 /// The test programs with such tests.
 pub const PROGRAMS: [&str; 2] = ["system", "engines"];
@@ -27,14 +27,14 @@ const STORIES_AT_ONCE: &str = "--test-threads=8";
 pub fn test(root: &Path, report: &mut Report) {
     if let Some(name) = std::env::var("LIVE_ONLY").ok().filter(|name| !name.is_empty()) {
         return match list(root, "").and_then(|all| find(&all, &name)) {
-            Ok(name) => report.add(one(root, &name, "tested")),
+            Ok(name) => report.add(one(root, &name, "dev")),
             Err(why) => report.fail(why, 1),
         };
     }
     std::thread::scope(|scope| {
         let start = |lane: &'static [(&str, &[&str])]| {
             scope.spawn(move || {
-                lane.iter().map(|(tests, filter)| run(root, tests, filter, "tested")).collect::<Vec<_>>()
+                lane.iter().map(|(tests, filter)| run(root, tests, filter, "dev")).collect::<Vec<_>>()
             })
         };
         for lane in LANES.map(start) {
@@ -44,12 +44,12 @@ pub fn test(root: &Path, report: &mut Report) {
             }
         }
     });
-    report.add(run(root, "system", &[&format!("[ci] {TWIN}"), STORIES_AT_ONCE], "tested"));
+    report.add(run(root, "system", &[&format!("[ci] {TWIN}"), STORIES_AT_ONCE], "dev"));
 }
 
 /// The Corosync tests of `messaging`.
 pub fn engines(root: &Path) -> Report {
-    run(root, "engines", &["on_corosync::"], "tested")
+    run(root, "engines", &["on_corosync::"], "dev")
 }
 
 /// Runs one system test, or all of [`TWIN`], on the program of this profile.
@@ -58,7 +58,7 @@ pub fn one(root: &Path, name: &str, profile: &str) -> Report {
 }
 
 fn run(root: &Path, tests: &str, filter: &[&str], profile: &str) -> Report {
-    let mut command = cargo_test(root, Build::Tested, &["--test", tests, "--"]);
+    let mut command = cargo_test(root, &["--test", tests, "--"]);
     command.args(filter).env(LIVE, "1");
     // otherwise the tests report themselves as ignored, and need no program
     if packages::ready(&[]).is_ok() {
@@ -72,7 +72,7 @@ fn run(root: &Path, tests: &str, filter: &[&str], profile: &str) -> Report {
 
 /// The names of the system tests that match a filter.
 pub fn list(root: &Path, filter: &str) -> Result<Vec<String>, String> {
-    let mut command = cargo_test(root, Build::Tested, &["--test", "system", "--", "--list", filter]);
+    let mut command = cargo_test(root, &["--test", "system", "--", "--list", filter]);
     let output = command.stderr(Stdio::inherit()).output().map_err(|error| format!("cargo: {error}"))?;
     let name = |line: &str| Some(line.strip_suffix(": test")?.rsplit(' ').next()?.to_owned());
     let names: Vec<String> = String::from_utf8_lossy(&output.stdout).lines().filter_map(name).collect();

@@ -1,6 +1,6 @@
 //! `cargo xtask test`: formatting, lints, tidy checks, unit and scenario tests, the demo, live tests.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 use std::time::Instant;
 
@@ -17,16 +17,19 @@ pub struct Options {
     ci: bool,
     full: bool,
     only: Option<String>,
+    /// The output of a `cargo test` that is not to be repeated.
+    after: Option<PathBuf>,
 }
 
 impl Options {
     pub fn parse(words: &[&str]) -> Result<Options, String> {
-        let mut options = Options { ci: false, full: false, only: None };
+        let mut options = Options { ci: false, full: false, only: None, after: None };
         let mut words = words.iter();
         while let Some(word) = words.next() {
             match *word {
                 "--ci" => options.ci = true,
                 "--full" => options.full = true,
+                "--after" => options.after = Some(words.next().ok_or("--after needs a file")?.into()),
                 "--only" => {
                     let step = words.next().ok_or("--only needs a step")?;
                     if !STEPS.contains(step) {
@@ -42,6 +45,9 @@ impl Options {
                 "--full runs all steps; for single system tests use 'cargo xtask soak NAME...'".to_owned()
             );
         }
+        if options.after.is_some() && (options.full || options.only.is_some()) {
+            return Err("--after cannot be combined with --full or --only".to_owned());
+        }
         Ok(options)
     }
 }
@@ -51,7 +57,7 @@ pub fn run(root: &Path, options: &Options) -> ExitCode {
     let report = match &options.only {
         Some(step) => Ok(steps(root, &[step])),
         None if options.full => full::run(root),
-        None => Ok(everything(root)),
+        None => Ok(everything(root, options.after.as_deref())),
     };
     report::exit(report.map(|report| report.close(options.ci)))
 }
@@ -67,18 +73,21 @@ pub fn check(root: &Path) -> ExitCode {
     report::exit(Ok(report.close(false)))
 }
 
-/// No processor stays idle: packages are installed beside the build, and clippy and the seeds run while tests wait. What
-/// fails in the installation is reported by the step that needs it.
-fn everything(root: &Path) -> Report {
+/// No processor stays idle: clippy and the searches run while tests wait. What fails in the installation of the browser is
+/// reported by the step that needs it.
+fn everything(root: &Path, log: Option<&Path>) -> Report {
     timeline::begin();
     let mut report = steps(root, &["tidy", "fmt"]);
-    // before the other packages, whose installation holds apt's lock
-    let _ = unit::provide_dbus_daemon();
     std::thread::scope(|scope| {
-        let packages = scope.spawn(|| packages::ready(&["chromium"]).is_ok());
         let clippy = scope.spawn(|| steps(root, &["clippy"]));
-        report.add(steps(root, &["unit"]));
+        println!("== unit");
+        let (unit, long) = unit::without_long(root, log);
+        timeline::note("end of unit");
+        report.add(unit);
+        let packages = scope.spawn(|| packages::ready(&["chromium"]).is_ok());
         let seeds = scope.spawn(|| steps(root, &["seeds"]));
+        // in the foreground, since they have the usual priority and would disturb the timed tests
+        report.add(long.run(root));
         let _ = packages.join();
         report.add(steps(root, &["lint", "demo", "console", "live"]));
         for (name, step) in [("clippy", clippy), ("seeds", seeds)] {

@@ -1,11 +1,11 @@
-//! The tests that `cargo test` runs without hosts: unit, golden, scenario and conformance tests, and daemons as local processes.
+//! `cargo test`, which needs no hosts, and the tests that it ignores because they need root or take long.
 
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use test_support::program::{TESTED_PACKAGES, UNOPTIMISED_PACKAGES, cargo, succeed};
+use test_support::program::{cargo, succeed};
 use test_support::report::Report;
 use test_support::{LIVE, NOT_LIVE, packages};
 
@@ -29,30 +29,59 @@ const SLOW: &[&str] = &[
     "view/conformance",
 ];
 
-/// Which crates' tests are built, and in which profile.
-#[derive(Clone, Copy)]
-pub enum Build {
-    /// All, in the demo's profile: the quickest to build again after a change.
-    Quick,
-    /// Most, together with the program that the system tests run.
-    Tested,
-    /// The rest, in the demo's profile.
-    Unoptimised,
+/// How the reasons begin with which `cargo test` ignores the tests that this module runs.
+const NEEDS_ROOT: &str = "needs root";
+const TAKES_LONG: &str = "takes long";
+
+/// The names of ignored tests that are run afterwards.
+pub struct Deferred(Vec<String>);
+
+impl Deferred {
+    /// Takes the skips with this reason out of the report.
+    fn take(report: &mut Report, reason: &str) -> Deferred {
+        let skips = report.skipped.extract_if(.., |(_, why)| why.starts_with(reason));
+        Deferred(skips.map(|(test, _)| test).collect())
+    }
+
+    pub fn run(&self, root: &Path) -> Report {
+        let mut report = Report::default();
+        for (program, name) in self.0.iter().map(|test| libtest::split(test)) {
+            let words = ["--test", program, "--", "--include-ignored", "--exact", name];
+            report.add(libtest::run(cargo_test(root, &words)));
+        }
+        report
+    }
+}
+
+/// `cargo xtask prepare`: installs the programs and users without which `cargo test` skips tests, or checks less.
+pub fn prepare() -> Result<(), String> {
+    if !test_support::is_root() {
+        return Err("only root can install the packages of the tests".to_owned());
+    }
+    packages::install(&["dbus-daemon", "git", "python3"])
 }
 
 /// The step `unit`.
 pub fn all(root: &Path) -> Report {
-    let _ = provide_dbus_daemon();
-    let mut report = run(root, Build::Tested, &[]);
+    let (mut report, long) = without_long(root, None);
+    report.add(long.run(root));
+    report
+}
+
+/// `cargo test` and the tests that need root; returns the long ones. `log`: the output of a `cargo test` that has already run.
+pub fn without_long(root: &Path, log: Option<&Path>) -> (Report, Deferred) {
+    // a test that lacks a package is reported as skipped
+    let is_prepared = prepare().is_ok();
+    let mut report = log.map_or_else(|| run(root, &[]), libtest::read_log);
     // the step `live` runs these, or reports them
     report
         .skipped
         .retain(|(test, why)| why != NOT_LIVE || !system::PROGRAMS.contains(&libtest::split(test).0));
-    if report.skipped.iter().any(needs_root) && packages::ready(&[]).is_ok() {
-        run_root_tests(root, Build::Tested, &mut report);
+    if is_prepared {
+        run_root_tests(root, &mut report);
     }
-    report.add(run(root, Build::Unoptimised, &[]));
-    report
+    let long = Deferred::take(&mut report, TAKES_LONG);
+    (report, long)
 }
 
 /// The tests of `cargo xtask check`. Installs nothing.
@@ -60,62 +89,34 @@ pub fn quick(root: &Path) -> Report {
     let programs = test_programs(root);
     let quick = programs.iter().filter(|program| !SLOW.contains(&program.as_str()));
     let named = quick.filter_map(|program| Some(["--test", program.split_once('/')?.1])).flatten();
-    let mut report =
-        run(root, Build::Quick, &["--lib", "--bins"].into_iter().chain(named).collect::<Vec<_>>());
+    let targets: Vec<&str> = ["--lib", "--bins", "--example", "seeds"].into_iter().chain(named).collect();
+    let mut report = run(root, &targets);
     if test_support::is_root() {
-        run_root_tests(root, Build::Quick, &mut report);
+        run_root_tests(root, &mut report);
     }
-    report.notes.push(format!("left to 'cargo xtask test': doctests, {}", SLOW.join(", ")));
+    report.notes.push(format!("left to 'cargo test': doctests, {}", SLOW.join(", ")));
     report
 }
 
-/// Some unit tests start a private bus. Root gets the program installed.
-pub fn provide_dbus_daemon() -> Result<(), String> {
-    if has_dbus_daemon() || !test_support::is_root() {
-        Ok(())
-    } else {
-        packages::install_only(&["dbus-daemon"])
-    }
-}
-
-fn has_dbus_daemon() -> bool {
-    Command::new("dbus-daemon").arg("--version").output().is_ok()
-}
-
-fn run(root: &Path, build: Build, targets: &[&str]) -> Report {
+fn run(root: &Path, targets: &[&str]) -> Report {
     let mut report = Report::default();
     // a separate build has the terminal, for its progress bar
-    if let Err(why) = succeed(cargo_test(root, build, targets).arg("--no-run")) {
+    if let Err(why) = succeed(cargo_test(root, targets).arg("--no-run")) {
         report.fail(why, 1);
         return report;
     }
-    report.add(libtest::run(cargo_test(root, build, targets)));
+    report.add(libtest::run(cargo_test(root, targets)));
     report
 }
 
-fn needs_root((_, why): &(String, String)) -> bool {
-    why.starts_with("needs root")
+fn run_root_tests(root: &Path, report: &mut Report) {
+    let tests = Deferred::take(report, NEEDS_ROOT);
+    report.add(tests.run(root));
 }
 
-/// Runs the tests that were ignored with a reason that starts with "needs root".
-fn run_root_tests(root: &Path, build: Build, report: &mut Report) {
-    for (test, _) in report.skipped.extract_if(.., |skip| needs_root(skip)).collect::<Vec<_>>() {
-        let (program, name) = libtest::split(&test);
-        report.add(libtest::run(cargo_test(
-            root,
-            build,
-            &["--test", program, "--", "--include-ignored", "--exact", name],
-        )));
-    }
-}
-
-pub fn cargo_test(root: &Path, build: Build, arguments: &[&str]) -> Command {
-    let mut command = cargo(root, &["test", "--no-fail-fast"]);
-    match build {
-        Build::Quick => command.arg("--workspace"),
-        Build::Tested => command.arg("--profile=tested").args(TESTED_PACKAGES),
-        Build::Unoptimised => command.args(UNOPTIMISED_PACKAGES),
-    };
+/// It always selects all crates: another selection has other features, and would be built again.
+pub fn cargo_test(root: &Path, arguments: &[&str]) -> Command {
+    let mut command = cargo(root, &["test", "--workspace", "--no-fail-fast"]);
     command.args(arguments).env_remove(LIVE);
     command
 }

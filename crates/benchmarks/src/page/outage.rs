@@ -4,13 +4,13 @@ use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::Stdio;
 
-use test_support::program::{self, TESTED_PACKAGES};
+use test_support::program;
 
 use super::figure::Figure;
 
 pub fn figures(root: &Path, test: &str) -> Result<Vec<Figure>, String> {
-    let mut command = program::cargo(root, &["test", "--profile", "tested", "--test", "system"]);
-    command.args(TESTED_PACKAGES).args(["--", "--exact", test]).stdout(Stdio::piped());
+    let mut command = program::cargo(root, &["test", "--workspace", "--test", "system"]);
+    command.args(["--", "--exact", test]).stdout(Stdio::piped());
     command.env(test_support::LIVE, "1").env("SYSTOLE_TEST_BINARY", program::binary(root)?);
     let failed = |error: std::io::Error| format!("{test}: {error}");
     let mut child = command.spawn().map_err(failed)?;

@@ -58,22 +58,26 @@ fn larger_clusters_in_random_runs() {
 }
 
 #[test]
+#[ignore = "takes long: cargo xtask test runs it"]
 fn two_nodes_in_all_states() {
     holds_in_all_states(TWO);
 }
 
 #[test]
+#[ignore = "takes long: cargo xtask test runs it"]
 fn two_nodes_with_migration_in_all_states() {
     holds_in_all_states(MIGRATING);
 }
 
 #[test]
+#[ignore = "takes long: cargo xtask test runs it"]
 fn two_nodes_with_restarts_and_reboots_in_all_states() {
     holds_in_all_states(Setup { restarts: true, ..TWO });
     holds_in_all_states(Setup { boots: true, ..TWO });
 }
 
 #[test]
+#[ignore = "takes long: cargo xtask test runs it"]
 fn each_assumption_is_needed() {
     let found = [
         exhaustive(Setup { broken: Broken::ProbeOvertakes, ..TWO }),

@@ -31,14 +31,6 @@ pub fn known_faults() -> KnownFaults {
 }
 
 #[test]
-fn the_first_seeds_pass_or_are_known_faults() {
-    let known = known_faults();
-    for seed in SEEDS {
-        assert_eq!(known.check(&format!("wide-{seed}"), kind(&generate(seed)).as_deref()), Ok(()));
-    }
-}
-
-#[test]
 fn each_known_fault_still_fails_its_check() {
     let (known, files) = (known_faults(), BTreeMap::from_iter(scenarios("known-faults")));
     assert_eq!(Vec::from_iter(files.keys()), Vec::from_iter(known.scenarios.keys()));

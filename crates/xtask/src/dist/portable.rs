@@ -119,7 +119,7 @@ impl Toolchain {
     pub fn test(&self) -> Result<(), String> {
         if self.arch.emulator().is_some() {
             let tests = ["--package=compare", "--test=recorded", "--package=simulator", "--test=scenarios"];
-            return succeed(self.cargo(&["test", "--profile=tested"]).args(tests));
+            return succeed(self.cargo(&["test"]).args(tests));
         }
         let (loader, libraries) = (format!("{}/lib64/ld-{GLIBC}.so", self.sysroot()), self.libraries());
         let options = ["--set-interpreter", &loader, "--force-rpath", "--set-rpath", &libraries];
