@@ -31,7 +31,10 @@ macro_rules! needs_shared {
 #[cfg(not(has_shared))]
 #[macro_export]
 macro_rules! needs_shared {
-    ($reason:literal, $(program = $program:tt,)? $test:item) => {
+    ($reason:literal, program = $program:tt, $test:item) => {
+        $crate::needs_shared!($reason, $test);
+    };
+    ($reason:literal, $test:item) => {
         #[ignore = $reason]
         $test
     };

@@ -33,7 +33,7 @@ pub fn test_if<T: 'static>(
     })
 }
 
-/// The requirement of tests that need root, like `#[ignore = "needs root"]`: a plain `cargo test` ignores them for root too.
+/// The requirement of tests that need root, in programs with their own `main`. A plain `cargo test` ignores them for root too.
 pub fn as_root() -> Result<(), String> {
     match crate::is_root() && Arguments::from_args().include_ignored {
         true => Ok(()),
