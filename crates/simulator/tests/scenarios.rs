@@ -19,7 +19,10 @@ fn the_cluster_does_what_scenarios_say() {
     assert!(!files.is_empty(), "no scenario found");
 }
 
-/// What is wrong with a scenario. One that says that something happens which never must is right if it does.
+/// The only scenarios whose recorded traces may end in a violation: an unnoticed lie of a device, and a needless second fencing.
+const VIOLATING: [&str; 2] = ["lying-fence-device.scenario", "watchdog-of-a-returned-node.scenario"];
+
+/// What is wrong with a scenario.
 fn problem(path: &Path, update: bool) -> Option<String> {
     let text = fs::read_to_string(path).expect("it can be read");
     let folder = path.parent().unwrap_or(path);
@@ -28,6 +31,10 @@ fn problem(path: &Path, update: bool) -> Option<String> {
         Ok(played) => played,
         Err(fault) => return Some(format!("{}: {fault}", path.display())),
     };
+    let violation = played.text.lines().find(|line| line.contains("MUST NEVER HAPPEN"));
+    if let Some(line) = violation.filter(|_| !VIOLATING.iter().any(|name| path.ends_with(name))) {
+        return Some(format!("{}: {line}", path.display()));
+    }
     let difference = played.difference(&text)?;
     if update {
         fs::write(path, &played.text).expect("it can be written");

@@ -108,10 +108,14 @@ fn what_a_peer_sets_during_a_restart_wins_unless_that_takes_long() {
 }
 
 #[test]
-fn a_node_that_returns_during_its_fencing_keeps_no_attributes() {
-    let mut world = cluster("agent pdu reboot takes 10s\nagent pdu reboot fails\n");
+fn a_node_that_returns_during_its_fencing_loses_only_its_unfencing() {
+    let mut world =
+        cluster("attribute node2 \"#node-unfenced=1\"\nagent pdu reboot takes 10s\nagent pdu reboot fails\n");
+    let is_unfenced = |world: &World| world.node("node1").cib_text().contains("#node-unfenced");
+    assert!(is_unfenced(&world));
     restart(&mut world, "node2", 5_000);
-    assert_eq!(attributes(&mut world, "node2"), [""; 0]);
+    assert_eq!(attributes(&mut world, "node2"), ["pingd=1"]);
+    assert!(!is_unfenced(&world));
 }
 
 #[test]
