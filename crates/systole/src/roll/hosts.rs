@@ -113,7 +113,8 @@ pub fn check_units(now: &Snapshot, node: &str) -> Result<(), Problem> {
         {
             let state = if active { "running" } else { "enabled" };
             return Err(failed(format!(
-                "after the script, {unit} is {state} on {node}: run 'systemctl disable --now {unit}' there"
+                "after the script, {unit} is {state} on {node}: run 'systemctl disable --now {}' there",
+                api::shell_word(&unit)
             )));
         }
     }

@@ -1,5 +1,5 @@
 //! The evidence of a failure. That of a timeout names processes, so a process that is named after a secret stands in for a
-//! unit that prints it.
+//! unit that prints it. The secrets have their own mark, because the reports of other tests list these processes.
 
 use std::os::unix::fs::PermissionsExt;
 
@@ -8,7 +8,7 @@ use crate::host::{Host, wait};
 
 const HANGS: &str = r#"#!/bin/sh
 case $1 in
-start) for name in S3CR-other S3CR-private S3CR-stashed S3CR-device; do "$OCF_RESKEY_folder/$name" 60 & done; wait;;
+start) for name in EV1D-other EV1D-private EV1D-stashed EV1D-device; do "$OCF_RESKEY_folder/$name" 60 & done; wait;;
 monitor) exit 7;;
 meta-data) echo '<resource-agent name="Hangs"><version>1.0</version><parameters>
     <parameter name="pin" private="1"/><parameter name="folder"/></parameters><actions/></resource-agent>';;
@@ -16,10 +16,10 @@ esac
 "#;
 
 const SETUP: &str = r#"set -e
-for name in other private stashed device; do ln -s /bin/sleep S3CR-$name; done
-pcs resource create other ocf:test:Hangs passwd=S3CR-other pin=S3CR-private code=lrm:// --disabled --force
-mkdir -p node/secrets/other; echo S3CR-stashed >node/secrets/other/code
-stonith_admin -R extra -a fence_none -o password=S3CR-device
+for name in other private stashed device; do ln -s /bin/sleep EV1D-$name; done
+pcs resource create other ocf:test:Hangs passwd=EV1D-other pin=EV1D-private code=lrm:// --disabled --force
+mkdir -p node/secrets/other; echo EV1D-stashed >node/secrets/other/code
+stonith_admin -R extra -a fence_none -o password=EV1D-device
 pcs acl role create r-reader read xpath /cib
 pcs acl role create r-operator read xpath /cib write xpath //resources
 pcs acl role create r-admin write xpath /cib
@@ -43,7 +43,7 @@ fn evidence_is_masked_stays_out_of_the_log_and_is_only_for_full_writers() {
         let events = std::fs::read_to_string(host.tools.path("node/events.jsonl")).ok()?;
         events.lines().find(|it| it.contains(EVIDENCE)).map(str::to_owned)
     });
-    assert!(!stored.contains("S3CR") && stored.contains("****** was waiting"), "{stored}");
+    assert!(!stored.contains("EV1D") && stored.contains("****** was waiting"), "{stored}");
     says(&run(&host, "crm_resource --wait"), 0, "");
 
     // the first two read both the stored events and the stream
