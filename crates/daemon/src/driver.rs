@@ -132,7 +132,8 @@ impl Driver {
     }
 
     async fn work(&mut self, sources: &mut Sources) -> Ending {
-        let mut inputs = Vec::new();
+        let is_leaving = std::env::var_os(crate::supervisor::LEAVING).is_some();
+        let mut inputs = Vec::from_iter(is_leaving.then_some(Input::Shutdown { escalate: false }));
         loop {
             self.report_health();
             let report = self.watchdog.as_ref().map(Watchdog::report_interval);

@@ -27,7 +27,7 @@ use std::fs::{self, File};
 use std::io;
 use std::os::unix::fs::OpenOptionsExt;
 use std::os::unix::process::{CommandExt, ExitStatusExt};
-use std::process::{Child, ExitStatus, Stdio};
+use std::process::{Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
 use platform::{Paths, program};
@@ -56,6 +56,9 @@ pub(crate) const FINAL: [i32; 3] = [0, 100, PANICKED];
 
 /// It brought its host down, or could not (rule 4.58.3).
 const PANICKED: i32 = 101;
+
+/// Set for a daemon that is started only to complete a stop. The signal comes later, and it might start resources before that.
+pub(crate) const LEAVING: &str = "SYSTOLE_LEAVING";
 
 const LOCK_FILE: &str = "supervisor.lock";
 
@@ -116,7 +119,7 @@ impl Supervision {
                     && !signals.is_escalated()
             };
             let begun = Instant::now();
-            let problem = match found.take().map_or_else(|| self.start(), Ok) {
+            let problem = match found.take().map_or_else(|| self.start(signals.asked()), Ok) {
                 Ok(daemon) => {
                     signals.forward_to(daemon.process.pid(), is_successor);
                     let cause = self.watch(&daemon, upgrade.take(), signals);
@@ -181,13 +184,14 @@ impl Supervision {
         Ok(files.into_iter().map(|(file, _)| file).collect())
     }
 
-    fn start(&self) -> io::Result<Daemon> {
+    fn start(&self, is_leaving: bool) -> io::Result<Daemon> {
         // predecessors that had to wait for a disk
         while let Ok(Some(_)) = rustix::process::wait(WaitOptions::NOHANG) {}
         let _ = fs::remove_file(self.paths.runtime.join(EXIT_FILE));
         let mut arguments = self.arguments.clone();
         arguments.push(format!("--supervisor={}", std::process::id()));
-        Ok(Daemon::started(spawn(&arguments)?.id(), &self.paths))
+        let daemon = command(&arguments)?.envs(is_leaving.then_some((LEAVING, "1"))).spawn()?;
+        Ok(Daemon::started(daemon.id(), &self.paths))
     }
 
     /// Until the daemon has ended, or has been killed because it hung (rule 4.38.4).
@@ -235,9 +239,11 @@ fn mark_supervised(paths: &Paths) {
     let _ = file.and_then(|file| file.set_modified(std::time::SystemTime::now()));
 }
 
-/// Starts this program again. A terminal's Ctrl-C must reach the daemon once and not twice, so it gets a group of its own.
-fn spawn(arguments: &[String]) -> io::Result<Child> {
-    program::again()?.args(arguments).stdin(Stdio::null()).env_remove(OLD_DAEMON).process_group(0).spawn()
+/// This program again. A terminal's Ctrl-C must reach the daemon once and not twice, so it gets a group of its own.
+fn command(arguments: &[String]) -> io::Result<Command> {
+    let mut command = program::again()?;
+    command.args(arguments).stdin(Stdio::null()).env_remove(OLD_DAEMON).process_group(0);
+    Ok(command)
 }
 
 /// The supervisor's own exit code, unless the daemon is to be started again. `asked`: both were told to end, and no successor has to
@@ -275,7 +281,7 @@ pub fn watch_supervisor(supervisor: u32, arguments: Vec<String>) {
         let first = Process::of(supervisor);
         while !first.has_ended(Duration::from_secs(3600)) {}
         loop {
-            match spawn(&arguments) {
+            match command(&arguments).and_then(|mut it| it.spawn()) {
                 Ok(mut child) => drop(child.wait()),
                 Err(error) => tracing::error!(%error, "cannot start a new supervisor"),
             }
