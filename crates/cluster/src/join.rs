@@ -597,14 +597,17 @@ mod tests {
     fn rule_4_23_7_changes_with_quorum_beat_more_changes_without() {
         let alone = Hello { without_quorum_since: Some(5), ..hello(1, "a", (0, 9, 0), "x") };
         let winner = |alone: &Hello, other: Hello| round(vec![alone.clone(), other]).cib_from.0;
-        assert_eq!(winner(&alone, hello(2, "b", (0, 6, 0), "y")), 2);
+        let changed = Hello { changed_with_quorum: Some(6), ..hello(2, "b", (0, 6, 0), "y") };
+        assert_eq!(winner(&alone, changed.clone()), 2);
+        let previous = Hello { levels: Levels { oldest: 1, newest: 4 }, ..hello(2, "b", (0, 6, 0), "y") };
+        assert_eq!(winner(&alone, previous), 2, "level 4 counts every write");
         assert_eq!(winner(&alone, hello(2, "b", (0, 5, 0), "y")), 1, "they have not diverged");
         let also_alone = Hello { without_quorum_since: Some(5), ..hello(2, "b", (0, 6, 0), "y") };
         assert_eq!(winner(&alone, also_alone), 1, "neither had quorum");
         let older = Hello { levels: Levels { oldest: 1, newest: 3 }, ..hello(2, "b", (0, 6, 0), "y") };
         assert_eq!(winner(&alone, older), 1, "level 3 knows only versions");
         let forced = Hello { version: Version { admin_epoch: 1, ..alone.version }, ..alone };
-        assert_eq!(winner(&forced, hello(2, "b", (0, 6, 0), "y")), 1);
+        assert_eq!(winner(&forced, changed), 1);
     }
 
     #[test]

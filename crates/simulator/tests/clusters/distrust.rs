@@ -135,7 +135,9 @@ fn the_status_says_what_may_still_run_and_what_runs_twice() {
         assert!(problems.iter().any(|it| it.starts_with(expected)), "{problems:?}");
     }
 
-    let mut world = with_survivor("rsc_defaults requires=quorum\ncheck copies");
+    let mut world = with_survivor("property interlock=warn");
+    world.run(60_000);
+    assert_eq!(std::mem::take(&mut world.violations).len(), 1, "the second start");
     world.run(60_000);
     let problems = world.node("node2").status().problems;
     assert!(problems.iter().any(|it| it.contains("app (it may run twice: also on node")), "{problems:?}");
