@@ -219,12 +219,14 @@ pub fn a_stop_during_a_restart_stops_the_resources() {
     for is_upgrade in [true, false] {
         let mut node = Node::running();
         let old = node.daemon();
+        let identity = platform::process::Identity::of(old.parse().unwrap()).unwrap();
         if is_upgrade {
             signal("-USR2", &node.supervisor.id().to_string())
         } else {
             signal("-KILL", &old)
         }
-        wait("the old daemon to end", || (!Path::new("/proc").join(&old).exists()).then_some(()));
+        // it may stay a zombie until the next restart
+        wait("the old daemon to end", || (!identity.is_alive()).then_some(()));
         node.stop();
         assert_eq!(end(&mut node.supervisor), Some(0));
         assert_eq!(node.calls(), "start start-done stop stop-done");

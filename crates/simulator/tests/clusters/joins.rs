@@ -148,7 +148,7 @@ fn stop_at_each_delivery(name: &str, level: u16, begin: impl Fn(&mut World)) {
          primitive pdu stonith:fence_pdu params pcmk_host_list=node1,node2,node3\n\
          primitive app Dummy op monitor interval=10s\nlocation home app 100: {name}\nmessages take 3ms\nstart\n"
     ))
-    .unwrap();
+    .expect("the scenario is valid");
     begin(&mut joining);
     for deliveries in 0.. {
         let mut world = joining.clone();
