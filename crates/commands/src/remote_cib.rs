@@ -2,7 +2,6 @@
 //! host must fail instead of acting on this one.
 
 use crate::Problem;
-use crate::session::variable;
 
 /// Refuses if the environment names a remote CIB, and no file or shadow copy that takes precedence.
 pub fn refuse() -> Result<(), Problem> {
@@ -24,4 +23,9 @@ pub(crate) fn refuse_regardless_of_files() -> Result<(), Problem> {
         "{name} is set, but remote CIB administration is not supported: nothing was done. Run the command on a node of that \
          cluster, or unset CIB_server and CIB_port to use the cluster of this host"
     )))
+}
+
+/// A variable of the environment; an empty one counts as unset.
+pub(crate) fn variable(name: &str) -> Option<String> {
+    std::env::var(name).ok().filter(|value| !value.is_empty())
 }

@@ -10,7 +10,8 @@ use xml::Document;
 
 use crate::Problem;
 use crate::files::{parse, read_cib_file, well_formed};
-use crate::{conflicts, copies, pacemaker, remote_cib};
+use crate::remote_cib::{self, variable};
+use crate::{conflicts, copies, pacemaker};
 
 /// Where the CIB of this command is.
 enum Source {
@@ -296,11 +297,6 @@ fn tell(warnings: &[String], edited: &Configuration) {
     for warning in warnings.iter().filter(|warning| !told.contains(*warning)) {
         eprintln!("Warning: {warning}");
     }
-}
-
-/// A variable of the environment; an empty one counts as unset.
-pub(crate) fn variable(name: &str) -> Option<String> {
-    std::env::var(name).ok().filter(|value| !value.is_empty())
 }
 
 /// A shadow copy goes before a file, as it always did.
