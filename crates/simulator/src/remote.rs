@@ -3,7 +3,7 @@
 mod network;
 
 use cluster::remote::server::{Effect, Server};
-use cluster::remote::{LinkEnd, LinkEvent, LinkOrder};
+use cluster::remote::{LinkEnd, LinkEvent, LinkId, LinkOrder, Proxy};
 use cluster::{AgentRun, ExecutionStatus, ExitCode, Leftover, Now, Op, OperationId, OperationResult};
 
 use crate::world::{AgentRules, World};
@@ -31,6 +31,8 @@ pub struct RemoteHost {
     pub(crate) address: Option<String>,
     /// Of a container: the port on which its machine forwards to it.
     pub(crate) port: Option<u16>,
+    /// What the cluster has said to its tools.
+    pub(crate) tool_answers: Vec<Proxy>,
     /// When power comes back by itself.
     returns_at: Option<u64>,
     daemon: Option<Server>,
@@ -229,7 +231,10 @@ impl World {
                     }
                 }
                 Effect::Exit(_) => self.end_remote_daemon(name),
-                Effect::Tool(_) | Effect::Disconnected(_) | Effect::CheckWatchdog(_) | Effect::Log(_) => {}
+                Effect::Tool(answer) => {
+                    self.remotes.entry(name.to_owned()).and_modify(|host| host.tool_answers.push(answer));
+                }
+                Effect::Disconnected(_) | Effect::CheckWatchdog(_) | Effect::Log(_) => {}
             }
         }
     }
@@ -279,6 +284,11 @@ impl RemoteHost {
     #[must_use]
     pub fn is_guest(&self) -> bool {
         self.launcher.is_some()
+    }
+
+    /// The connection that its tools use.
+    pub(crate) fn provider(&self) -> Option<LinkId> {
+        Some(self.daemon.as_ref()?.provider()?.link)
     }
 
     pub(crate) fn has_daemon(&self) -> bool {

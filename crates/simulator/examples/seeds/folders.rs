@@ -14,7 +14,7 @@ seeds regressions [NAME...]  play tests/regressions at protocol level 2 and at t
 seeds injected [BUG...]  play each injected bug in its scenario of tests/injected-bugs";
 
 /// The last level without the interlock, and all later ones. A cluster speaks the older ones while it is upgraded.
-const LEVELS: [u16; 4] = [Levels::OWN.newest, 4, 3, 2];
+pub const LEVELS: [u16; 4] = [Levels::OWN.newest, 4, 3, 2];
 
 /// What begins the comment that lists the bugs of a scenario.
 const EXPOSES: &str = "# exposes:";
@@ -22,12 +22,14 @@ const EXPOSES: &str = "# exposes:";
 type Outcome<T> = Result<T, Box<dyn Error>>;
 
 /// The texts of a folder's scenarios, by name.
-fn scenarios(folder: &Path) -> Outcome<BTreeMap<String, String>> {
+pub fn scenarios(folder: &Path) -> Outcome<BTreeMap<String, String>> {
     let mut found = BTreeMap::new();
     for entry in fs::read_dir(folder).map_err(|error| format!("{}: {error}", folder.display()))? {
         let path = entry?.path();
         let name = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
-        found.insert(name, fs::read_to_string(&path)?);
+        if path.extension().is_some_and(|it| it == "scenario") {
+            found.insert(name, fs::read_to_string(&path)?);
+        }
     }
     Ok(found)
 }
@@ -41,16 +43,20 @@ fn select<T>(mut all: BTreeMap<String, T>, names: &[&str]) -> Outcome<BTreeMap<S
     Ok(all)
 }
 
+/// A regression at a protocol level. The level replaces the first line, a comment, so that errors have the file's line numbers.
+pub fn at_level(name: &str, text: &str, level: u16) -> Result<String, String> {
+    let rest = text.strip_prefix('#').and_then(|text| text.split_once('\n'));
+    let (_, rest) = rest.ok_or_else(|| format!("{name}: the first line must be a comment"))?;
+    let lost = if level < 4 { "checkpoints get lost\n" } else { "" };
+    Ok(format!("protocol {level}\n{lost}{rest}"))
+}
+
 /// True if no check fails.
 pub fn regressions(names: &[&str], tests: &Path) -> Outcome<bool> {
     let (all, mut failed) = (select(scenarios(&tests.join("regressions"))?, names)?, 0);
     for (name, text) in &all {
         for level in LEVELS {
-            // in place of the first line, a comment, so that errors have the file's line numbers
-            let rest = text.strip_prefix('#').and_then(|text| text.split_once('\n'));
-            let (_, rest) = rest.ok_or_else(|| format!("{name}: the first line must be a comment"))?;
-            let lost = if level < 4 { "checkpoints get lost\n" } else { "" };
-            let failure = Failure::of(&format!("protocol {level}\n{lost}{rest}"), None);
+            let failure = Failure::of(&at_level(name, text, level)?, None);
             if let Some(Failure(problem)) = failure.map_err(|fault| format!("{name}: {fault}"))? {
                 println!("{name}, protocol {level}: {problem}");
                 failed += 1;

@@ -1,4 +1,4 @@
-//! The simulator's long runs. [`folders::USAGE`] and [`wide::USAGE`] list them.
+//! The simulator's long runs. [`folders::USAGE`], [`wide::USAGE`] and [`digests::USAGE`] list them.
 
 #![allow(
     clippy::disallowed_macros,
@@ -6,6 +6,7 @@
     reason = "it reads files and reports progress; each run follows from its text alone"
 )]
 
+mod digests;
 mod folders;
 #[cfg(test)]
 mod tests;
@@ -35,12 +36,13 @@ fn main() -> ExitCode {
 /// True if the search has passed.
 fn run(words: &[&str], sources: wide::Sources) -> Result<bool, Box<dyn Error>> {
     match words {
+        ["digest", arguments @ ..] => digests::run(arguments, &sources),
         _ if !cfg!(debug_assertions) => {
             Err("this build has no assertions: build it without --release".into())
         }
         ["regressions", names @ ..] => folders::regressions(names, &sources.folder),
         ["injected", names @ ..] => folders::injected_bugs(names, &sources.folder),
         ["wide" | "inspect" | "routine" | "bugs" | "stories" | "play", ..] => wide::run(words, sources),
-        _ => Err(format!("usage:\n{}\n{}", folders::USAGE, wide::USAGE).into()),
+        _ => Err(format!("usage:\n{}\n{}\n{}", folders::USAGE, wide::USAGE, digests::USAGE).into()),
     }
 }

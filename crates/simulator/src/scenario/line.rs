@@ -10,7 +10,7 @@ use crate::bus::Loss;
 use crate::demo;
 use crate::world::Habit;
 pub(crate) use hosts::QUIRKS;
-pub(super) use hosts::{Condition, HostEvent, Release};
+pub(super) use hosts::{CheckerStep, Condition, HostEvent, Release};
 
 /// No event takes longer to come than this, in milliseconds: 30 days.
 const LONGEST_WAIT: i64 = 30 * 24 * 3_600_000;
@@ -193,6 +193,8 @@ const LINES: &[(&str, &str, fn(&mut Line<'_>) -> Parsed<Deed>)] = &[
     ("claim", "claim NODE", |line| Ok(Deed::Host(HostEvent::Claim(line.remote()?)))),
     ("repair", "repair NODE", |line| Ok(Deed::Host(HostEvent::Repair(line.remote()?)))),
     ("count", "count NODE", |line| Ok(Deed::Host(HostEvent::Count(line.node()?)))),
+    ("tool", "tool NODE SERVER XML, or tool NODE status", hosts::tool),
+    ("checker", "checker NODE waits|reports|explains|orders|lists", hosts::checker),
     ("mark", "mark RESOURCE", |line| Ok(Deed::Mark(line.resource()?))),
     ("load", "load", |line| {
         line.setup.starts_empty = true;

@@ -21,7 +21,7 @@ use cluster::{Planner, SchedulerPlanner};
 use language::{Fault, Place};
 
 use crate::sabotage::Sabotage;
-use crate::world::World;
+use crate::world::{Digest, World};
 pub use detection::Detection;
 pub use failure::Failure;
 pub(crate) use line::QUIRKS;
@@ -84,6 +84,16 @@ pub fn world_after(text: &str) -> Result<World, Fault> {
     let mut player = Player::new(&beginning, None);
     player.play(&steps)?;
     Ok(player.world)
+}
+
+/// The hash of all that the nodes do in a scenario. Its checks are left out, which would take most of the time.
+pub fn digest(text: &str, read: &dyn Fn(&str) -> Result<String, String>) -> Result<Digest, Fault> {
+    let (mut beginning, steps) = parse(text, read)?;
+    beginning.checks = beginning.checks.only_copies();
+    let mut player = Player::new(&beginning, None);
+    player.world.digest = Some(Digest::default());
+    player.play(&steps)?;
+    Ok(player.world.digest.unwrap_or_default())
 }
 
 /// The `read` for a scenario that must be complete in itself.

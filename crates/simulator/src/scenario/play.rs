@@ -3,6 +3,7 @@
 mod consistency;
 mod hosts;
 mod restart;
+mod tools;
 
 use cib::patchset::{Options, Patchset};
 use cluster::{CibChange, Edit, Input, Reply, Request, RequestId};
@@ -72,6 +73,10 @@ pub(super) struct Player {
     pub(super) tried_remedies: std::collections::BTreeSet<String>,
     /// What the last event deleted, if the cluster was idle then.
     deleted: Vec<String>,
+    /// How many sessions tools on remote hosts have opened.
+    sessions: u32,
+    /// What each host's checker has seen.
+    stamps: std::collections::BTreeMap<String, cluster::checks::Stamp>,
 }
 
 impl Player {
@@ -113,6 +118,8 @@ impl Player {
             has_damaged_disk: false,
             tried_remedies: Default::default(),
             deleted: Vec::new(),
+            sessions: 0,
+            stamps: Default::default(),
         }
     }
 
@@ -255,11 +262,15 @@ impl Player {
         self.asked = open;
         let answered: Vec<RequestId> = answered;
         for request in answered {
-            if let Some(Reply::Refused(refusal)) = self.world.replies.get(&request) {
-                let text = format!("refused: {}", refusal.message.replace('\n', " "));
-                self.say(self.world.time, &text);
-            }
+            let text = match self.world.replies.get(&request).cloned() {
+                Some(Reply::Refused(refusal)) => {
+                    Some(format!("refused: {}", refusal.message.replace('\n', " ")))
+                }
+                other => other.and_then(|reply| self.describe(&reply)),
+            };
+            text.iter().for_each(|text| self.say(self.world.time, text));
         }
+        self.trace_tools();
         second_copy::forget_other_violations(&mut self.world);
         if let Some(violation) = self.world.violations.first() {
             let text = format!("MUST NEVER HAPPEN: {violation}");

@@ -48,6 +48,13 @@ pub(super) struct Checks {
     transitions: bool,
 }
 
+impl Checks {
+    /// That one stays, because it replaces a stricter check that knows no waivers.
+    pub fn only_copies(self) -> Checks {
+        Checks { copies: self.copies, ..Checks::default() }
+    }
+}
+
 /// A host that has power while a resource runs.
 #[derive(Clone, Debug)]
 struct Guest {

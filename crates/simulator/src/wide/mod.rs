@@ -80,7 +80,14 @@ mod tests {
     use super::*;
 
     /// Lines of the scenario language that no seed has, with the reason.
-    const EXEMPT_EVENTS: [(&str, &str); 11] = [
+    const EXEMPT_EVENTS: [(&str, &str); 18] = [
+        ("tool", "it sends the requests that the other events send; the scenario 'remote-tools' has it"),
+        ("checker", "reports change no decision; the scenario 'host-reports' has it"),
+        ("waits", "it belongs to 'checker'"),
+        ("reports", "it belongs to 'checker'"),
+        ("explains", "it belongs to 'checker'"),
+        ("orders", "it belongs to 'checker'"),
+        ("lists", "it belongs to 'checker'"),
         ("restart", "it is a crash and a start"),
         ("unnoticed", "it belongs to 'restart'; the stories have it"),
         ("corosync", "only the scenarios 'pending-node*' have it"),

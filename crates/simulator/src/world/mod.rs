@@ -1,6 +1,7 @@
 //! The simulated world: hosts with power, disk, agents and a node each; a bus between them; virtual time.
 
 mod agents;
+mod digest;
 mod disk;
 mod host;
 mod quirk;
@@ -20,6 +21,7 @@ use cluster::{
 };
 
 pub use agents::{AgentRules, Habit};
+pub use digest::Digest;
 pub use disk::{Damage, Disk};
 pub use host::Host;
 pub use quirk::Quirk;
@@ -82,6 +84,8 @@ pub struct World {
     pub oldest_release: BTreeSet<NodeId>,
     /// All messages that are sent, if they are wanted.
     pub recorded: Option<Vec<Vec<u8>>>,
+    /// Of all steps so far, if it is wanted.
+    pub digest: Option<Digest>,
     /// All calls of resource agents with their times and hosts, if they are wanted.
     pub calls: Option<Vec<(u64, String, AgentRun)>>,
     /// Called with each plan input that a DC saves.
@@ -151,6 +155,7 @@ impl World {
             oldest_release: BTreeSet::new(),
             ports_switched: Vec::new(),
             recorded: None,
+            digest: None,
             calls: None,
             on_plan_input: |_| {},
             garbled: BTreeSet::new(),
@@ -248,6 +253,7 @@ impl World {
             }
             None => node.step_all(now, inputs, &mut outbox),
         }
+        self.digest.iter_mut().for_each(|digest| digest.add_step(id, now.monotonic, &outbox, node));
         host.deadline = node.next_deadline();
         host.watchdog = host.watchdog.map(|_| node.watchdog_duty());
         invariants::bounds::after_step(&outbox, self.bus.longest_queue(), &mut self.violations);

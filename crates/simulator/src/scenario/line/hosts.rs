@@ -51,6 +51,25 @@ pub(in crate::scenario) enum HostEvent {
     Claim(String),
     Repair(String),
     Count(String),
+    /// One of Pacemaker's tools on a remote host sends this XML.
+    Tool {
+        host: String,
+        server: String,
+        message: String,
+    },
+    /// A tool of this release on a remote host asks for the status.
+    ToolStatus(String),
+    Checker(String, CheckerStep),
+}
+
+/// What the checker of a host does.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::scenario) enum CheckerStep {
+    Waits,
+    Reports,
+    Explains,
+    Orders,
+    Lists,
 }
 
 /// By their names in `agents on NODE`; the first ends a fault.
@@ -186,4 +205,24 @@ pub(super) fn services(line: &mut Line<'_>) -> Parsed<Deed> {
     line.expect("fail")?;
     line.expect("on")?;
     Ok(Deed::Host(HostEvent::ServicesFail(line.host()?)))
+}
+
+pub(super) fn tool(line: &mut Line<'_>) -> Parsed<Deed> {
+    let host = line.remote()?;
+    if line.has("status") {
+        return Ok(Deed::Host(HostEvent::ToolStatus(host)));
+    }
+    let (server, message) = (line.word()?.text.clone(), line.word()?.text.clone());
+    Ok(Deed::Host(HostEvent::Tool { host, server, message }))
+}
+
+pub(super) fn checker(line: &mut Line<'_>) -> Parsed<Deed> {
+    let steps = [
+        ("waits", CheckerStep::Waits),
+        ("reports", CheckerStep::Reports),
+        ("explains", CheckerStep::Explains),
+        ("orders", CheckerStep::Orders),
+        ("lists", CheckerStep::Lists),
+    ];
+    Ok(Deed::Host(HostEvent::Checker(line.host()?, line.choice(&steps)?)))
 }

@@ -84,6 +84,9 @@ impl Player {
                 Some(host) => (host.active, host.promoted) = Default::default(),
                 None => world.break_all(name),
             },
+            HostEvent::Tool { host, server, message } => self.run_tool(host, server, message.clone())?,
+            HostEvent::ToolStatus(host) => self.ask_from(host, cluster::Request::Status)?,
+            HostEvent::Checker(host, step) => self.run_checker(host, *step)?,
             HostEvent::Claim(remote) => world.claim_remote(remote),
             HostEvent::Repair(remote) => {
                 world
