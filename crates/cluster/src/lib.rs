@@ -8,42 +8,50 @@
 
 #![warn(clippy::iter_over_hash_type)]
 
-pub mod alerts;
-pub mod attributes;
-pub mod changes;
-pub mod checkpoint;
+mod admission;
 pub mod checks;
 pub mod config;
+mod context;
+mod dc;
 pub mod event;
-pub mod executor;
+mod execution;
 pub mod failover;
 pub mod fencing;
-pub mod history;
 mod incarnation;
 pub mod interface;
-pub mod join;
-mod limits;
+mod legacy;
 pub mod load;
+mod members;
 pub mod message;
-mod migrations;
 mod node;
 pub mod operation;
-pub mod planner;
+mod output;
 pub mod protocol;
 pub mod recording;
 pub mod remote;
-pub mod replica;
 pub mod request;
+mod requests;
+mod restart;
 pub mod rights;
 pub mod sight;
 pub mod silences;
-mod started;
 mod state_form;
+mod status;
+mod store;
 pub mod text;
 pub mod time;
 mod unproven;
 pub mod wait;
 pub mod watch;
+mod watchdog;
+
+// the types in these modules are shared: they are in messages and files, and any part may use them
+pub use dc::planner;
+pub use execution::executor;
+pub use members::join;
+pub use output::alerts;
+pub use restart::checkpoint;
+pub use store::{attributes, changes, history, replica};
 
 pub use alerts::AlertRun;
 pub use changes::{Changes, ConfigurationChange};

@@ -372,3 +372,38 @@ pub struct Survivor {
     /// It stays in the view for a moment, in case the device acts late, and says the same again before it ends.
     pub lingers: bool,
 }
+
+impl Body {
+    /// Sent while a join round is under way as well: how a fencing operation goes (rule 4.50.3). Its result, which
+    /// changes the CIB, waits for the end of the round.
+    pub(crate) fn goes_on_in_rounds(&self) -> bool {
+        matches!(
+            self,
+            Body::FenceStarted { .. }
+                | Body::FenceOffer { .. }
+                | Body::FenceExecute(_)
+                | Body::FenceExecuted { .. }
+        )
+    }
+
+    /// Still matters after a join round, if it was not delivered before.
+    pub(crate) fn outlives_round(&self) -> bool {
+        !matches!(
+            self,
+            Body::Execute { .. }
+                | Body::MigrationExpected { .. }
+                // whether there is quorum: the round itself writes that
+                | Body::Change { .. }
+                | Body::FlushAttributes { .. }
+                | Body::ClearFailures { .. }
+                | Body::Idle { .. }
+                | Body::Differs { .. }
+                | Body::Interlock(_) | Body::Watching { .. } | Body::Rejoin { .. }
+                | Body::Load(_) | Body::Waits(_) | Body::Query | Body::Answer
+                | Body::FenceWithdrawn { .. }
+                | Body::Hello(_)
+                | Body::CibCopy { .. }
+                | Body::Proceed { .. }
+        )
+    }
+}

@@ -478,3 +478,11 @@ pub struct RunningOperation {
     /// Milliseconds since it was handed to the driver.
     pub since: u64,
 }
+
+pub(crate) fn refused(code: RefusalCode, message: String) -> Reply {
+    Reply::Refused(Refusal { code, message })
+}
+
+pub(crate) fn unknown_node(node: &str) -> Refusal {
+    Refusal { code: RefusalCode::NotFound, message: format!("unknown node {node}") }
+}

@@ -28,3 +28,10 @@ impl Now {
         DateTime::from_timestamp(self.epoch(), self.offset)
     }
 }
+
+impl Now {
+    /// Epoch seconds of a monotonic moment that is yet to come.
+    pub(crate) fn epoch_of(self, monotonic: u64) -> i64 {
+        self.epoch().saturating_add_unsigned(monotonic.saturating_sub(self.monotonic).div_ceil(1000))
+    }
+}

@@ -1,4 +1,4 @@
-//! What the cluster waits for, and what ends that (`docs/guarantees.md`). Every reader prints this one list.
+//! What the cluster waits for, and what ends that (`docs/fencing/guarantees.md`). Every reader prints this one list.
 
 use std::fmt;
 

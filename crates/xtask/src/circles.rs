@@ -48,7 +48,7 @@ fn uses(sources: &[(PathBuf, String)]) -> Uses {
 }
 
 /// The path of a file's module: `src/a/b.rs` is `a`, `b`; nothing for the root.
-fn place(path: &Path) -> Vec<String> {
+pub fn place(path: &Path) -> Vec<String> {
     let parts = path.iter().map(|part| part.to_string_lossy().into_owned());
     let below = parts.skip_while(|part| part != "src").skip(1);
     let modules = below.map(|part| part.trim_end_matches(".rs").to_owned());
@@ -56,7 +56,7 @@ fn place(path: &Path) -> Vec<String> {
 }
 
 /// What follows each place where a path begins like this.
-fn after<'c>(code: &'c str, begin: &str) -> impl Iterator<Item = &'c str> {
+pub fn after<'c>(code: &'c str, begin: &str) -> impl Iterator<Item = &'c str> {
     code.match_indices(begin)
         .filter(|(at, _)| {
             !code[..*at].ends_with(|before: char| before.is_alphanumeric() || "_:".contains(before))

@@ -6,6 +6,7 @@ mod dist;
 mod full;
 mod libtest;
 mod lint;
+mod parts;
 mod release;
 mod rules;
 mod soak;

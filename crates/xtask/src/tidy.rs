@@ -115,6 +115,7 @@ pub fn check(root: &Path, report: &mut Report) {
     for name in LAYERED {
         settle(report, &format!("no circle of modules in {name}"), circles::find(&sources(root, name)));
     }
+    settle(report, "the node's parts are in order", crate::parts::out_of_order(&sources(root, "cluster")));
     settle(report, "nothing unfinished is left silent", no_unfinished(root));
     settle(report, "text stays text in the web console", crate::console::raw_markup(root));
     settle(report, "pages that users read are there", pages(root));

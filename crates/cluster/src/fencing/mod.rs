@@ -1,199 +1,213 @@
 //! Fencing: devices and topology from the CIB, who fences whom with what, and what became of it.
 //!
-//! A fencing operation is announced to all members. Each of them offers the devices it could use for it
-//! ([`inquiry`]); the operation's owner orders one use of a device after the other ([`owner`], [`walk`]);
-//! whoever is ordered carries it out ([`executor`]); the owner announces the one result, which every node
-//! keeps ([`history`]). [`devices`] and [`device`] read the configuration, [`registry`] has what was registered
-//! beside it, [`watchdog`] has the timing of
-//! nodes that take themselves down.
+//! [`Fencing`] owns this node's devices, the history of fencing, the operations that this node manages, the devices under
+//! suspicion, which hosts are heard, and early fencing. It takes requests and offers, and gives orders and records.
+//!
+//! An operation is announced to all members. Each of them offers the devices it could use for it ([`inquiry`]); the
+//! operation's owner orders one use of a device after the other ([`owner`], [`walk`]); whoever is ordered carries it out
+//! ([`executor`]); the owner announces the one result, which every node keeps ([`history`]). [`devices`] and [`device`] read
+//! the configuration, [`registry`] has what was registered beside it, [`watchdog`] has the timing of nodes that take
+//! themselves down.
 
+mod asking;
+mod early;
 pub mod executor;
+mod fenced;
+mod hearing;
 pub mod history;
 pub mod inquiry;
+mod lingering;
 pub mod loops;
+mod operations;
+mod own_devices;
+mod owned;
 pub mod owner;
 pub mod power;
+mod record;
 pub mod registry;
+mod repetitions;
+mod rounds;
+mod scene;
+mod survivors;
+mod suspects;
+mod waits;
 pub mod walk;
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::membership::NodeId;
-use crate::{FenceAction, Incarnation, NodeName};
-
+use crate::context::Context;
+use crate::request::refused;
+use crate::silences::Silences;
+use crate::{EventKind, NodeName, RefusalCode, Reply, RequestId, Severity};
+use asking::Counter;
 pub use cluster_types::fencing::{
     DC_CLIENT, REQUEST_TIMEOUT, WATCHDOG_AGENT, WATCHDOG_DEVICE, device, devices, distrust, method, outlook,
     race, watchdog,
 };
 pub use device::{RegisteredDevice, agent_input};
+use devices::Devices;
+use early::Early;
+use hearing::Hearing;
 pub use history::FenceHistory;
+use lingering::Lingering;
+use own_devices::OwnDevices;
+use owned::Owned;
+use owner::Waiting;
+pub use record::{FenceOrder, FenceRecord, FenceState, HUMAN, Offer, Survival, UNFENCING_ATTRIBUTES};
 pub use registry::RegistryChange;
+use scene::Scene;
+use suspects::Suspects;
 
-/// The executor of a confirmation.
-pub const HUMAN: &str = "a human";
-
-/// The node attributes that record an unfencing: its time, and the full and secure digests of its devices (rule 4.56.3).
-pub const UNFENCING_ATTRIBUTES: [&str; 3] = ["#node-unfenced", "#digests-all", "#digests-secure"];
-
-/// One fencing operation, as every node remembers it (rule 4.62.1).
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FenceRecord {
-    /// Unique: `INCARNATION-NUMBER` of who asked.
-    pub id: String,
-    pub target: NodeName,
-    pub action: FenceAction,
-    /// The program that asked.
-    pub client: String,
-    /// The user who did, if it was one.
-    pub user: Option<String>,
-    /// Node that owns the operation.
-    pub origin: String,
-    /// The run of the owner's daemon: an operation does not outlive it.
-    pub owner: Incarnation,
-    /// Node that runs the agent, or ran the successful one; `a human` for a confirmation.
-    pub executor: Option<String>,
-    /// Devices that were used with success, in this order.
-    pub devices: Vec<String>,
-    pub state: FenceState,
-    /// Epoch milliseconds of the end; of the request while pending.
-    pub at: i64,
-    /// While it is pending, why it was asked for; then why it failed (empty if it did not).
-    pub reason: String,
-    /// Execution status of a failure (rule 4.2.4): 2 timed out, 10 no device; 0 of a success.
-    pub status: i32,
-    /// The operation that this one waits for instead of being carried out (rule 4.61.1).
-    pub merged_into: Option<String>,
-    /// The run of the target's daemon that was acted on: the latest that was known when a device was ordered, nothing
-    /// if none was. A node that came back since is not the one fenced.
-    pub target_incarnation: Option<Incarnation>,
-    /// The target's daemon was heard after the operation had been announced as done: the device lies, or
-    /// cuts off something else than power.
-    pub survived: bool,
-    /// What that means, if the device was meant to stop the host.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub survival: Option<Survival>,
-    /// Devices were reconfigured since it was requested, so it says nothing about them as they are now. Each node notes
-    /// that by itself.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub devices_changed: bool,
-    /// The target was online when this was requested, so it would have been heard if it had kept running.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub target_was_online: bool,
-    /// Only if the DC asked for it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub cause: Option<loops::FenceCause>,
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Fencing {
+    devices: OwnDevices,
+    history: FenceHistory,
+    owned: Owned,
+    early: Early,
+    hearing: Hearing,
+    /// Who waits here for operations, whoever owns them.
+    waiting: BTreeMap<String, Vec<Waiting>>,
+    counter: Counter,
+    /// When this DC last planned a fencing that repeated the one before, in epoch milliseconds.
+    repetitions: BTreeMap<NodeName, i64>,
+    suspects: Suspects,
+    lingering: Option<Lingering>,
 }
 
-impl FenceRecord {
-    /// Whether it has yet to end.
-    #[must_use]
+impl Fencing {
+    pub fn new(seed: u64, silences: Silences) -> Fencing {
+        Fencing {
+            devices: OwnDevices::new(seed),
+            history: FenceHistory::default(),
+            owned: Owned::default(),
+            early: Early::default(),
+            hearing: Hearing::new(silences),
+            waiting: BTreeMap::new(),
+            counter: Counter::default(),
+            repetitions: BTreeMap::new(),
+            suspects: Suspects::default(),
+            lingering: None,
+        }
+    }
+
+    /// Takes over the devices of the configuration.
+    pub fn configure(&mut self, cx: &Context) {
+        self.change_devices(|devices| devices.configure(cx.replica().devices(cx.now.local())));
+    }
+
+    fn change_devices<T>(&mut self, change: impl FnOnce(&mut OwnDevices) -> T) -> T {
+        let old = self.devices.all().clone();
+        let outcome = change(&mut self.devices);
+        self.history.note_reconfiguration(&old, self.devices.all());
+        self.early.outdate();
+        self.suspects.forget_settled(self.devices.all());
+        outcome
+    }
+
+    /// Configured and registered devices.
+    pub fn devices(&self) -> &Devices {
+        self.devices.all()
+    }
+
+    /// Devices that only this node has.
+    pub fn registered(&self) -> Vec<RegisteredDevice> {
+        self.devices.registered()
+    }
+
+    /// A device or level is registered with this node, or forgotten (rule 4.50.2).
+    pub fn on_registration(&mut self, id: RequestId, change: RegistryChange, cx: &mut Context) {
+        let text = change.to_string();
+        if let Err(problem) = self.change_devices(|devices| devices.register(change)) {
+            cx.reply(id, refused(RefusalCode::Invalid, problem));
+            return;
+        }
+        cx.notice(Severity::Info, text);
+        cx.reply(id, Reply::Done);
+    }
+
+    /// All operations that are remembered, oldest first.
+    pub fn records(&self) -> &[FenceRecord] {
+        self.history.records()
+    }
+
+    pub fn record(&self, id: &str) -> Option<&FenceRecord> {
+        self.history.get(id)
+    }
+
+    /// Whether a node may still go down because of an operation, whoever owns it.
     pub fn is_under_way(&self) -> bool {
-        matches!(self.state, FenceState::Querying | FenceState::Executing)
+        self.history.is_under_way() || self.suspects.watched().next().is_some()
     }
 
-    /// Whether it has reported the end of a host that is known to have been running afterwards, and may still be.
-    #[must_use]
-    pub fn is_false(&self) -> bool {
-        matches!(self.survival, Some(Survival::Open | Survival::Lasting))
+    /// Whether an operation is taking this node down.
+    pub fn is_taking_down(&self, target: &NodeName) -> bool {
+        self.records().iter().any(|it| it.target == *target && it.takes_down() && it.is_under_way())
     }
 
-    /// Whether the target has survived, and was not seen to go down shortly afterwards.
-    #[must_use]
-    pub fn left_running(&self) -> bool {
-        self.survived && self.survival != Some(Survival::Brief)
+    /// Finished fencing operations are forgotten, of one node or of all.
+    pub fn forget(&mut self, target: Option<&str>, cx: &mut Context) -> Reply {
+        self.history.forget(target);
+        let of = target.map(|name| format!(" of {name}")).unwrap_or_default();
+        let how = format!("the fencing history{of} was cleared");
+        cx.event(EventKind::FenceHistoryChanged { how }, None, Vec::new());
+        Reply::Done
     }
 
-    /// Epoch seconds of [`FenceRecord::at`].
-    #[must_use]
-    pub fn seconds(&self) -> i64 {
-        self.at.div_euclid(1000)
+    /// Forgets how often a node could not be fenced: it was removed.
+    pub fn forget_failures(&mut self, target: &str) {
+        self.history.forget_failures(target);
     }
 
-    /// Whether it is about the run that is the latest one known now: only then has nobody come back since. What was
-    /// done while no run was known is no proof for one that has joined later.
-    #[must_use]
-    pub fn is_about(&self, latest: Option<&Incarnation>) -> bool {
-        self.target_incarnation.as_ref() == latest
+    pub fn scene<'a>(&'a self, cx: &'a Context) -> Scene<'a> {
+        Scene::new(&self.hearing, cx)
     }
 
-    /// Whether it makes the target go down.
-    #[must_use]
-    pub fn takes_down(&self) -> bool {
-        self.action.takes_down()
+    pub fn early(&self) -> &Early {
+        &self.early
     }
-}
 
-/// What has become of a target that was heard after its fencing (rule 4.58.6). The later value replaces the earlier one.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum Survival {
-    /// It may still go down. The fencing is no proof.
-    Open,
-    /// The device has only answered too early.
-    Brief,
-    /// It has kept running. The fencing is no proof.
-    Lasting,
-}
-
-/// How far a fencing operation is (rule 4.62.1).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum FenceState {
-    /// Members are asked for devices.
-    Querying,
-    /// A device is being used.
-    Executing,
-    /// An equal operation is waited for.
-    Duplicate,
-    Done,
-    Failed,
-}
-
-impl FenceState {
-    /// Whether the result is still to come.
-    #[must_use]
-    pub fn is_pending(self) -> bool {
-        !matches!(self, FenceState::Done | FenceState::Failed)
+    /// After how many milliseconds the others take this host for down, if watchdog fencing applies to it.
+    pub fn own_watchdog_wait(&self, cx: &Context) -> Option<u64> {
+        watchdog::wait(cx.options().fencing_watchdog_timeout, cx.config().watchdog_bound)
+            .filter(|_| self.devices().watchdog_applies_to(&cx.config().name))
     }
-}
 
-/// A device that a node could use for an operation (rule 4.51.2).
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Offer {
-    pub device: String,
-    /// It was started there and has worked since.
-    pub verified: bool,
-    /// Nodes that join must be switched on by it: unfencing (rule 4.56.1).
-    pub automatic: bool,
-    /// The agent knows `on`.
-    pub offers_on: bool,
-    /// Actions that only the target itself may run.
-    pub on_target: Vec<String>,
-    /// Milliseconds that one use may take, its own delays included, by action.
-    pub limits: BTreeMap<String, u64>,
-    /// A reboot by it leaves the target off (rule 4.52.5).
-    pub stays_off: bool,
-}
+    /// Says once what is wrong with the configuration of fencing; a host that would live longer than others
+    /// believe leaves (rule 4.59.3).
+    pub fn check_configuration(&mut self, cx: &mut Context) {
+        if !cx.is_joined() {
+            return;
+        }
+        let options = cx.replica().options(cx.now.local());
+        let nodes = || cx.replica().cluster_nodes().into_iter().map(|(_, name)| name.to_string()).collect();
+        let Some(warnings) = self.devices.take_warnings(options, nodes) else { return };
+        let is_dc = cx.is_dc();
+        for text in warnings.iter().filter(|_| is_dc) {
+            cx.notice(Severity::Warning, format!("fencing: {text}"));
+        }
+        let Some(wait) = self.own_watchdog_wait(cx) else { return };
+        let problem = cx.config().watchdog_problem.as_deref();
+        if let Err(problem) = watchdog::check(wait, problem, cx.config().watchdog_bound) {
+            cx.notice(Severity::Error, problem.clone());
+            cx.end(100, &problem);
+        }
+    }
 
-/// An order of a fencing operation's owner: one device, used by one node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FenceOrder {
-    /// [`FenceRecord::id`].
-    pub operation: String,
-    /// Counts the orders of the operation.
-    pub attempt: u32,
-    pub executor: NodeId,
-    pub device: String,
-    pub target: NodeName,
-    /// The latest run of the target's daemon that the owner knows of.
-    pub target_incarnation: Option<Incarnation>,
-    pub action: FenceAction,
-    /// Milliseconds, unless the device says otherwise.
-    pub timeout: u64,
-    /// Milliseconds before the device's own delays; `None`: no delay at all.
-    pub delay: Option<u64>,
-    /// Another device has acted for the operation already, so that it is carried through even if nobody wants it any
-    /// more.
-    pub has_begun: bool,
+    pub fn next_deadline(&self, cx: &Context) -> Option<u64> {
+        let all = [
+            self.owned.next_deadline().filter(|_| cx.membership.may_fence()),
+            self.devices.next_deadline(),
+            self.early.next_deadline(),
+            self.hearing.next_deadline(),
+            self.suspects.next_deadline(),
+        ];
+        all.into_iter().flatten().min()
+    }
+
+    pub fn check(&self) {
+        self.owned.check(&self.history);
+        assert!(self.waiting.values().all(|waiting| !waiting.is_empty()), "somebody waits for each of these");
+    }
 }

@@ -1,128 +1,132 @@
-//! Transient node attributes, with the moments at which dampened ones are written into the CIB.
+//! Changes of transient attributes, and what follows from them for the plans.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use super::Node;
+use crate::alerts::Occasion;
+use crate::attributes::{AttributeChange, SHUTDOWN, Updated};
+use crate::dc::Trigger;
+use crate::replica::node_state_path;
+use crate::request::refused;
+use crate::store::delete;
+use crate::{AnyNode, Asker, AttributeUpdate, EventKind, Feature, NodeId, RefusalCode, Reply};
 
-use serde::{Deserialize, Serialize};
-
-use crate::NodeName;
-use crate::attributes::{Attributes, Flush, Updated};
-use crate::request::{AttributeAction, AttributeUpdate, AttributeValue};
-
-/// The number of deletions that are remembered.
-const MOST_DELETED: usize = 1024;
-
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(super) struct NodeAttributes {
-    table: Attributes,
-    write_at: BTreeMap<String, u64>,
-    /// Attribute and node of the latest deletions. Only queries on this node use them, so members need not agree.
-    #[serde(default, skip_serializing_if = "VecDeque::is_empty")]
-    deleted: VecDeque<(String, NodeName)>,
-    /// The same for attributes whose values were erased with their node.
-    #[serde(default, skip_serializing_if = "VecDeque::is_empty")]
-    erased: VecDeque<String>,
-}
-
-impl NodeAttributes {
-    pub fn table(&self) -> &Attributes {
-        &self.table
-    }
-
-    /// Takes over the table that a join round led to, all of which is written at once.
-    pub fn replace(&mut self, table: Attributes) {
-        self.table = table;
-        self.write_at.clear();
-        self.note_erased();
-    }
-
-    pub fn drop_unused(&mut self) {
-        self.table.drop_unused();
-    }
-
-    fn note_erased(&mut self) {
-        let unused = self.table.all().filter(|(_, it)| it.values.is_empty()).map(|(name, _)| name);
-        let unused: BTreeSet<&str> = unused.collect();
-        self.erased.retain(|name| !unused.contains(&**name));
-        self.erased.extend(unused.into_iter().map(str::to_owned));
-        self.erased.drain(..self.erased.len().saturating_sub(MOST_DELETED));
-    }
-
-    /// The values of an attribute, with an empty one for `node` if it has none, or else for each node whose value was
-    /// deleted. Nothing if the attribute is unknown (rule 4.26.4).
-    pub fn select_with_unset(&self, name: &str, node: Option<&str>) -> Vec<AttributeValue> {
-        let mut found = self.table.select(Some(name), node);
-        let mut unset: Vec<&str> =
-            self.deleted.iter().filter(|it| it.0 == name).map(|it| it.1.as_str()).collect();
-        if let Some(node) = node {
-            let is_known = !unset.is_empty()
-                || self.erased.iter().any(|it| it == name)
-                || self.table.is_private(name).is_some();
-            unset = Vec::from_iter(is_known.then_some(node));
+impl Node {
+    /// `asker`: who wants it, if it is not the cluster itself.
+    pub(super) fn on_attributes(&mut self, updates: &[AttributeUpdate], asker: Option<&Asker>) -> Reply {
+        let mut reply = Reply::Done;
+        for update in updates {
+            let node = update.node.clone().unwrap_or_default();
+            let is_kept = update.allow_unknown_node
+                && !node.is_empty()
+                && self.cx.has(Feature::AttributesOfUnknownNodes);
+            let Some(node) = self
+                .cx
+                .store
+                .attribute_node(&node, &self.cx.membership)
+                .or_else(|| is_kept.then(|| node.clone()))
+            else {
+                reply = refused(RefusalCode::NotFound, format!("unknown node {node}"));
+                continue;
+            };
+            for one in self.cx.store.expand_pattern(update, &mut reply) {
+                let one = AttributeUpdate { node: Some(node.clone()), ..one };
+                let updated = self.cx.store.update_attribute(&one, &node, self.cx.now);
+                self.after_update(updated, asker);
+            }
         }
-        unset.retain(|node| !found.iter().any(|it| NodeName::same(&it.node, node)));
-        let empty = |node: &str| AttributeValue {
-            name: name.to_owned(),
-            node: node.to_owned(),
-            value: String::new(),
-        };
-        found.extend(unset.into_iter().map(empty));
-        found.sort_by(|one, other| one.node.cmp(&other.node));
-        found
+        reply
     }
 
-    fn note_deletion(&mut self, name: &str, node: &str) {
-        self.deleted.retain(|it| it.0 != name || it.1 != node);
-        if self.deleted.len() == MOST_DELETED {
-            self.deleted.pop_front();
+    fn after_update(&mut self, updated: Updated, asker: Option<&Asker>) {
+        for change in updated.changes {
+            if let Some(sender) = asker.and_then(|asker| self.cx.members().id(&asker.origin)) {
+                self.dc.note_writers(&change.name, sender, updated.write.contains(&change.name), &self.cx);
+            }
+            let what =
+                Trigger::AttributeChanged { name: change.name.clone(), node: change.node.as_str().into() };
+            let matters = self.cx.store.may_matter(&change.name);
+            let AttributeChange { name, node, value } = change;
+            let kind = EventKind::AttributeChanged { name, node, value, asker: asker.cloned() };
+            let event = self.cx.event(kind, None, Vec::new());
+            if matters && !updated.write.is_empty() {
+                self.dc.trigger(what, Some(event), &mut self.cx);
+            }
         }
-        self.deleted.push_back((name.to_owned(), node.into()));
+        self.flush_attributes(&updated.write);
     }
 
-    /// Applies an update; `node` is the one meant where the update names none.
-    pub fn update(&mut self, update: &AttributeUpdate, node: &str, now: u64) -> Updated {
-        if update.action == AttributeAction::Delete {
-            self.note_deletion(&update.name, update.node.as_deref().unwrap_or(node));
+    pub(super) fn flush_attributes(&mut self, names: &[String]) {
+        if names.is_empty() {
+            return;
         }
-        let updated = self.table.update(update, node);
-        for (name, delay) in &updated.delay {
-            self.write_at.insert(name.clone(), now + delay);
+        let (changes, values) = self.cx.store.flush_attributes(names, &self.cx.membership);
+        // every node writes them; one of them tells (rule 4.11.5)
+        if self.cx.is_dc() {
+            for (AttributeChange { name, node, value }, id) in &values {
+                let (id, value) = (id.as_deref().unwrap_or(node), value.as_deref());
+                self.cx.alert(&Occasion::Attribute { name, node, id, value });
+            }
         }
-        updated
+        if names.iter().any(|name| self.cx.store.may_matter(name)) {
+            self.cx.write_status(&changes);
+            self.dc.on_attributes_written(names, &mut self.cx);
+        } else {
+            // a cluster at rest stays so: there is nothing to be done about it
+            let was_idle = self.cx.store.is_idle();
+            self.cx.write_status(&changes);
+            if was_idle {
+                self.on_idle();
+            }
+        }
     }
 
-    /// Forgets everything of a node; the caller deletes the CIB's copy.
-    pub fn forget_node(&mut self, node: &str) {
-        self.table.forget_node(node);
-        self.deleted.retain(|it| it.1 != node);
-        self.note_erased();
+    pub(super) fn on_clear_failures(
+        &mut self,
+        node: &str,
+        resource: &str,
+        operation: Option<&str>,
+        interval: u64,
+    ) {
+        let names = self.cx.store.failure_attributes(node, resource, operation, Some(interval));
+        for name in &names {
+            let updated =
+                self.cx.store.update_attribute(&AttributeUpdate::delete(node, name), node, self.cx.now);
+            self.after_update(updated, None);
+        }
+        if let Some(node) = self.cx.any_node(node) {
+            self.execution.forget_failures(&node, resource, &mut self.cx);
+            self.cx.store.clear_last_failure(&node, resource, operation, interval);
+        }
+        self.dc.trigger(
+            Trigger::FailuresCleared { resource: resource.to_owned(), node: node.into() },
+            None,
+            &mut self.cx,
+        );
     }
 
-    /// What must change in the CIB so that it has the attribute's values ([`Attributes::flush`]).
-    pub fn flush(&mut self, name: &str, id: &dyn Fn(&str) -> Option<String>) -> Flush {
-        self.write_at.remove(name);
-        self.table.flush(name, id)
+    pub(super) fn on_shutdown_requested(&mut self, node: NodeId, asker: Option<Asker>, at: i64) {
+        let name = self.cx.name_of(node);
+        let kind = EventKind::ShutdownRequested { node: name.clone(), asker };
+        let event = self.cx.event(kind, None, Vec::new());
+        let update = AttributeUpdate::set(&name, SHUTDOWN, &at.to_string());
+        let updated = self.cx.store.update_attribute(&update, &name, self.cx.now);
+        self.after_update(updated, None);
+        self.dc.trigger(Trigger::ShutdownRequested(name.into()), Some(event), &mut self.cx);
     }
 
-    /// The same for all attributes, as if the CIB had none of them.
-    pub fn flush_all(&mut self, id: &dyn Fn(&str) -> Option<String>) -> Flush {
-        self.write_at.clear();
-        self.table.flush_all(id)
-    }
-
-    pub fn next_deadline(&self) -> Option<u64> {
-        self.write_at.values().min().copied()
-    }
-
-    /// The attributes whose time to be written has come.
-    pub fn take_due(&mut self, now: u64) -> Vec<String> {
-        let due = self.write_at.iter().filter(|(_, at)| **at <= now).map(|(name, _)| name.clone());
-        let due: Vec<String> = due.collect();
-        self.write_at.retain(|_, at| *at > now);
-        due
-    }
-
-    pub fn check(&self) {
-        let is_written = |name: &String| self.table.is_private(name) == Some(false);
-        assert!(self.write_at.keys().all(is_written), "only attributes that the CIB has are written");
+    /// A remote node's wish to leave ends with its connection: it would keep plans from ever looking there (rule 4.73.14).
+    pub(super) fn drop_stale_wishes(&mut self) {
+        for (name, _) in self.cx.replica().all_nodes() {
+            if self.cx.history().executor_of(&AnyNode::from_id(&name)).is_some() {
+                continue;
+            }
+            if self.cx.store.attributes().get(SHUTDOWN, &name).is_some() {
+                self.on_attributes(&[AttributeUpdate::delete(&name, SHUTDOWN)], None);
+            }
+            let path =
+                format!("{}/transient_attributes/*/nvpair[@name='{SHUTDOWN}']", node_state_path(&name));
+            if self.cx.replica().has(&path) {
+                self.cx.write_status(&[delete(path)]);
+            }
+        }
     }
 }

@@ -3,7 +3,7 @@
 use scheduler::model::PlanOptions;
 
 use super::Node;
-use crate::Phase;
+use crate::context::Context;
 use crate::replica::Version;
 
 /// Minimum milliseconds between two evaluations of the CIB.
@@ -32,35 +32,31 @@ pub struct HealthCheck {
 impl HealthCheck {
     /// `now` is in monotonic milliseconds. Quorum and fencing count at once, and the CIB within a second.
     pub fn of(&mut self, node: &Node, now: u64) -> Health {
-        if node.fresh || node.phase == Phase::Ended {
+        if node.cx.membership.is_fresh() || node.cx.membership.has_ended() {
             return Health::Unknown;
         }
-        if !node.view.quorate {
+        if !node.cx.view().quorate {
             return Health::NoQuorum;
         }
-        let state = Some((node.replica.version(), node.event_count()));
-        if node.is_joined() && state != self.evaluated && now >= self.next {
-            *self = HealthCheck { evaluated: state, next: now + INTERVAL, is_unclean: node.is_unclean() };
+        let state = Some((node.cx.replica().version(), node.event_count()));
+        if node.cx.is_joined() && state != self.evaluated && now >= self.next {
+            *self = HealthCheck { evaluated: state, next: now + INTERVAL, is_unclean: is_unclean(&node.cx) };
         }
-        if self.is_unclean || node.is_being_fenced() { Health::Unclean } else { Health::Healthy }
+        // `fence_sbd` succeeds whether or not its target can read the message
+        if self.is_unclean || node.fencing.is_taking_down(&node.cx.config().name) {
+            Health::Unclean
+        } else {
+            Health::Healthy
+        }
     }
 }
 
-impl Node {
-    fn is_unclean(&self) -> bool {
-        let cib = self.shown_replica().typed();
-        let is_unclean = || {
-            let model = scheduler::state::build(&cib, self.now.local().into(), PlanOptions::default());
-            model.nodes.values().any(|node| node.unclean && *node.name == *self.config.name)
-        };
-        // the DC fences nobody without a plan
-        crate::planner::contain_panic(is_unclean).unwrap_or(false)
-    }
-
-    /// `fence_sbd` succeeds whether or not its target can read the message.
-    fn is_being_fenced(&self) -> bool {
-        let mut records = self.fencing.records().iter();
-        records
-            .any(|record| record.is_under_way() && record.takes_down() && record.target == self.config.name)
-    }
+fn is_unclean(cx: &Context) -> bool {
+    let cib = cx.replica().typed();
+    let is_unclean = || {
+        let model = scheduler::state::build(&cib, cx.now.local().into(), PlanOptions::default());
+        model.nodes.values().any(|node| node.unclean && *node.name == *cx.config().name)
+    };
+    // the DC fences nobody without a plan
+    crate::planner::contain_panic(is_unclean).unwrap_or(false)
 }

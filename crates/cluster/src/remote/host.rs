@@ -20,6 +20,9 @@ const PAUSE: u64 = 1000;
 /// With less left of a start's time no further attempt is made, in milliseconds.
 const LEAST_LEFT: u64 = 3000;
 
+/// Parameter of a connection's stop after which its plan has nothing more to do about the remote node.
+pub(crate) const VACATED: &str = "CRM_meta_vacated";
+
 /// Whether operations of this agent are done by the cluster manager itself.
 #[must_use]
 pub fn is_connection(agent: &AgentName) -> bool {

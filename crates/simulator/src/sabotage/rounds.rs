@@ -21,7 +21,7 @@ fn misintroduce(planted: Sabotage, hello: &mut Hello) {
     match planted {
         Sabotage::AttributesAreLost => hello.attributes = Default::default(),
         Sabotage::OldestCibWins => hello.version.epoch = u32::MAX - hello.version.epoch,
-        Sabotage::OperationsAreForgotten => hello.history.in_flight.clear(),
+        Sabotage::OperationsAreForgotten => hello.history.clear_operations(),
         Sabotage::AwayMeansDown => hello.ends.values_mut().for_each(|is_down| *is_down = true),
         Sabotage::StaleStatusWins if !hello.fresh && !hello.was_quorate => hello.quorum_round += 100,
         _ => {}

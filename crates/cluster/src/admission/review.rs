@@ -1,0 +1,120 @@
+//! Holds back the actions of a plan that must not run now, and names what the plan waits for.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use transition::{Action, Work};
+
+use super::Admission;
+use super::escalation::{Steps, fencing_withheld, pending_node};
+use crate::context::Context;
+use crate::dc::fencing_target;
+use crate::fencing::Fencing;
+use crate::members::Condition;
+use crate::planner::Planned;
+use crate::{AnyNode, NodeName, Op, Remedy, Wait, WaitKind};
+
+impl Admission {
+    /// Holds back what the plan must not do now, and returns what it waits for.
+    pub fn review_plan(&mut self, planned: &mut Planned, fencing: &Fencing, cx: &mut Context) -> Steps {
+        let mut steps =
+            self.escalate(fencing, cx, |escalation, situation| escalation.take_plan(situation, planned));
+        for (resource, node) in &planned.awaiting_pending {
+            pending_node(node).blocking(Op::Start, resource).add_to(&mut steps.waits);
+        }
+        for node in
+            BTreeSet::from_iter(planned.graph.actions().filter_map(|it| unmanaged_target(it, planned, cx)))
+        {
+            let text =
+                format!("the resources on {node} cannot be stopped: its connection is down and unmanaged");
+            let remedies = vec![Remedy::Manage(node.clone()), Remedy::Confirm(node.clone())];
+            let is_meant = |it: &Action| {
+                it.work() == Work::Operation && it.node.as_ref().is_some_and(|on| node == *on.name)
+            };
+            Wait {
+                blocked: blocked_by(planned, is_meant),
+                ..Wait::new(WaitKind::UnmanagedNode, &node, text, remedies)
+            }
+            .add_to(&mut steps.waits);
+            planned.remove(is_meant);
+        }
+        unfence_first(planned, fencing, cx);
+        let scene = fencing.scene(cx);
+        for target in
+            BTreeSet::from_iter(planned.graph.actions().filter_map(fencing_target).map(NodeName::from))
+        {
+            let node = scene.node(&target);
+            let is_silent =
+                |id| cx.view().members.contains(&id) && cx.hosts().condition(id) != Condition::Member;
+            let is_withheld = matches!(node, AnyNode::Cluster(id) if is_silent(id) && !fencing.is_taking_down(&target))
+                && !scene.keeps_quorum_without(&node);
+            let Some(wait) = is_withheld
+                .then(|| fencing_withheld(&target))
+                .or_else(|| fencing.failed_fencing(&target, true))
+            else {
+                continue;
+            };
+            let is_meant = |action: &Action| fencing_target(action).is_some_and(|it| target == *it);
+            Wait { blocked: blocked_by(planned, is_meant), ..wait }.add_to(&mut steps.waits);
+            if is_withheld {
+                planned.remove(is_meant);
+                steps.fencings.retain(|(it, ..)| *it != target);
+            }
+        }
+        let unfencings =
+            planned.graph.actions().filter(|it| it.work() == Work::Fence && fencing_target(it).is_none());
+        for target in unfencings.filter_map(|it| it.node.as_ref()) {
+            fencing
+                .failed_fencing(&NodeName::from(&*target.name), false)
+                .into_iter()
+                .for_each(|it| it.add_to(&mut steps.waits));
+        }
+        for (target, operation, resource) in &steps.fencings {
+            if let Some(wait) = fencing.failed_fencing(target, true) {
+                wait.blocking(operation.clone(), resource).add_to(&mut steps.waits);
+            }
+        }
+        steps
+    }
+}
+
+/// The starts and promotions that wait for these actions.
+fn blocked_by(planned: &Planned, is_meant: impl Fn(&Action) -> bool) -> Vec<(Op, String)> {
+    let followers = planned.graph.with_followers(is_meant);
+    let begins = |it: &&Action| followers.contains(&it.id) && matches!(Op::of(it), Op::Start | Op::Promote);
+    let blocked = planned
+        .graph
+        .actions()
+        .filter(begins)
+        .filter_map(|it| Some((it.primitive.as_ref()?.id.to_string(), Op::of(it))));
+    Vec::from_iter(
+        BTreeMap::from_iter(blocked).into_iter().map(|(resource, operation)| (operation, resource)),
+    )
+}
+
+/// The remote or guest node of an operation that no member can carry out, because the cluster may not connect to it.
+fn unmanaged_target(action: &Action, planned: &Planned, cx: &Context) -> Option<NodeName> {
+    let node = action.node.as_ref().filter(|_| action.work() == Work::Operation)?;
+    let host = planned.unmanaged_hosts.iter().find(|it| **it == *node.name)?;
+    cx.members().id(&action.executor()?.name).is_none().then(|| host.clone())
+}
+
+/// Without a majority, the other side of a split may have quorum too. If both sides fenced each other from the storage and
+/// then unfenced themselves, both would have access. So the fencing is left to the plan after the unfencing (rule 4.56.6).
+fn unfence_first(planned: &mut Planned, fencing: &Fencing, cx: &Context) {
+    if cx.view().hosts.len() * 2 > cx.config().peers.len() {
+        return;
+    }
+    let is_new_fencing =
+        |it: &Action| fencing_target(it).is_some_and(|target| !fencing.is_taking_down(&target.into()));
+    let after_fencing = planned.graph.with_followers(|it| fencing_target(it).is_some());
+    let unfences_member = |it: &Action| {
+        let node = it.node.as_ref().filter(|_| it.work() == Work::Fence && !after_fencing.contains(&it.id));
+        node.is_some_and(|node| {
+            cx.members().id(&node.name).is_some()
+                && fencing.failed_fencing(&NodeName::from(&*node.name), false).is_none()
+        })
+    };
+    if planned.graph.actions().any(unfences_member) {
+        planned.remove(is_new_fencing);
+    }
+}

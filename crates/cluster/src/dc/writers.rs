@@ -1,0 +1,92 @@
+//! Agents write node attributes while they work, and assume that nothing is decided on them until they are done (rule 4.33.1).
+//! The writer of an attribute is not known, so each resource with a pending operation on the sending member counts as one.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use cib::base_name;
+use serde::{Deserialize, Serialize};
+use xml::{Document, Element};
+
+use super::Dc;
+use super::trigger::Trigger;
+use crate::context::Context;
+use crate::dc::Coordinator;
+use crate::{NodeId, Scope};
+
+/// By writer, the resources that read its attributes. Every member keeps this, for its clients and for a new DC.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Writers(BTreeMap<String, Scope>);
+
+impl Writers {
+    pub fn add(&mut self, writer: &str, readers: &Scope) {
+        self.0.entry(writer.to_owned()).or_default().add(readers);
+    }
+
+    pub fn all(&self) -> &BTreeMap<String, Scope> {
+        &self.0
+    }
+
+    pub fn retain(&mut self, is_busy: impl Fn(&str) -> bool) {
+        self.0.retain(|writer, _| is_busy(writer));
+    }
+}
+
+impl Dc {
+    /// A client on `sender` has changed an attribute. As in Pacemaker, writing it to the CIB aborts the writer's transition.
+    pub fn note_writers(&mut self, attribute: &str, sender: NodeId, is_written: bool, cx: &Context) {
+        if cx.replica().owner_of(attribute).is_some()
+            || cx.store.attributes().is_private(attribute) == Some(true)
+        {
+            return;
+        }
+        let pending = cx.history().busy_operations().filter(|(_, operation)| operation.executor == sender);
+        let writers: BTreeSet<String> =
+            pending.map(|(key, _)| cib::base_name(&key.resource).to_owned()).collect();
+        let readers = cx.replica().readers_of(attribute);
+        // attributes such as `standby` come from administrators, and must not wait for an unrelated action
+        if readers != Scope::NONE && !scheduler::NODE_ATTRIBUTES.contains(&attribute) {
+            writers.iter().for_each(|writer| self.writers.add(writer, &readers));
+        }
+        if is_written {
+            self.abort(&Scope::Resources(writers));
+        }
+    }
+
+    /// The same for the attributes in `nodes`. `before`: the configuration before the change.
+    pub fn note_writers_of_permanent(&mut self, before: &Document, sender: NodeId, cx: &Context) {
+        if !cx.history().busy_operations().any(|(_, operation)| operation.executor == sender) {
+            return;
+        }
+        let after = cx.replica().configuration();
+        for (_, name, _) in permanent_values(before).symmetric_difference(&permanent_values(&after)) {
+            self.note_writers(name, sender, false, cx);
+        }
+    }
+
+    pub fn forget_idle_writers(&mut self, cx: &Context) {
+        if !self.writers.all().is_empty() {
+            let mut busy = self.coordinator.as_ref().map_or_else(BTreeSet::new, Coordinator::busy_resources);
+            busy.extend(cx.history().busy_operations().map(|(key, _)| base_name(&key.resource)));
+            self.writers.retain(|writer| busy.contains(writer));
+        }
+    }
+
+    /// These node attributes were written into the CIB.
+    pub fn on_attributes_written(&mut self, names: &[String], cx: &mut Context) {
+        self.trigger(Trigger::AttributesWritten, None, cx);
+        if let Some(dc) = &mut self.coordinator {
+            dc.note_attributes(names);
+            names.iter().for_each(|name| dc.abort(&cx.replica().readers_of(name)));
+        }
+    }
+}
+
+/// Node, name and value of each attribute in `nodes`.
+fn permanent_values(configuration: &Document) -> BTreeSet<(&str, &str, &str)> {
+    let section = configuration.root_element().child("configuration").and_then(|it| it.child("nodes"));
+    let nodes = section.into_iter().flat_map(Element::children);
+    let pairs = nodes.flat_map(|node| node.descendants().map(move |pair| (node, pair)));
+    pairs
+        .filter_map(|(node, pair)| Some((node.attr("id")?, pair.attr("name")?, pair.attr("value")?)))
+        .collect()
+}

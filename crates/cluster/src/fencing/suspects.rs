@@ -1,0 +1,170 @@
+//! Fence devices whose target was heard after their success, until the DC has distrusted or cleared them (rules 4.58.5, 4.58.6).
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::lingering::GRACE;
+use super::scene::Scene;
+use crate::fencing::devices::Devices;
+use crate::fencing::distrust::{FalseSuccess, TEST_CLIENT};
+use crate::fencing::{FenceHistory, Survival};
+use crate::join::Hello;
+use crate::{FenceRecord, NodeId, NodeName};
+
+/// Milliseconds to notice a lost host, beside Corosync's timeouts.
+const MARGIN: u64 = 5000;
+
+/// Milliseconds in which a daemon that has survived its fencing would say so.
+const OBJECTION: u64 = 1000;
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Suspects {
+    all: Vec<Suspect>,
+    /// The members that were fenced and are still in the view, each with the end of its time to object.
+    unheard: Vec<(NodeId, u64)>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct Suspect {
+    operation: String,
+    failure: FalseSuccess,
+    /// Whether this node had quorum when it learned of it.
+    had_quorum: bool,
+    state: State,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+enum State {
+    /// The target may still go down.
+    Watched(Watch),
+    KeptRunning,
+    WentDown {
+        is_reported: bool,
+    },
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Watch {
+    host: NodeId,
+    boot: Option<String>,
+    /// The hosts of the view in which it was heard.
+    hosts: Vec<NodeId>,
+    until: u64,
+}
+
+impl Watch {
+    /// The survivor itself says when its time is over, unless it hangs or dies.
+    pub fn begin(host: NodeId, boot: Option<String>, scene: &Scene<'_>) -> Watch {
+        let detection = MARGIN + scene.hearing.times().map_or(0, |times| times.timeout());
+        Watch { host, boot, hosts: scene.view.hosts.clone(), until: scene.now.monotonic + GRACE + detection }
+    }
+
+    /// Whether the host has gone down; `None` while that is open.
+    fn result(&self, scene: &Scene<'_>) -> Option<bool> {
+        let is_there = |id: &NodeId| scene.view.hosts.contains(id);
+        if is_there(&self.host) {
+            return (self.until <= scene.now.monotonic).then_some(false);
+        }
+        // a Corosync that is stopped says so, and is never silent before
+        let reports_silence = scene.hearing.times().is_some_and(|times| times.silence.is_some());
+        let fell_silent = !reports_silence || scene.hearing.silent_since(self.host).is_some();
+        // otherwise it may be this node that is cut off
+        let is_alone = scene.view.quorate || self.hosts.iter().all(|id| *id == self.host || is_there(id));
+        Some(fell_silent && is_alone)
+    }
+}
+
+impl Suspect {
+    fn decide(&mut self, went_down: bool) {
+        self.state = if went_down { State::WentDown { is_reported: false } } else { State::KeptRunning };
+    }
+}
+
+impl Suspects {
+    /// Without a `watch`, the devices are distrusted at once.
+    pub fn add(&mut self, operation: &str, failure: FalseSuccess, had_quorum: bool, watch: Option<Watch>) {
+        self.all.retain(|it| it.operation != operation);
+        let state = watch.map_or(State::KeptRunning, State::Watched);
+        self.all.push(Suspect { operation: operation.to_owned(), failure, had_quorum, state });
+    }
+
+    /// Forgets the devices that are distrusted now, or were changed.
+    pub fn forget_settled(&mut self, devices: &Devices) {
+        self.all.retain(|it| it.failure.attribute(devices).is_some());
+    }
+
+    /// The devices that this fencing leaves out, although they are not distrusted yet.
+    pub fn skipped(&self, record: &FenceRecord) -> BTreeSet<String> {
+        let is_meant = |it: &&Suspect| {
+            it.failure.target == record.target
+                && record.client != TEST_CLIENT
+                && !matches!(it.state, State::WentDown { .. })
+        };
+        self.all.iter().filter(is_meant).flat_map(|it| it.failure.devices.clone()).collect()
+    }
+
+    /// The targets that may still go down, each with the end of that wait.
+    pub fn watched(&self) -> impl Iterator<Item = (&NodeName, u64)> {
+        self.all.iter().filter_map(|it| match &it.state {
+            State::Watched(watch) => Some((&it.failure.target, watch.until)),
+            _ => None,
+        })
+    }
+
+    /// After each step.
+    pub fn watch(&mut self, scene: &Scene<'_>, history: &FenceHistory) {
+        self.unheard.retain(|(id, until)| scene.view.members.contains(id) && *until > scene.now.monotonic);
+        self.all
+            .retain(|it| history.get(&it.operation).is_none_or(|it| it.survival != Some(Survival::Brief)));
+        for suspect in &mut self.all {
+            let State::Watched(watch) = &suspect.state else { continue };
+            // it would go down because of the other one
+            let is_overtaken =
+                history.latest_end(&suspect.failure.target).is_none_or(|it| it.id != suspect.operation);
+            let result = if is_overtaken { Some(false) } else { watch.result(scene) };
+            result.into_iter().for_each(|went_down| suspect.decide(went_down));
+        }
+    }
+
+    /// A host can reboot faster than the membership notices.
+    pub fn hear(&mut self, hello: &Hello) {
+        for suspect in &mut self.all {
+            if let State::Watched(watch) = &suspect.state
+                && watch.host == hello.id
+            {
+                let boot = hello.proofs.as_ref().and_then(|it| it.boot.as_ref());
+                let has_rebooted = boot.zip(watch.boot.as_ref()).is_some_and(|(now, before)| now != before);
+                suspect.decide(has_rebooted);
+            }
+        }
+    }
+
+    /// The operations whose targets have gone down, once each.
+    pub fn take_late(&mut self) -> Vec<String> {
+        let is_new = |it: &&mut Suspect| it.state == State::WentDown { is_reported: false };
+        let report = |it: &mut Suspect| {
+            it.state = State::WentDown { is_reported: true };
+            it.operation.clone()
+        };
+        self.all.iter_mut().filter(is_new).map(report).collect()
+    }
+
+    /// Those to be distrusted, oldest first, each with whether this node had quorum when it learned of it.
+    pub fn false_successes(&self) -> impl Iterator<Item = (&FalseSuccess, bool)> {
+        self.all.iter().filter(|it| it.state == State::KeptRunning).map(|it| (&it.failure, it.had_quorum))
+    }
+
+    /// A member was reported as fenced, and its daemon is still in the view.
+    pub fn await_objection(&mut self, member: NodeId, now: u64) {
+        self.unheard.push((member, now + OBJECTION));
+    }
+
+    pub fn awaits_objection(&self) -> bool {
+        !self.unheard.is_empty()
+    }
+
+    pub fn next_deadline(&self) -> Option<u64> {
+        self.watched().map(|(_, until)| until).chain(self.unheard.iter().map(|(_, until)| *until)).min()
+    }
+}
