@@ -1,4 +1,5 @@
-# Alert rules for Systole (metrics.md). Every node reports the whole cluster, so most rules drop the instance.
+# Alert rules for Systole (docs/operate/monitoring.md).
+# Every node reports the whole cluster, so most rules drop the instance.
 groups:
   - name: systole
     rules:

@@ -1,4 +1,4 @@
-//! Reading from a Pacemaker that runs on this host, and advice in its terms (`docs/beside-pacemaker.md`).
+//! Reading from a Pacemaker that runs on this host, and advice in its terms (`docs/pacemaker/beside-pacemaker.md`).
 
 use std::path::PathBuf;
 use std::process::{Command, Stdio};

@@ -1,4 +1,4 @@
-//! Making a systemd unit a service of the cluster, for `systole service add` and the console's wizard (`docs/service.md`).
+//! Making a systemd unit a service of the cluster, for `systole service add` and the console's wizard (`docs/guides/service.md`).
 
 use api::{UnitAction, UnitOnHost, UnitReport, UnitRequest};
 use change::moves::{Way, Wish};

@@ -1,5 +1,5 @@
 #!/bin/bash
-# dnf.sh FOLDER: runs the dnf commands of docs/packages.md with the RPMs in FOLDER, in a root where no systemd runs. Needs root.
+# dnf.sh FOLDER: runs the dnf commands of docs/install/installation.md with the RPMs in FOLDER, in a root where no systemd runs. Needs root.
 set -eEuo pipefail
 here=$(dirname "$(realpath "$0")")
 work=$(mktemp -d)
@@ -22,7 +22,7 @@ enabled() { inside systemctl is-enabled --quiet "$1"; }
 # documented ROW: runs the command in this row of the page
 documented() {
     local line
-    line=$(grep -F "| $1 | \`dnf " "$here/../../../docs/packages.md" | cut -d '`' -f 2)
+    line=$(grep -F "| $1 | \`dnf " "$here/../../../docs/install/installation.md" | cut -d '`' -f 2)
     eval "$line"
 }
 
@@ -105,7 +105,7 @@ test "$(stat -c %a "$root/run/systole")" = 755
 handed_over; enabled pacemaker; test ! -L "$root/etc/systemd/system/multi-user.target.wants/systole-host.service"
 documented "Systole's pcs"
 enabled pcsd; test -L "$root/usr/sbin/pcs"
-grep -o 'excludepkgs=[a-z,-]*' "$here/../../../docs/packages.md" >>dnf.conf
+grep -o 'excludepkgs=[a-z,-]*' "$here/../../../docs/install/installation.md" >>dnf.conf
 dnf install pacemaker pacemaker-cli pcs
 grep -q 'Nothing to do' log
 echo "  ok: reinstallation, Systole's pcs, and a request for the old names"

@@ -97,7 +97,7 @@ add_users() {
 # as_user USER COMMAND...
 as_user() { (cd / && runuser -u "$1" -- "${@:2}"); }
 
-# The users of this host have the access that docs/rights.md describes, and the files give them no more.
+# The users of this host have the access that docs/guides/permissions.md describes, and the files give them no more.
 check_access() {
     local user files=(/run/systole /var/lib/systole /var/lib/pacemaker)
     for user in hacluster admin; do

@@ -111,7 +111,8 @@ pub fn proposals(failover: &Failover, nodes: usize, fences_early: bool) -> Vec<P
         is_warning: false,
         what: format!("a silent host is seen only after {}", seconds(silence)),
         why: "early fencing waits for Corosync's pings, which are rare unless their interval is set",
-        command: "set 'knet_ping_interval: 200' for each link in corosync.conf (docs/corosync.md)".to_owned(),
+        command: "set 'knet_ping_interval: 200' for each link in corosync.conf (docs/install/corosync.md)"
+            .to_owned(),
     });
     token(failover, nodes).into_iter().chain(pings).collect()
 }

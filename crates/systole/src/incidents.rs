@@ -1,4 +1,4 @@
-//! `systole incidents`: what happened, why, and how long services were down (`docs/incidents.md`).
+//! `systole incidents`: what happened, why, and how long services were down (`docs/operate/incidents.md`).
 
 use std::process::ExitCode;
 

@@ -173,7 +173,7 @@ fn watchdog_without_quorum(configuration: &Configuration) -> Option<Advice> {
             Topic::WatchdogWithoutQuorum,
             "two nodes have only watchdog fencing, and no-quorum-policy is 'ignore'",
             Fix::Manual(
-                "add a fence device, or a quorum device with no-quorum-policy=stop (docs/two-nodes.md)"
+                "add a fence device, or a quorum device with no-quorum-policy=stop (docs/install/two-nodes.md)"
                     .to_owned(),
             ),
         )

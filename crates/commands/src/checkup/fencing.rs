@@ -40,7 +40,7 @@ fn only_bmc(devices: &Devices, nodes: &[String], has_watchdog: bool) -> Option<A
         !ways.is_empty() && ways.iter().all(has_bmc)
     };
     let exposed = Vec::from_iter(nodes.iter().filter(needs_bmc).map(String::as_str));
-    let fix = "add a second fencing level with a switched power strip or sbd (docs/fencing.md)";
+    let fix = "add a second fencing level with a switched power strip or sbd (docs/fencing/fence-devices.md)";
     (!exposed.is_empty()).then(|| {
         Advice::new(
             Topic::OnlyBmc,

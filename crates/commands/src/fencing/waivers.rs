@@ -1,4 +1,4 @@
-//! The settings in force that weaken the interlock's guarantee (`docs/interlock.md`).
+//! The settings in force that weaken the interlock's guarantee (`docs/fencing/the-interlock.md`).
 
 use cib::options::NoQuorumPolicy;
 use cib::rule::RuleInput;

@@ -140,7 +140,7 @@ pub enum Severity {
     Error,
     /// A configuration error that makes part of the configuration ignored.
     ConfigurationError,
-    /// The configuration asks for more than a bound of `docs/bounds.md`, and gets less.
+    /// The configuration asks for more than a bound of `docs/reference/limits.md`, and gets less.
     Limit,
 }
 

@@ -1,4 +1,4 @@
-//! A running Pacemaker cluster changes over to Systole, to a newer release of it, and back, as `docs/upgrading.md` says.
+//! A running Pacemaker cluster changes over to Systole, to a newer release of it, and back, as `docs/pacemaker/migrate.md` says.
 //! A client polls its website all the time, and no request may fail.
 
 use std::io;
@@ -11,7 +11,7 @@ use super::client::{Log, now};
 use super::documents::Reader;
 use crate::cluster::Cluster;
 
-pub const PAGE: &str = "docs/upgrading.md";
+pub const PAGE: &str = "docs/pacemaker/migrate.md";
 
 /// The client, which ends with this.
 struct Client(Child);

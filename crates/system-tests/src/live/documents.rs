@@ -35,12 +35,25 @@ pub struct Reader<'a> {
     staying: Option<(String, Child)>,
 }
 
-/// The pages in `docs`.
+/// Pages and folders that `other pages` skips: other tests run their examples, or they are for developers.
+const SKIPPED: [&str; 4] = ["docs/concepts.md", "docs/configure", "docs/guides", "docs/internals"];
+
+/// The pages in `docs` and its folders, except those in [`SKIPPED`].
 fn names() -> io::Result<Vec<String>> {
-    let pages = fs::read_dir(workspace_root().join("docs"))?.flatten();
-    let mut names: Vec<String> =
-        pages.map(|page| format!("docs/{}", page.file_name().to_string_lossy())).collect();
-    names.retain(|name| name.ends_with(".md"));
+    let (mut names, mut folders) = (Vec::new(), vec!["docs".to_owned()]);
+    while let Some(folder) = folders.pop() {
+        for entry in fs::read_dir(workspace_root().join(&folder))?.flatten() {
+            let name = format!("{folder}/{}", entry.file_name().to_string_lossy());
+            if SKIPPED.contains(&name.as_str()) {
+                continue;
+            }
+            if entry.path().is_dir() {
+                folders.push(name);
+            } else if name.ends_with(".md") {
+                names.push(name);
+            }
+        }
+    }
     names.sort();
     Ok(names)
 }

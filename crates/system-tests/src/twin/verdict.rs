@@ -1,6 +1,6 @@
 //! Compares a play with Pacemaker's answers, and looks its differences up in the lists in `twin/lists`.
 //!
-//! `accepted.txt` has the differences that stay. Each heading is a topic in `docs/differences.md`, which gives the reason.
+//! `accepted.txt` has the differences that stay. Each heading is a topic in `docs/pacemaker/differences.md`, which gives the reason.
 //! The same holds for `needed-for-safety.txt`, whose entries name one story each and may name harm. `known-faults.txt` has those
 //! that are to be fixed. A newly found fault may join it, a regression never. All have this form, where `*` stands for any text:
 //!
@@ -369,11 +369,12 @@ mod tests {
 
     #[test]
     fn every_accepted_difference_is_in_the_manual() {
-        let page = fs::read_to_string(test_support::workspace_root().join("docs/differences.md")).unwrap();
+        let page =
+            fs::read_to_string(test_support::workspace_root().join("docs/pacemaker/differences.md")).unwrap();
         for entry in Exceptions::load().unwrap().accepted {
             assert!(
                 page.contains(&format!("\n| {} |", entry.heading)),
-                "docs/differences.md has no row {:?}",
+                "docs/pacemaker/differences.md has no row {:?}",
                 entry.heading
             );
         }

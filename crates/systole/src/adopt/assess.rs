@@ -42,7 +42,7 @@ fn assess() -> Result<u8, String> {
         "\nNothing was changed. Not checked: other hosts, programs that are not running, and monitoring that reads\n\
          Pacemaker's log or process names. Check scripts that split the output of 'crm_attribute --query' at single\n\
          spaces: as in Pacemaker 3, one space follows the scope, not two.\n\
-         docs/differences.md lists what differs in every cluster."
+         docs/pacemaker/differences.md lists what differs in every cluster."
     );
     Ok(codes.into_iter().max().unwrap_or(0))
 }
@@ -70,13 +70,13 @@ fn settings(configuration: &Configuration) -> Vec<String> {
     errors.map(|it| it.text).chain(change::unsupported::settings(document)).chain(different).collect()
 }
 
-/// The entries of docs/differences.md and docs/plans.md that depend on a setting.
+/// The entries of docs/pacemaker/differences.md and docs/reference/transitions.md that depend on a setting.
 fn difference(element: xml::Element<'_>) -> Option<&'static str> {
     let get = |name| element.attr(name).unwrap_or_default();
     let is_off = || !cib::value::is_true(element.attr("value"));
     Some(match (element.name(), get("name"), get("value")) {
         ("nvpair", "no-quorum-policy", "freeze") => {
-            "without quorum, resources move to fewer nodes (docs/interlock.md)"
+            "without quorum, resources move to fewer nodes (docs/fencing/the-interlock.md)"
         }
         ("nvpair", "multiple-active", "stop_only") => {
             "the resource stays stopped until a cleanup; Pacemaker starts it again"

@@ -10,7 +10,7 @@ use super::assess::Checked;
 
 const SETTINGS: [&str; 2] = ["/etc/default/pacemaker", "/etc/sysconfig/pacemaker"];
 
-/// The `PCMK_` variables that the daemons read (docs/environment.md, docs/remote.md).
+/// The `PCMK_` variables that the daemons read (docs/reference/environment.md, docs/guides/remote-nodes.md).
 const SUPPORTED: &str = "authkey_location ca_file cert_file crl_file debug fail_fast key_file logfacility logfile \
     node_action_limit node_start_state panic_action remote_address remote_pid1 remote_port tls_priorities";
 

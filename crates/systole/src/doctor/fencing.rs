@@ -106,7 +106,7 @@ fn interlock(cib: &Cib) -> Vec<Finding> {
         what: format!("no fence device covers these remote nodes: {nodes}"),
         why: "one that cannot be reached at a cluster start counts as empty, so its services can run twice"
             .to_owned(),
-        command: "add a fence device for each (docs/remote.md)".to_owned(),
+        command: "add a fence device for each (docs/guides/remote-nodes.md)".to_owned(),
         risk: Risk::Safe,
     });
     let waivers = waivers::in_force(cib, &limits, &devices).into_iter().map(|waiver| Finding {
@@ -114,7 +114,7 @@ fn interlock(cib: &Cib) -> Vec<Finding> {
         severity: Severity::Note,
         what: format!("the interlock has a waiver: {waiver}"),
         why: "its guarantee against double starts does not fully cover this setting".to_owned(),
-        command: "check that this is intended (docs/interlock.md)".to_owned(),
+        command: "check that this is intended (docs/fencing/the-interlock.md)".to_owned(),
         risk: Risk::Safe,
     });
     remotes.into_iter().chain(waivers).collect()

@@ -1,4 +1,4 @@
-//! `systole drain` and `systole undrain`: the two halves of a roll (`docs/roll.md`).
+//! `systole drain` and `systole undrain`: the two halves of a roll (`docs/operate/patching.md`).
 
 pub mod judge;
 pub mod mark;

@@ -26,7 +26,10 @@ const EVENTS: &[(&str, &str)] = &[
     ("fence_done", "A fencing operation ended; `state` is `done` or `failed`."),
     ("fence_history_changed", "The fencing history was merged or cleared."),
     ("shutdown_requested", "A node began a clean shutdown."),
-    ("interlock", "The [interlock](../interlock.md) had no proof that a resource is absent elsewhere."),
+    (
+        "interlock",
+        "The [interlock](../fencing/the-interlock.md) had no proof that a resource is absent elsewhere.",
+    ),
     ("settled", "The cluster became idle."),
     ("notice", "A message for administrators."),
     ("ended", "This node's daemon is exiting."),
@@ -44,7 +47,7 @@ const SAMPLE: &str = r#"{
 }"#;
 
 const INTRODUCTION: &str = "\
-`systole events --json` and the [API](../api.md) give each event a `sequence`, `time_ms`, `node`, `severity`, `kind`, `message` and
+`systole events --json` and the [API](api.md) give each event a `sequence`, `time_ms`, `node`, `severity`, `kind`, `message` and
 `fields`. Scripts should select by `kind` or `fields.what`: the wording of `message` may change.
 
 All values in `fields` are strings, and a list has one item per line. Fields that do not apply are omitted, and any event may have a `why`.

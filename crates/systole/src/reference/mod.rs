@@ -1,4 +1,4 @@
-//! The pages of `docs/reference`, generated from the tables that the program itself uses.
+//! The generated pages of `docs/reference`, made from the tables that the program itself uses.
 
 mod events;
 
@@ -126,7 +126,8 @@ fn classic_tools() -> String {
 }
 
 fn pcs_commands() -> String {
-    let mut page = "See also [Using pcs](../pcs.md). These options apply to all commands:\n\n".to_owned();
+    let mut page =
+        "See also [Using pcs](../operate/pcs-shell.md). These options apply to all commands:\n\n".to_owned();
     page += &table(["option", "description"], pcs::usage::OPTIONS.iter().map(|it| [code(it.0), prose(it.1)]));
     for group in pcs::GROUPS {
         let rows = group.entries().map(|it| [code(it.syntax), prose(it.about), code(it.example)]);
@@ -137,7 +138,7 @@ fn pcs_commands() -> String {
 
 fn crm_commands() -> String {
     let mut page =
-        "See also [Using crm](../crm.md). A level that is available in several places is listed once.\n\n"
+        "See also [Using crm](../operate/pcs-and-crm.md). A level that is available in several places is listed once.\n\n"
             .to_owned();
     let mut next = std::collections::VecDeque::from([("crm".to_owned(), crmsh::ROOT)]);
     let mut seen = std::collections::BTreeSet::new();
@@ -159,7 +160,7 @@ fn metrics() -> String {
     let rows = rows.map(|(name, labels, help)| {
         [format!("`systole_{name}`"), codes(labels.iter().copied()), prose(help)]
     });
-    "[Monitoring](../metrics.md) explains how to collect them. Names that end in `_total` are counters; the others are gauges.\n\n"
+    "[Monitoring](../operate/monitoring.md) explains how to collect them. Names that end in `_total` are counters; the others are gauges.\n\n"
         .to_owned() + &table(["metric", "labels", "description"], rows)
 }
 

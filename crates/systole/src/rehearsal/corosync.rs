@@ -88,7 +88,7 @@ fn with_installed_token(mut conf: Section) -> Section {
     conf
 }
 
-/// The token, and the time until there is a membership without a lost host (`docs/corosync.md`), in milliseconds.
+/// The token, and the time until there is a membership without a lost host (`docs/install/corosync.md`), in milliseconds.
 pub fn timeouts(conf: Option<&Section>, nodes: usize, given_token: Option<u64>) -> (u64, u64) {
     let totem = |name| Some(number(conf?.section("totem")?, name)?.min(LONGEST_TIMEOUT));
     let token = given_token.or(totem("token")).unwrap_or(TOKEN);

@@ -1,4 +1,4 @@
-//! `systole roll`: takes each node out of service in turn, and updates or reboots it (`docs/roll.md`).
+//! `systole roll`: takes each node out of service in turn, and updates or reboots it (`docs/operate/patching.md`).
 //!
 //! This command checks, asks and shows progress. A [`leader`] in the background does the work.
 

@@ -74,8 +74,9 @@ fn run(page: &str) -> Result<(), String> {
 
 #[test]
 fn examples_work_in_both_dialects() {
-    let pages = markdown::pages(&markdown::root().join("docs/configure"));
+    let mut pages = markdown::pages(&markdown::root().join("docs/configure"));
     assert!(!pages.is_empty());
+    pages.push(markdown::root().join("docs/concepts.md"));
     // the scope fails if any page does, after all have reported
     std::thread::scope(|scope| {
         for page in &pages {

@@ -131,7 +131,7 @@ impl Cause {
             }
             Cause::Fencing { node, needed: true, .. } => format!(
                 "fix the fence device, then run 'pcs stonith fence {node}'. Confirming the fencing by hand corrupts data \
-                 unless {node} is powered off (docs/trouble.md)",
+                 unless {node} is powered off (docs/operate/troubleshooting.md)",
                 node = api::shell_word(node)
             ),
             Cause::Banned { promoted: true, constraint, node, .. }

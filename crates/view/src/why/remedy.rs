@@ -98,7 +98,7 @@ impl Remedy {
     pub(super) fn command(&self) -> String {
         match self {
             Remedy::Wait => cluster_types::FOLLOW.to_owned(),
-            Remedy::Manual => "see docs/trouble.md".to_owned(),
+            Remedy::Manual => "see docs/operate/troubleshooting.md".to_owned(),
             Remedy::AddFenceDevice => "pcs stonith create …, or: systole fence setup".to_owned(),
             Remedy::Option { name, value } => format!("pcs property set {name}={value}"),
             Remedy::Quorum { missing, unblock } => quorum(missing, *unblock),
@@ -170,7 +170,7 @@ fn quorum(missing: &[String], unblock: bool) -> String {
     };
     match unblock {
         true => format!(
-            "{start}. Unblocking quorum by hand corrupts data if a missing node still runs (docs/trouble.md)"
+            "{start}. Unblocking quorum by hand corrupts data if a missing node still runs (docs/operate/troubleshooting.md)"
         ),
         false => start,
     }
@@ -178,7 +178,7 @@ fn quorum(missing: &[String], unblock: bool) -> String {
 
 fn await_fencing(node: &str) -> String {
     format!(
-        "wait until {node} is fenced. Confirming that by hand corrupts data if it still runs (docs/trouble.md)"
+        "wait until {node} is fenced. Confirming that by hand corrupts data if it still runs (docs/operate/troubleshooting.md)"
     )
 }
 

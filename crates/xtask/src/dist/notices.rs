@@ -57,7 +57,10 @@ fn render(components: &BTreeMap<String, PathBuf>) -> Result<String, String> {
         let failed = |error| format!("{}: {error}", folder.display());
         let files = licence_files(folder, Path::new("")).map_err(failed)?;
         if files.is_empty() {
-            return Err(format!("{name} has no licence file in {} (see docs/licences.md)", folder.display()));
+            return Err(format!(
+                "{name} has no licence file in {} (see docs/reference/licences.md)",
+                folder.display()
+            ));
         }
         for file in files {
             let text = String::from_utf8_lossy(&fs::read(folder.join(&file)).map_err(failed)?).into_owned();

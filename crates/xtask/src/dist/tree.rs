@@ -166,7 +166,7 @@ impl Tree {
         match notices::standard_library() {
             Some(file) => self.copy(&file, &format!("{folder}/THIRD-PARTY-NOTICES-rust.html"), 0o644)?,
             None => eprintln!(
-                "warning: {folder} lacks the notices of Rust's standard library (see docs/licences.md)"
+                "warning: {folder} lacks the notices of Rust's standard library (see docs/reference/licences.md)"
             ),
         }
         self.write(&format!("{folder}/copyright"), &self.read("packaging/debian/copyright")?, 0o644)

@@ -1,4 +1,4 @@
-//! cargo-deny checks the licences of crates. Those of npm packages are checked here, against the same list; see `docs/licences.md`.
+//! cargo-deny checks the licences of crates. Those of npm packages are checked here, against the same list; see `docs/reference/licences.md`.
 
 use std::path::Path;
 
@@ -46,7 +46,7 @@ fn check(packages: Vec<(&str, &Value)>) -> Result<(), String> {
     if refused.is_empty() {
         Ok(())
     } else {
-        Err(format!("not on the allow list (see docs/licences.md):{refused}"))
+        Err(format!("not on the allow list (see docs/reference/licences.md):{refused}"))
     }
 }
 

@@ -88,18 +88,29 @@ const MANNERS: &[Manner] = &[
     Manner { page: "README.md", begins: "systole cluster join", hosts: &["node2", "node3"], ..PLAIN },
     Manner { page: "README.md", begins: "systole fence setup none", after: &[SETTLED, SERVED], ..PLAIN },
     Manner { page: "README.md", begins: "systole roll", answers: "y\n", after: &[SERVED, BACK], ..PLAIN },
-    Manner { page: "docs/start.md", begins: "systole roll", answers: "y\n", after: &[SERVED, BACK], ..PLAIN },
-    Manner { page: "docs/roll.md", begins: "install -D", hosts: ALL, ..PLAIN },
-    Manner { page: "docs/roll.md", begins: "systole", ..PLAIN },
-    Manner { page: "docs/roll.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
-    Manner { page: "docs/incidents.md", begins: "systole", ..PLAIN },
-    Manner { page: "docs/incidents.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
-    // `live::incidents` does that with Pacemaker's tools
-    Manner { page: "docs/beside-pacemaker.md", begins: "", file: Some("/root/for-pacemaker"), ..PLAIN },
-    Manner { page: "docs/service.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
-    Manner { page: "docs/verify.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
     Manner {
-        page: "docs/plans.md",
+        page: "docs/getting-started.md",
+        begins: "systole roll",
+        answers: "y\n",
+        after: &[SERVED, BACK],
+        ..PLAIN
+    },
+    Manner { page: "docs/operate/patching.md", begins: "install -D", hosts: ALL, ..PLAIN },
+    Manner { page: "docs/operate/patching.md", begins: "systole", ..PLAIN },
+    Manner { page: "docs/operate/patching.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
+    Manner { page: "docs/operate/incidents.md", begins: "systole", ..PLAIN },
+    Manner { page: "docs/operate/incidents.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
+    // `live::incidents` does that with Pacemaker's tools
+    Manner {
+        page: "docs/pacemaker/beside-pacemaker.md",
+        begins: "",
+        file: Some("/root/for-pacemaker"),
+        ..PLAIN
+    },
+    Manner { page: "docs/guides/service.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
+    Manner { page: "docs/operate/verify.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
+    Manner {
+        page: "docs/reference/transitions.md",
         begins: "crm_simulate -x /var/lib/pacemaker/pengine",
         before: &[(
             "node1",
@@ -108,7 +119,7 @@ const MANNERS: &[Manner] = &[
         ..PLAIN
     },
     Manner {
-        page: "docs/console.md",
+        page: "docs/operate/console.md",
         begins: "[Service]",
         file: Some("/etc/systemd/system/systole-console.service.d/own.conf"),
         after: &[(
@@ -118,7 +129,7 @@ const MANNERS: &[Manner] = &[
         ..PLAIN
     },
     Manner {
-        page: "docs/console.md",
+        page: "docs/operate/console.md",
         begins: "systole console fingerprint",
         before: &[(
             "node1",
@@ -127,7 +138,7 @@ const MANNERS: &[Manner] = &[
         ..PLAIN
     },
     Manner {
-        page: "docs/preview.md",
+        page: "docs/operate/changes-and-undo.md",
         begins: "property: {",
         file: Some("/root/wanted.yaml"),
         after: &[(
@@ -137,7 +148,7 @@ const MANNERS: &[Manner] = &[
         ..PLAIN
     },
     // for programs that these machines do not have
-    Manner { page: "docs/metrics.md", begins: "", file: Some("/root/prometheus.yml"), ..PLAIN },
+    Manner { page: "docs/operate/monitoring.md", begins: "", file: Some("/root/prometheus.yml"), ..PLAIN },
     Manner {
         page: "docs/scenarios.md",
         begins: "# What",
@@ -146,22 +157,27 @@ const MANNERS: &[Manner] = &[
         ..PLAIN
     },
     Manner { page: "docs/scenarios.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
-    Manner { page: "docs/console.md", begins: "systole console", says: LINK, ..PLAIN },
-    Manner { page: "docs/console.md", begins: "ssh", hosts: &["node2"], says: LINK, ..PLAIN },
-    Manner { page: "docs/console.md", begins: "cibadmin", says: LINK, ..PLAIN },
-    Manner { page: "docs/survive.md", begins: "systole", ..PLAIN },
-    Manner { page: "docs/survive.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
-    Manner { page: "docs/fencing.md", begins: "pcs stonith create pdu", answers: "node3\n", ..PLAIN },
+    Manner { page: "docs/operate/console.md", begins: "systole console", says: LINK, ..PLAIN },
+    Manner { page: "docs/operate/console.md", begins: "ssh", hosts: &["node2"], says: LINK, ..PLAIN },
+    Manner { page: "docs/operate/console.md", begins: "cibadmin", says: LINK, ..PLAIN },
+    Manner { page: "docs/operate/survive.md", begins: "systole", ..PLAIN },
+    Manner { page: "docs/operate/survive.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
     Manner {
-        page: "docs/fencing.md",
+        page: "docs/fencing/fence-devices.md",
+        begins: "pcs stonith create pdu",
+        answers: "node3\n",
+        ..PLAIN
+    },
+    Manner {
+        page: "docs/fencing/fence-devices.md",
         begins: "pcs stonith sbd enable SBD",
         before: &[ONLINE],
         after: &[ONLINE],
         ..PLAIN
     },
-    Manner { page: "docs/remote.md", begins: "apt-get install", hosts: &["node4"], ..PLAIN },
+    Manner { page: "docs/guides/remote-nodes.md", begins: "apt-get install", hosts: &["node4"], ..PLAIN },
     Manner {
-        page: "docs/remote.md",
+        page: "docs/guides/remote-nodes.md",
         begins: "pcs host auth",
         answers: "secret\n",
         after: &[(
@@ -170,32 +186,42 @@ const MANNERS: &[Manner] = &[
         )],
         ..PLAIN
     },
-    Manner { page: "docs/hosts.md", begins: "systole cluster join", hosts: &["node2", "node3"], ..PLAIN },
     Manner {
-        page: "docs/hosts.md",
+        page: "docs/install/hosts.md",
+        begins: "systole cluster join",
+        hosts: &["node2", "node3"],
+        ..PLAIN
+    },
+    Manner {
+        page: "docs/install/hosts.md",
         begins: "pcs host auth",
         before: &[("node1", "pcs cluster destroy --all --force; pcs host deauth")],
         answers: "secret\n",
         ..PLAIN
     },
     Manner {
-        page: "docs/hosts.md",
+        page: "docs/install/hosts.md",
         begins: "systole crm cluster join",
         hosts: &["node3"],
         answers: "secret\n",
         ..PLAIN
     },
-    Manner { page: "docs/two-nodes.md", begins: "apt install corosync-qnetd", hosts: &["node3"], ..PLAIN },
     Manner {
-        page: "docs/two-nodes.md",
+        page: "docs/install/two-nodes.md",
+        begins: "apt install corosync-qnetd",
+        hosts: &["node3"],
+        ..PLAIN
+    },
+    Manner {
+        page: "docs/install/two-nodes.md",
         begins: "apt install",
         hosts: &["node1", "node2"],
         at_once: true,
         ..PLAIN
     },
-    Manner { page: "docs/two-nodes.md", begins: "pcs host auth", answers: "secret\n", ..PLAIN },
+    Manner { page: "docs/install/two-nodes.md", begins: "pcs host auth", answers: "secret\n", ..PLAIN },
     Manner {
-        page: "docs/backup.md",
+        page: "docs/operate/backup.md",
         begins: "systole restore",
         hosts: &["node3"],
         before: &[
