@@ -1,4 +1,4 @@
-//! The passive checks of one host: does it have what each resource needs? (`docs/operate/verify.md`)
+//! The passive checks of one host: does it have what each resource needs? (`docs/operate/health.md`)
 //!
 //! They read files and change nothing. A daemon runs them in a child process, which a hanging mount or user database can hold
 //! up without harm.

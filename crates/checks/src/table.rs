@@ -1,4 +1,4 @@
-//! What the parameters of agents mean. The format is in `docs/operate/verify.md`.
+//! What the parameters of agents mean. The format is in `docs/operate/health.md`.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -209,7 +209,7 @@ impl Table {
                     &path,
                     Impact::Risk,
                     format!("{path} is invalid ({error})"),
-                    "correct it (docs/operate/verify.md)",
+                    "correct it (docs/operate/health.md)",
                 )
             };
             issues.extend(error.map(issue));

@@ -1,4 +1,4 @@
-//! The settings in force that weaken the interlock's guarantee (`docs/fencing/the-interlock.md`).
+//! The settings in force that weaken the interlock's guarantee (`docs/fencing/guarantees.md`).
 
 use cib::options::NoQuorumPolicy;
 use cib::rule::RuleInput;

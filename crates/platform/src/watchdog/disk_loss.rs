@@ -58,11 +58,11 @@ impl DiskLossRisk {
     pub fn remedy(&self) -> String {
         match self {
             DiskLossRisk::NotAsking => {
-                "set SBD_PACEMAKER=yes in sbd's settings and restart the cluster, node by node (docs/fencing/fence-devices.md)".to_owned()
+                "set SBD_PACEMAKER=yes in sbd's settings and restart the cluster, node by node (docs/fencing/watchdog.md)".to_owned()
             }
             DiskLossRisk::NotAnswered => "journalctl -u pacemaker --grep sbd".to_owned(),
             DiskLossRisk::SlowQuorumDevice { sync_timeout, .. } => {
-                format!("stop the cluster and set the disk up with a watchdog-timeout above {sync_timeout} (docs/fencing/fence-devices.md)")
+                format!("stop the cluster and set the disk up with a watchdog-timeout above {sync_timeout} (docs/fencing/watchdog.md)")
             }
         }
     }

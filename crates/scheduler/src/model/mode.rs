@@ -1,4 +1,4 @@
-//! The closed list of differences between the cluster's plans and Pacemaker's. `docs/reference/transitions.md` describes each.
+//! The closed list of differences between the cluster's plans and Pacemaker's. `docs/pacemaker/differences.md` describes each.
 
 /// Whose plan the scheduler makes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -1,4 +1,5 @@
-//! A running Pacemaker cluster changes over to Systole, to a newer release of it, and back, as `docs/pacemaker/migrate.md` says.
+//! A running Pacemaker cluster changes over to Systole, to a newer release of it, and back, as [`PAGE`] and
+//! [`UPGRADE_PAGE`] say.
 //! A client polls its website all the time, and no request may fail.
 
 use std::io;
@@ -8,10 +9,16 @@ use std::process::{Child, Command};
 use test_support::hosts::Containers;
 
 use super::client::{Log, now};
-use super::documents::Reader;
+use super::documents::{Reader, page};
 use crate::cluster::Cluster;
 
 pub const PAGE: &str = "docs/pacemaker/migrate.md";
+
+/// Its commands are typed between the changeover and the way back.
+pub const UPGRADE_PAGE: &str = "docs/install/upgrade.md";
+
+/// The first block of the way back in [`PAGE`] begins with this.
+const WAY_BACK: &str = "pcs property set maintenance-mode=true";
 
 /// The client, which ends with this.
 struct Client(Child);
@@ -34,9 +41,13 @@ pub fn change_over(cluster: &Cluster) -> io::Result<()> {
     let client = Client(poll.spawn()?);
     let begun = now();
     let mut reader = Reader::new(cluster)?;
-    for block in super::documents::page(PAGE)? {
+    let (migration, upgrade) = (page(PAGE)?, page(UPGRADE_PAGE)?);
+    let turn = migration.iter().position(|block| block.begins(WAY_BACK));
+    let turn = turn.ok_or_else(|| io::Error::other(format!("{PAGE}: no block begins with {WAY_BACK:?}")))?;
+    let (there, back) = migration.split_at(turn);
+    for block in there.iter().chain(&upgrade).chain(back) {
         let from = now();
-        reader.read(&block)?;
+        reader.read(block)?;
         failures(&path, from).map_err(|error| io::Error::other(format!("{}: {error}", block.place())))?;
     }
     drop(client);

@@ -70,13 +70,13 @@ fn settings(configuration: &Configuration) -> Vec<String> {
     errors.map(|it| it.text).chain(change::unsupported::settings(document)).chain(different).collect()
 }
 
-/// The entries of docs/pacemaker/differences.md and docs/reference/transitions.md that depend on a setting.
+/// The entries of docs/pacemaker/differences.md that depend on a setting.
 fn difference(element: xml::Element<'_>) -> Option<&'static str> {
     let get = |name| element.attr(name).unwrap_or_default();
     let is_off = || !cib::value::is_true(element.attr("value"));
     Some(match (element.name(), get("name"), get("value")) {
         ("nvpair", "no-quorum-policy", "freeze") => {
-            "without quorum, resources move to fewer nodes (docs/fencing/the-interlock.md)"
+            "without quorum, resources move to fewer nodes (docs/pacemaker/differences.md)"
         }
         ("nvpair", "multiple-active", "stop_only") => {
             "the resource stays stopped until a cleanup; Pacemaker starts it again"

@@ -114,7 +114,7 @@ fn interlock(cib: &Cib) -> Vec<Finding> {
         severity: Severity::Note,
         what: format!("the interlock has a waiver: {waiver}"),
         why: "its guarantee against double starts does not fully cover this setting".to_owned(),
-        command: "check that this is intended (docs/fencing/the-interlock.md)".to_owned(),
+        command: "check that this is intended (docs/fencing/guarantees.md)".to_owned(),
         risk: Risk::Safe,
     });
     remotes.into_iter().chain(waivers).collect()

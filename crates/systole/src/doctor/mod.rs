@@ -175,7 +175,7 @@ fn mixed_versions(status: &api::Status) -> Option<Finding> {
         what: format!("the nodes have different versions: feature sets {versions:?}"),
         why: "the cluster uses only the features of the oldest one, and a restarted old node may be refused"
             .to_owned(),
-        command: "upgrade the older nodes (docs/pacemaker/migrate.md)".to_owned(),
+        command: "upgrade the older nodes (docs/install/upgrade.md)".to_owned(),
         risk: Risk::Interrupts,
     })
 }

@@ -28,7 +28,7 @@ const EVENTS: &[(&str, &str)] = &[
     ("shutdown_requested", "A node began a clean shutdown."),
     (
         "interlock",
-        "The [interlock](../fencing/the-interlock.md) had no proof that a resource is absent elsewhere.",
+        "The [interlock](../fencing/guarantees.md#the-interlock) had no proof that a resource is absent elsewhere.",
     ),
     ("settled", "The cluster became idle."),
     ("notice", "A message for administrators."),

@@ -1,4 +1,4 @@
-//! The generated pages of `docs/reference`, made from the tables that the program itself uses.
+//! The generated pages of `docs/reference`, from the tables that the program itself uses.
 
 mod events;
 
@@ -127,7 +127,8 @@ fn classic_tools() -> String {
 
 fn pcs_commands() -> String {
     let mut page =
-        "See also [Using pcs](../operate/pcs-shell.md). These options apply to all commands:\n\n".to_owned();
+        "See also [Using pcs](../operate/pcs-and-crm.md). These options apply to all commands:\n\n"
+            .to_owned();
     page += &table(["option", "description"], pcs::usage::OPTIONS.iter().map(|it| [code(it.0), prose(it.1)]));
     for group in pcs::GROUPS {
         let rows = group.entries().map(|it| [code(it.syntax), prose(it.about), code(it.example)]);

@@ -1,4 +1,4 @@
-//! The generated pages in `docs/reference` are current. `UPDATE=1` rewrites them.
+//! The pages of `docs/reference` that are marked as generated are what the program generates. `UPDATE=1` rewrites them.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -20,13 +20,11 @@ fn the_generated_pages_are_current() {
     }
     systole(&["internal", "reference", fresh.path().to_str().unwrap()]);
     let folders = [Path::new(kept), fresh.path()];
-    let files = folders.iter().flat_map(|it| fs::read_dir(it).unwrap());
-    let mut stale: BTreeSet<_> = files.map(|it| it.unwrap().file_name()).collect();
-    stale.retain(|name| match folders.map(|folder| fs::read_to_string(folder.join(name)).ok()) {
-        // the folder also has written pages
-        [Some(kept), None] => kept.contains("<!-- Generated."),
-        [kept, fresh] => kept != fresh,
-    });
+    let is_generated = |page: &Path| fs::read_to_string(page).is_ok_and(|it| it.contains("<!-- Generated."));
+    let files = folders.iter().flat_map(|it| fs::read_dir(it).unwrap()).map(Result::unwrap);
+    let mut stale: BTreeSet<_> =
+        files.filter(|it| is_generated(&it.path())).map(|it| it.file_name()).collect();
+    stale.retain(|name| fs::read(folders[0].join(name)).ok() != fs::read(folders[1].join(name)).ok());
     assert!(
         stale.is_empty(),
         "stale: {stale:?}; run UPDATE=1 cargo test --workspace --test manual reference"

@@ -1,4 +1,4 @@
-//! The table of services and nodes, from the reports of the hosts (`docs/operate/verify.md`).
+//! The table of services and nodes, from the reports of the hosts (`docs/operate/health.md`).
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -49,8 +49,8 @@ fn actions(graph: &Graph) -> BTreeSet<(&str, Option<&str>)> {
 
 #[test]
 fn the_manual_lists_exactly_the_differences_in_the_code() {
-    let (_, table) =
-        include_str!("../../../../docs/reference/transitions.md").split_once("## Differences").unwrap();
+    let page = include_str!("../../../../docs/pacemaker/differences.md");
+    let table = page.split("\n## ").find(|section| section.starts_with("Scheduler\n")).unwrap();
     let listed: Vec<&str> =
         table.lines().filter_map(|row| row.strip_prefix("| `")?.split('`').next()).collect();
     assert_eq!(listed, Difference::ALL.iter().map(|kind| kind.name()).collect::<Vec<_>>());

@@ -1,6 +1,6 @@
 //! Where and how blocks are typed: what a page says around them, and what its reader has done before.
 
-use super::super::adopt::PAGE;
+use super::super::adopt::{PAGE, UPGRADE_PAGE};
 use super::HERE;
 use super::page::Block;
 
@@ -64,13 +64,7 @@ const NEWER: &str = "cd /shared && dpkg-deb -R dist/systole_*.deb newer && sed -
 const ONLINE: (&str, &str) = ("node1", "online node1 node2 node3");
 
 const MANNERS: &[Manner] = &[
-    Manner {
-        page: PAGE,
-        begins: "apt install ./target/dist/{systole,systole-pcs,pacemaker*,pcs}_*.deb\nsystole status",
-        hosts: ALL,
-        before: &[("node1", NEWER)],
-        ..PLAIN
-    },
+    Manner { page: UPGRADE_PAGE, begins: "apt install", hosts: ALL, before: &[("node1", NEWER)], ..PLAIN },
     Manner { page: PAGE, begins: "systemctl stop pacemaker", hosts: ALL, at_once: true, ..PLAIN },
     Manner {
         page: PAGE,
@@ -108,7 +102,7 @@ const MANNERS: &[Manner] = &[
         ..PLAIN
     },
     Manner { page: "docs/guides/service.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
-    Manner { page: "docs/operate/verify.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
+    Manner { page: "docs/operate/health.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
     Manner {
         page: "docs/reference/transitions.md",
         begins: "crm_simulate -x /var/lib/pacemaker/pengine",
@@ -169,7 +163,7 @@ const MANNERS: &[Manner] = &[
         ..PLAIN
     },
     Manner {
-        page: "docs/fencing/fence-devices.md",
+        page: "docs/fencing/watchdog.md",
         begins: "pcs stonith sbd enable SBD",
         before: &[ONLINE],
         after: &[ONLINE],
