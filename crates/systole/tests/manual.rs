@@ -1,4 +1,4 @@
-//! The examples of `docs/concepts.md` and `docs/configure` work, and the links in all Markdown pages resolve.
+//! The examples of `docs/concepts.md` and `docs/configure` work, and all references to pages resolve.
 //!
 //! An example is two `sh` blocks that begin with `# pcs` and `# crm`. Each page runs from top to bottom on two CIB
 //! files, one per dialect, whose configurations must be equivalent after every example. Comments of the form

@@ -1,8 +1,8 @@
-//! Relative links lead to existing files and headings.
+//! Relative links lead to existing files and headings, and the pages that the sources name exist.
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use crate::markdown::{pages, prose, root};
 
@@ -43,6 +43,26 @@ fn broken(page: &Path) -> Vec<String> {
     targets(page).into_iter().filter(|target| !resolves(target)).collect()
 }
 
+/// The pages that a text names by their path, as the program's messages do.
+fn named_pages(text: &str) -> Vec<&str> {
+    let is_end = |c: char| !c.is_ascii_alphanumeric() && !"/-_.".contains(c);
+    let paths = text.match_indices("docs/").filter_map(|(at, _)| text[at..].split(is_end).next());
+    paths.filter_map(|path| path.find(".md").map(|end| &path[..end + ".md".len()])).collect()
+}
+
+/// All files in a folder and its subfolders, except downloaded packages and build output.
+fn files(folder: &Path) -> Vec<PathBuf> {
+    let mut found = Vec::new();
+    for entry in fs::read_dir(folder).unwrap().map(Result::unwrap) {
+        if !entry.file_type().unwrap().is_dir() {
+            found.push(entry.path());
+        } else if entry.file_name() != "target" && entry.file_name() != "node_modules" {
+            found.extend(files(&entry.path()));
+        }
+    }
+    found
+}
+
 #[test]
 fn links_resolve() {
     let pages = pages(&root());
@@ -60,6 +80,39 @@ fn the_index_lists_every_page() {
     let mut missing = pages(&docs);
     missing.retain(|page| *page != index && !listed.contains(page));
     assert!(missing.is_empty(), "add to docs/README.md: {missing:?}");
+}
+
+#[test]
+fn no_two_pages_have_the_same_name() {
+    // the console shows only the name of a page that a message refers to
+    let mut names = BTreeSet::new();
+    for page in pages(&root().join("docs")) {
+        assert!(names.insert(page.file_name().unwrap().to_owned()), "rename {}", page.display());
+    }
+}
+
+#[test]
+fn pages_that_the_sources_name_exist() {
+    let root = root();
+    let (mut count, mut missing) = (0, Vec::new());
+    for file in ["agents", "crates", "packaging", "spec"].iter().flat_map(|name| files(&root.join(name))) {
+        let Ok(text) = fs::read_to_string(&file) else { continue };
+        for page in named_pages(&text) {
+            count += 1;
+            if !root.join(page).is_file() {
+                missing.push(format!("{}: {page}", file.display()));
+            }
+        }
+    }
+    assert!(missing.is_empty(), "no such page: {missing:#?}");
+    assert!(count > 50, "{count} references");
+}
+
+#[test]
+fn pages_are_found_in_messages() {
+    let text =
+        "see docs/faq.md. Or (../docs/install/hosts.md#security), but not docs/guides or docs/{name}.md";
+    assert_eq!(named_pages(text), ["docs/faq.md", "docs/install/hosts.md"]);
 }
 
 #[test]
