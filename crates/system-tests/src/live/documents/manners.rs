@@ -144,13 +144,13 @@ const MANNERS: &[Manner] = &[
     // for programs that these machines do not have
     Manner { page: "docs/operate/monitoring.md", begins: "", file: Some("/root/prometheus.yml"), ..PLAIN },
     Manner {
-        page: "docs/scenarios.md",
+        page: "docs/reference/scenarios.md",
         begins: "# What",
         file: Some("/root/power-cut.scenario"),
         after: &[("node1", "cibadmin -Q >my-cluster.xml; systole simulate power-cut.scenario")],
         ..PLAIN
     },
-    Manner { page: "docs/scenarios.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
+    Manner { page: "docs/reference/scenarios.md", begins: "", file: Some("/root/sample-output"), ..PLAIN },
     Manner { page: "docs/operate/console.md", begins: "systole console", says: LINK, ..PLAIN },
     Manner { page: "docs/operate/console.md", begins: "ssh", hosts: &["node2"], says: LINK, ..PLAIN },
     Manner { page: "docs/operate/console.md", begins: "cibadmin", says: LINK, ..PLAIN },
