@@ -1,4 +1,4 @@
-//! `cargo xtask release`: the whole procedure, as `CONTRIBUTING.md` describes it. Run it again after an interruption or a fix.
+//! `cargo xtask release`: the whole procedure, as `docs/internals/releasing.md` describes it. Run it again after an interruption or a fix.
 
 use std::fs;
 use std::path::Path;
@@ -56,7 +56,7 @@ pub fn run(root: &Path) -> Result<bool, String> {
         succeed(&mut cargo(root, &["xtask", "dist"]))?;
         git(root, &["tag", "--annotate", "--message", &format!("Systole {version}"), &tag])?;
         println!(
-            "{version} is tagged as {tag}, and its packages are in target/dist. CONTRIBUTING.md lists what comes after a release."
+            "{version} is tagged as {tag}, and its packages are in target/dist. docs/internals/releasing.md lists what comes after a release."
         );
     }
     Ok(is_good)

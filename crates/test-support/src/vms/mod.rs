@@ -118,7 +118,7 @@ impl Hosts for Vms {
         self.vms.iter().map(|vm| vm.name.clone()).collect()
     }
 
-    /// `LIVE_PADDING` moves the stacks of all commands, to get around a bug in QEMU (see CONTRIBUTING.md).
+    /// `LIVE_PADDING` moves the stacks of all commands, to get around a bug in QEMU (see `docs/internals/testing.md`).
     fn shell(&self, name: &str, script: &str) -> io::Result<Command> {
         let padding =
             std::env::var_os("LIVE_PADDING").map(|_| format!("export PADDING={}\n", "x".repeat(1000)));
