@@ -159,6 +159,33 @@ impl Planner for Crashes {
     }
 }
 
+/// Its checker rejects each plan that starts `poison`.
+#[derive(Debug)]
+struct Violates;
+
+impl Planner for Violates {
+    fn plan(&mut self, cib: &cib::Cib, now: cib::iso8601::DateTime) -> Planned {
+        let mut planned = SchedulerPlanner.plan(cib, now);
+        if planned.summary().iter().any(|line| line.starts_with("start poison")) {
+            planned.violations.push("a start lacks its ordering".to_owned());
+        }
+        planned
+    }
+
+    fn another(&self) -> Box<dyn Planner> {
+        Box::new(Violates)
+    }
+}
+
+#[test]
+fn a_graph_with_a_violation_is_not_executed() {
+    let mut world = cluster(5, || Box::new(Violates));
+    add(&mut world, "node2", "poison");
+    active(&world, "poison", &[]);
+    let [problem] = &world.node("node3").status().problems[..] else { panic!("{}", world.timeline_text()) };
+    assert!(problem.contains("would violate an invariant (a start lacks its ordering)"), "{problem}");
+}
+
 #[test]
 fn a_panic_in_the_scheduler_fails_the_plan_and_can_be_undone() {
     let mut world = cluster(4, || Box::new(Crashes));

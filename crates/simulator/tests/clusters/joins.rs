@@ -120,6 +120,42 @@ fn a_replica_that_differs_is_noticed_and_replaced() {
     replicas_agree(&world).expect("equal replicas");
 }
 
+/// A message of node1 in the present view and its first round, which sets an attribute.
+fn attribute_message(world: &World) -> cluster::Message {
+    let body =
+        cluster::Body::Attributes { updates: vec![cluster::AttributeUpdate::set("node1", "weight", "7")] };
+    let (from, view) = (world.id("node1"), world.node("node1").status().view.id);
+    cluster::Message { protocol: cluster::PROTOCOL, had_quorum: true, from, view, round: 0, body }
+}
+
+#[test]
+fn a_message_of_another_view_or_round_or_from_a_stranger_is_discarded() {
+    let mut world = started(3, 8);
+    let valid = attribute_message(&world);
+    let mut is_applied = |message: cluster::Message| {
+        world.step(world.id("node3"), cluster::Input::Message(message));
+        world.node("node3").cib_text().contains("weight")
+    };
+    assert!(!is_applied(cluster::Message { view: cluster::ViewId(valid.view.0 - 1), ..valid.clone() }));
+    assert!(!is_applied(cluster::Message { round: 1, ..valid.clone() }));
+    assert!(!is_applied(cluster::Message { from: cluster::NodeId(9), ..valid.clone() }));
+    assert!(is_applied(valid));
+}
+
+#[test]
+fn a_replica_that_diverges_within_one_view_causes_a_join_round() {
+    let mut world = started(3, 8);
+    world.step(world.id("node3"), cluster::Input::Message(attribute_message(&world)));
+    let agree = |world: &World| world.node("node1").cib_version() == world.node("node3").cib_version();
+    assert!(!agree(&world));
+    change(&mut world, "node2", modify("<tags><tag id='this'><obj_ref id='x'/></tag></tags>"));
+    world.run(10_000);
+    settled(&mut world, 60_000);
+    let timeline = world.timeline_text();
+    assert!(timeline.contains("the CIB of node3 differs from the DC's"), "{timeline}");
+    assert!(agree(&world));
+}
+
 #[test]
 fn a_configuration_change_survives_a_split_in_which_both_sides_went_on() {
     let mut world = demo_cluster(33);
