@@ -10,7 +10,7 @@ use simulator::sabotage::Sabotage;
 use simulator::scenario::{Detection, Failure};
 
 pub const USAGE: &str = "\
-seeds regressions [NAME...]  play tests/regressions at protocol level 2 and at the newest level
+seeds regressions [NAME...]  play tests/regressions at each protocol level from 2 on
 seeds injected [BUG...]  play each injected bug in its scenario of tests/injected-bugs";
 
 /// The last level without the interlock, and all later ones. A cluster speaks the older ones while it is upgraded.

@@ -1,5 +1,5 @@
 //! Scenarios of a cluster as text that an administrator writes: its nodes, its configuration, what happens, and below each
-//! event what the cluster did about it. `docs/scenarios.md` teaches the language.
+//! event what the cluster did about it. `docs/reference/scenarios.md` teaches the language.
 //!
 //! A scenario has no chance in it: the same text comes to the same trace on every machine. Agents take a second, messages
 //! no time, and the next event waits until the cluster is at rest unless it says when it happens.

@@ -361,7 +361,7 @@ impl World {
                     self.return_host(id, None);
                 }
             }
-            // two partitions that cannot take turns defeat any cluster manager (docs/fencing.md), so that does not happen here
+            // two partitions that cannot take turns defeat any cluster manager (docs/fencing/fence-devices.md), so that does not happen here
             "on" if host.powered && host.supplies_off.get(device).is_some_and(is_apart) => {}
             "on" if host.supplies_off.remove(device).is_some()
                 && !host.powered

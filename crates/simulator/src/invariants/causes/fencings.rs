@@ -1,6 +1,6 @@
 //! Each fencing answers a fault of its target, and each fault is answered once.
 //!
-//! The exceptions are those of `docs/interlock.md`: a host of whose end nobody knows, a host that left while services may
+//! The exceptions are those of `docs/fencing/guarantees.md`: a host of whose end nobody knows, a host that left while services may
 //! have run there, a migration that could have reached it, and a membership change during startup fencing.
 
 use std::collections::{BTreeMap, BTreeSet};
