@@ -1,0 +1,169 @@
+//! `cargo xtask release`: the whole procedure, as `docs/internals/releasing.md` describes it. Run it again after an interruption or a fix.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+use test_support::program::{self, cargo, in_workspace, succeed};
+use test_support::report::Report;
+
+use crate::full::{self, part};
+use crate::tools;
+use crate::unit::cargo_test;
+
+/// The last release that has no tag.
+const UNTAGGED: &str = "8add5814";
+
+/// The changelog's heading says this until the release.
+const UNDATED: &str = "(not released)";
+
+pub fn run(root: &Path) -> Result<bool, String> {
+    let version = env!("CARGO_PKG_VERSION").trim_end_matches("-dev");
+    let tag = format!("v{version}");
+    if !git(root, &["tag", "--list", &tag])?.is_empty() {
+        return Err(format!("{version} is released: set the next version in Cargo.toml, such as X.Y.Z-dev"));
+    }
+    test_support::packages::ready(&[]).map_err(|why| format!("the gate runs clusters: {why}"))?;
+    if !git(root, &["status", "--porcelain"])?.is_empty() {
+        return Err("there are uncommitted changes: commit them first".to_owned());
+    }
+    let sample = root.join(format!("crates/dev/test-data/state/{version}.tar.xz"));
+    if !sample.exists() {
+        println!("==== preparing {version}");
+        if let Err(why) = prepare(root, version, &sample) {
+            let _ = fs::remove_file(&sample);
+            git(root, &["checkout", "--", "."])?;
+            return Err(format!("{why}\nNothing was changed."));
+        }
+        // the packages get their version from this program, so it is built again
+        return Err(format!(
+            "cargo: {}",
+            std::os::unix::process::CommandExt::exec(&mut cargo(root, &["xtask", "release"]))
+        ));
+    }
+    let previous = git(root, &["describe", "--tags", "--abbrev=0", "--match=v*"])
+        .unwrap_or_else(|_| UNTAGGED.to_owned());
+    let own = vec![
+        part("the previous release's commands", |report| {
+            report.record("commands", previous_commands(root, &previous))
+        }),
+        part("the oldest Rust", |report| oldest_rust(root, report)),
+        part("advisories", |report| advisories(root, report)),
+    ];
+    program::build_for_tests();
+    let is_good = full::gate(root, own)?.close(true);
+    if is_good {
+        succeed(&mut cargo(root, &["xtask", "dist"]))?;
+        git(root, &["tag", "--annotate", "--message", &format!("Systole {version}"), &tag])?;
+        println!(
+            "{version} is tagged as {tag}, and its packages are in target/dist. docs/internals/releasing.md lists what comes after a release."
+        );
+    }
+    Ok(is_good)
+}
+
+/// Sets the version and the date, stores the samples, and commits that.
+fn prepare(root: &Path, version: &str, sample: &Path) -> Result<(), String> {
+    let edit = |name: &str, change: &dyn Fn(&str) -> Result<String, String>| {
+        let failed = |error: std::io::Error| format!("{name}: {error}");
+        fs::write(root.join(name), change(&fs::read_to_string(root.join(name)).map_err(failed)?)?)
+            .map_err(failed)
+    };
+    let date = output(in_workspace(root, "date").args(["--utc", "+%F"]))?;
+    edit("CHANGELOG.md", &|text| dated(text, version, &date))?;
+    edit("Cargo.toml", &|text| {
+        Ok(text.replacen(&format!("version = \"{version}-dev\""), &format!("version = \"{version}\""), 1))
+    })?;
+    succeed(&mut cargo(root, &["update", "--workspace", "--offline"]))?;
+    succeed(cargo_test(root, &["--test", "clusters", "releases::"]).env("UPDATE", "1"))?;
+    succeed(cargo_test(root, &["--test", "saved_state", "the_sample_of_each"]).env("RECORD_STATE", sample))?;
+    git(root, &["add", "--all"])?;
+    let body = "The version, the changelog's date, and samples of what this release stores and sends, which later releases must read.";
+    git(root, &["commit", "--message", &format!("Release {version}"), "--message", body]).map(drop)
+}
+
+/// The changelog with the date in the heading of this version.
+fn dated(changelog: &str, version: &str, date: &str) -> Result<String, String> {
+    let heading = format!("## {version} {UNDATED}\n");
+    let (before, entry) =
+        changelog.split_once(&heading).ok_or_else(|| format!("CHANGELOG.md has no heading {heading:?}"))?;
+    if !entry.trim_start().split("\n\n").next().is_some_and(|first| first.to_lowercase().contains("upgrade"))
+    {
+        return Err(format!("CHANGELOG.md: the entry of {version} has to begin with the upgrade steps"));
+    }
+    Ok(format!("{before}## {version} ({date})\n{entry}"))
+}
+
+/// Its golden cases, on the release build.
+fn previous_commands(root: &Path, previous: &str) -> Result<(), String> {
+    // that release may have its crates in other folders
+    let folders = git(root, &["ls-tree", "-r", "-d", "--name-only", previous])?;
+    let golden = folders.lines().find(|it| it.ends_with("/systole/tests/golden"));
+    let golden = golden.ok_or_else(|| format!("{previous} has no golden cases"))?;
+    let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
+    let archive = folder.path().join("cases.tar");
+    git(root, &["archive", "--output", &archive.to_string_lossy(), previous, golden])?;
+    succeed(Command::new("tar").arg("-xf").arg(&archive).current_dir(&folder))?;
+    let mut test = cargo_test(root, &["--test", "golden"]);
+    succeed(
+        test.env("PREVIOUS", folder.path().join(golden))
+            .env("SYSTOLE_TEST_BINARY", program::built_with(root, "release")?),
+    )
+}
+
+fn oldest_rust(root: &Path, report: &mut Report) {
+    const OLDEST: &str = env!("CARGO_PKG_RUST_VERSION");
+    if !tools::is_installed("micromamba") {
+        return report.skip("the oldest Rust", "needs micromamba (https://mamba.readthedocs.io)");
+    }
+    let checked =
+        tools::conda(root, &format!("rust-{OLDEST}"), &[format!("rust={OLDEST}")]).and_then(|prefix| {
+            let mut check = in_workspace(root, prefix.join("bin/cargo"));
+            check.args(["check", "--locked", "--package=systole", "--target-dir"]).arg(prefix.join("build"));
+            succeed(check.env("RUSTC", prefix.join("bin/rustc")))
+        });
+    report.record(&format!("Rust {OLDEST}"), checked);
+}
+
+/// The database is on the internet, which a build host need not reach.
+fn advisories(root: &Path, report: &mut Report) {
+    let deny = |words: &[&str]| succeed(tools::cargo_deny(root)?.args(words));
+    match deny(&["fetch", "db"]) {
+        Ok(()) => report.record("advisories", deny(&["check", "advisories"])),
+        Err(_) => report.notes.push("advisories were NOT checked, because their database cannot be fetched: run 'cargo deny check advisories' elsewhere".to_owned()),
+    }
+}
+
+fn git(root: &Path, words: &[&str]) -> Result<String, String> {
+    output(in_workspace(root, "git").args(words))
+}
+
+fn output(command: &mut Command) -> Result<String, String> {
+    let done = command.output().map_err(|error| format!("{:?}: {error}", command.get_program()))?;
+    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).trim().to_owned();
+    if done.status.success() {
+        Ok(text(&done.stdout))
+    } else {
+        Err(format!("{:?}: {}", command.get_program(), text(&done.stderr)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_entry_that_begins_with_the_upgrade_steps_is_dated() {
+        let entry = |text: &str| {
+            dated(&format!("# Changelog\n\n## 1.2.0 (not released)\n\n{text}"), "1.2.0", "2030-01-02")
+        };
+        assert_eq!(
+            entry("Upgrade node by node.\n").unwrap(),
+            "# Changelog\n\n## 1.2.0 (2030-01-02)\n\nUpgrade node by node.\n"
+        );
+        assert!(entry("Fixes:\n\nUpgrade node by node.\n").unwrap_err().contains("upgrade steps"));
+        assert!(
+            dated("## 1.1.0 (not released)\n", "1.2.0", "2030-01-02").unwrap_err().contains("no heading")
+        );
+    }
+}

@@ -1,0 +1,137 @@
+//! Runs the tests that start hosts: the crate `system-tests`, and the Corosync tests of `messaging`.
+
+use std::path::Path;
+use std::process::Stdio;
+
+use test_support::report::Report;
+use test_support::{LIVE, packages, program};
+
+use crate::libtest;
+use crate::unit::cargo_test;
+
+/// The test programs with such tests.
+pub const PROGRAMS: [&str; 2] = ["system", "engines"];
+
+/// Test programs with their filters. The lanes run side by side, since they mostly wait; the last takes whatever is left.
+const LANES: [&[(&str, &[&str])]; 3] = [
+    &[("system", &["[ci] lab::"]), ("engines", &["on_corosync::"])],
+    &[("system", &["[ci] machines::"])],
+    &[("system", &["[ci] ", "--skip", "[ci] lab::", "--skip", "[ci] machines::", "--skip", TWIN])],
+];
+
+/// The twin stories. They run side by side, since they mostly wait, but not beside the lab with its short timeouts.
+pub const TWIN: &str = "twin::";
+const STORIES_AT_ONCE: &str = "--test-threads=8";
+
+/// The step `live`: the tests marked `[ci]`, or the one that `LIVE_ONLY` names.
+pub fn test(root: &Path, report: &mut Report) {
+    if let Some(name) = std::env::var("LIVE_ONLY").ok().filter(|name| !name.is_empty()) {
+        return match list(root, "").and_then(|all| find(&all, &name)) {
+            Ok(name) => report.add(one(root, &name, "dev")),
+            Err(why) => report.fail(why, 1),
+        };
+    }
+    std::thread::scope(|scope| {
+        let start = |lane: &'static [(&str, &[&str])]| {
+            scope.spawn(move || {
+                lane.iter().map(|(tests, filter)| run(root, tests, filter, "dev")).collect::<Vec<_>>()
+            })
+        };
+        for lane in LANES.map(start) {
+            match lane.join() {
+                Ok(parts) => parts.into_iter().for_each(|part| report.add(part)),
+                Err(_) => report.fail("live: a lane of tests broke off", 1),
+            }
+        }
+    });
+    report.add(run(root, "system", &[&format!("[ci] {TWIN}"), STORIES_AT_ONCE], "dev"));
+}
+
+/// The Corosync tests of `messaging`.
+pub fn engines(root: &Path) -> Report {
+    run(root, "engines", &["on_corosync::"], "dev")
+}
+
+/// Runs one system test, or all of [`TWIN`], on the program of this profile.
+pub fn one(root: &Path, name: &str, profile: &str) -> Report {
+    run(root, "system", &[name, if name == TWIN { STORIES_AT_ONCE } else { "--exact" }], profile)
+}
+
+fn run(root: &Path, tests: &str, filter: &[&str], profile: &str) -> Report {
+    let mut command = cargo_test(root, &["--test", tests, "--"]);
+    command.args(filter).env(LIVE, "1");
+    // otherwise the tests report themselves as ignored, and need no program
+    if packages::ready(&[]).is_ok() {
+        match program::built_with(root, profile) {
+            Ok(binary) => command.env("SYSTOLE_TEST_BINARY", binary),
+            Err(why) => return Report { failed: 1, failures: vec![why], ..Report::default() },
+        };
+    }
+    libtest::run(command)
+}
+
+/// The names of the system tests that match a filter.
+pub fn list(root: &Path, filter: &str) -> Result<Vec<String>, String> {
+    let mut command = cargo_test(root, &["--test", "system", "--", "--list", filter]);
+    let output = command.stderr(Stdio::inherit()).output().map_err(|error| format!("cargo: {error}"))?;
+    let name = |line: &str| Some(line.strip_suffix(": test")?.rsplit(' ').next()?.to_owned());
+    let names: Vec<String> = String::from_utf8_lossy(&output.stdout).lines().filter_map(name).collect();
+    if names.is_empty() { Err(format!("cannot list the system tests: {}", output.status)) } else { Ok(names) }
+}
+
+/// The full name of a test that is given with or without its group.
+pub fn find(all: &[String], name: &str) -> Result<String, String> {
+    let found = all.iter().find(|test| *test == name || test.ends_with(&format!("::{name}")));
+    found.cloned().ok_or_else(|| format!("no system test {name:?}; there are: {}", all.join(", ")))
+}
+
+/// Whether the result of a system test can depend on this file of the checkout, other than through the program.
+pub fn depends_on(root: &Path, test: &str, file: &str) -> bool {
+    const HARNESS: [&str; 6] = [
+        "Cargo.lock",
+        "crates/dev/system-tests/",
+        "crates/dev/test-support/",
+        "crates/system/messaging/",
+        "crates/dev/xtask/src/dist/",
+        "packaging/",
+    ];
+    // the name of a test may continue with its hosts and its peer
+    let is_own = |script: &str| format!("{test}-").starts_with(&format!("{}-", script.replace('/', "::")));
+    let script = file.strip_prefix("crates/dev/system-tests/").and_then(|rest| rest.strip_suffix(".txt"));
+    if let Some(script) = script.filter(|script| script.matches('/').count() == 1) {
+        return is_own(script) || test == TWIN && script.starts_with("twin/");
+    }
+    let is_on_packages = ["machines::", "vms::"].iter().any(|group| test.starts_with(group));
+    let types_pages = || {
+        let script = root.join(format!("crates/dev/system-tests/{}.txt", test.replace("::", "/")));
+        std::fs::read_to_string(script).is_ok_and(|text| text.contains("\npage "))
+    };
+    let is_document = file.starts_with("docs/")
+        || file.starts_with("spec/")
+        || !file.contains('/') && file.ends_with(".md");
+    HARNESS.iter().any(|part| file.starts_with(part))
+        || is_document && is_on_packages && (file.starts_with("docs/guides/") || types_pages())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_system_test_depends_on_the_harness_its_script_and_its_pages() {
+        for (test, file, is_wanted) in [
+            ("lab::fail", "crates/dev/system-tests/shell/cluster.sh", true),
+            ("lab::fail", "crates/core/scheduler/src/lib.rs", false),
+            ("lab::fail", "docs/guides/sbd.md", false),
+            ("remote::node-2.1.5", "crates/dev/system-tests/remote/node.txt", true),
+            ("remote::node", "crates/dev/system-tests/remote/guest.txt", false),
+            ("twin::life", "crates/dev/system-tests/twin/lists/accepted.txt", true),
+            ("twin::", "crates/dev/system-tests/twin/life.txt", true),
+            ("machines::setup", "README.md", true),
+            ("machines::galera", "README.md", false),
+            ("machines::galera", "docs/guides/galera.md", true),
+        ] {
+            assert_eq!(depends_on(&test_support::workspace_root(), test, file), is_wanted, "{test}: {file}");
+        }
+    }
+}
