@@ -9,8 +9,9 @@ use crate::{circles, layers};
 
 /// Crates that decide: no IO, no clock, no randomness, no async. Clippy forbids the effects; these are the dependencies that
 /// each may have. `scheduler` sees typed values, so it has no `xml`.
-const PURE: [(&str, &[&str]); 15] = [
+const PURE: [(&str, &[&str]); 16] = [
     ("random", &[]),
+    ("grader", &["serde", "serde_json"]),
     ("api", &["serde", "utoipa"]),
     ("xml", &["uppsala"]),
     ("cib", &["api", "xml", "md-5", "strsim", "thiserror", "serde", "regex-lite", "indexmap", "rustc-hash"]),
@@ -62,6 +63,7 @@ const PURE: [(&str, &[&str]); 15] = [
             "xml",
             "cib",
             "cluster",
+            "grader",
             "language",
             "quorum",
             "random",

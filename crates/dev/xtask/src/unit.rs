@@ -24,6 +24,7 @@ const SLOW: &[&str] = &[
     "interlock/model",
     "language/round_trip",
     "simulator/clusters",
+    "simulator/statements",
     "systole/pcs_conformance",
     "systole/pcs_options",
     "view/conformance",

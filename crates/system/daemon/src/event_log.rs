@@ -3,7 +3,7 @@
 //! A file starts with a line that names its format; every other line is an [`Event`] as JSON. After a loss of power the
 //! last lines may be missing or cut. The other nodes have them, and send them when this one returns.
 
-mod gaps;
+pub mod gaps;
 mod writer;
 
 use std::fs::{self, File};

@@ -166,10 +166,19 @@ impl Entry {
 
 /// An event of this node as its journal would show it.
 pub fn describe(node: &str, event: cluster::Event) -> Event {
-    let ((severity, kind), time_ms) = (class(&event.kind), u64::try_from(event.at).unwrap_or(0));
-    let content = Content::event(event.kind, event.why);
-    let entry = Entry { sequence: event.id.0, time_ms, severity, kind, content };
+    let entry = entry_of(event);
     entry.event(node, &entry.content)
+}
+
+/// The same, if the daemon would store it.
+pub fn describe_if_stored(node: &str, event: cluster::Event) -> Option<Event> {
+    let entry = entry_of(event);
+    entry.is_notable().then(|| entry.event(node, &entry.content))
+}
+
+fn entry_of(event: cluster::Event) -> Entry {
+    let ((severity, kind), time_ms) = (class(&event.kind), u64::try_from(event.at).unwrap_or(0));
+    Entry { sequence: event.id.0, time_ms, severity, kind, content: Content::event(event.kind, event.why) }
 }
 
 impl Journal {

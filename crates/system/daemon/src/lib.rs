@@ -53,10 +53,10 @@ mod wire;
 use std::io::ErrorKind;
 use std::path::PathBuf;
 
-pub use crate::api::openapi;
+pub use crate::api::{openapi, status_of};
 pub use cluster::StartState;
 pub use end::{cut_power, processes};
-pub use journal::describe;
+pub use journal::{describe, describe_if_stored};
 pub use messaging::Choice;
 pub use platform::Paths;
 pub use remoted::{RemoteConfig, run_remote};

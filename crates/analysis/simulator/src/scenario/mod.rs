@@ -29,6 +29,7 @@ use line::Step;
 #[cfg(test)]
 pub(crate) use line::keywords;
 use lines::Lines;
+pub use play::Look;
 use play::Player;
 pub(crate) use setup::Beginning;
 use setup::Setup;
@@ -84,6 +85,13 @@ pub fn world_after(text: &str) -> Result<World, Fault> {
     let mut player = Player::new(&beginning, None);
     player.play(&steps)?;
     Ok(player.world)
+}
+
+/// Plays a scenario that names no files and no remote nodes, and records the truth about the services in `truth`. `look` is called
+/// each time that the cluster has become idle.
+pub fn observe(text: &str, truth: grader::Truth, look: &mut dyn FnMut(Look<'_>)) -> Result<(), Fault> {
+    let (beginning, steps) = parse(text, &no_files)?;
+    Player::new(&beginning, None).play_observed(&steps, truth, look)
 }
 
 /// The hash of all that the nodes do in a scenario. Its checks are left out, which would take most of the time.

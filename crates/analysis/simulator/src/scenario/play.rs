@@ -2,6 +2,7 @@
 
 mod consistency;
 mod hosts;
+mod observer;
 mod restart;
 mod tools;
 
@@ -18,6 +19,7 @@ use crate::demo;
 use crate::invariants::{Promises, copies, second_copy};
 use crate::sabotage::Sabotage;
 use crate::world::World;
+pub use observer::Look;
 
 /// Milliseconds until the members notice that a host is gone, as Corosync has it.
 const TOKEN: u64 = 1000;
@@ -77,6 +79,8 @@ pub(super) struct Player {
     sessions: u32,
     /// What each host's checker has seen.
     stamps: std::collections::BTreeMap<String, cluster::checks::Stamp>,
+    /// What really happens, if that is wanted.
+    truth: Option<grader::Truth>,
 }
 
 impl Player {
@@ -120,6 +124,7 @@ impl Player {
             deleted: Vec::new(),
             sessions: 0,
             stamps: Default::default(),
+            truth: None,
         }
     }
 
@@ -253,6 +258,7 @@ impl Player {
 
     /// Takes down what was heard since.
     pub fn tell(&mut self) {
+        self.truth.iter_mut().for_each(|truth| observer::observe(truth, &self.world));
         for (at, text) in self.narrator.news(&self.world) {
             self.say(at, &text);
         }

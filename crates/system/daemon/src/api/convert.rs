@@ -104,6 +104,7 @@ pub(super) fn operation(operation: api::Operation, local: &str, program: &str) -
 }
 
 /// What the daemon itself adds to a node's status.
+#[derive(Default)]
 pub(super) struct Frame {
     pub uptime_ms: u64,
     pub last_event: u64,

@@ -211,6 +211,11 @@ pub fn openapi() -> String {
     description.to_pretty_json().unwrap_or_default()
 }
 
+/// What `GET /v1/status` says about a node, without what only a running daemon adds.
+pub fn status_of(node: cluster::NodeStatus) -> api::Status {
+    convert::status(node, convert::Frame::default())
+}
+
 /// Listens on a socket that is there at once and replaces a dead daemon's.
 pub(crate) fn listen(path: &PathBuf) -> io::Result<UnixListener> {
     let temporary = temporary(path);

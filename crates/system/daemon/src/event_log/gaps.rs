@@ -45,7 +45,7 @@ fn field<'e>(event: &'e Event, name: &str) -> &'e str {
 
 /// The events to send to the nodes that have joined during the last `new` of the stored events. Of the present members
 /// that saw an event, only the first sends it.
-pub(super) fn to_share(node: &str, stored: &[Event], new: usize) -> Vec<Event> {
+pub fn to_share(node: &str, stored: &[Event], new: usize) -> Vec<Event> {
     let seen = own_events(node, stored);
     let Some(present) = seen.last().map(|it| &it.members) else { return Vec::new() };
     let away_since = |name: &str| {
@@ -88,7 +88,7 @@ fn within_limit(mut events: Vec<&Event>) -> Vec<Event> {
 }
 
 /// The offered events that this node does not have, from times when it was down or without quorum.
-pub(super) fn missed(node: &str, stored: &[Event], mut offered: Vec<Event>) -> Vec<Event> {
+pub fn missed(node: &str, stored: &[Event], mut offered: Vec<Event>) -> Vec<Event> {
     let covered = times_with_quorum(&own_events(node, stored));
     let mut known: BTreeMap<&str, Vec<u64>> = BTreeMap::new();
     stored.iter().for_each(|it| known.entry(&it.message).or_default().push(it.time_ms));

@@ -1,0 +1,333 @@
+//! Each check passes on a failover that went well and is told truly, and fails on a planted fault.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::{Value, json};
+
+use super::known::KnownFaults;
+use super::*;
+
+const TOLERANCE: Tolerance = Tolerance { timing: 1000, shortest_loss: 2000, restarts_disturb: false };
+const END: u64 = 100_000;
+
+fn span(from: u64, until: u64) -> Span {
+    Span::new(from * 1000, until.saturating_mul(1000))
+}
+
+fn copy(host: &str, from: u64, until: u64) -> Copy {
+    Copy { host: host.to_owned(), span: span(from, until), is_replica: false }
+}
+
+fn fault(kind: Kind, node: &str, from: u64, until: u64) -> Fault {
+    Fault { kind, node: Some(node.to_owned()), service: None, span: span(from, until) }
+}
+
+/// `a` loses power after 10 s, is fenced after 15 s, and is back after 40 s. `web` is on `b` after 20 s.
+fn failover() -> Truth {
+    let web = Service {
+        id: "web".to_owned(),
+        family: "web".to_owned(),
+        is_promotable: false,
+        limit: 1,
+        noticed_within: Some(10_000),
+        sees_hangs: false,
+        copies: vec![copy("a", 0, 10), copy("b", 20, Span::OPEN)],
+        unserved: vec![span(10, 21)],
+    };
+    let faults = vec![fault(Kind::PowerLoss, "a", 10, 40), fault(Kind::Fenced, "a", 15, 40)];
+    Truth { nodes: ["a", "b", "c"].map(str::to_owned).into(), services: vec![web], faults }
+}
+
+fn grades(truth: &Truth, checks: impl FnOnce(&mut Grader<'_>)) -> Grades {
+    let mut grader = Grader::new(truth, TOLERANCE, Span::new(1, END));
+    checks(&mut grader);
+    grader.grades
+}
+
+/// The checks that fail after a change of the truth.
+fn failing(change: impl FnOnce(&mut Truth), checks: impl FnOnce(&mut Grader<'_>)) -> Vec<Check> {
+    let mut truth = failover();
+    change(&mut truth);
+    let grades = grades(&truth, checks);
+    assert!(!grades.judged.is_empty(), "nothing was judged");
+    grades.findings.iter().map(|it| it.check).collect()
+}
+
+fn behaviour(change: impl FnOnce(&mut Truth)) -> Vec<Check> {
+    failing(change, |it| {
+        it.copies();
+        it.fencings();
+        it.stops();
+    })
+}
+
+fn status(state: &str, level: &str) -> Value {
+    json!({ "level": level, "services": [{ "id": "web", "state": state, "failover": { "state": "ready" } }] })
+}
+
+fn incident(kind: &str, cause: &str, outage: Option<(u64, u64, u64, u64)>) -> Value {
+    let outages = Vec::from_iter(outage.map(|(from, until, least, most)| {
+        json!({ "service": "web", "began_ms": from * 1000, "ended_ms": until * 1000,
+                "at_least_ms": least * 1000, "at_most_ms": most * 1000 })
+    }));
+    json!({ "time_ms": 14_000, "kind": kind, "cause": cause, "failure": true, "outages": outages })
+}
+
+fn lost_a(outage: (u64, u64, u64, u64)) -> Value {
+    incident("lost-node", "a was lost", Some(outage))
+}
+
+fn told(change: impl FnOnce(&mut Truth), incidents: &[Value]) -> Vec<Check> {
+    failing(change, |it| it.incidents("b", &json!({ "incidents": incidents })))
+}
+
+const TRUE_OUTAGE: (u64, u64, u64, u64) = (14, 20, 6, 12);
+
+#[test]
+fn a_second_copy_is_found() {
+    assert_eq!(behaviour(|_| {}), []);
+    assert_eq!(behaviour(|it| it.services[0].copies.push(copy("c", 50, Span::OPEN))), [Check::SecondCopy]);
+    let replica = Copy { is_replica: true, ..copy("c", 50, Span::OPEN) };
+    assert_eq!(behaviour(|it| it.services[0].copies.push(replica)), []);
+}
+
+#[test]
+fn a_fencing_needs_a_cause_of_its_own() {
+    assert_eq!(behaviour(|it| it.faults.push(fault(Kind::Fenced, "c", 50, 60))), [Check::NeedlessFencing]);
+    assert_eq!(behaviour(|it| it.faults.push(fault(Kind::Fenced, "a", 30, 40))), [Check::NeedlessFencing]);
+    for (cause, is_enough) in [
+        (fault(Kind::Split, "c", 45, 50), true),
+        (fault(Kind::Split, "c", 45, 46), false),
+        (fault(Kind::Stop, "c", 45, 60), false),
+        (fault(Kind::KilledDaemon, "c", 45, 45), false),
+        (fault(Kind::FenceRequest, "c", 49, 49), true),
+        (fault(Kind::PowerLoss, "c", 55, 60), false),
+    ] {
+        let found = behaviour(|it| it.faults.extend([cause.clone(), fault(Kind::Fenced, "c", 50, 60)]));
+        assert_eq!(found.is_empty(), is_enough, "{cause:?}");
+    }
+}
+
+#[test]
+fn a_cluster_that_starts_anew_may_fence_a_stopped_node() {
+    let stops = ["c", "a", "b"].map(|node| fault(Kind::Stop, node, 45, 60));
+    assert_eq!(
+        behaviour(|it| it.faults.extend(stops.into_iter().chain([fault(Kind::Fenced, "c", 70, 80)]))),
+        []
+    );
+}
+
+#[test]
+fn a_fencing_may_be_repeated_if_its_executor_is_lost() {
+    let again = |lost: u64| {
+        behaviour(|it| {
+            it.faults.extend([fault(Kind::KilledCorosync, "c", lost, 40), fault(Kind::Fenced, "a", 30, 40)])
+        })
+    };
+    assert_eq!((again(15), again(25)), (vec![], vec![Check::NeedlessFencing]));
+}
+
+#[test]
+fn a_node_that_stopped_in_maintenance_may_be_fenced_if_it_is_absent_at_its_end() {
+    let maintenance = |until: u64| {
+        let on = Fault { node: None, ..fault(Kind::Maintenance, "", 45, until) };
+        behaviour(|it| {
+            it.faults.extend([on, fault(Kind::Detach, "c", 46, 60), fault(Kind::Fenced, "c", 70, 80)])
+        })
+    };
+    assert_eq!((maintenance(55), maintenance(65)), (vec![], vec![Check::NeedlessFencing]));
+}
+
+#[test]
+fn a_stop_needs_a_cause() {
+    let restart = |faults: &[Fault]| {
+        behaviour(|it| {
+            it.services[0].copies.splice(1.., [copy("b", 20, 70), copy("b", 71, Span::OPEN)]);
+            it.faults = [&[fault(Kind::Change, "c", 0, 0)], faults].concat();
+            it.services[0].copies.remove(0);
+        })
+    };
+    assert_eq!(restart(&[]), [Check::NeedlessStop]);
+    assert_eq!(restart(&[fault(Kind::KilledDaemon, "b", 69, 69)]), [Check::NeedlessStop]);
+    assert_eq!(restart(&[fault(Kind::Stop, "c", 69, 80)]), [Check::NeedlessStop]);
+    assert_eq!(restart(&[fault(Kind::Stop, "c", 69, 80), fault(Kind::Stop, "a", 69, 80)]), []);
+    assert_eq!(restart(&[fault(Kind::Standby, "b", 69, 80)]), []);
+}
+
+#[test]
+fn lost_writes_help_by_a_person_and_unequal_cibs_are_found() {
+    let digests = |last: &str| BTreeMap::from([("a".into(), "1".into()), ("b".into(), last.into())]);
+    let running = BTreeSet::from(["b".to_owned(), "c".to_owned()]);
+    let right = failing(
+        |_| {},
+        |it| {
+            it.writes(&[]);
+            it.recovery(&[]);
+            it.members(30_000, &running);
+            it.cibs(&digests("1"));
+        },
+    );
+    assert_eq!(right, []);
+    let wrong = failing(
+        |_| {},
+        |it| {
+            it.writes(&[7]);
+            it.recovery(&["web was down".to_owned()]);
+            it.members(50_000, &running);
+            it.cibs(&digests("2"));
+        },
+    );
+    assert_eq!(wrong, [Check::LostWrite, Check::NoRecovery, Check::NoRecovery, Check::UnequalCibs]);
+}
+
+#[test]
+fn growth_is_found_but_not_a_warm_up_or_a_peak() {
+    let found =
+        |usage: fn(u64) -> Usage| failing(|_| {}, |it| it.growth(&Vec::from_iter((0..40).map(usage))));
+    assert_eq!(found(|step| Usage { memory_kib: 20_000 + 500 * step, ..Usage::default() }), [Check::Growth]);
+    assert_eq!(found(|step| Usage { descriptors: 30 + step, ..Usage::default() }), [Check::Growth]);
+    assert_eq!(
+        found(|step| Usage { files: step, process: step.to_string(), ..Usage::default() }),
+        [Check::Growth]
+    );
+    assert_eq!(found(|step| Usage { memory_kib: 5000 * step.min(9), ..Usage::default() }), []);
+    assert_eq!(found(|step| Usage { descriptors: if step == 39 { 90 } else { 30 }, ..Usage::default() }), []);
+}
+
+#[test]
+fn up_is_wrong_for_a_service_that_is_down_or_runs_twice() {
+    let said = |change: fn(&mut Service)| {
+        failing(
+            |it| change(&mut it.services[0]),
+            |it| {
+                it.status("b", END, &status("up", "ok"));
+                it.metrics("b", END, "systole_problems 0\nsystole_service_up{service=\"web\"} 1\n");
+            },
+        )
+    };
+    assert_eq!(said(|_| {}), []);
+    assert_eq!(said(|it| it.copies[1].span.until = 80_000), [Check::FalseUp; 2]);
+    assert_eq!(said(|it| it.copies[1].span.until = 95_000), [], "the next monitor is not due");
+    assert_eq!(said(|it| it.copies.push(copy("c", 50, Span::OPEN))), [Check::FalseUp; 2]);
+    assert_eq!(failing(|_| {}, |it| it.status("b", END, &Value::Null)), [Check::NoAnswer]);
+}
+
+#[test]
+fn a_hang_counts_only_if_a_monitor_can_see_it() {
+    for (sees_hangs, expected) in [(true, &[Check::FalseUp][..]), (false, &[])] {
+        let hang = |it: &mut Truth| {
+            it.services[0].sees_hangs = sees_hangs;
+            it.services[0].unserved.push(span(50, Span::OPEN));
+            it.faults.push(Fault {
+                service: Some("web".to_owned()),
+                ..fault(Kind::HungService, "b", 50, Span::OPEN)
+            });
+        };
+        assert_eq!(failing(hang, |it| it.status("b", END, &status("up", "ok"))), expected);
+    }
+}
+
+#[test]
+fn a_warning_must_name_something_that_is_the_case() {
+    for (time, warning, is_true) in [
+        (30, "a is offline", true),
+        (30, "c is offline", false),
+        (50, "a is offline", false),
+        (15, "web has failed on c", true),
+        (50, "web has failed on c", false),
+        (30, "fencing of a failed: fix the fence device", false),
+        (50, "the daemon keeps restarting on a", false),
+    ] {
+        let said = json!({ "services": [], "problems": [{ "text": warning }] });
+        assert_eq!(failing(|_| {}, |it| it.status("b", time * 1000, &said)).is_empty(), is_true, "{warning}");
+    }
+}
+
+#[test]
+fn can_fail_over_is_wrong_if_one_fault_leaves_the_service_down() {
+    let check = |it: &mut Grader<'_>| it.failover("b", &status("up", "ok"), 30_000);
+    assert_eq!(failing(|_| {}, check), []);
+    assert_eq!(failing(|it| it.services[0].copies[1].span.from = 45_000, check), [Check::FalseFailover]);
+}
+
+#[test]
+fn outages_must_be_listed_with_their_length_and_none_invented() {
+    assert_eq!(told(|_| {}, &[lost_a(TRUE_OUTAGE)]), []);
+    assert_eq!(told(|_| {}, &[incident("lost-node", "a was lost", None)]), [Check::MissingOutage]);
+    assert_eq!(told(|_| {}, &[lost_a((17, 20, 3, 3))]), [Check::WrongLength]);
+    assert_eq!(told(|_| {}, &[lost_a((14, 60, 46, 52))]), [Check::WrongLength]);
+    assert_eq!(told(|_| {}, &[lost_a(TRUE_OUTAGE), lost_a((70, 75, 5, 5))]), [Check::InventedOutage]);
+}
+
+#[test]
+fn an_outage_that_is_over_must_not_be_shown_as_open() {
+    let mut open = lost_a(TRUE_OUTAGE);
+    open["outages"][0]["ended_ms"].take();
+    open["outages"][0]["at_most_ms"].take();
+    assert_eq!(told(|_| {}, &[open]), [Check::WrongLength]);
+}
+
+#[test]
+fn the_cause_must_be_an_injected_fault() {
+    for (kind, cause) in [
+        ("lost-node", "c was lost"),
+        ("lost-node", "a, c were lost"),
+        ("split", "a was cut off"),
+        ("join", "b joined"),
+    ] {
+        assert_eq!(told(|_| {}, &[incident(kind, cause, Some(TRUE_OUTAGE))]), [Check::WrongCause], "{cause}");
+    }
+    let upgrade = |it: &mut Truth| it.faults.push(fault(Kind::Reinstall, "c", 12, 13));
+    assert_eq!(
+        told(upgrade, &[lost_a(TRUE_OUTAGE), incident("lost-node", "c was lost", None)]),
+        [Check::WrongCause]
+    );
+}
+
+#[test]
+fn unknown_is_counted_and_is_not_wrong() {
+    let mut unknown =
+        incident("other", "the cause is unknown, because the source begins here", Some(TRUE_OUTAGE));
+    unknown["outages"][0]["at_most_ms"].take();
+    let grades = grades(&failover(), |it| it.incidents("b", &json!({ "incidents": [unknown] })));
+    assert_eq!((grades.findings, grades.unknown), (vec![], 2));
+}
+
+#[test]
+fn the_report_of_a_roll_is_graded_alike() {
+    let report = |interruptions: Value| {
+        failing(
+            |_| {},
+            |it| it.roll("b", span(5, 50), &json!({ "nodes": [{ "interruptions": interruptions }] })),
+        )
+    };
+    assert_eq!(report(json!([{ "service": "web", "began_ms": 9800, "duration_ms": 10_400 }])), []);
+    assert_eq!(
+        report(json!([{ "service": "web", "began_ms": 9800, "duration_ms": 4000 }])),
+        [Check::WrongLength]
+    );
+    assert_eq!(report(json!([])), [Check::MissingOutage]);
+}
+
+#[test]
+fn a_known_fault_excuses_only_its_own_case_and_check() {
+    let known = KnownFaults::parse("# why\nblackout 1: missing-outage wrong-cause?\n").unwrap();
+    let differences = |case, checks: &[Check]| {
+        let findings = Vec::from_iter(checks.iter().map(|&check| Finding { check, text: String::new() }));
+        known.differences(case, &findings).len()
+    };
+    assert_eq!(differences("blackout 1", &[Check::MissingOutage]), 0);
+    assert_eq!(differences("blackout 1", &[Check::MissingOutage, Check::WrongCause]), 0);
+    assert_eq!(differences("blackout 1", &[Check::MissingOutage, Check::WrongLength]), 1);
+    assert_eq!(differences("blackout 1", &[]), 1);
+    assert_eq!(differences("blackout 2", &[Check::MissingOutage]), 1);
+    for malformed in ["blackout", "a: nonsense", "a: growth\na: growth"] {
+        assert!(KnownFaults::parse(malformed).is_err(), "{malformed}");
+    }
+}
+
+#[test]
+fn a_span_without_others_is_their_gaps() {
+    assert_eq!(span(1, 9).without([span(5, 6), span(0, 2), span(4, 7)]), [span(2, 4), span(7, 9)]);
+    assert_eq!(span(1, 9).without([span(3, Span::OPEN)]), [span(1, 3)]);
+}
