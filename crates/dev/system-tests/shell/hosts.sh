@@ -27,7 +27,7 @@ prepare_host() {
         test ! -w /proc/sysrq-trigger
         # Debian's installer gives the own name this address
         echo "127.0.1.1 $HOSTNAME" >>/etc/hosts
-        for node in node{1..4}; do echo "$(address "$node") $node"; done >>/etc/hosts
+        for node in node{1..6}; do echo "$(address "$node") $node"; done >>/etc/hosts
         echo hacluster:secret | chpasswd
         install_agent fence_lab /usr/sbin/fence_apc_snmp
         install_agent fence_lab /usr/sbin/fence_ipmilan

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::sync::Arc;
 use std::thread::JoinHandle;
+use std::time::SystemTime;
 use std::{fs, io};
 
 use test_support::hosts::switch::Switch;
@@ -146,7 +147,12 @@ impl<H: Hosts + ?Sized> Cluster<H> {
 
     /// The hosts that the power switch has fenced since the last call.
     pub fn take_fenced(&self) -> Vec<String> {
-        self.switch.take_fenced()
+        self.take_fencings().into_iter().map(|(_, host)| host).collect()
+    }
+
+    /// The same, each with its time.
+    pub fn take_fencings(&self) -> Vec<(SystemTime, String)> {
+        self.switch.take_log()
     }
 
     /// The status and the end of the log of each host, to explain a failure.

@@ -6,6 +6,7 @@ pub mod corosync;
 pub mod figures;
 pub mod lab;
 pub mod live;
+pub mod random_test;
 pub mod reference;
 pub mod script;
 pub mod twin;

@@ -14,6 +14,7 @@ use std::sync::LazyLock;
 use system_tests::cluster::Backend;
 use system_tests::lab::cluster::{Cluster, Programs, Stack};
 use system_tests::lab::scenarios::{self, Scenario};
+use system_tests::random_test::{self, Manager, Run};
 use system_tests::script::{self, play};
 use test_support::harness::{self, Completion, Trial};
 use test_support::report::Report;
@@ -53,6 +54,7 @@ fn tests() -> Vec<Trial> {
     if other.is_some() {
         return tests;
     }
+    tests.extend(random_test::scripts().unwrap_or_else(|error| panic!("{error}")).into_iter().map(random));
     tests.extend(scenarios::ALL.map(|scenario| {
         test(&format!("lab::{}", scenario.name), scenario.short, &READY, move |binary, report| {
             lab(scenario, binary, report)
@@ -83,6 +85,19 @@ fn test(
         }
     };
     Trial::ignorable_test(name, run).with_kind(if is_in_ci { "ci" } else { "full" })
+}
+
+fn random(file: PathBuf) -> Trial {
+    let run = Run::of_file(Manager::Systole, &file).unwrap_or_else(|error| panic!("{error}"));
+    let name = format!("random::{}", run.name());
+    test(&name.clone(), run.name() == random_test::IN_CI, &READY, move |binary, report| {
+        match run.play(binary) {
+            Ok(differences) if differences.is_empty() => report.pass(1),
+            Ok(differences) => report.fail(differences.join("\n"), 1),
+            Err(error) if error.kind() == ErrorKind::Unsupported => report.skip(&name, error.to_string()),
+            Err(error) => report.fail(error.to_string(), 1),
+        }
+    })
 }
 
 fn story(test: &script::Test, binary: &Path, report: &mut Report) {

@@ -145,6 +145,13 @@ impl Container {
         lives(self.leader.load(Ordering::SeqCst))
     }
 
+    /// The folder of its first process in this machine's `/proc`, while it is on.
+    pub fn process_folder(&self) -> Option<PathBuf> {
+        Some(self.leader.load(Ordering::SeqCst))
+            .filter(|pid| lives(*pid))
+            .map(|pid| format!("/proc/{pid}").into())
+    }
+
     /// Stops all its processes, at most until its next boot, or lets them continue. The kernel still answers on its network.
     pub fn freeze(&self, is_frozen: bool) -> io::Result<()> {
         let freezer = self.freezer().ok_or_else(|| io::Error::other("freezing needs cgroup v2"))?;

@@ -56,6 +56,9 @@ cargo xtask COMMAND
                               generated scenarios of simulated clusters, going on where the last ones stopped;
                               a second copy, or a kind of failure that is not among the known faults, is an error
   soak NAME...                these system tests of 'test --full' (root); 'live' is all but the lab's, 'vms' those on VMs
+  random [--nodes N] [--steps N] [--seed N] [--pacemaker] [FILE]
+                              random faults on a packaged cluster, with its behaviour and its statements graded
+                              against what really happened (root); 'random --help' says more
   lab [--short] [--reference] [--only SCENARIO] [--runs N]
                               clusters on hosts made on this machine that really fail (root);
                               --reference: alternate with the reference stack, and print both;
@@ -101,10 +104,11 @@ fn run(words: &[&str]) -> Result<ExitCode, String> {
     let root = &workspace_root();
     let done = |outcome: Result<(), String>| report::exit(outcome.map(|()| true));
     Ok(match words {
-        // these two have their own help
+        // these have their own help
         ["fuzz", options @ ..] => {
             replace_with(program::cargo(root, &["run", "--release", "-p", "fuzz", "--"]).args(options))
         }
+        ["random", options @ ..] => tool(root, "system-tests", options),
         ["lab", ..] => tool(root, "benchmarks", words),
         [] | ["help" | "--help" | "-h", ..] | [_, "--help" | "-h"] => {
             print!("{HELP}");

@@ -56,9 +56,18 @@ impl Ledger {
         pauses.filter(|pause| *pause >= SHORTEST_GAP).sum()
     }
 
-    /// Fails if a write of any period is missing, or if there was none.
+    pub fn acknowledged(&self) -> Vec<Instant> {
+        self.writes.iter().map(|write| write.acknowledged).collect()
+    }
+
+    /// The writes of any period that are missing.
+    pub fn lost(&self, stored: &BTreeSet<u64>) -> Vec<&Write> {
+        self.writes.iter().filter(|write| !stored.contains(&write.number)).collect()
+    }
+
+    /// Fails if there are any, or if there was no write.
     pub fn check_stored(&self, stored: &BTreeSet<u64>) -> Result<(), String> {
-        let lost: Vec<_> = self.writes.iter().filter(|write| !stored.contains(&write.number)).collect();
+        let lost = self.lost(stored);
         match lost.first() {
             None if self.writes.is_empty() => Err("no write was acknowledged".to_owned()),
             None => Ok(()),

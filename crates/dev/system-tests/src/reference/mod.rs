@@ -64,6 +64,18 @@ impl Writes {
         Ok(())
     }
 
+    /// When the writes so far were acknowledged.
+    pub fn acknowledged(&self) -> Vec<Instant> {
+        lock(&self.ledger).acknowledged()
+    }
+
+    /// Waits for a new write, and returns the acknowledged records that `reader` does not print.
+    pub fn lost(&self, reader: Command) -> io::Result<Vec<u64>> {
+        self.resume()?;
+        let ledger = lock(&self.ledger).clone();
+        Ok(ledger.lost(&read_records(reader)?).iter().map(|write| write.number).collect())
+    }
+
     fn resume(&self) -> io::Result<()> {
         let begun = Instant::now();
         for client in lock(&self.clients).iter() {

@@ -67,7 +67,8 @@ impl<'a> Player<'a> {
         Player { cluster, writes: Writes::default() }
     }
 
-    fn play(&self, Step { title, lines }: &Step) -> io::Result<()> {
+    /// Runs the lines of a step, and prints its title.
+    pub fn play(&self, Step { title, lines }: &Step) -> io::Result<()> {
         let begun = Instant::now();
         if let Err(error) = lines.iter().try_for_each(|line| self.obey(line)) {
             println!("  FAILED: {title}: {error}");

@@ -8,7 +8,7 @@ use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::thread::sleep;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use super::Hosts;
 
@@ -18,7 +18,7 @@ const BOOT: Duration = Duration::from_secs(12);
 #[derive(Default)]
 pub struct Switch {
     is_closed: AtomicBool,
-    fenced: Mutex<Vec<String>>,
+    fenced: Mutex<Vec<(SystemTime, String)>>,
 }
 
 impl Switch {
@@ -27,13 +27,13 @@ impl Switch {
         self.is_closed.store(true, Ordering::Relaxed);
     }
 
-    /// The hosts that were fenced since the last call.
-    pub fn take_fenced(&self) -> Vec<String> {
+    /// The hosts that were fenced since the last call, and when.
+    pub fn take_log(&self) -> Vec<(SystemTime, String)> {
         std::mem::take(&mut self.fenced.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     pub(crate) fn note(&self, host: &str) {
-        self.fenced.lock().unwrap_or_else(PoisonError::into_inner).push(host.to_owned());
+        self.fenced.lock().unwrap_or_else(PoisonError::into_inner).push((SystemTime::now(), host.to_owned()));
     }
 
     /// Pauses between two looks for requests. False when the switch is closed.

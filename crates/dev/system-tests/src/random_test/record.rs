@@ -1,0 +1,131 @@
+//! The record of a run, and its grades. A saved record can be graded again.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use grader::{Check, Grader, Grades, Kind, Span, Tolerance, Truth, Usage};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use super::Manager;
+use super::setup::TOKEN;
+
+#[derive(Serialize, Deserialize)]
+pub struct Record {
+    /// The name of the script among the known faults.
+    pub name: String,
+    pub manager: Manager,
+    pub truth: Truth,
+    pub steps: Vec<Played>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub struct Played {
+    pub text: String,
+    pub period: Span,
+    /// The last one is of the repaired cluster.
+    pub looks: Vec<Look>,
+    /// What a person had to do beyond the repair.
+    pub needs: Vec<String>,
+    pub lost_writes: Vec<u64>,
+    /// By node, the digest of its CIB.
+    pub cibs: BTreeMap<String, String>,
+    pub usage: Vec<Usage>,
+    /// By node.
+    pub incidents: BTreeMap<String, Value>,
+    /// Of each roll that has ended: its node, its time and its report.
+    pub rolls: Vec<(String, Span, Value)>,
+}
+
+/// What the nodes of an idle cluster said.
+#[derive(Serialize, Deserialize)]
+pub struct Look {
+    pub time: u64,
+    /// Only one fault has been injected since the look before.
+    pub follows_single_fault: bool,
+    /// By node on which the cluster runs: its status and its metrics.
+    pub said: BTreeMap<String, (Value, String)>,
+}
+
+impl Played {
+    pub fn new(text: &str, began: u64) -> Played {
+        Played {
+            text: text.to_owned(),
+            period: Span::since(began),
+            looks: Vec::new(),
+            needs: Vec::new(),
+            lost_writes: Vec::new(),
+            cibs: BTreeMap::new(),
+            usage: Vec::new(),
+            incidents: BTreeMap::new(),
+            rolls: Vec::new(),
+        }
+    }
+}
+
+impl Record {
+    fn grader(&self, period: Span) -> Grader<'_> {
+        let restarts_disturb = self.manager == Manager::Pacemaker;
+        Grader::new(
+            &self.truth,
+            Tolerance { timing: 3000, shortest_loss: TOKEN / 2, restarts_disturb },
+            period,
+        )
+    }
+
+    /// The first step has the index 0.
+    pub fn grade_step(&self, index: usize) -> Grades {
+        let step = &self.steps[index];
+        let mut grader = self.grader(step.period);
+        grader.copies();
+        grader.writes(&step.lost_writes);
+        grader.fencings();
+        grader.stops();
+        grader.recovery(&step.needs);
+        grader.cibs(&step.cibs);
+        let mut before = index.checked_sub(1).and_then(|it| self.steps[it].looks.last());
+        for look in &step.looks {
+            grader.members(look.time, &BTreeSet::from_iter(look.said.keys().cloned()));
+            for (node, (status, metrics)) in &look.said {
+                grader.status(node, look.time, status);
+                grader.metrics(node, look.time, metrics);
+            }
+            for (node, (status, _)) in
+                before.filter(|_| look.follows_single_fault).into_iter().flat_map(|it| &it.said)
+            {
+                grader.failover(node, status, look.time);
+            }
+            before = Some(look);
+        }
+        step.incidents.iter().for_each(|(node, incidents)| grader.incidents(node, incidents));
+        step.rolls.iter().for_each(|(node, time, report)| grader.roll(node, *time, report));
+        grader.grades
+    }
+
+    pub fn grade_growth(&self) -> Grades {
+        let mut grader = self.grader(Span::since(0));
+        grader.growth(&Vec::from_iter(self.steps.iter().flat_map(|it| it.usage.iter().cloned())));
+        grader.grades
+    }
+
+    /// The figures by which the managers are compared.
+    pub fn figures(&self) -> String {
+        let grades = Vec::from_iter((0..self.steps.len()).map(|it| self.grade_step(it)));
+        let steps_with =
+            |check| grades.iter().filter(|it| it.findings.iter().any(|it| it.check == check)).count();
+        let downtime = |id: &str| {
+            self.truth.service(id).into_iter().flat_map(|it| &it.unserved).map(|it| it.length()).sum::<u64>()
+                / 1000
+        };
+        format!(
+            "{} steps, {} with a second copy, {} with a lost write, {} that needed a person; {} fencings; \
+             no answer for {} s from the web server and {} s from the database",
+            self.steps.len(),
+            steps_with(Check::SecondCopy),
+            steps_with(Check::LostWrite),
+            steps_with(Check::NoRecovery),
+            self.truth.faults.iter().filter(|it| it.kind == Kind::Fenced).count(),
+            downtime("web"),
+            downtime("db")
+        )
+    }
+}
