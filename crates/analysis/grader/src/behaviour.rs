@@ -64,7 +64,7 @@ impl Grader<'_> {
             }),
             _ => false,
         };
-        // a cluster that starts anew fences the nodes that it has never seen
+        // a cluster that has fully restarted fences the nodes that it has never seen
         let ended = |node: &str, since: u64| {
             faults.iter().any(|it| it.kind.ends_manager() && it.hits(node) && it.span.until >= since)
         };

@@ -1,4 +1,4 @@
-//! Each check passes on a failover that went well and is told truly, and fails on a planted fault.
+//! Each check passes on a failover that went well and is reported correctly, and fails on a planted fault.
 
 use std::collections::{BTreeMap, BTreeSet};
 
