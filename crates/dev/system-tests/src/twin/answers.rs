@@ -113,7 +113,7 @@ fn apply(fields: &mut Fields, key: &str, value: Option<&str>) {
     };
 }
 
-fn encode(steps: &[Facts]) -> String {
+pub fn encode(steps: &[Facts]) -> String {
     let (mut lines, mut state, mut similar) = (Vec::<Vec<String>>::new(), Fields::new(), Similar::default());
     for step in steps {
         lines.push(vec![format!("# {}", step.title)]);

@@ -3,7 +3,7 @@
 //! | fact | value |
 //! | --- | --- |
 //! | `calls NAME@NODE` | the calls of an agent in order, such as `probe=7 start monitor/2000` |
-//! | `param.NAME`, `meta.NAME`, `env.NAME`, `process.NAME` or `stdin.NAME`, then `in CALL of NAME@NODE` | what that call got, if the calls agree |
+//! | `param.NAME`, `meta.NAME`, `env.NAME`, `process.NAME` or `stdin.NAME`, then `in CALL of NAME@NODE` | what that call got, if the calls agree. `plug` and `port` are one field |
 //! | `said NAME@NODE OP: COMMAND` | the output and exit code of a command inside an action |
 //! | `answer NODE: COMMAND` | the same for a command of the story with `?` |
 //! | `order NAME...` | see `ordered`. `+` marks an action that began before the previous one had ended |
@@ -129,6 +129,18 @@ impl Facts {
         }
         self.facts.insert(format!("order {}", names.join(" ")), words.join(" "));
     }
+}
+
+/// `plug` and `port` are two names for the target of a fence agent. If a call gets different values, the one field has both.
+pub fn with_one_target(steps: &[Facts]) -> Vec<Facts> {
+    let mut steps = steps.to_vec();
+    for input in steps.iter_mut().flat_map(|step| step.inputs.values_mut().flatten()) {
+        let mut targets: Vec<String> =
+            ["stdin.plug", "stdin.port"].into_iter().filter_map(|name| input.remove(name)).collect();
+        targets.dedup();
+        input.extend((!targets.is_empty()).then(|| ("stdin.plug/port".to_owned(), targets.join("/"))));
+    }
+    steps
 }
 
 /// A monitor that is cancelled and begun again may get another number as an anonymous instance, which makes it news when it is

@@ -6,7 +6,7 @@
 //! ```
 //!
 //! The second command records the [`answers`] of Pacemaker 2.1 and 3.0 again. With `TWIN_PEER=2.1.5` or `3.0.0`, the first plays
-//! that version against the record, which shows whether a story is steady. Each play leaves its calls and logs in `target/twin`.
+//! that version against the record, which shows whether a story is steady. Each play leaves its facts, calls and logs in `target/twin`.
 //! With `TWIN_PEER`, the second records only that version; in a new file, its answers stand for both. Commit only answers of both.
 //!
 //! A story is a [script](crate::script) in `twin/`, with the functions of `twin/story.sh`. It begins with idle nodes, no resources
@@ -23,7 +23,8 @@
 //! | `within SECONDS` | the step does not become idle, so it ends after this time |
 //! | `varies PATTERN` | Pacemaker itself does not always give these facts the same value |
 //!
-//! A fact passes if it agrees with either version. [`verdict`] describes the exceptions.
+//! A fact passes if it agrees with either version. [`verdict`] says which differences are harm, and [`lists`] how a row excuses one
+//! value of a fact. On Systole, the [`epilogue`] then fails and moves each service that can still run, and is judged without answers.
 //!
 //! With `TWIN_STORIES=FOLDER`, the test program has only the stories of that folder, with answers in `FOLDER/answers` and the
 //! usual exceptions. This command writes 100 [generated](generate) stories there:
@@ -34,8 +35,10 @@
 
 mod answers;
 mod calls;
+mod epilogue;
 mod facts;
 pub mod generate;
+mod lists;
 mod state;
 mod story;
 mod verdict;
@@ -45,7 +48,7 @@ use std::{fs, io};
 
 use crate::cluster::{self, SYSTOLE};
 use crate::script::{self, Test};
-use verdict::Exceptions;
+use lists::Exceptions;
 
 /// The versions of Pacemaker whose answers are recorded: Debian 12's and Debian 13's.
 const VERSIONS: [&str; 2] = ["2.1.5", "3.0.0"];
@@ -56,7 +59,7 @@ pub fn run(test: &Test, binary: &Path) -> io::Result<Vec<String>> {
     let file = test.file.with_file_name(format!("answers/{name}.txt"));
     if std::env::var_os("UPDATE").is_some() {
         let record = |version| {
-            let steps = story::play(test, binary, version)?;
+            let (steps, _) = story::play(test, binary, version)?;
             match steps.iter().find_map(|step| Some((&step.title, step.facts.get(facts::FAILED)?))) {
                 Some((title, error)) => Err(io::Error::other(format!("under {version}: {title}: {error}"))),
                 None => Ok(steps),
@@ -77,8 +80,14 @@ pub fn run(test: &Test, binary: &Path) -> io::Result<Vec<String>> {
     let recorded = answers::of(test, &file)?;
     let peer = std::env::var("TWIN_PEER").unwrap_or_else(|_| SYSTOLE.to_owned());
     let exceptions = if peer == SYSTOLE { Exceptions::load()? } else { Exceptions::default() };
-    let differences = verdict::compare(&story::play(test, binary, &peer)?, &recorded);
-    exceptions.judge(name, &differences).map_err(io::Error::other)
+    let (played, epilogue) = story::play(test, binary, &peer)?;
+    let mut differences = verdict::compare(&played, &recorded);
+    differences.extend(epilogue.iter().flat_map(|outcome| outcome.harm.clone()));
+    let note = epilogue.map(|outcome| outcome.note());
+    match exceptions.judge(name, &differences) {
+        Ok(notes) => Ok(notes.into_iter().chain(note).collect()),
+        Err(error) => Err(io::Error::other(error + &note.unwrap_or_default())),
+    }
 }
 
 /// The stories of a folder other than `twin/`. It is an error if there are none.

@@ -34,6 +34,27 @@ impl Snapshot {
             .collect()
     }
 
+    pub fn has_quorum(&self) -> bool {
+        self.status("summary", "current_dc").any(|dc| dc.attr("with_quorum") == Some("true"))
+    }
+
+    /// What tells the last start, stop or change of role of a resource on a node from the next.
+    pub fn last_action(&self, resource: &str, node: &str) -> Option<String> {
+        let history = self.cib("node_state").find(|state| value(*state, "uname") == node)?;
+        let last = history.descendants().find(|entry| value(*entry, "id") == format!("{resource}_last_0"))?;
+        Some(values(last, &["transition-key", "call-id"]))
+    }
+
+    /// The output of `crm_mon`.
+    pub fn status_element(&self) -> Option<Element<'_>> {
+        self.0.root_element().child("pacemaker-result")
+    }
+
+    pub fn cib_document(&self) -> Document {
+        let cib = self.0.root_element().child("cib");
+        cib.map_or_else(|| Document::new("cib"), |cib| self.0.extract(cib.id()))
+    }
+
     pub fn facts(&self) -> Fields {
         let mut found: BTreeMap<String, Vec<String>> = BTreeMap::new();
         let mut add = |key: String, value: String| found.entry(key).or_default().push(value);
@@ -74,8 +95,7 @@ impl Snapshot {
     }
 
     fn status<'a>(&'a self, section: &'a str, name: &'a str) -> impl Iterator<Item = Element<'a>> {
-        let section =
-            self.0.root_element().child("pacemaker-result").and_then(|status| status.child(section));
+        let section = self.status_element().and_then(|status| status.child(section));
         section.into_iter().flat_map(Element::descendants).filter(move |element| element.name() == name)
     }
 

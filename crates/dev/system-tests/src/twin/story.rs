@@ -9,9 +9,12 @@ use std::{fs, io, thread};
 use test_support::trees::Kind;
 use test_support::{program, workspace_root};
 
+use super::answers;
 use super::calls::Calls;
+use super::epilogue::{self, Outcome};
 use super::facts::{self, FAILED, Facts};
 use super::state::Snapshot;
+use super::verdict::EPILOGUE;
 use crate::cluster::{Backend, Cluster, HERE, SYSTOLE, Setup};
 use crate::script::play::Player;
 use crate::script::{Expect, Line, Step, Test, Typed, unknown};
@@ -20,12 +23,12 @@ use crate::script::{Expect, Line, Step, Test, Typed, unknown};
 const QUIET: Duration = Duration::from_secs(1);
 
 /// After this time a step ends, idle or not.
-const PATIENCE: Duration = Duration::from_secs(120);
+pub const PATIENCE: Duration = Duration::from_secs(120);
 
 const FUNCTIONS: &str = r#". "$TESTS/twin/setup.sh"; . "$TESTS/twin/story.sh""#;
 
-/// The facts of each step, up to the first in which a command fails.
-pub fn play(test: &Test, binary: &Path, peer: &str) -> io::Result<Vec<Facts>> {
+/// The facts of each step, up to the first in which a command fails. Only a complete story on Systole has an epilogue.
+pub fn play(test: &Test, binary: &Path, peer: &str) -> io::Result<(Vec<Facts>, Option<Outcome>)> {
     let backend = match (test.backend, peer) {
         (Backend::Containers(_), "2.1.5") => Backend::Containers(Kind::Pacemaker),
         (Backend::Containers(_), "3.0.0") => Backend::Containers(Kind::Debian13),
@@ -36,14 +39,17 @@ pub fn play(test: &Test, binary: &Path, peer: &str) -> io::Result<Vec<Facts>> {
         cluster.hosts.names().into_iter().take(test.script.members.unwrap_or(3)).collect();
     cluster.run(HERE, &format!("{FUNCTIONS}; prepare_story {}", members.join(" ")))?;
     let calls = Calls::open(&cluster.hosts.shared().join("calls"))?;
-    let mut story =
-        Story { cluster: &cluster, player: Player::new(&cluster), members, calls, apart: BTreeSet::new() };
+    let (apart, frozen) = Default::default();
+    let mut story = Story { cluster: &cluster, player: Player::new(&cluster), members, calls, apart, frozen };
     let mut played = Vec::new();
     let outcome = story.play(&test.script.steps, &mut played);
-    story.save_log(&format!("{}.{peer}", test.name.trim_start_matches("twin::")), &played)?;
-    outcome?;
     // only now, because a call that was held has ended in a later step
-    Ok(played.into_iter().map(|step| step.with_calls(&story.calls)).collect())
+    let steps: Vec<Facts> = played.iter().map(|step| step.with_calls(&story.calls)).collect();
+    let has_epilogue = peer == SYSTOLE && steps.iter().all(|step| !step.facts.contains_key(FAILED));
+    let outcome =
+        outcome.and_then(|()| has_epilogue.then(|| story.epilogue(binary, &mut played)).transpose());
+    story.save_log(&format!("{}.{peer}", test.name.trim_start_matches("twin::")), &played, &steps)?;
+    Ok((steps, outcome?))
 }
 
 /// A step that has been played.
@@ -57,23 +63,24 @@ struct Played {
 }
 
 impl Played {
-    fn with_calls(mut self, calls: &Calls) -> Facts {
-        let calls = &calls.all[self.calls];
-        self.facts.add_calls(calls);
-        for names in self.ordered {
-            self.facts.add_order(&names.split(' ').collect::<Vec<_>>(), calls);
+    fn with_calls(&self, calls: &Calls) -> Facts {
+        let (mut facts, calls) = (self.facts.clone(), &calls.all[self.calls.clone()]);
+        facts.add_calls(calls);
+        for names in &self.ordered {
+            facts.add_order(&names.split(' ').collect::<Vec<_>>(), calls);
         }
-        self.facts
+        facts
     }
 }
 
-struct Story<'a> {
+pub struct Story<'a> {
     cluster: &'a Cluster,
     player: Player<'a>,
     members: Vec<String>,
-    calls: Calls,
+    pub calls: Calls,
     /// Hosts that are cut off or frozen.
     apart: BTreeSet<String>,
+    frozen: BTreeSet<String>,
 }
 
 impl Story<'_> {
@@ -109,6 +116,32 @@ impl Story<'_> {
         Ok(())
     }
 
+    fn epilogue(&mut self, binary: &Path, played: &mut Vec<Played>) -> io::Result<Outcome> {
+        let first = self.calls.all.len();
+        let outcome = epilogue::play(self, binary);
+        let facts = Facts { title: EPILOGUE.to_owned(), ..Facts::default() };
+        played.push(Played { facts, calls: first..self.calls.all.len(), ..Played::default() });
+        outcome.map_err(|error| io::Error::other(format!("{EPILOGUE}: {error}")))
+    }
+
+    pub fn run(&self, host: &str, line: &str) -> io::Result<String> {
+        self.cluster.run(host, line)
+    }
+
+    pub fn shared(&self) -> &Path {
+        self.cluster.hosts.shared()
+    }
+
+    pub fn is_on(&self, host: &str) -> bool {
+        self.cluster.hosts.is_on(host)
+    }
+
+    /// The hosts that can run a command.
+    pub fn running_hosts(&self) -> Vec<String> {
+        let hosts = self.cluster.hosts.names().into_iter();
+        hosts.filter(|host| self.is_on(host) && !self.frozen.contains(host)).collect()
+    }
+
     fn obey(&mut self, line: &Line, now: &mut Played) -> io::Result<()> {
         let text = match line {
             Line::Typed(typed) => return self.type_command(typed, &mut now.facts),
@@ -125,6 +158,11 @@ impl Story<'_> {
                 match verb {
                     "cut" | "freeze" => drop(self.apart.insert(self.cluster.resolve(host))),
                     "heal" | "thaw" | "on" => drop(self.apart.remove(&self.cluster.resolve(host))),
+                    _ => {}
+                }
+                match verb {
+                    "freeze" => drop(self.frozen.insert(self.cluster.resolve(host))),
+                    "thaw" | "on" => drop(self.frozen.remove(&self.cluster.resolve(host))),
                     _ => {}
                 }
             }
@@ -177,7 +215,7 @@ impl Story<'_> {
     }
 
     /// The nodes that can be reached and run a manager.
-    fn managers(&self) -> BTreeSet<String> {
+    pub fn managers(&self) -> BTreeSet<String> {
         let has_manager = |node: &&String| {
             !self.apart.contains(*node)
                 && self.cluster.hosts.is_on(node)
@@ -186,11 +224,11 @@ impl Story<'_> {
         self.members.iter().filter(has_manager).cloned().collect()
     }
 
-    fn snapshot(&self, managers: &BTreeSet<String>) -> Option<Snapshot> {
+    pub fn snapshot(&self, managers: &BTreeSet<String>) -> Option<Snapshot> {
         Snapshot::parse(&self.cluster.run(managers.first()?, r#". "$TESTS/twin/setup.sh"; snapshot"#).ok()?)
     }
 
-    fn save_log(&self, name: &str, played: &[Played]) -> io::Result<()> {
+    fn save_log(&self, name: &str, played: &[Played], steps: &[Facts]) -> io::Result<()> {
         let mut text = String::new();
         let start = self.calls.all.first().map_or(0.0, |call| call.time);
         for step in played {
@@ -208,6 +246,7 @@ impl Story<'_> {
         }
         let folder = program::target(&workspace_root()).join("twin");
         fs::create_dir_all(&folder)?;
+        fs::write(folder.join(format!("{name}.txt")), answers::encode(steps))?;
         fs::write(folder.join(format!("{name}.log")), text)
     }
 }

@@ -1,47 +1,53 @@
-//! Compares a play with Pacemaker's answers, and looks its differences up in the lists in `twin/lists`.
+//! Compares a play with Pacemaker's answers. Only the [lists](super::lists) excuse a difference.
 //!
-//! `accepted.txt` has the differences that stay. Each heading is a topic in `docs/pacemaker/differences.md`, which gives the reason.
-//! The same holds for `needed-for-safety.txt`, whose entries name one story each and may name harm. `known-faults.txt` has those
-//! that are to be fixed. A newly found fault may join it, a regression never. All have this form, where `*` stands for any text:
+//! Some differences are also *harm*, with an amount as their value. `varies` does not hide these.
 //!
-//! ```text
-//! # a heading
-//! ; a comment
-//! STORY | STEP | FACT
-//! ```
+//! | step | fact | amount, if it is worse than under both versions |
+//! | --- | --- | --- |
+//! | `all steps` | `harm stop NAME`, `harm demote NAME`, `harm fence NODE` | how often that was done or tried |
+//! | `all steps` | `harm kill NAME` | the calls of an agent that did not end by themselves, except recurring monitors |
+//! | any | `harm down NAME` | the instances that the step left running; a promoted one counts twice |
 //!
-//! The facts `harm stop NAME`, `harm demote NAME` and `harm fence NODE` of the step `all steps` mean that Systole did that more
-//! often than either version. `harm down NAME` means that a step left fewer instances running or promoted. Only an entry that
-//! names `harm` excuses them. A difference of the state counts in the step in which it appears. Where only one
-//! version has made the same calls, the variables on which the versions disagree are not compared.
+//! The answers have no times, so a slower recovery shows only where a story limits its wait.
+//!
+//! A difference of the state counts in the step in which it appears. Where only one version has made the same calls, the variables
+//! on which the versions disagree are not compared.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::{fmt, fs, io};
+use std::fmt;
 
 use super::VERSIONS;
 use super::answers::Answers;
-use super::facts::{Facts, with_deferred_monitors, without_repeated_monitors};
+use super::facts::{Facts, with_deferred_monitors, with_one_target, without_repeated_monitors};
 
-const ALL_STEPS: &str = "all steps";
+pub const ALL_STEPS: &str = "all steps";
+pub const EPILOGUE: &str = "epilogue";
 
 #[derive(Debug, Clone, PartialEq)]
 pub struct Difference {
-    step: String,
-    fact: String,
-    own: Option<String>,
-    recorded: [Option<String>; 2],
+    pub step: String,
+    pub fact: String,
+    pub own: Option<String>,
+    pub recorded: [Option<String>; 2],
 }
 
+impl Difference {
+    pub fn is_harm(&self) -> bool {
+        self.fact.starts_with("harm ")
+    }
+}
+
+/// The first line is the end of a row that would excuse it.
 impl fmt::Display for Difference {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let show = |value: &Option<String>| {
-            value.as_ref().map_or_else(|| "none".to_owned(), |value| format!("{value:?}"))
+            value.as_deref().map_or_else(|| "none".to_owned(), |text| serde_json::json!(text).to_string())
         };
-        writeln!(f, "{} | {}\n    played  {}", self.step, self.fact, show(&self.own))?;
+        writeln!(f, "{} | {} => {}", self.step, self.fact, show(&self.own))?;
         match &self.recorded {
-            [old, new] if old == new => write!(f, "    both    {}", show(old)),
+            [old, new] if old == new => write!(f, "    expected {}", show(old)),
             [old, new] => {
-                write!(f, "    {}   {}\n    {}   {}", VERSIONS[0], show(old), VERSIONS[1], show(new))
+                write!(f, "    {} has {}\n    {} has {}", VERSIONS[0], show(old), VERSIONS[1], show(new))
             }
         }
     }
@@ -49,16 +55,15 @@ impl fmt::Display for Difference {
 
 /// Where the play agrees with neither version.
 pub fn compare(played: &[Facts], [old, new]: &Answers) -> Vec<Difference> {
-    let [played, old, new] =
-        &[played, old, new].map(|steps| with_deferred_monitors(&without_repeated_monitors(steps)));
+    let [played, old, new] = &[played, old, new]
+        .map(|steps| with_deferred_monitors(&without_repeated_monitors(&with_one_target(steps))));
     let (mut differences, mut lasting) = (Vec::new(), Vec::new());
     let disputed = disputed_inputs(old, new);
     for ((own, old), new) in played.iter().zip(old).zip(new) {
         let mut found = of_step(own, [old, new], &disputed);
-        found.retain(|difference| !own.varying.iter().any(|pattern| matches(pattern, &difference.fact)));
-        let (state, others): (Vec<_>, Vec<_>) = found
-            .into_iter()
-            .partition(|one| one.fact.starts_with("state ") || one.fact.starts_with("harm "));
+        found.retain(|one| one.is_harm() || !own.varying.iter().any(|pattern| matches(pattern, &one.fact)));
+        let (state, others): (Vec<_>, Vec<_>) =
+            found.into_iter().partition(|one| one.fact.starts_with("state ") || one.is_harm());
         differences.extend(others);
         if own.facts.contains_key("state idle") {
             let essence = |one: &Difference| Difference { step: String::new(), ..one.clone() };
@@ -151,7 +156,7 @@ fn service(instances: Option<&String>) -> usize {
     running.map(|one| 1 + usize::from(one.starts_with("Promoted"))).sum()
 }
 
-/// How often each resource was stopped or demoted, and each node fenced.
+/// How often each resource was stopped or demoted, each agent killed, and each node fenced.
 fn disruptions(steps: &[Facts]) -> BTreeMap<String, usize> {
     let mut counts = BTreeMap::new();
     for (key, calls) in steps.iter().flat_map(|step| &step.facts) {
@@ -159,6 +164,9 @@ fn disruptions(steps: &[Facts]) -> BTreeMap<String, usize> {
             continue;
         };
         for word in calls.split(' ') {
+            if word.ends_with("=killed") {
+                *counts.entry(format!("kill {name}")).or_default() += 1;
+            }
             let what = match word.split(['/', '=']).collect::<Vec<_>>()[..] {
                 [op @ ("stop" | "demote"), ..] => format!("{op} {name}"),
                 ["off" | "reboot", node] => format!("fence {node}"),
@@ -170,140 +178,16 @@ fn disruptions(steps: &[Facts]) -> BTreeMap<String, usize> {
     counts
 }
 
-fn harm(step: &str, what: &str, own: usize, recorded: [usize; 2]) -> Difference {
+pub fn harm(step: &str, what: &str, own: usize, recorded: [usize; 2]) -> Difference {
     let recorded = recorded.map(|count| Some(count.to_string()));
     Difference { step: step.to_owned(), fact: format!("harm {what}"), own: Some(own.to_string()), recorded }
 }
 
 /// `*` stands for any text.
-fn matches(pattern: &str, text: &str) -> bool {
+pub fn matches(pattern: &str, text: &str) -> bool {
     let Some((first, rest)) = pattern.split_once('*') else { return pattern == text };
     let Some(text) = text.strip_prefix(first) else { return false };
     (0..=text.len()).any(|at| text.get(at..).is_some_and(|end| matches(rest, end)))
-}
-
-#[derive(Debug)]
-struct Entry {
-    heading: String,
-    story: String,
-    step: String,
-    fact: String,
-}
-
-impl Entry {
-    fn covers(&self, story: &str, difference: &Difference) -> bool {
-        matches(&self.story, story)
-            && matches(&self.step, &difference.step)
-            && matches(&self.fact, &difference.fact)
-            && self.fact.starts_with("harm") == difference.fact.starts_with("harm")
-    }
-}
-
-#[derive(Debug, Default)]
-pub struct Exceptions {
-    accepted: Vec<Entry>,
-    known_faults: Vec<Entry>,
-}
-
-impl Exceptions {
-    pub fn load() -> io::Result<Exceptions> {
-        let read = |name| fs::read_to_string(super::folder().join("lists").join(name));
-        let for_safety = read("needed-for-safety.txt")?;
-        let exceptions = Exceptions::parse(&read("accepted.txt")?, &read("known-faults.txt")?);
-        exceptions.and_then(|it| it.with_safety(&for_safety)).map_err(io::Error::other)
-    }
-
-    fn with_safety(mut self, list: &str) -> Result<Exceptions, String> {
-        for entry in entries(list)? {
-            if entry.story.contains('*') {
-                return Err(format!("{}: name each story", entry.heading));
-            }
-            self.accepted.push(entry);
-        }
-        Ok(self)
-    }
-
-    fn parse(accepted: &str, known_faults: &str) -> Result<Exceptions, String> {
-        let (accepted, known_faults) = (entries(accepted)?, entries(known_faults)?);
-        match accepted.iter().find(|entry| entry.fact.starts_with("harm")) {
-            Some(entry) => Err(format!("{}: harm cannot be accepted", entry.heading)),
-            None => Ok(Exceptions { accepted, known_faults }),
-        }
-    }
-
-    /// The notes of a story that passes, or its unexplained differences.
-    pub fn judge(&self, story: &str, differences: &[Difference]) -> Result<Vec<String>, String> {
-        let is_listed = |one: &&Difference| {
-            self.accepted.iter().chain(&self.known_faults).any(|entry| entry.covers(story, one))
-        };
-        // a variable usually differs in every call
-        let mut unexplained: Vec<(&Difference, usize)> = Vec::new();
-        for one in differences.iter().filter(|one| !is_listed(one)) {
-            let variable = |one: &Difference| {
-                one.fact
-                    .split_once(" in ")
-                    .map(|(name, _)| (name.to_owned(), one.own.clone(), one.recorded.clone()))
-            };
-            match unexplained
-                .iter_mut()
-                .find(|(other, _)| variable(one).is_some() && variable(one) == variable(other))
-            {
-                Some((_, count)) => *count += 1,
-                None => unexplained.push((one, 0)),
-            }
-        }
-        if !unexplained.is_empty() {
-            let show = |(one, more): &(&Difference, usize)| match more {
-                0 => format!("{story} | {one}\n"),
-                more => format!("{story} | {one}\n    and in {more} more calls\n"),
-            };
-            return Err(unexplained.iter().map(show).collect());
-        }
-        let mut seen: BTreeMap<&str, bool> = BTreeMap::new();
-        for entry in self.known_faults.iter().filter(|entry| matches(&entry.story, story)) {
-            let is_seen = differences.iter().any(|one| entry.covers(story, one));
-            if is_seen || entry.story == story {
-                *seen.entry(&entry.heading).or_default() |= is_seen;
-            }
-        }
-        let note = |(heading, is_seen)| {
-            format!("{}: {heading}", if is_seen { "known fault" } else { "known fault, not seen this time" })
-        };
-        Ok(seen.into_iter().map(note).collect())
-    }
-
-    /// The entries that name no step of any story.
-    #[cfg(test)]
-    pub fn without_step(&self, stories: &[crate::script::Test]) -> Vec<String> {
-        let has_step = |entry: &Entry| {
-            let stories =
-                stories.iter().filter(|test| matches(&entry.story, test.name.trim_start_matches("twin::")));
-            stories
-                .flat_map(|test| &test.script.steps)
-                .any(|step| entry.step == ALL_STEPS || matches(&entry.step, &step.title))
-        };
-        self.accepted
-            .iter()
-            .chain(&self.known_faults)
-            .filter(|entry| !has_step(entry))
-            .map(|entry| format!("{entry:?}"))
-            .collect()
-    }
-}
-
-fn entries(text: &str) -> Result<Vec<Entry>, String> {
-    let (mut entries, mut heading) = (Vec::new(), None);
-    for line in text.lines().filter(|line| !line.is_empty() && !line.starts_with(';')) {
-        match (line.strip_prefix("# "), heading, &line.splitn(3, " | ").collect::<Vec<_>>()[..]) {
-            (Some(text), ..) => heading = Some(text),
-            (None, Some(heading), &[story, step, fact]) => {
-                let [heading, story, step, fact] = [heading, story, step, fact].map(str::to_owned);
-                entries.push(Entry { heading, story, step, fact });
-            }
-            _ => return Err(format!("expected STORY | STEP | FACT below a heading: {line}")),
-        }
-    }
-    Ok(entries)
 }
 
 #[cfg(test)]
@@ -342,40 +226,47 @@ mod tests {
         assert_eq!(compare(&steps("start", "3", "2"), &recorded).len(), 1);
     }
 
-    #[test]
-    fn only_a_known_fault_that_names_harm_excuses_it() {
-        let everything = "# all\n* | * | *";
-        for (calls, state) in [
-            ("start stop start", "Started@node1"),
-            ("start demote", "Started@node1"),
-            ("reboot/node2", "Started@node1"),
-            ("start", "Stopped"),
-        ] {
-            let found = differences(&story(calls, state, "1"));
-            assert!(
-                Exceptions::parse(everything, everything)
-                    .unwrap()
-                    .judge("s", &found)
-                    .unwrap_err()
-                    .contains("| harm ")
-            );
-            assert!(
-                Exceptions::parse(everything, "# known\ns | * | harm *").unwrap().judge("s", &found).is_ok()
-            );
-        }
-        assert!(Exceptions::parse("# all\n* | * | harm *", "").is_err());
-        assert!(Exceptions::default().with_safety("# all\n* | * | harm *").is_err());
+    fn harms(played: &[Facts], recorded: &Answers) -> Vec<String> {
+        let found = compare(played, recorded).into_iter().filter(Difference::is_harm);
+        found.map(|one| format!("{} {}", one.fact, one.own.unwrap())).collect()
     }
 
     #[test]
-    fn every_accepted_difference_is_in_the_manual() {
-        let page =
-            fs::read_to_string(test_support::workspace_root().join("docs/pacemaker/differences.md")).unwrap();
-        for entry in Exceptions::load().unwrap().accepted {
-            assert!(
-                page.contains(&format!("\n| {} |", entry.heading)),
-                "docs/pacemaker/differences.md has no row {:?}",
-                entry.heading
+    fn harm_is_counted_also_where_facts_vary() {
+        let recorded = [story("start", "Started@node1", "1"), story("start", "Started@node1", "1")];
+        for (calls, state, harm) in [
+            ("start stop start stop start", "Started@node1", "harm stop A 2"),
+            ("start demote", "Started@node1", "harm demote A 1"),
+            ("reboot/node2", "Started@node1", "harm fence node2 1"),
+            ("start=killed start", "Started@node1", "harm kill A 1"),
+            ("start", "Stopped", "harm down A 0"),
+        ] {
+            let mut played = story(calls, state, "1");
+            played[0].varying.push("*".to_owned());
+            assert_eq!(harms(&played, &recorded), [harm]);
+        }
+    }
+
+    #[test]
+    fn an_agent_that_pacemaker_kills_too_is_no_harm() {
+        let [killed, ended] = ["start=killed", "start"].map(|calls| story(calls, "Started@node1", "1"));
+        assert_eq!(harms(&killed, &[ended, killed.clone()]), Vec::<String>::new());
+    }
+
+    #[test]
+    fn the_target_of_a_fence_agent_is_compared_under_either_name() {
+        let with = |input: &[(&str, &str)]| {
+            let mut steps = story("reboot/node2", "Started@node1", "1");
+            let input = input.iter().map(|(name, value)| (format!("stdin.{name}"), (*value).to_owned()));
+            steps[0].inputs.insert("A@node1".to_owned(), vec![input.collect()]);
+            steps
+        };
+        let recorded = [with(&[("port", "2")]), with(&[("port", "2")])];
+        assert_eq!(compare(&with(&[("plug", "2")]), &recorded), []);
+        for wrong in [&[("plug", "node2")][..], &[("plug", "3"), ("port", "2")], &[]] {
+            assert_eq!(
+                compare(&with(wrong), &recorded)[0].fact,
+                "stdin.plug/port in reboot/node2 of A@node1"
             );
         }
     }
