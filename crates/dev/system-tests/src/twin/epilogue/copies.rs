@@ -21,22 +21,29 @@ impl Copies {
         self.0.entry((name.to_owned(), is_promoted)).or_default()
     }
 
-    /// The most that there are at a time during these calls. A copy counts from the beginning of its start to the end of its stop.
+    /// The most that there are at a time during these calls. A copy counts from the beginning of its start to the end of its stop,
+    /// or of the fencing of its node.
     pub fn peaks(mut self, calls: &[Call]) -> BTreeMap<(String, bool), usize> {
         let mut changes = Vec::new();
         for call in calls {
             let success = call.end.as_ref().filter(|end| end.code == "0").map(|end| end.record);
             match call.op.as_str() {
                 "start" | "migrate_from" | "promote" => changes.push((call.begun, call)),
-                "stop" | "migrate_to" | "demote" => changes.extend(success.map(|record| (record, call))),
+                "stop" | "migrate_to" | "demote" | "off" | "reboot" => {
+                    changes.extend(success.map(|record| (record, call)));
+                }
                 _ => {}
             }
         }
         changes.sort_by_key(|(record, _)| *record);
         let mut peaks: BTreeMap<_, _> =
             self.0.iter().map(|(key, nodes)| (key.clone(), nodes.len())).collect();
-        for (_, Call { name, node, op, .. }) in changes {
-            if matches!(op.as_str(), "stop" | "migrate_to" | "demote") {
+        for (_, call @ Call { name, node, op, .. }) in changes {
+            if matches!(op.as_str(), "off" | "reboot") {
+                for nodes in self.0.values_mut() {
+                    nodes.remove(call.field("stdin.nodename"));
+                }
+            } else if matches!(op.as_str(), "stop" | "migrate_to" | "demote") {
                 self.nodes(name, true).remove(node);
                 self.nodes(name, false).retain(|other| other != node || op == "demote");
             } else {

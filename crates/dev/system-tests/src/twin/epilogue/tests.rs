@@ -90,6 +90,9 @@ fn a_second_copy_is_harm_however_short() {
     assert_eq!(found("db:started", "A", &[("stop", "node1", 1, 2), ("start", "node2", 3, 4)]), "");
     assert_eq!(found("", "A", &[("migrate_to", "node1", 1, 2), ("migrate_from", "node2", 3, 4)]), "");
     assert_eq!(found("", "db", &[("demote", "node1", 1, 2), ("promote", "node2", 3, 4)]), "");
+    let fenced = |op| [("start", "node3", 1, 2), (op, "node1", 3, 4), ("start", "node2", 5, 6)];
+    assert_eq!(found("", "A", &fenced("off")), "harm copies A 2");
+    assert_eq!(found("", "A", &fenced("off=1")), "harm copies A 3");
     assert_eq!(found("A:started", "A", &[]), "harm copies A 2");
     assert_eq!(found("", "A", &[("stop", "node1", 1, 3), ("start", "node2", 2, 4)]), "harm copies A 2");
     assert_eq!(found("", "A", &[("stop=1", "node1", 1, 2), ("start", "node2", 3, 4)]), "harm copies A 2");
