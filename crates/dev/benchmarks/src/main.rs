@@ -31,10 +31,8 @@ fn run(words: &[&str]) -> Result<ExitCode, String> {
         ["lab", options @ ..] => lab::run(root, &lab::Options::parse(options)?),
         ["bench", "all"] => exit(page::run(root)),
         ["bench", "scheduler", options @ ..] => bench::scheduler(root, &bench::Options::parse(options)?),
-        ["bench", "cases", options @ ..] => bench::cases::run(root, &bench::cases::Options::parse(options)?),
-        ["bench", "live", options @ ..] => bench::live::run(root, &bench::live::Options::parse(options)?),
         ["bench", "endurance", options @ ..] => {
-            bench::live::endurance::run(root, &bench::live::endurance::Options::parse(options)?)
+            bench::endurance::run(root, &bench::endurance::Options::parse(options)?)
         }
         ["bench", "tools", options @ ..] => bench::tools::run(root, bench::tools::runs(options)?),
         ["bench", "incidents"] => exit(bench::incidents::figures(root).map(page::print)),

@@ -1,5 +1,4 @@
-//! The little of HTTP that the bench needs to talk to a node: one request after the other on one connection,
-//! and the journal as it grows.
+//! The little of HTTP that the bench needs to talk to a node: one request after the other on one connection.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::os::unix::net::UnixStream;
@@ -71,18 +70,4 @@ fn read_head(stream: &mut impl BufRead) -> Result<(u16, usize), String> {
         }
     }
     Ok((code, length))
-}
-
-/// The node's journal after the entry with this number, as it grows.
-pub fn events(socket: &Path, after: u64) -> Result<impl Iterator<Item = Value> + use<>, String> {
-    let mut api = Api::connect(socket)?;
-    // the old protocol has no pieces of a body that would have to be put together
-    let request = format!("GET /v1/events?after={after} HTTP/1.0\r\nhost: node\r\n\r\n");
-    api.stream.get_mut().write_all(request.as_bytes()).map_err(|error| error.to_string())?;
-    let (code, _) = read_head(&mut api.stream)?;
-    if code != 200 {
-        return Err(format!("the node answered {code}"));
-    }
-    let lines = api.stream.lines().map_while(Result::ok);
-    Ok(lines.filter_map(|line| serde_json::from_str(line.strip_prefix("data:")?).ok()))
 }

@@ -39,8 +39,6 @@ cargo xtask COMMAND
   bench scheduler [--runs N] [--only TEXT] [--limit SECONDS]
                               one scheduler run of generated clusters, side by side with the reference
   bench incidents             a report with 4,000 scheduler inputs, beside the reference's crm_simulate on each
-  bench cases DIR [--runs N] [--step N]
-                              every saved input of a directory, side by side: where the reference is nearest
   compare [--seed N] [--count N] [--no-colocations] [--mutate DIR] [--only TEXT] [--aspect ASPECT] [--all]
           [--keep DIR] [--minimise] [--binary PATH] [--reference PROGRAM] [FILE...]
                               decisions on made-up clusters (or changed copies of a folder's inputs, or
@@ -63,9 +61,6 @@ cargo xtask COMMAND
                               clusters on hosts made on this machine that really fail (root);
                               --reference: alternate with the reference stack, and print both;
                               'lab --help' lists the scenarios
-  bench live [--runs N] [--idle SECONDS] [--only PART] [--reference] [--other PROGRAM]
-                              three daemons on this machine: start, load, reaction, commands, rates, idle;
-                              --other: in turn with another build of systole
   bench endurance [--rejoins N] [--resources N]
                               the daemons' memory over many rejoins, and resources created and deleted
   bench dialects [--this PROGRAM]

@@ -51,7 +51,7 @@ pub fn run(root: &Path, other: &str) -> Result<bool, String> {
 }
 
 /// Fresh copies of two programs. How a file came into the page cache changes the time of a start by up to a fifth.
-pub(super) fn copies(programs: [&Path; 2], folder: &Path) -> Result<[PathBuf; 2], String> {
+fn copies(programs: [&Path; 2], folder: &Path) -> Result<[PathBuf; 2], String> {
     let copies = ["this", "that"].map(|side| folder.join(side).join("systole"));
     for (program, copy) in programs.into_iter().zip(&copies) {
         let copied = std::fs::create_dir(copy.with_file_name("")).and_then(|()| std::fs::copy(program, copy));

@@ -1,10 +1,9 @@
 //! `cargo xtask bench`: figures measured side by side with the reference, whole processes in alternating runs.
 
 pub mod builds;
-pub mod cases;
+pub mod endurance;
 mod generate;
 pub mod incidents;
-pub mod live;
 pub mod tools;
 
 use std::fs;

@@ -1,11 +1,15 @@
 //! `bench endurance`: the daemons' memory over many rejoins, and over many resources that are created and deleted.
 
+mod daemons;
+
 use std::path::Path;
 use std::process::ExitCode;
 use std::time::Instant;
 
-use super::cluster::{Cluster, NODES};
-use super::{RESOURCES, load, quiet};
+use daemons::{Daemons, NODES};
+
+/// Resources that are created and deleted in one round.
+const RESOURCES: usize = 100;
 
 /// Rows of each table, after the one for the beginning.
 const SAMPLES: usize = 10;
@@ -45,9 +49,8 @@ pub fn run(root: &Path, options: &Options) -> ExitCode {
 
 /// The third node leaves and crashes in turn.
 fn rejoins(binary: &Path, count: usize) -> Result<(), String> {
-    let cluster = quiet(binary)?;
-    load::replace_resources(&cluster, &load::resources(STEADY_RESOURCES))?;
-    cluster.settle()?;
+    let cluster = Daemons::start(binary)?;
+    cluster.load(0..STEADY_RESOURCES)?;
     table(&cluster, "rejoins", count, 1, |round, third| {
         if round % 2 == 0 { cluster.stop_daemon(third) } else { cluster.kill_daemon(third) }?;
         cluster.start_daemon(third)?;
@@ -58,21 +61,17 @@ fn rejoins(binary: &Path, count: usize) -> Result<(), String> {
 
 /// No name is used twice, so that anything that is kept by name adds up.
 fn resources(binary: &Path, count: usize) -> Result<(), String> {
-    let cluster = quiet(binary)?;
+    let cluster = Daemons::start(binary)?;
     table(&cluster, "resources created and deleted", count.div_ceil(RESOURCES), RESOURCES, |round, _| {
         let first = round * RESOURCES;
-        load::replace_resources(&cluster, &load::numbered("pacemaker", first..first + RESOURCES))?;
-        cluster.wait_running(RESOURCES)?;
-        cluster.settle()?;
-        load::replace_resources(&cluster, "<resources/>")?;
-        cluster.wait_running(0)?;
-        cluster.settle()
+        cluster.load(first..first + RESOURCES)?;
+        cluster.load(0..0)
     })
 }
 
 /// `work` gets the round and the node that is not measured. A round counts as `size` in the first column.
 fn table(
-    cluster: &Cluster,
+    cluster: &Daemons,
     what: &str,
     rounds: usize,
     size: usize,
