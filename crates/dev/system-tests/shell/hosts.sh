@@ -140,7 +140,7 @@ show_state() {
 
 # The rest runs on this machine, because hosts have no way to Debian's archive.
 
-fetch_peer() { [[ $HOSTS != namespaces || $PEER == systole ]] || fetch "$PEER"; }
+fetch_peer() { [[ $HOSTS != namespaces || $PEER == systole || $PEER == installed ]] || fetch "$PEER"; }
 
 # fetch 2.1.5|3.0.0|images: once
 fetch() (

@@ -11,7 +11,6 @@ pub mod reference;
 pub mod script;
 pub mod twin;
 
-use std::io;
 use std::net::SocketAddr;
 use std::path::Path;
 use std::process::ExitCode;
@@ -23,8 +22,7 @@ pub fn run_as_helper() -> Option<ExitCode> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let outcome = match &words[..] {
-        ["poll", address, path] => client(live::client::poll, address.parse().ok()?, path),
-        ["write", address, path] => client(lab::writer::write, address.parse().ok()?, path),
+        ["poll", address, path] => poll(address.parse().ok()?, path),
         ["relay", words @ ..] if !words.first()?.starts_with('-') => test_support::hosts::relay::run(words),
         ["write-stories", words @ ..] => write_stories(words),
         _ => return None,
@@ -39,10 +37,7 @@ fn write_stories(words: &[&str]) -> Result<(), String> {
         .map_err(|error| format!("{folder}: {error}"))
 }
 
-fn client(
-    play: fn(SocketAddr, &Path, Duration) -> io::Result<()>,
-    address: SocketAddr,
-    path: &str,
-) -> Result<(), String> {
-    play(address, Path::new(path), Duration::from_secs(30 * 60)).map_err(|error| format!("{path}: {error}"))
+fn poll(address: SocketAddr, path: &str) -> Result<(), String> {
+    live::client::poll(address, Path::new(path), Duration::from_secs(30 * 60))
+        .map_err(|error| format!("{path}: {error}"))
 }

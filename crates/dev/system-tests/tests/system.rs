@@ -5,15 +5,13 @@
 //! SYSTOLE_LIVE=1 cargo test --workspace --test system -- lab::fence
 //! ```
 
-use std::cell::RefCell;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::LazyLock;
 
-use system_tests::cluster::Backend;
-use system_tests::lab::cluster::{Cluster, Programs, Stack};
-use system_tests::lab::scenarios::{self, Scenario};
+use system_tests::cluster::{Backend, SYSTOLE};
+use system_tests::lab::{SCENARIOS, Scenario};
 use system_tests::random_test::{self, Manager, Run};
 use system_tests::script::{self, play};
 use test_support::harness::{self, Completion, Trial};
@@ -27,17 +25,10 @@ static WANTED: Readiness = LazyLock::new(harness::wanted);
 static READY: Readiness = LazyLock::new(harness::live);
 static BINARY: LazyLock<Result<PathBuf, String>> = LazyLock::new(|| program::binary(&workspace_root()));
 
-thread_local! {
-    /// The last lab scenario and its cluster, which the next one reuses if it has the same setup.
-    static LAB: RefCell<Option<(Scenario, Cluster)>> = const { RefCell::new(None) };
-}
-
 fn main() -> ExitCode {
     system_tests::run_as_helper().unwrap_or_else(|| {
         program::build_for_tests();
-        let code = harness::run_in_order(tests());
-        drop(LAB.take());
-        code
+        harness::run_in_order(tests())
     })
 }
 
@@ -55,9 +46,9 @@ fn tests() -> Vec<Trial> {
         return tests;
     }
     tests.extend(random_test::scripts().unwrap_or_else(|error| panic!("{error}")).into_iter().map(random));
-    tests.extend(scenarios::ALL.map(|scenario| {
-        test(&format!("lab::{}", scenario.name), scenario.short, &READY, move |binary, report| {
-            lab(scenario, binary, report)
+    tests.extend(SCENARIOS.map(|scenario| {
+        test(&format!("lab::{}", scenario.name), scenario.is_in_ci, &READY, move |binary, report| {
+            lab(&scenario, binary, report)
         })
     }));
     tests
@@ -111,17 +102,12 @@ fn story(test: &script::Test, binary: &Path, report: &mut Report) {
     }
 }
 
-fn lab(scenario: Scenario, binary: &Path, report: &mut Report) {
-    let mut cluster =
-        LAB.take().filter(|(last, _)| last.setup() == scenario.setup()).map(|(_, cluster)| cluster);
-    let programs = Programs { own: binary, other: None };
-    match system_tests::lab::play_one(&mut cluster, Stack::Systole, 0, programs, &scenario) {
+fn lab(scenario: &Scenario, binary: &Path, report: &mut Report) {
+    match scenario.play(&mut None, binary, SYSTOLE, 0) {
         Ok(figures) => {
             figures.iter().for_each(|(what, value)| println!("  {what}: {value:.2}"));
             report.pass(1);
         }
-        Err(error) if error.kind() == ErrorKind::Unsupported => report.skip(scenario.name, error.to_string()),
         Err(error) => report.fail(error.to_string(), 1),
     }
-    LAB.set(cluster.map(|cluster| (scenario, cluster)));
 }

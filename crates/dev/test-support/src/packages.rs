@@ -4,12 +4,13 @@ use std::process::{Command, Stdio};
 use std::sync::{Mutex, PoisonError};
 
 /// Debian packages that the real parts come from.
-const PACKAGES: [&str; 16] = [
+const PACKAGES: [&str; 17] = [
     "resource-agents",
     "apache2",
     "iproute2",
     "procps",
     "curl",
+    "jq",
     "util-linux",
     "corosync",
     "corosync-qdevice",

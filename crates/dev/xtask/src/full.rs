@@ -48,7 +48,7 @@ pub fn part<'a>(name: impl Into<String>, run: impl FnOnce(&mut Report) + 'a) -> 
 }
 
 /// Parts of the names of system tests that are steps of their own: they need an idle machine, or only measure.
-const BESIDE_THE_GATE: [&str; 12] = [
+const BESIDE_THE_GATE: [&str; 9] = [
     "vms::",
     "-vms",
     "-outage",
@@ -56,11 +56,8 @@ const BESIDE_THE_GATE: [&str; 12] = [
     "setup-time",
     "remote::figures",
     "lab::idle",
-    "lab::early-idle",
     "lab::hundred",
     "lab::thousand",
-    "lab::minute-stop",
-    "lab::fast-detection",
 ];
 
 pub fn run(root: &Path) -> Result<Report, String> {
@@ -307,9 +304,9 @@ mod tests {
     #[test]
     fn tests_that_need_the_machine_share_no_lane() {
         let tests =
-            ["lab::fail", "live::pcs", "vms::drbd", "lab::merge", "remote::node", "lab::idle", "twin::"];
+            ["lab::losses", "live::pcs", "vms::drbd", "lab::links", "remote::node", "lab::idle", "twin::"];
         let (lanes, alone) = lanes(tests.map(str::to_owned).to_vec());
-        assert_eq!(lanes, [&["lab::fail", "lab::merge"][..], &["live::pcs"], &["remote::node"], &[]]);
+        assert_eq!(lanes, [&["lab::losses", "lab::links"][..], &["live::pcs"], &["remote::node"], &[]]);
         assert_eq!(alone, ["vms::drbd", "lab::idle", "twin::"]);
     }
 

@@ -57,10 +57,9 @@ cargo xtask COMMAND
   random [--nodes N] [--steps N] [--seed N] [--pacemaker] [FILE]
                               random faults on a packaged cluster, with its behaviour and its statements graded
                               against what really happened (root); 'random --help' says more
-  lab [--short] [--reference] [--only SCENARIO] [--runs N]
-                              clusters on hosts made on this machine that really fail (root);
-                              --reference: alternate with the reference stack, and print both;
-                              'lab --help' lists the scenarios
+  lab [--reference] [--baseline PROGRAM] [--only SCENARIO] [--runs N]
+                              timed scenarios on hosts made on this machine (root), in turn with the reference
+                              stack or another build; 'lab --help' lists them, and describes 'lab series'
   bench endurance [--rejoins N] [--resources N]
                               the daemons' memory over many rejoins, and resources created and deleted
   bench dialects [--this PROGRAM]

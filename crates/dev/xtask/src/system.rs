@@ -120,9 +120,9 @@ mod tests {
     #[test]
     fn a_system_test_depends_on_the_harness_its_script_and_its_pages() {
         for (test, file, is_wanted) in [
-            ("lab::fail", "crates/dev/system-tests/shell/cluster.sh", true),
-            ("lab::fail", "crates/core/scheduler/src/lib.rs", false),
-            ("lab::fail", "docs/guides/sbd.md", false),
+            ("lab::losses", "crates/dev/system-tests/shell/cluster.sh", true),
+            ("lab::losses", "crates/core/scheduler/src/lib.rs", false),
+            ("lab::losses", "docs/guides/sbd.md", false),
             ("remote::node-2.1.5", "crates/dev/system-tests/remote/node.txt", true),
             ("remote::node", "crates/dev/system-tests/remote/guest.txt", false),
             ("twin::life", "crates/dev/system-tests/twin/lists/accepted.txt", true),

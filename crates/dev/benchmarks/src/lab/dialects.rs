@@ -3,8 +3,11 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use system_tests::cluster::SYSTOLE;
+use system_tests::corosync::Settings;
 use system_tests::figures::median;
-use system_tests::lab::cluster::{Cluster, Programs, Stack, dummy};
+use system_tests::lab::steps::{replace, settle, timed, wait_running};
+use system_tests::lab::{self, INSTALLED, dummy};
 use test_support::packages;
 
 use crate::page::figure::Figure;
@@ -34,28 +37,25 @@ pub fn figures(root: &Path, this: Option<&str>, all: bool) -> Result<Vec<Figure>
         None => test_support::program::binary(root)?,
     };
     let lines = &COMMANDS[..if all { COMMANDS.len() } else { 3 }];
-    let of =
-        |stack: Stack| measure(stack, &program, lines).map_err(|error| format!("{}: {error}", stack.name()));
-    let (own, reference) = (of(Stack::Systole)?, of(Stack::Reference)?);
+    let of = |peer| measure(peer, &program, lines).map_err(|error| format!("{peer}: {error}"));
+    let (own, reference) = (of(SYSTOLE)?, of(INSTALLED)?);
     let row = |line: &str| format!("`{}`, {RESOURCES} resources (ms)", line.replace("{}", "1"));
     let pairs = lines.iter().zip(own).zip(reference);
     Ok(pairs.flat_map(|((line, own), reference)| Figure::pair(&row(line), own, reference)).collect())
 }
 
 /// Milliseconds of each command, on a cluster that is at rest.
-fn measure(stack: Stack, program: &Path, lines: &[&str]) -> io::Result<Vec<f64>> {
-    let cluster = Cluster::start(stack, Programs { own: program, other: None }, 2, &[])?;
-    cluster.replace(
-        "resources",
-        &(0..RESOURCES).map(|number| dummy(&format!("r{number}"), "1h")).collect::<String>(),
-    )?;
-    cluster.wait_running(RESOURCES)?;
-    cluster.settle()?;
+fn measure(peer: &str, program: &Path, lines: &[&str]) -> io::Result<Vec<f64>> {
+    let cluster = lab::start(program, peer, 2, &Settings::new(&[]))?;
+    let resources: String = (0..RESOURCES).map(|number| dummy(&format!("r{number}"), "1h")).collect();
+    replace(&cluster, "resources", &resources)?;
+    wait_running(&cluster, RESOURCES)?;
+    settle(&cluster)?;
     let once = |line: &str, run: usize| {
         let typed = line.replace("{}", &run.to_string());
-        let taken = cluster.timed(&cluster.living(), &typed.split(' ').collect::<Vec<_>>())?.elapsed();
+        let taken = timed(&cluster, "node1", &typed)?.elapsed();
         if typed != line {
-            cluster.settle()?;
+            settle(&cluster)?;
         }
         Ok(taken.as_secs_f64() * 1000.0)
     };

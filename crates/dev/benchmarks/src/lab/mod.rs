@@ -1,18 +1,16 @@
-//! `cargo xtask lab`: clusters on hosts made on this machine, that really fail.
+//! `cargo xtask lab`: the timed scenarios, beside Pacemaker or another build.
 
 pub mod dialects;
 mod series;
 
 use std::collections::BTreeMap;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Instant;
 
+use system_tests::cluster;
 use system_tests::figures::{compare, median, stolen};
-use system_tests::lab::cluster::{Cluster, Programs, Stack};
-use system_tests::lab::play_one;
-use system_tests::lab::scenarios::{self, Scenario};
+use system_tests::lab::{INSTALLED, SCENARIOS, Scenario};
 use test_support::hosts::HIDDEN;
 use test_support::packages;
 use test_support::report::Report;
@@ -25,15 +23,12 @@ use crate::page::figure::{Figure, PACEMAKER, SYSTOLE};
 #[derive(Debug, Clone, Default)]
 pub struct Options {
     reference: bool,
-    short: bool,
     only: Vec<String>,
     runs: usize,
     /// The number of the first run, from which scenarios draw.
     first: usize,
     /// What hosts run instead of this checkout's release build.
     program: Option<PathBuf>,
-    /// Another release's program, which every second host runs.
-    other: Option<PathBuf>,
     /// Another build, whose clusters alternate with those of this one.
     baseline: Option<PathBuf>,
 }
@@ -47,12 +42,16 @@ enum Side {
 }
 
 impl Side {
-    fn stack(self) -> Stack {
-        if self == Side::Reference { Stack::Reference } else { Stack::Systole }
+    fn peer(self) -> &'static str {
+        if self == Side::Reference { INSTALLED } else { cluster::SYSTOLE }
     }
 
     fn name(self) -> &'static str {
-        if self == Side::Baseline { "baseline" } else { self.stack().name() }
+        match self {
+            Side::This => "systole",
+            Side::Reference => "reference",
+            Side::Baseline => "baseline",
+        }
     }
 }
 
@@ -63,10 +62,8 @@ impl Options {
         while let Some(word) = words.next() {
             match *word {
                 "--reference" => options.reference = true,
-                "--short" => options.short = true,
                 "--only" => options.only.push(known(words.next().ok_or("--only needs a scenario")?)?),
                 "--this" => options.program = Some(program(words.next())?),
-                "--other" => options.other = Some(program(words.next())?),
                 "--baseline" => options.baseline = Some(program(words.next())?),
                 "--runs" => {
                     let count = words.next().and_then(|count| count.parse().ok());
@@ -79,15 +76,14 @@ impl Options {
                 other => return Err(format!("unknown option {other:?} of lab")),
             }
         }
-        if options.baseline.is_some() && (options.reference || options.other.is_some()) {
-            return Err("--baseline cannot be combined with --reference or --other".to_owned());
+        if options.baseline.is_some() && options.reference {
+            return Err("--baseline cannot be combined with --reference".to_owned());
         }
         Ok(options)
     }
 
     fn wants(&self, scenario: &Scenario) -> bool {
-        let named = self.only.is_empty() || self.only.iter().any(|name| name == scenario.name);
-        named && (scenario.short || !self.short)
+        self.only.is_empty() || self.only.iter().any(|name| name == scenario.name)
     }
 
     /// In the order in which they play this run. Two builds take turns at being first.
@@ -103,41 +99,31 @@ impl Options {
 
 /// What `lab --help` prints.
 pub fn help() -> String {
-    let scenario = |one: &Scenario| {
-        let short = if one.short { ", part of --short" } else { "" };
-        format!("  {:<22}{} hosts{short}\n", one.name, one.hosts)
-    };
-    let scenarios: String = scenarios::ALL.iter().map(scenario).collect();
+    let scenarios = SCENARIOS.map(|scenario| scenario.name).join(", ");
     format!(
-        "cargo xtask lab [--short] [--reference] [--this PROGRAM] [--other PROGRAM] [--baseline PROGRAM]
-                [--only SCENARIO]... [--runs N] [--first N]     (as root)
+        "cargo xtask lab [--reference] [--this PROGRAM] [--baseline PROGRAM] [--only SCENARIO]... [--runs N] [--first N]
 
-Makes hosts on this machine, boots Corosync and the manager on them, and has them fail. A watcher outside the cluster
-checks that nothing exclusive is active on two hosts at once. Without --only every scenario is played.
+As root, makes three hosts on this machine, boots Corosync and the manager on them, and times scenarios. A watcher outside the
+cluster checks that nothing exclusive is active on two hosts at once. Without --only every scenario is played.
 
-  --short          what CI plays, a few minutes
   --reference      play each also on the reference stack, in turn, and print both with their ratios
   --this PROGRAM   hosts run this one instead of this checkout's release build
-  --other PROGRAM  every second host runs this one: the systole of the release before
   --baseline PROGRAM
                    play each also on a cluster of this program, in turn, and print both with their ratios
   --only SCENARIO  this one; may be given several times
   --runs N         play each so often, and print medians
   --first N        number the runs from N, not 0: survive draws its cluster from that number
 
-Scenarios:
-{scenarios}
-Examples:
-  cargo xtask lab --short
-  cargo xtask lab --reference --runs 5 --only node-loss --only dc-loss
-  cargo xtask lab --short --other ../release-before/target/release/systole
+Scenarios: {scenarios}
+
+  cargo xtask lab --reference --runs 5 --only cold-start --only standby
 {}", series::HELP
     )
 }
 
 /// The program that an option names.
 fn program(path: Option<&&str>) -> Result<PathBuf, String> {
-    let path = Path::new(path.ok_or("--this, --other and --baseline need a program")?);
+    let path = Path::new(path.ok_or("--this and --baseline need a program")?);
     let found = path.canonicalize().map_err(|error| format!("{}: {error}", path.display()))?;
     match HIDDEN.iter().find(|folder| found.starts_with(folder)) {
         Some(folder) => {
@@ -148,10 +134,10 @@ fn program(path: Option<&&str>) -> Result<PathBuf, String> {
 }
 
 fn known(name: &str) -> Result<String, String> {
-    if scenarios::ALL.iter().any(|scenario| scenario.name == name) {
+    if SCENARIOS.iter().any(|scenario| scenario.name == name) {
         return Ok(name.to_owned());
     }
-    let all: Vec<&str> = scenarios::ALL.iter().map(|scenario| scenario.name).collect();
+    let all: Vec<&str> = SCENARIOS.iter().map(|scenario| scenario.name).collect();
     Err(format!("no scenario {name:?}; there are: {}", all.join(", ")))
 }
 
@@ -179,21 +165,11 @@ type Figures = BTreeMap<(&'static str, Side), Vec<f64>>;
 fn play(binary: &Path, options: &Options, report: &mut Report) -> Figures {
     let mut figures = Figures::new();
     let mut order: Vec<&'static str> = Vec::new();
-    // one cluster for all scenarios of a size; the sides alternate from run to run
-    let mut sizes: Vec<_> = scenarios::ALL.iter().map(Scenario::setup).collect();
-    sizes.dedup();
-    for size in sizes {
-        let wanted: Vec<&Scenario> =
-            (scenarios::ALL.iter()).filter(|one| one.setup() == size && options.wants(one)).collect();
-        if wanted.is_empty() {
-            continue;
-        }
-        for run in (options.first..).take(options.runs) {
-            for side in options.sides(run) {
-                let baseline = options.baseline.as_deref().filter(|_| *side == Side::Baseline);
-                let programs = Programs { own: baseline.unwrap_or(binary), other: options.other.as_deref() };
-                on_one_cluster(*side, run, programs, &wanted, &mut figures, &mut order, report);
-            }
+    let wanted: Vec<&Scenario> = SCENARIOS.iter().filter(|one| options.wants(one)).collect();
+    for run in (options.first..).take(options.runs) {
+        for side in options.sides(run) {
+            let baseline = options.baseline.as_deref().filter(|_| *side == Side::Baseline);
+            on_one_cluster(*side, run, baseline.unwrap_or(binary), &wanted, &mut figures, &mut order, report);
         }
     }
     print(&figures, &order, options);
@@ -223,16 +199,16 @@ pub fn figures(
 fn on_one_cluster(
     side: Side,
     run: usize,
-    programs: Programs<'_>,
+    binary: &Path,
     wanted: &[&Scenario],
     figures: &mut Figures,
     order: &mut Vec<&'static str>,
     report: &mut Report,
 ) {
-    let mut cluster: Option<Cluster> = None;
+    let mut cluster = None;
     for scenario in wanted {
         let (begun, before) = (Instant::now(), stolen());
-        let outcome = play_one(&mut cluster, side.stack(), run, programs, scenario);
+        let outcome = scenario.play(&mut cluster, binary, side.peer(), run);
         let seconds = begun.elapsed().as_secs_f64();
         let after = stolen();
         let away = 100.0 * (after.0 - before.0) / (after.1 - before.1).max(0.01);
@@ -252,10 +228,6 @@ fn on_one_cluster(
                         order.push(what);
                     }
                 }
-            }
-            Err(error) if error.kind() == io::ErrorKind::Unsupported => {
-                println!("  skipped: {}: {error}", scenario.name);
-                report.skip(format!("lab: {}", scenario.name), error.to_string());
             }
             Err(error) if side == Side::Reference => {
                 println!("  reference: {}: {error}", scenario.name);
@@ -322,15 +294,13 @@ mod tests {
     }
 
     #[test]
-    fn a_baseline_excludes_the_other_comparisons() {
+    fn a_baseline_excludes_the_reference() {
         let parse = |more: &[&str]| Options::parse(&[&["--baseline", "/bin/sh"], more].concat());
         let options = parse(&[]).unwrap();
         assert_eq!(
             [options.sides(0), options.sides(1)],
             [[Side::This, Side::Baseline], [Side::Baseline, Side::This]]
         );
-        for more in [&["--reference"][..], &["--other", "/bin/sh"]] {
-            assert!(parse(more).unwrap_err().contains("cannot be combined"));
-        }
+        assert!(parse(&["--reference"]).unwrap_err().contains("cannot be combined"));
     }
 }

@@ -5,14 +5,20 @@ use std::fs;
 use std::hash::{BuildHasher, RandomState};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::thread::sleep;
 use std::time::Duration;
 
 use serde_json::{Value, json};
+use system_tests::cluster::Cluster;
 use system_tests::corosync::Settings;
 use system_tests::figures::median;
-use system_tests::lab::cluster::{Cluster, Programs, Stack};
 use system_tests::lab::early::{self, Outcome};
+use system_tests::lab::watcher::Watcher;
+use system_tests::lab::{self, steps};
+use test_support::hosts::Namespaces;
+
+use super::Side;
 
 pub const HELP: &str = "
 cargo xtask lab series losses|pauses [--count N] [--token MS] [--hosts N] [--links N] [--ping MS] [--reference]
@@ -35,7 +41,7 @@ pub struct Series {
     hosts: u32,
     links: u32,
     ping: u32,
-    stack: Stack,
+    side: Side,
     program: Option<PathBuf>,
     folder: PathBuf,
 }
@@ -53,7 +59,7 @@ impl Series {
             hosts: 3,
             links: 1,
             ping: 200,
-            stack: Stack::Systole,
+            side: Side::This,
             program: None,
             folder,
         };
@@ -71,7 +77,7 @@ impl Series {
                 "--hosts" => series.hosts = number(2, 9)?,
                 "--links" => series.links = number(1, 8)?,
                 "--ping" => series.ping = number(200, 1000)?,
-                "--reference" if series.kind == "losses" => series.stack = Stack::Reference,
+                "--reference" if series.kind == "losses" => series.side = Side::Reference,
                 "--this" => series.program = Some(super::program(words.next())?),
                 "--into" => series.folder = words.next().ok_or("--into needs a folder")?.into(),
                 other => return Err(format!("unknown option {other:?} of lab series {}", series.kind)),
@@ -82,7 +88,7 @@ impl Series {
 
     /// True if nothing went wrong in the whole series.
     pub fn run(&self, root: &Path) -> Result<bool, String> {
-        let binary = super::ready(root, self.program.as_deref(), self.stack == Stack::Reference)?;
+        let binary = super::ready(root, self.program.as_deref(), self.side == Side::Reference)?;
         while !self.is_complete() {
             self.on_one_cluster(&binary).map_err(|error| error.to_string())?;
         }
@@ -93,7 +99,7 @@ impl Series {
         let Series { kind, token, hosts, links, ping, .. } = self;
         self.folder.join(format!(
             "{}-{kind}-token{token}-hosts{hosts}-links{links}-ping{ping}.jsonl",
-            self.stack.name()
+            self.side.name()
         ))
     }
 
@@ -108,45 +114,43 @@ impl Series {
     fn on_one_cluster(&self, binary: &Path) -> io::Result<()> {
         let quorum = if self.hosts == 2 { vec!["two_node: 1".to_owned()] } else { Vec::new() };
         let settings = Settings { token: self.token, quorum, quick_links: self.links, ping: self.ping };
-        let programs = Programs { own: binary, other: None };
-        let mut cluster = Cluster::start_with(self.stack, programs, self.hosts as usize, settings)?;
-        cluster.watch_every(Duration::from_millis(100));
-        early::prepare(&cluster).inspect_err(|_| print!("{}", cluster.fixture.state()))?;
+        let cluster = lab::start(binary, self.side.peer(), self.hosts as usize, &settings)?;
+        let watcher = Watcher::start(Arc::clone(&cluster.hosts), Duration::from_millis(100));
+        cluster.run("node1", "prepare_early").inspect_err(|_| print!("{}", cluster.state()))?;
         fs::create_dir_all(&self.folder)?;
         let mut file = fs::OpenOptions::new().create(true).append(true).open(self.file())?;
         for _ in (0..PER_CLUSTER).take_while(|_| !self.is_complete()) {
             let victim = format!("node{}", 1 + random(self.hosts.into()));
-            let failed = |error: io::Error| Outcome { wrong: vec![error.to_string()], ..Outcome::default() };
-            let Outcome { outage, was_switched, wrong } =
-                self.once(&mut cluster, &victim).unwrap_or_else(failed);
-            let line = json!({ "host": victim, "outage": outage, "switched": was_switched, "wrong": wrong });
+            let outcome = self.once(&cluster, &victim);
+            let outcome = watcher.check().and(outcome);
+            let wrong: Vec<String> = outcome.as_ref().err().iter().map(ToString::to_string).collect();
+            let Outcome { outage, switched } = outcome.unwrap_or_default();
+            let line =
+                json!({ "host": victim, "outage": outage, "switched": switched.is_some(), "wrong": wrong });
             file.write_all(format!("{line}\n").as_bytes())?;
             println!("{line}");
             if !wrong.is_empty() {
-                print!("{}", cluster.fixture.state());
+                print!("{}", cluster.state());
                 break;
             }
         }
         Ok(())
     }
 
-    fn once(&self, cluster: &mut Cluster, victim: &str) -> io::Result<Outcome> {
+    fn once(&self, cluster: &Cluster<Namespaces>, victim: &str) -> io::Result<Outcome> {
         // at any moment between two pings
         sleep(Duration::from_millis(random(300)));
-        let mut outcome = if self.kind == "losses" {
-            early::lose(cluster, victim, |_| Ok(()))?
+        let outcome = if self.kind == "losses" {
+            early::lose(cluster, victim)?
         } else {
             // token and consensus, less the rest of an idle token
             let earliest = f64::from(self.token + 650 * (self.hosts - 2)) * 2.0 / 1000.0;
             early::pause(cluster, victim, Duration::from_millis(100 + random(2901)), earliest)?
         };
-        if outcome.wrong.is_empty() {
-            if outcome.outage.is_some() || outcome.was_switched {
-                cluster.restart(victim)?;
-            }
-            early::await_ready(cluster)?;
-            outcome.wrong = cluster.violations();
+        if outcome.outage.or(outcome.switched).is_some() {
+            steps::restart(cluster, victim)?;
         }
+        cluster.run("node1", "await_early")?;
         Ok(outcome)
     }
 

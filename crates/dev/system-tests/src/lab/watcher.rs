@@ -1,69 +1,49 @@
 //! Looks at the hosts from outside the cluster: nothing exclusive may be active on two of them at once.
 
-use std::collections::BTreeMap;
-use std::fs;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
+use std::{fs, io};
+
+use test_support::hosts::{Hosts, Namespaces};
 
 /// Addresses of services: on one host at a time.
 const FLOATING: [&str; 2] = ["10.77.0.100", "10.77.0.101"];
 
-/// The root directories of the hosts that are on, as seen from outside.
-#[derive(Clone, Default)]
-pub struct Roots(Arc<Mutex<BTreeMap<String, PathBuf>>>);
+/// The hosts that are on, with their root directories: those of their first processes in `/proc`.
+fn roots(hosts: &Namespaces) -> impl Iterator<Item = (String, PathBuf)> {
+    hosts.names().into_iter().filter_map(|host| hosts.inside(&host, "/").ok().map(|root| (host, root)))
+}
 
-impl Roots {
-    pub fn set(&self, host: &str, root: PathBuf) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(host.to_owned(), root);
-    }
+/// The hosts on which a Dummy runs.
+pub fn places(hosts: &Namespaces, resource: &str) -> Vec<String> {
+    let file = format!("run/Dummy-{resource}.state");
+    roots(hosts).filter_map(|(host, root)| root.join(&file).exists().then_some(host)).collect()
+}
 
-    pub fn remove(&self, host: &str) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(host);
-    }
-
-    pub fn contains(&self, host: &str) -> bool {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).contains_key(host)
-    }
-
-    fn all(&self) -> Vec<(String, PathBuf)> {
-        let roots = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        roots.iter().map(|(host, root)| (host.clone(), root.clone())).collect()
-    }
-
-    /// Hosts that have a file below `/run`.
-    pub fn places(&self, file: &str) -> Vec<String> {
-        let has = |(host, root): (String, PathBuf)| root.join("run").join(file).exists().then_some(host);
-        self.all().into_iter().filter_map(has).collect()
-    }
-
-    /// Hosts that have a network address.
-    pub fn holders(&self, address: &str) -> Vec<String> {
-        let has = |(host, table): (String, String)| is_local(address, &table).then_some(host);
-        self.routes().into_iter().filter_map(has).collect()
-    }
-
-    /// The routing tables of the hosts, whose root directories are those of their first processes in `/proc`.
-    fn routes(&self) -> Vec<(String, String)> {
-        let table = |root: &Path| fs::read_to_string(root.parent()?.join("net/fib_trie")).ok();
-        self.all().into_iter().map(|(host, root)| (host, table(&root).unwrap_or_default())).collect()
-    }
-
-    /// Dummies that run, by the name of their file, with how often.
-    pub fn running(&self) -> BTreeMap<String, usize> {
-        let mut running = BTreeMap::new();
-        for (_, root) in self.all() {
-            let files = fs::read_dir(root.join("run")).into_iter().flatten();
-            for name in files.filter_map(|file| file.ok()?.file_name().into_string().ok()) {
-                if name.starts_with("Dummy-") {
-                    *running.entry(name).or_default() += 1;
-                }
-            }
+/// The Dummies that run, with how often.
+pub fn running(hosts: &Namespaces) -> BTreeMap<String, usize> {
+    let mut running = BTreeMap::new();
+    let files = roots(hosts).flat_map(|(_, root)| fs::read_dir(root.join("run")).into_iter().flatten());
+    for file in files.filter_map(|file| file.ok()?.file_name().into_string().ok()) {
+        if let Some(name) = file.strip_prefix("Dummy-").and_then(|rest| rest.strip_suffix(".state")) {
+            *running.entry(name.to_owned()).or_default() += 1;
         }
-        running
     }
+    running
+}
+
+/// The routing table of each host.
+fn routes(hosts: &Namespaces) -> Vec<(String, String)> {
+    let table = |root: &Path| fs::read_to_string(root.parent()?.join("net/fib_trie")).ok();
+    roots(hosts).map(|(host, root)| (host, table(&root).unwrap_or_default())).collect()
+}
+
+fn holders(routes: &[(String, String)], address: &str) -> Vec<String> {
+    routes.iter().filter(|(_, table)| is_local(address, table)).map(|(host, _)| host.clone()).collect()
 }
 
 /// Whether a host with such routes has this address.
@@ -76,54 +56,48 @@ fn is_local(address: &str, table: &str) -> bool {
 /// The watching thread.
 pub struct Watcher {
     stop: Arc<AtomicBool>,
-    found: Arc<Mutex<Vec<String>>>,
+    found: Arc<Mutex<BTreeSet<String>>>,
     thread: Option<JoinHandle<()>>,
 }
 
 impl Watcher {
-    pub fn start(roots: Roots, pause: Duration) -> Watcher {
-        let (stop, found) = (Arc::<AtomicBool>::default(), Arc::<Mutex<Vec<String>>>::default());
+    pub fn start(hosts: Arc<Namespaces>, pause: Duration) -> Watcher {
+        let (stop, found) = (Arc::<AtomicBool>::default(), Arc::<Mutex<BTreeSet<String>>>::default());
         let (ended, list) = (stop.clone(), found.clone());
         let thread = thread::spawn(move || {
             while !ended.load(Ordering::SeqCst) {
-                look(&roots, &list);
+                let seen = look(&hosts);
+                list.lock().unwrap_or_else(PoisonError::into_inner).extend(seen);
                 thread::sleep(pause);
             }
         });
         Watcher { stop, found, thread: Some(thread) }
     }
 
-    pub fn take(&self) -> Vec<String> {
-        std::mem::take(&mut *self.found.lock().unwrap_or_else(PoisonError::into_inner))
+    /// Fails if something has ever been seen on two hosts at once.
+    pub fn check(&self) -> io::Result<()> {
+        let found = self.found.lock().unwrap_or_else(PoisonError::into_inner);
+        match found.is_empty() {
+            true => Ok(()),
+            false => Err(io::Error::other(found.iter().cloned().collect::<Vec<_>>().join("; "))),
+        }
     }
 }
 
-fn look(roots: &Roots, found: &Mutex<Vec<String>>) {
-    for (file, _) in roots.running().into_iter().filter(|(_, count)| *count > 1) {
-        look_twice(&file, || roots.places(&file), found);
-    }
-    let routes = roots.routes();
-    let is_twice = |address: &&str| routes.iter().filter(|(_, table)| is_local(address, table)).count() > 1;
-    for address in FLOATING.into_iter().filter(is_twice) {
-        look_twice(address, || roots.holders(address), found);
-    }
+fn look(hosts: &Namespaces) -> Vec<String> {
+    let dummies = running(hosts).into_iter().filter(|(_, count)| *count > 1);
+    let dummies = dummies.filter_map(|(name, _)| look_twice(&name, || places(hosts, &name)));
+    let tables = routes(hosts);
+    let addresses = FLOATING.into_iter().filter(|address| holders(&tables, address).len() > 1);
+    let addresses = addresses.filter_map(|address| look_twice(address, || holders(&routes(hosts), address)));
+    dummies.chain(addresses).collect()
 }
 
 /// What moves while we look may be seen at both places: the first is looked at once more.
-fn look_twice(what: &str, places: impl Fn() -> Vec<String>, found: &Mutex<Vec<String>>) {
-    let first = places();
-    if first.len() < 2 {
-        return;
-    }
-    let still = places();
-    let both: Vec<String> = first.into_iter().filter(|host| still.contains(host)).collect();
-    if both.len() > 1 {
-        let text = format!("{what} on {} at once", both.join(" and "));
-        let mut found = found.lock().unwrap_or_else(PoisonError::into_inner);
-        if !found.contains(&text) {
-            found.push(text);
-        }
-    }
+fn look_twice(what: &str, places: impl Fn() -> Vec<String>) -> Option<String> {
+    let (mut both, still) = (places(), places());
+    both.retain(|host| still.contains(host));
+    (both.len() > 1).then(|| format!("{what} on {} at once", both.join(" and ")))
 }
 
 impl Drop for Watcher {

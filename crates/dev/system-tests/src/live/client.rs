@@ -1,4 +1,4 @@
-//! An HTTP client that polls, as a user of the service would, and tells outages from what it saw.
+//! An HTTP client that polls, as a user of the service would.
 
 use std::fs;
 use std::io::{self, Read, Write};
@@ -36,33 +36,10 @@ impl Log {
             })
             .collect()
     }
-
-    /// The newest page that was served after `since`.
-    pub fn served_after(&self, since: f64) -> Option<String> {
-        self.samples().into_iter().rev().find(|sample| sample.time > since && sample.page.is_some())?.page
-    }
-
-    /// The longest time without a good answer since `since`, in seconds.
-    pub fn outage_since(&self, since: f64) -> f64 {
-        let good: Vec<f64> = self
-            .samples()
-            .into_iter()
-            .filter(|sample| sample.page.is_some() && sample.time > since - 1.0)
-            .map(|sample| sample.time)
-            .collect();
-        good.windows(2).map(|pair| pair[1] - pair[0]).fold(0.0, f64::max)
-    }
 }
 
 pub fn now() -> f64 {
     SystemTime::now().duration_since(UNIX_EPOCH).map_or(0.0, |elapsed| elapsed.as_secs_f64())
-}
-
-/// Has the apache of a host with this disk serve a page that names the host.
-pub fn prepare_website(disk: &Path, host: &str) -> io::Result<()> {
-    fs::create_dir_all(disk.join("var/www/html"))?;
-    fs::write(disk.join("var/www/html/index.html"), format!("Hello from {host}\n"))?;
-    fs::write(disk.join("etc/apache2/conf-enabled/servername.conf"), "ServerName localhost\n")
 }
 
 /// Polls `address` every 20 ms and writes a line a poll, until it is killed or `limit` has passed.

@@ -9,6 +9,7 @@
 //! | `is-off HOST` | checks that it is off |
 //! | `fenced HOST`, `fenced none` | checks that the power switch has fenced only this host, once, since the last check |
 //! | `writes ...` | see [`crate::reference`] |
+//! | `lab ...` | see [`crate::lab::directives`] |
 //! | `page FILE`, `other pages` | types the code blocks of a page of the manual, or of all that no script names |
 //! | `release COMMIT` | puts the packages of that release into `$SHARED/COMMIT` |
 
@@ -25,13 +26,14 @@ use test_support::{packages, program, workspace_root};
 
 use super::{Line, Script, Step, Test, Typed, unknown};
 use crate::cluster::{self, Cluster};
+use crate::lab::directives::Directives;
 use crate::live::{adopt, documents};
 use crate::reference::Writes;
 
 /// The first word of each directive.
-pub const DIRECTIVES: [&str; 16] = [
+pub const DIRECTIVES: [&str; 17] = [
     "off", "on", "reboot", "freeze", "thaw", "cut", "heal", "boot", "wait", "is-off", "fenced", "writes",
-    "page", "other", "release", "goes-off",
+    "page", "other", "release", "goes-off", "lab",
 ];
 
 /// Boots the hosts of a test and runs its steps, up to the first that fails.
@@ -60,17 +62,19 @@ pub fn run(test: &Test, binary: &Path, report: &mut Report) {
 pub struct Player<'a> {
     cluster: &'a Cluster,
     writes: Writes,
+    lab: Directives,
 }
 
 impl<'a> Player<'a> {
     pub fn new(cluster: &'a Cluster) -> Player<'a> {
-        Player { cluster, writes: Writes::default() }
+        Player { cluster, writes: Writes::default(), lab: Directives::default() }
     }
 
     /// Runs the lines of a step, and prints its title.
     pub fn play(&self, Step { title, lines }: &Step) -> io::Result<()> {
         let begun = Instant::now();
-        if let Err(error) = lines.iter().try_for_each(|line| self.obey(line)) {
+        let outcome = lines.iter().try_for_each(|line| self.obey(line));
+        if let Err(error) = self.lab.check().and(outcome) {
             println!("  FAILED: {title}: {error}");
             return Err(io::Error::other(format!("{title}: {error}")));
         }
@@ -126,6 +130,7 @@ impl<'a> Player<'a> {
                 fenced => Err(io::Error::other(format!("fenced: {fenced:?}, expected: {host}"))),
             },
             ["writes", ref rest @ ..] => self.writes.run(rest, |host, line| cluster.shell(host, line)),
+            ["lab", ref rest @ ..] => self.lab.run(rest, cluster),
             ["page", adopt::PAGE] => adopt::change_over(cluster),
             ["page", page] => documents::read(cluster, page),
             ["other", "pages"] => documents::read_others(cluster),

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use serde_json::json;
 use system_tests::api::Api;
 use system_tests::cluster::{Cluster, SYSTOLE};
-use system_tests::lab::cluster::dummy;
+use system_tests::lab::dummy;
 use test_support::hosts::Processes;
 
 pub const NODES: [usize; 3] = [1, 2, 3];
